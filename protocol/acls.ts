@@ -1,4 +1,5 @@
-// The words of an ACL. The index of each is its number in DescribeAcls, CreateAcls and DeleteAcls.
+// The enums that make up an ACL. The index of each name is its code in DescribeAcls, CreateAcls and
+// DeleteAcls.
 
 export const RESOURCE_TYPES = [
   'UNKNOWN',
@@ -31,7 +32,7 @@ export const OPERATIONS = [
 ] as const
 export const PERMISSIONS = ['UNKNOWN', 'ANY', 'DENY', 'ALLOW'] as const
 
-/** What can be done with each type of resource, besides ALL. */
+/** The operations that apply to each resource type, apart from ALL. */
 export const OPERATIONS_ON = {
   TOPIC: [
     'READ',
@@ -58,6 +59,9 @@ export const OPERATIONS_ON = {
   USER: ['CREATE_TOKENS', 'DESCRIBE_TOKENS'],
 } as const
 
-/** Those that a request may need: no filter's word, nor ALL. */
+/**
+ * The resource types and operations that a request can require. They exclude ALL and filter values
+ * such as ANY.
+ */
 export type ResourceType = keyof typeof OPERATIONS_ON
 export type Operation = (typeof OPERATIONS_ON)[ResourceType][number]

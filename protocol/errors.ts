@@ -1,5 +1,5 @@
-// Kafka's error codes, with the properties that clients use. Codes are values and never thrown.
-// They are numbered from -1 without gaps.
+// Kafka's error codes, with the properties that clients use. Codes are returned as values and never
+// thrown. They are numbered from -1 without gaps.
 
 export const errors = {
   UNKNOWN_SERVER_ERROR: -1,
@@ -150,18 +150,20 @@ export interface ErrorFacts {
   readonly name: ErrorName
   /** Whether the same request may succeed later. */
   readonly retriable: boolean
-  /** Whether the client should refresh its metadata before it tries again. */
+  /** Whether the client should refresh its metadata before it retries. */
   readonly refreshMetadata: boolean
-  /** First release of Apache Kafka whose clients know the code. */
+  /** The first Apache Kafka release whose clients know the code. */
   readonly since: string
 }
 
-/** The name of a code, or `error N` for a code that Apache Kafka 4.4 does not have. */
+/** Returns the name of a code, or `error N` for a code that Apache Kafka 4.4 does not have. */
 export function errorName(code: number): string {
   return NAMES[code + 1] ?? `error ${code}`
 }
 
-/** Properties of a code; undefined for a code that Apache Kafka 4.4 does not have. */
+/**
+ * Returns the properties of a code, or undefined for a code that Apache Kafka 4.4 does not have.
+ */
 export function errorFacts(code: number): ErrorFacts | undefined {
   const name = NAMES[code + 1]
   return name === undefined ? undefined : factsOf(name)
@@ -202,7 +204,7 @@ const RETRIABLE: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'SHARE_SESSION_LIMIT_REACHED',
 ])
 
-/** All of them are retriable too. */
+/** Errors after which a client should refresh its metadata. All of them are also retriable. */
 const REFRESH_METADATA: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'UNKNOWN_TOPIC_OR_PARTITION',
   'LEADER_NOT_AVAILABLE',
@@ -221,7 +223,7 @@ const REFRESH_METADATA: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'INCONSISTENT_TOPIC_ID',
 ])
 
-/** The release that brought each code, for the codes of one release together. */
+/** The error codes, grouped by the Apache Kafka release that introduced them. */
 const SINCE: readonly (readonly [release: string, codes: readonly ErrorName[]])[] = [
   [
     '0.8.2',
@@ -447,7 +449,10 @@ const SINCE: readonly (readonly [release: string, codes: readonly ErrorName[]])[
   ],
 ]
 
-/** By code + 1: the codes are dense, and stand in the order of the codes above. */
+/**
+ * Error names, indexed by code + 1. This works because `errors` lists the codes in order and
+ * without gaps.
+ */
 const NAMES = Object.keys(errors) as readonly ErrorName[]
 
 function factsOf(name: ErrorName): ErrorFacts {

@@ -1,4 +1,5 @@
-// Public entry of samsa/protocol: reads and writes Kafka's requests, responses and records.
+// The public entry point of samsa/protocol, which reads and writes Kafka's requests, responses and
+// records.
 export * from './api/index.ts'
 export { errorFacts, errorName, errors } from './errors.ts'
 export type { ErrorCode, ErrorFacts, ErrorName } from './errors.ts'

@@ -36,14 +36,14 @@ export type MessageKind =
 /** A message of the protocol or of an internal topic. */
 export interface MessageEntry {
   readonly kind: MessageKind
-  /** API key of a request or response, or type of a record. */
+  /** The API key of a request or response, or the type number of a record. */
   readonly apiKey: number | undefined
-  /** Internal topic of a record. */
+  /** For a record type, the internal topic that stores it. */
   readonly topic: string | undefined
   readonly message: Message
 }
 
-/** All messages that Samsa knows. */
+/** Returns all messages that Samsa knows. */
 export function messageEntries(): readonly MessageEntry[] {
   return [
     ...apis.flatMap((api) => [
@@ -84,7 +84,7 @@ function coordinator(topic: string, table: CoordinatorRecords): readonly Message
   ])
 }
 
-/** All messages as tables, as `samsa protocol --json` prints them. */
+/** Returns all messages as tables, as `samsa protocol --json` prints them. */
 export function protocolTables(): readonly MessageTable[] {
   return messageEntries().map(({ kind, apiKey, topic, message }) => {
     const api = kind === 'request' && apiKey !== undefined ? apiByKey(apiKey) : undefined
@@ -149,7 +149,7 @@ function fieldTables(members: readonly Member[], range: VersionRange): readonly 
   })
 }
 
-/** A struct bears the name of its field. */
+/** Returns the field's type name. A struct type is named after its field. */
 function typeOf(member: Member): string {
   const name = member.name.charAt(0).toUpperCase() + member.name.slice(1)
   return member.kind.type.replace('struct', name)

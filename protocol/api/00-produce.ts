@@ -1,18 +1,19 @@
-// Appends record batches to partitions. With acks=0 there is no reply.
+// Appends record batches to partitions. With acks=0 there is no response.
 //
-//   3  0.11.0  the oldest that Apache Kafka 4 accepts
-//   4  1.0     KAFKA_STORAGE_ERROR may be answered
-//   5  1.0     response adds logStartOffset
-//   6  2.0     a throttled reply is sent before the pause, not after it
-//   7  2.1     records may be compressed with zstd (KIP-110)
-//   8  2.4     response adds recordErrors, errorMessage (KIP-467)
-//   9  2.8     flexible
-//  10  3.7     response adds currentLeader, nodeEndpoints (KIP-951)
-//  11  3.8     TRANSACTION_ABORTABLE may be answered (KIP-890)
-//  12  4.0     inside a transaction it also adds the partition, with transaction.version 2
-//             (KIP-890)
-//  13  4.1     request drops name; request adds topicId; response drops name; response adds
-//             topicId; UNKNOWN_TOPIC_ID may be answered (KIP-516)
+//   Version  Kafka   Change
+//   3        0.11.0  oldest version that Apache Kafka 4 supports
+//   4        1.0     KAFKA_STORAGE_ERROR can be returned
+//   5        1.0     response adds logStartOffset
+//   6        2.0     the broker responds before it throttles, instead of after
+//   7        2.1     records may be compressed with zstd (KIP-110)
+//   8        2.4     response adds recordErrors, errorMessage (KIP-467)
+//   9        2.8     first flexible version
+//   10       3.7     response adds currentLeader, nodeEndpoints (KIP-951)
+//   11       3.8     TRANSACTION_ABORTABLE can be returned (KIP-890)
+//   12       4.0     with transaction.version 2, also adds the partition to the transaction
+//                    (KIP-890)
+//   13       4.1     request drops name; request adds topicId; response drops name; response adds
+//                    topicId; UNKNOWN_TOPIC_ID can be returned (KIP-516)
 import { api, array, int16, int32, int64, records, string, struct, uuid } from '../schema/index.ts'
 
 export const Produce = api(0, 'Produce', {

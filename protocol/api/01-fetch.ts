@@ -1,24 +1,25 @@
-// Reads record batches from partitions, for consumers and for followers, with a long poll and
-// incremental sessions. The controller serves it for the metadata log.
+// Reads record batches from partitions for consumers and followers, with long polling and
+// incremental fetch sessions. Controllers serve it for the metadata log.
 //
-//   4  0.11.0  the oldest that Apache Kafka 4 accepts
-//   5  0.11.0  request adds logStartOffset; response adds logStartOffset
-//   6  1.0     KAFKA_STORAGE_ERROR may be answered
-//   7  1.1     request adds sessionId, sessionEpoch, forgottenTopicsData; response adds
-//             errorCode, sessionId
-//   8  2.0     a throttled reply is sent before the pause, not after it
-//   9  2.1     request adds currentLeaderEpoch (KIP-320)
-//  10  2.1     the answer may hold zstd batches (KIP-110)
-//  11  2.3     request adds rackId; response adds preferredReadReplica
-//  12  2.7     flexible; request adds clusterId, lastFetchedEpoch; response adds divergingEpoch,
-//             currentLeader, snapshotId
-//  13  3.1     request drops topic; request adds topicId; response drops topic; response adds
-//             topicId (KIP-516)
-//  14  3.5     OFFSET_MOVED_TO_TIERED_STORAGE may be answered to a follower (KIP-405)
-//  15  3.5     request drops replicaId; request adds replicaState (KIP-903)
-//  16  3.7     response adds nodeEndpoints (KIP-951)
-//  17  3.9     request adds replicaDirectoryId (KIP-853)
-//  18  4.1     request adds highWatermark (KIP-1166)
+//   Version  Kafka   Change
+//   4        0.11.0  oldest version that Apache Kafka 4 supports
+//   5        0.11.0  request adds logStartOffset; response adds logStartOffset
+//   6        1.0     KAFKA_STORAGE_ERROR can be returned
+//   7        1.1     request adds sessionId, sessionEpoch, forgottenTopicsData; response adds
+//                    errorCode, sessionId
+//   8        2.0     the broker responds before it throttles, instead of after
+//   9        2.1     request adds currentLeaderEpoch (KIP-320)
+//   10       2.1     response may contain zstd batches (KIP-110)
+//   11       2.3     request adds rackId; response adds preferredReadReplica
+//   12       2.7     first flexible version; request adds clusterId, lastFetchedEpoch; response
+//                    adds divergingEpoch, currentLeader, snapshotId
+//   13       3.1     request drops topic; request adds topicId; response drops topic; response adds
+//                    topicId (KIP-516)
+//   14       3.5     OFFSET_MOVED_TO_TIERED_STORAGE can be returned to a follower (KIP-405)
+//   15       3.5     request drops replicaId; request adds replicaState (KIP-903)
+//   16       3.7     response adds nodeEndpoints (KIP-951)
+//   17       3.9     request adds replicaDirectoryId (KIP-853)
+//   18       4.1     request adds highWatermark (KIP-1166)
 import {
   api,
   array,

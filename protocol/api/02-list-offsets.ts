@@ -1,17 +1,18 @@
-// Finds offsets by time, or by a negative number that names a place: the end, the start, the
-// greatest timestamp, places of tiered storage.
+// Looks up offsets by timestamp. Special negative timestamps select the latest offset, the earliest
+// offset, the record with the largest timestamp, or boundaries of tiered storage.
 //
-//   1  0.10.1  the oldest that Apache Kafka 4 accepts
-//   2  0.11.0  request adds isolationLevel; response adds throttleTimeMs
-//   3  2.0     a throttled reply is sent before the pause, not after it
-//   4  2.1     request adds currentLeaderEpoch; response adds leaderEpoch
-//   5  2.2     OFFSET_NOT_AVAILABLE may be answered
-//   6  2.8     flexible
-//   7  3.0     timestamp -3: the offset of the greatest timestamp (KIP-734)
-//   8  3.5     timestamp -4: the first offset on local disk (KIP-405)
-//   9  3.9     timestamp -5: the last offset in tiered storage (KIP-1005)
-//  10  4.0     request adds timeoutMs (KIP-1075)
-//  11  4.2     timestamp -6: the first offset not yet in tiered storage (KIP-1023)
+//   Version  Kafka   Change
+//   1        0.10.1  oldest version that Apache Kafka 4 supports
+//   2        0.11.0  request adds isolationLevel; response adds throttleTimeMs
+//   3        2.0     the broker responds before it throttles, instead of after
+//   4        2.1     request adds currentLeaderEpoch; response adds leaderEpoch
+//   5        2.2     OFFSET_NOT_AVAILABLE can be returned
+//   6        2.8     first flexible version
+//   7        3.0     timestamp -3: the offset of the largest timestamp (KIP-734)
+//   8        3.5     timestamp -4: the first offset on local disk (KIP-405)
+//   9        3.9     timestamp -5: the last offset in tiered storage (KIP-1005)
+//   10       4.0     request adds timeoutMs (KIP-1075)
+//   11       4.2     timestamp -6: the first offset not yet in tiered storage (KIP-1023)
 import { api, array, int16, int32, int64, int8, string } from '../schema/index.ts'
 
 export const ListOffsets = api(2, 'ListOffsets', {

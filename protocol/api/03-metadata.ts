@@ -1,21 +1,23 @@
-// Says which brokers there are, which topics, and who leads and follows each partition.
+// Describes the cluster's brokers and topics, including the leader and replicas of each partition.
 //
-//   0  0.8.0   the first version
-//   1  0.10.0  request allows null in topics; response adds rack, controllerId, isInternal
-//   2  0.10.1  response adds clusterId
-//   3  0.11.0  response adds throttleTimeMs
-//   4  0.11.0  request adds allowAutoTopicCreation
-//   5  1.0     response adds offlineReplicas
-//   6  2.0     a throttled reply is sent before the pause, not after it
-//   7  2.1     response adds leaderEpoch
-//   8  2.3     request adds includeClusterAuthorizedOperations, includeTopicAuthorizedOperations;
-//             response adds topicAuthorizedOperations, clusterAuthorizedOperations
-//   9  2.4     flexible
-//  10  2.8     request adds topicId; request allows null in name; response adds topicId
-//  11  2.8     request drops includeClusterAuthorizedOperations; response drops
-//             clusterAuthorizedOperations (KIP-700)
-//  12  3.1     response allows null in name
-//  13  4.0     response adds errorCode
+//   Version  Kafka   Change
+//   0        0.8.0   initial version
+//   1        0.10.0  request allows null in topics; response adds rack, controllerId, isInternal
+//   2        0.10.1  response adds clusterId
+//   3        0.11.0  response adds throttleTimeMs
+//   4        0.11.0  request adds allowAutoTopicCreation
+//   5        1.0     response adds offlineReplicas
+//   6        2.0     the broker responds before it throttles, instead of after
+//   7        2.1     response adds leaderEpoch
+//   8        2.3     request adds includeClusterAuthorizedOperations,
+//                    includeTopicAuthorizedOperations; response adds topicAuthorizedOperations,
+//                    clusterAuthorizedOperations
+//   9        2.4     first flexible version
+//   10       2.8     request adds topicId; request allows null in name; response adds topicId
+//   11       2.8     request drops includeClusterAuthorizedOperations; response drops
+//                    clusterAuthorizedOperations (KIP-700)
+//   12       3.1     response allows null in name
+//   13       4.0     response adds errorCode
 import { api, array, bool, int16, int32, message, string, uuid } from '../schema/index.ts'
 
 const VERSIONS = { versions: '0-13', flexible: '9+' } as const
@@ -37,7 +39,7 @@ const topic = {
   topicAuthorizedOperations: int32.since(8).default(-2147483648),
 }
 
-/** One topic of the response by itself: brokers keep them encoded. */
+/** One topic of the response as a separate message, so that brokers can cache its encoded form. */
 export const MetadataTopic = message('MetadataResponseTopic', { ...VERSIONS, fields: topic })
 
 export const Metadata = api(3, 'Metadata', {

@@ -1,17 +1,18 @@
 // Fetches the committed offsets of groups.
 //
-//   1  0.8.2   the oldest that Apache Kafka 4 accepts
-//   2  0.11.0  request allows null in topics; response adds errorCode
-//   3  0.11.0  response adds throttleTimeMs
-//   4  2.0     a throttled reply is sent before the pause, not after it
-//   5  2.1     response adds committedLeaderEpoch
-//   6  2.4     flexible
-//   7  2.5     request adds requireStable
-//   8  3.0     request drops groupId, topics; request adds groups; response drops topics,
-//             errorCode; response adds groups
-//   9  3.7     request adds memberId, memberEpoch (KIP-848)
-//  10  4.2     request drops name; request adds topicId; response drops name; response adds
-//             topicId (KIP-848)
+//   Version  Kafka   Change
+//   1        0.8.2   oldest version that Apache Kafka 4 supports
+//   2        0.11.0  request allows null in topics; response adds errorCode
+//   3        0.11.0  response adds throttleTimeMs
+//   4        2.0     the broker responds before it throttles, instead of after
+//   5        2.1     response adds committedLeaderEpoch
+//   6        2.4     first flexible version
+//   7        2.5     request adds requireStable
+//   8        3.0     request drops groupId, topics; request adds groups; response drops topics,
+//                    errorCode; response adds groups
+//   9        3.7     request adds memberId, memberEpoch (KIP-848)
+//   10       4.2     request drops name; request adds topicId; response drops name; response adds
+//                    topicId (KIP-848)
 import { api, array, bool, int16, int32, int64, string, uuid } from '../schema/index.ts'
 
 export const OffsetFetch = api(9, 'OffsetFetch', {

@@ -1,13 +1,14 @@
-// Finds the broker that coordinates a group, a transactional id or a partition of share state.
+// Finds the coordinator for a group, a transactional id or a share partition.
 //
-//   0  0.8.2   the first version
-//   1  0.11.0  request adds keyType; response adds throttleTimeMs, errorMessage
-//   2  2.0     a throttled reply is sent before the pause, not after it
-//   3  2.4     flexible
-//   4  3.0     request drops key; request adds coordinatorKeys; response drops errorCode,
-//             errorMessage, nodeId, host, port; response adds coordinators (KIP-699)
-//   5  3.8     TRANSACTION_ABORTABLE may be answered (KIP-890)
-//   6  3.9     key type 2: share state, keyed "group:topicId:partition" (KIP-932)
+//   Version  Kafka   Change
+//   0        0.8.2   initial version
+//   1        0.11.0  request adds keyType; response adds throttleTimeMs, errorMessage
+//   2        2.0     the broker responds before it throttles, instead of after
+//   3        2.4     first flexible version
+//   4        3.0     request drops key; request adds coordinatorKeys; response drops errorCode,
+//                    errorMessage, nodeId, host, port; response adds coordinators (KIP-699)
+//   5        3.8     TRANSACTION_ABORTABLE can be returned (KIP-890)
+//   6        3.9     key type 2: share state, keyed "group:topicId:partition" (KIP-932)
 import { api, array, int16, int32, int8, string } from '../schema/index.ts'
 
 export const FindCoordinator = api(10, 'FindCoordinator', {

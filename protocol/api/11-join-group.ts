@@ -1,15 +1,17 @@
-// Joins a group of the classic protocol and waits for its next generation.
+// Joins a group that uses the classic protocol. The response is sent when the next generation
+// starts.
 //
-//   0  0.8.2   the first version
-//   1  0.10.1  request adds rebalanceTimeoutMs
-//   2  0.11.0  response adds throttleTimeMs
-//   3  2.0     a throttled reply is sent before the pause, not after it
-//   4  2.2     a join without a member id is answered MEMBER_ID_REQUIRED with an id to join with
-//   5  2.3     request adds groupInstanceId; response adds groupInstanceId
-//   6  2.4     flexible
-//   7  2.5     response adds protocolType; response allows null in protocolName (KIP-559)
-//   8  3.2     request adds reason (KIP-800)
-//   9  3.2     response adds skipAssignment
+//   Version  Kafka   Change
+//   0        0.8.2   initial version
+//   1        0.10.1  request adds rebalanceTimeoutMs
+//   2        0.11.0  response adds throttleTimeMs
+//   3        2.0     the broker responds before it throttles, instead of after
+//   4        2.2     a join without a member id gets MEMBER_ID_REQUIRED and an id to rejoin with
+//   5        2.3     request adds groupInstanceId; response adds groupInstanceId
+//   6        2.4     first flexible version
+//   7        2.5     response adds protocolType; response allows null in protocolName (KIP-559)
+//   8        3.2     request adds reason (KIP-800)
+//   9        3.2     response adds skipAssignment
 import { api, array, bool, bytes, int16, int32, string } from '../schema/index.ts'
 
 export const JoinGroup = api(11, 'JoinGroup', {

@@ -1,10 +1,12 @@
-// Keeps a member of a classic group alive and tells it of a rebalance.
+// Keeps a member's session in a classic group alive. The response signals when a rebalance has
+// started.
 //
-//   0  0.8.2   the first version
-//   1  0.11.0  response adds throttleTimeMs
-//   2  2.0     a throttled reply is sent before the pause, not after it
-//   3  2.3     request adds groupInstanceId
-//   4  2.4     flexible
+//   Version  Kafka   Change
+//   0        0.8.2   initial version
+//   1        0.11.0  response adds throttleTimeMs
+//   2        2.0     the broker responds before it throttles, instead of after
+//   3        2.3     request adds groupInstanceId
+//   4        2.4     first flexible version
 import { api, int16, int32, string } from '../schema/index.ts'
 
 export const Heartbeat = api(12, 'Heartbeat', {

@@ -1,11 +1,12 @@
-// Takes members out of a classic group.
+// Removes members from a classic group.
 //
-//   0  0.9.0   the first version
-//   1  0.11.0  response adds throttleTimeMs
-//   2  2.0     a throttled reply is sent before the pause, not after it
-//   3  2.4     request drops memberId; request adds members; response adds members
-//   4  2.4     flexible
-//   5  3.2     request adds reason (KIP-800)
+//   Version  Kafka   Change
+//   0        0.9.0   initial version
+//   1        0.11.0  response adds throttleTimeMs
+//   2        2.0     the broker responds before it throttles, instead of after
+//   3        2.4     request drops memberId; request adds members; response adds members
+//   4        2.4     first flexible version
+//   5        3.2     request adds reason (KIP-800)
 import { api, array, int16, int32, string } from '../schema/index.ts'
 
 export const LeaveGroup = api(13, 'LeaveGroup', {

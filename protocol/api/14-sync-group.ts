@@ -1,12 +1,13 @@
-// Hands out the assignment that the leader of a classic group made.
+// Distributes the assignment computed by the leader of a classic group.
 //
-//   0  0.9.0   the first version
-//   1  0.11.0  response adds throttleTimeMs
-//   2  2.0     a throttled reply is sent before the pause, not after it
-//   3  2.3     request adds groupInstanceId
-//   4  2.4     flexible
-//   5  2.5     request adds protocolType, protocolName; response adds protocolType, protocolName
-//             (KIP-559)
+//   Version  Kafka   Change
+//   0        0.9.0   initial version
+//   1        0.11.0  response adds throttleTimeMs
+//   2        2.0     the broker responds before it throttles, instead of after
+//   3        2.3     request adds groupInstanceId
+//   4        2.4     first flexible version
+//   5        2.5     request adds protocolType, protocolName; response adds protocolType,
+//                    protocolName (KIP-559)
 import { api, array, bytes, int16, int32, string } from '../schema/index.ts'
 
 export const SyncGroup = api(14, 'SyncGroup', {

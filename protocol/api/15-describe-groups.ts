@@ -1,13 +1,14 @@
 // Describes classic groups and their members.
 //
-//   0  0.9.0   the first version
-//   1  0.11.0  response adds throttleTimeMs
-//   2  2.0     a throttled reply is sent before the pause, not after it
-//   3  2.3     request adds includeAuthorizedOperations; response adds authorizedOperations
-//   4  2.4     response adds groupInstanceId
-//   5  2.4     flexible
-//   6  4.0     response adds errorMessage; an unknown group is answered GROUP_ID_NOT_FOUND
-//             instead of a dead group (KIP-1043)
+//   Version  Kafka   Change
+//   0        0.9.0   initial version
+//   1        0.11.0  response adds throttleTimeMs
+//   2        2.0     the broker responds before it throttles, instead of after
+//   3        2.3     request adds includeAuthorizedOperations; response adds authorizedOperations
+//   4        2.4     response adds groupInstanceId
+//   5        2.4     first flexible version
+//   6        4.0     response adds errorMessage; an unknown group gets GROUP_ID_NOT_FOUND instead
+//                    of a dead group (KIP-1043)
 import { api, array, bool, bytes, int16, int32, string } from '../schema/index.ts'
 
 export const DescribeGroups = api(15, 'DescribeGroups', {

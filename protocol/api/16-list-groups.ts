@@ -1,11 +1,12 @@
 // Lists the groups that a broker coordinates.
 //
-//   0  0.9.0   the first version
-//   1  0.11.0  response adds throttleTimeMs
-//   2  2.0     a throttled reply is sent before the pause, not after it
-//   3  2.4     flexible
-//   4  2.6     request adds statesFilter; response adds groupState (KIP-518)
-//   5  3.8     request adds typesFilter; response adds groupType (KIP-848)
+//   Version  Kafka   Change
+//   0        0.9.0   initial version
+//   1        0.11.0  response adds throttleTimeMs
+//   2        2.0     the broker responds before it throttles, instead of after
+//   3        2.4     first flexible version
+//   4        2.6     request adds statesFilter; response adds groupState (KIP-518)
+//   5        3.8     request adds typesFilter; response adds groupType (KIP-848)
 import { api, array, int16, int32, string } from '../schema/index.ts'
 
 export const ListGroups = api(16, 'ListGroups', {

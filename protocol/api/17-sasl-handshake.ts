@@ -1,7 +1,8 @@
-// Chooses the SASL mechanism of a connection.
+// Selects the SASL mechanism of a connection.
 //
-//   0  0.10.0  the first version
-//   1  1.0     the tokens travel in SaslAuthenticate requests instead of bare frames
+//   Version  Kafka   Change
+//   0        0.10.0  initial version
+//   1        1.0     SASL tokens are sent in SaslAuthenticate requests instead of bare frames
 import { api, array, int16, string } from '../schema/index.ts'
 
 export const SaslHandshake = api(17, 'SaslHandshake', {

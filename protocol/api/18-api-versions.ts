@@ -1,15 +1,16 @@
-// Says which APIs, versions and features a broker has. The response header is always version 0, so
-// that any client can read it.
+// Lists the APIs, versions and features that a broker supports. The response header is always
+// version 0, so that any client can read it.
 //
-//   0  0.10.0  the first version
-//   1  0.11.0  response adds throttleTimeMs
-//   2  2.0     a throttled reply is sent before the pause, not after it
-//   3  2.4     flexible; request adds clientSoftwareName, clientSoftwareVersion; response adds
-//             supportedFeatures, finalizedFeaturesEpoch, finalizedFeatures, zkMigrationReady
-//             (KIP-511)
-//   4  3.9     a supported feature may start at level 0
-//   5  4.4     request adds clusterId, nodeId; a wrong cluster or node id is answered
-//             REBOOTSTRAP_REQUIRED (KIP-1242)
+//   Version  Kafka   Change
+//   0        0.10.0  initial version
+//   1        0.11.0  response adds throttleTimeMs
+//   2        2.0     the broker responds before it throttles, instead of after
+//   3        2.4     first flexible version; request adds clientSoftwareName,
+//                    clientSoftwareVersion; response adds supportedFeatures,
+//                    finalizedFeaturesEpoch, finalizedFeatures, zkMigrationReady (KIP-511)
+//   4        3.9     a supported feature may start at level 0
+//   5        4.4     request adds clusterId, nodeId; a wrong cluster or node id gets
+//                    REBOOTSTRAP_REQUIRED (KIP-1242)
 import { api, array, bool, int16, int32, int64, string } from '../schema/index.ts'
 
 export const ApiVersions = api(18, 'ApiVersions', {

@@ -1,12 +1,14 @@
 // Creates topics.
 //
-//   2  0.11.0  the oldest that Apache Kafka 4 accepts
-//   3  2.0     a throttled reply is sent before the pause, not after it
-//   4  2.4     -1 partitions or replicas mean the broker's default (KIP-464)
-//   5  2.4     flexible; response adds topicConfigErrorCode, numPartitions, replicationFactor,
-//             configs (KIP-525)
-//   6  2.7     THROTTLING_QUOTA_EXCEEDED may be answered (KIP-599)
-//   7  2.8     response adds topicId
+//   Version  Kafka   Change
+//   2        0.11.0  oldest version that Apache Kafka 4 supports
+//   3        2.0     the broker responds before it throttles, instead of after
+//   4        2.4     a partition count or replication factor of -1 means the broker's default
+//                    (KIP-464)
+//   5        2.4     first flexible version; response adds topicConfigErrorCode, numPartitions,
+//                    replicationFactor, configs (KIP-525)
+//   6        2.7     THROTTLING_QUOTA_EXCEEDED can be returned (KIP-599)
+//   7        2.8     response adds topicId
 import { api, array, bool, int16, int32, int8, string, uuid } from '../schema/index.ts'
 
 export const CreateTopics = api(19, 'CreateTopics', {

@@ -1,12 +1,14 @@
 // Deletes topics, by name or by id.
 //
-//   1  0.11.0  the oldest that Apache Kafka 4 accepts
-//   2  2.0     a throttled reply is sent before the pause, not after it
-//   3  2.1     TOPIC_DELETION_DISABLED may be answered
-//   4  2.4     flexible
-//   5  2.7     response adds errorMessage; THROTTLING_QUOTA_EXCEEDED may be answered (KIP-599)
-//   6  2.8     request adds topics; request drops topicNames; response allows null in name;
-//             response adds topicId
+//   Version  Kafka   Change
+//   1        0.11.0  oldest version that Apache Kafka 4 supports
+//   2        2.0     the broker responds before it throttles, instead of after
+//   3        2.1     TOPIC_DELETION_DISABLED can be returned
+//   4        2.4     first flexible version
+//   5        2.7     response adds errorMessage; THROTTLING_QUOTA_EXCEEDED can be returned
+//                    (KIP-599)
+//   6        2.8     request adds topics; request drops topicNames; response allows null in name;
+//                    response adds topicId
 import { api, array, int16, int32, string, uuid } from '../schema/index.ts'
 
 export const DeleteTopics = api(20, 'DeleteTopics', {

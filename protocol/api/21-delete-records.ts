@@ -1,8 +1,9 @@
-// Moves the start of partitions forward: the records before it are gone.
+// Deletes the records before a given offset by advancing the log start offset of each partition.
 //
-//   0  0.11.0  the first version
-//   1  2.0     a throttled reply is sent before the pause, not after it
-//   2  2.6     flexible
+//   Version  Kafka   Change
+//   0        0.11.0  initial version
+//   1        2.0     the broker responds before it throttles, instead of after
+//   2        2.6     first flexible version
 import { api, array, int16, int32, int64, string } from '../schema/index.ts'
 
 export const DeleteRecords = api(21, 'DeleteRecords', {

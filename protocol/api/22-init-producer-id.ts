@@ -1,13 +1,15 @@
-// Gives a producer its id and epoch; with a transactional id it fences the producer before it.
+// Gives a producer its id and epoch. With a transactional id, it also fences the previous producer
+// that used that id.
 //
-//   0  0.11.0  the first version
-//   1  2.0     a throttled reply is sent before the pause, not after it
-//   2  2.4     flexible
-//   3  2.5     request adds producerId, producerEpoch
-//   4  2.7     PRODUCER_FENCED may be answered
-//   5  3.8     TRANSACTION_ABORTABLE may be answered (KIP-890)
-//   6  none    request adds enable2Pc, keepPreparedTxn; response adds ongoingTxnProducerId,
-//             ongoingTxnProducerEpoch; two-phase commit; unstable (KIP-939)
+//   Version  Kafka   Change
+//   0        0.11.0  initial version
+//   1        2.0     the broker responds before it throttles, instead of after
+//   2        2.4     first flexible version
+//   3        2.5     request adds producerId, producerEpoch
+//   4        2.7     PRODUCER_FENCED can be returned
+//   5        3.8     TRANSACTION_ABORTABLE can be returned (KIP-890)
+//   6        none    request adds enable2Pc, keepPreparedTxn; response adds ongoingTxnProducerId,
+//                    ongoingTxnProducerEpoch; two-phase commit; unstable (KIP-939)
 import { api, bool, int16, int32, int64, string } from '../schema/index.ts'
 
 export const InitProducerId = api(22, 'InitProducerId', {

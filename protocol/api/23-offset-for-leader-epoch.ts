@@ -1,9 +1,10 @@
-// Finds where a leader epoch ends in a partition's log, to truncate after or to notice a lost
-// tail.
+// Finds the end offset of a leader epoch in a partition's log. Followers use it to truncate, and
+// consumers to detect truncation.
 //
-//   2  2.1     the oldest that Apache Kafka 4 accepts
-//   3  2.3     request adds replicaId
-//   4  2.8     flexible
+//   Version  Kafka   Change
+//   2        2.1     oldest version that Apache Kafka 4 supports
+//   3        2.3     request adds replicaId
+//   4        2.8     first flexible version
 import { api, array, int16, int32, int64, string } from '../schema/index.ts'
 
 export const OffsetForLeaderEpoch = api(23, 'OffsetForLeaderEpoch', {

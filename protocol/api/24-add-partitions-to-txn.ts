@@ -1,14 +1,15 @@
-// Adds partitions to a transaction. Up to version 3 for one transaction of a client, from version
-// 4 for many, sent by brokers.
+// Adds partitions to a transaction. Clients send versions up to 3, for one transaction. Brokers
+// send version 4 and later, which can batch several transactions.
 //
-//   0  0.11.0  the first version
-//   1  2.0     a throttled reply is sent before the pause, not after it
-//   2  2.7     PRODUCER_FENCED may be answered
-//   3  2.8     flexible
-//   4  3.6     request adds transactions; request drops v3AndBelowTransactionalId,
-//             v3AndBelowProducerId, v3AndBelowProducerEpoch, v3AndBelowTopics; response adds
-//             errorCode, resultsByTransaction; response drops resultsByTopicV3AndBelow
-//   5  3.8     TRANSACTION_ABORTABLE may be answered (KIP-890)
+//   Version  Kafka   Change
+//   0        0.11.0  initial version
+//   1        2.0     the broker responds before it throttles, instead of after
+//   2        2.7     PRODUCER_FENCED can be returned
+//   3        2.8     first flexible version
+//   4        3.6     request adds transactions; request drops v3AndBelowTransactionalId,
+//                    v3AndBelowProducerId, v3AndBelowProducerEpoch, v3AndBelowTopics; response adds
+//                    errorCode, resultsByTransaction; response drops resultsByTopicV3AndBelow
+//   5        3.8     TRANSACTION_ABORTABLE can be returned (KIP-890)
 import { api, array, bool, int16, int32, int64, string } from '../schema/index.ts'
 
 const addPartitionsToTxnTopic = { name: string, partitions: array(int32) }

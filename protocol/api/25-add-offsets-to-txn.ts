@@ -1,10 +1,11 @@
-// Adds a group's offsets partition to a transaction.
+// Adds a group's partition of __consumer_offsets to a transaction.
 //
-//   0  0.11.0  the first version
-//   1  2.0     a throttled reply is sent before the pause, not after it
-//   2  2.7     PRODUCER_FENCED may be answered
-//   3  2.8     flexible
-//   4  3.8     TRANSACTION_ABORTABLE may be answered (KIP-890)
+//   Version  Kafka   Change
+//   0        0.11.0  initial version
+//   1        2.0     the broker responds before it throttles, instead of after
+//   2        2.7     PRODUCER_FENCED can be returned
+//   3        2.8     first flexible version
+//   4        3.8     TRANSACTION_ABORTABLE can be returned (KIP-890)
 import { api, int16, int32, int64, string } from '../schema/index.ts'
 
 export const AddOffsetsToTxn = api(25, 'AddOffsetsToTxn', {

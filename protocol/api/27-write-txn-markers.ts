@@ -1,8 +1,8 @@
-// Writes the commit or abort markers of transactions into partitions; sent by transaction
-// coordinators.
+// Writes commit or abort markers to partitions. Transaction coordinators send this request.
 //
-//   1  2.8     the oldest that Apache Kafka 4 accepts
-//   2  4.2     request adds transactionVersion (KIP-1228)
+//   Version  Kafka   Change
+//   1        2.8     oldest version that Apache Kafka 4 supports
+//   2        4.2     request adds transactionVersion (KIP-1228)
 import { api, array, bool, int16, int32, int64, int8, string } from '../schema/index.ts'
 
 export const WriteTxnMarkers = api(27, 'WriteTxnMarkers', {

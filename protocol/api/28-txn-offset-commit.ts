@@ -1,14 +1,16 @@
-// Commits the offsets of a group as a part of a transaction.
+// Commits the offsets of a group as part of a transaction.
 //
-//   0  0.11.0  the first version
-//   1  2.0     a throttled reply is sent before the pause, not after it
-//   2  2.1     request adds committedLeaderEpoch
-//   3  2.5     flexible; request adds generationIdOrMemberEpoch, memberId, groupInstanceId
-//   4  3.8     TRANSACTION_ABORTABLE may be answered (KIP-890)
-//   5  4.0     inside a transaction it also adds the offsets partition, with transaction.version
-//             2 (KIP-890)
-//   6  4.4     request drops name; request adds topicId; response drops name; response adds
-//             topicId (KIP-1319)
+//   Version  Kafka   Change
+//   0        0.11.0  initial version
+//   1        2.0     the broker responds before it throttles, instead of after
+//   2        2.1     request adds committedLeaderEpoch
+//   3        2.5     first flexible version; request adds generationIdOrMemberEpoch, memberId,
+//                    groupInstanceId
+//   4        3.8     TRANSACTION_ABORTABLE can be returned (KIP-890)
+//   5        4.0     with transaction.version 2, also adds the offsets partition to the transaction
+//                    (KIP-890)
+//   6        4.4     request drops name; request adds topicId; response drops name; response adds
+//                    topicId (KIP-1319)
 import { api, array, int16, int32, int64, string, uuid } from '../schema/index.ts'
 
 export const TxnOffsetCommit = api(28, 'TxnOffsetCommit', {

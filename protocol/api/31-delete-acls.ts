@@ -1,8 +1,9 @@
-// Deletes the ACLs that match filters and says which they were.
+// Deletes the ACLs that match the given filters and returns them.
 //
-//   1  2.0     the oldest that Apache Kafka 4 accepts
-//   2  2.5     flexible
-//   3  3.3     resource type USER
+//   Version  Kafka   Change
+//   1        2.0     oldest version that Apache Kafka 4 supports
+//   2        2.5     first flexible version
+//   3        3.3     resource type USER
 import { api, array, int16, int32, int8, string } from '../schema/index.ts'
 
 export const DeleteAcls = api(31, 'DeleteAcls', {

@@ -1,10 +1,11 @@
-// Describes the configuration of topics, brokers, groups and client metrics, with synonyms and
-// documentation where asked.
+// Describes the configuration of topics, brokers, groups and client metrics subscriptions,
+// optionally with synonyms and documentation.
 //
-//   1  1.1     the oldest that Apache Kafka 4 accepts
-//   2  2.0     a throttled reply is sent before the pause, not after it
-//   3  2.6     request adds includeDocumentation; response adds configType, documentation
-//   4  2.8     flexible
+//   Version  Kafka   Change
+//   1        1.1     oldest version that Apache Kafka 4 supports
+//   2        2.0     the broker responds before it throttles, instead of after
+//   3        2.6     request adds includeDocumentation; response adds configType, documentation
+//   4        2.8     first flexible version
 import { api, array, bool, int16, int32, int8, string } from '../schema/index.ts'
 
 export const DescribeConfigs = api(32, 'DescribeConfigs', {

@@ -1,9 +1,10 @@
-// Sets the whole configuration of resources; what is not named goes back to its default.
-// IncrementalAlterConfigs is the better way.
+// Replaces the entire configuration of resources, so omitted keys revert to their defaults. Prefer
+// IncrementalAlterConfigs.
 //
-//   0  0.11.0  the first version
-//   1  2.0     a throttled reply is sent before the pause, not after it
-//   2  2.8     flexible
+//   Version  Kafka   Change
+//   0        0.11.0  initial version
+//   1        2.0     the broker responds before it throttles, instead of after
+//   2        2.8     first flexible version
 import { api, array, bool, int16, int32, int8, string } from '../schema/index.ts'
 
 export const AlterConfigs = api(33, 'AlterConfigs', {

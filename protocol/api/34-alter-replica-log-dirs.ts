@@ -1,7 +1,8 @@
 // Moves replicas of a broker to other log directories.
 //
-//   1  2.0     the oldest that Apache Kafka 4 accepts
-//   2  2.8     flexible
+//   Version  Kafka   Change
+//   1        2.0     oldest version that Apache Kafka 4 supports
+//   2        2.8     first flexible version
 import { api, array, int16, int32, string } from '../schema/index.ts'
 
 export const AlterReplicaLogDirs = api(34, 'AlterReplicaLogDirs', {

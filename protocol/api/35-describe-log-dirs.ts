@@ -1,10 +1,11 @@
 // Describes the log directories of a broker and the sizes of the replicas in them.
 //
-//   1  2.0     the oldest that Apache Kafka 4 accepts
-//   2  2.6     flexible
-//   3  3.2     response adds errorCode
-//   4  3.3     response adds totalBytes, usableBytes
-//   5  4.3     response adds isCordoned
+//   Version  Kafka   Change
+//   1        2.0     oldest version that Apache Kafka 4 supports
+//   2        2.6     first flexible version
+//   3        3.2     response adds errorCode
+//   4        3.3     response adds totalBytes, usableBytes
+//   5        4.3     response adds isCordoned
 import { api, array, bool, int16, int32, int64, message, string } from '../schema/index.ts'
 
 const VERSIONS = { versions: '1-5', flexible: '2+' } as const
@@ -16,7 +17,10 @@ const partition = {
   isFutureKey: bool,
 }
 
-/** One partition of the response by itself: there are thousands, encoded a few in a turn. */
+/**
+ * One partition of the response as a separate message, so that thousands of them can be encoded a
+ * few per event loop tick.
+ */
 export const LogDirPartition = message('DescribeLogDirsPartition', {
   ...VERSIONS,
   fields: partition,

@@ -1,8 +1,9 @@
 // Carries the tokens of a SASL exchange, after SaslHandshake version 1.
 //
-//   0  1.0     the first version
-//   1  2.2     response adds sessionLifetimeMs
-//   2  2.5     flexible
+//   Version  Kafka   Change
+//   0        1.0     initial version
+//   1        2.2     response adds sessionLifetimeMs
+//   2        2.5     first flexible version
 import { api, bytes, int16, int64, string } from '../schema/index.ts'
 
 export const SaslAuthenticate = api(36, 'SaslAuthenticate', {

@@ -1,9 +1,10 @@
 // Adds partitions to topics.
 //
-//   0  1.0     the first version
-//   1  2.0     a throttled reply is sent before the pause, not after it
-//   2  2.5     flexible
-//   3  2.7     THROTTLING_QUOTA_EXCEEDED may be answered (KIP-599)
+//   Version  Kafka   Change
+//   0        1.0     initial version
+//   1        2.0     the broker responds before it throttles, instead of after
+//   2        2.5     first flexible version
+//   3        2.7     THROTTLING_QUOTA_EXCEEDED can be returned (KIP-599)
 import { api, array, bool, int16, int32, string } from '../schema/index.ts'
 
 export const CreatePartitions = api(37, 'CreatePartitions', {

@@ -1,9 +1,10 @@
 // Creates a delegation token.
 //
-//   1  2.0     the oldest that Apache Kafka 4 accepts
-//   2  2.4     flexible
-//   3  3.3     request adds ownerPrincipalType, ownerPrincipalName; response adds
-//             tokenRequesterPrincipalType, tokenRequesterPrincipalName
+//   Version  Kafka   Change
+//   1        2.0     oldest version that Apache Kafka 4 supports
+//   2        2.4     first flexible version
+//   3        3.3     request adds ownerPrincipalType, ownerPrincipalName; response adds
+//                    tokenRequesterPrincipalType, tokenRequesterPrincipalName
 import { api, array, bytes, int16, int32, int64, string } from '../schema/index.ts'
 
 export const CreateDelegationToken = api(38, 'CreateDelegationToken', {

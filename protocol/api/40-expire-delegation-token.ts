@@ -1,7 +1,8 @@
-// Sets the end of a delegation token's life.
+// Changes the expiry time of a delegation token.
 //
-//   1  2.0     the oldest that Apache Kafka 4 accepts
-//   2  2.5     flexible
+//   Version  Kafka   Change
+//   1        2.0     oldest version that Apache Kafka 4 supports
+//   2        2.5     first flexible version
 import { api, bytes, int16, int32, int64 } from '../schema/index.ts'
 
 export const ExpireDelegationToken = api(40, 'ExpireDelegationToken', {

@@ -1,8 +1,9 @@
-// Describes the delegation tokens of some owners.
+// Describes the delegation tokens of the given owners.
 //
-//   1  2.0     the oldest that Apache Kafka 4 accepts
-//   2  2.5     flexible
-//   3  3.3     response adds tokenRequesterPrincipalType, tokenRequesterPrincipalName
+//   Version  Kafka   Change
+//   1        2.0     oldest version that Apache Kafka 4 supports
+//   2        2.5     first flexible version
+//   3        3.3     response adds tokenRequesterPrincipalType, tokenRequesterPrincipalName
 import { api, array, bytes, int16, int32, int64, string } from '../schema/index.ts'
 
 export const DescribeDelegationToken = api(41, 'DescribeDelegationToken', {

@@ -1,9 +1,10 @@
 // Deletes groups that have no members.
 //
-//   0  1.1     the first version
-//   1  2.0     a throttled reply is sent before the pause, not after it
-//   2  2.4     flexible
-//   3  4.4     response adds errorMessage
+//   Version  Kafka   Change
+//   0        1.1     initial version
+//   1        2.0     the broker responds before it throttles, instead of after
+//   2        2.4     first flexible version
+//   3        4.4     response adds errorMessage
 import { api, array, int16, int32, string } from '../schema/index.ts'
 
 export const DeleteGroups = api(42, 'DeleteGroups', {

@@ -1,8 +1,10 @@
-// Elects leaders: the preferred replica, or any that lives where no insync one does.
+// Triggers a preferred or unclean leader election. An unclean election picks any live replica if no
+// in-sync replica is available.
 //
-//   0  2.2     the first version
-//   1  2.4     request adds electionType; response adds errorCode (KIP-460)
-//   2  2.4     flexible
+//   Version  Kafka   Change
+//   0        2.2     initial version
+//   1        2.4     request adds electionType; response adds errorCode (KIP-460)
+//   2        2.4     first flexible version
 import { api, array, int16, int32, int8, string } from '../schema/index.ts'
 
 export const ElectLeaders = api(43, 'ElectLeaders', {

@@ -1,7 +1,8 @@
-// Sets, deletes, appends to or subtracts from single configuration keys of resources.
+// Sets, deletes, appends to or subtracts from individual configuration keys of resources.
 //
-//   0  2.3     the first version
-//   1  2.4     flexible
+//   Version  Kafka   Change
+//   0        2.3     initial version
+//   1        2.4     first flexible version
 import { api, array, bool, int16, int32, int8, string } from '../schema/index.ts'
 
 export const IncrementalAlterConfigs = api(44, 'IncrementalAlterConfigs', {

@@ -1,8 +1,9 @@
 // Starts or cancels reassignments of partitions to brokers.
 //
-//   0  2.4     the first version
-//   1  4.1     request adds allowReplicationFactorChange; response adds
-//             allowReplicationFactorChange
+//   Version  Kafka   Change
+//   0        2.4     initial version
+//   1        4.1     request adds allowReplicationFactorChange; response adds
+//                    allowReplicationFactorChange
 import { api, array, bool, int16, int32, string } from '../schema/index.ts'
 
 export const AlterPartitionReassignments = api(45, 'AlterPartitionReassignments', {

@@ -1,6 +1,7 @@
 // Lists the reassignments in progress.
 //
-//   0  2.4     the first version
+//   Version  Kafka   Change
+//   0        2.4     initial version
 import { api, array, int16, int32, string } from '../schema/index.ts'
 
 export const ListPartitionReassignments = api(46, 'ListPartitionReassignments', {

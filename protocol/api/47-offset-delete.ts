@@ -1,6 +1,7 @@
 // Deletes committed offsets of a group.
 //
-//   0  2.4     the first version
+//   Version  Kafka   Change
+//   0        2.4     initial version
 import { api, array, int16, int32, string } from '../schema/index.ts'
 
 export const OffsetDelete = api(47, 'OffsetDelete', {

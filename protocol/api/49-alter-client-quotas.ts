@@ -1,7 +1,8 @@
 // Sets and removes quotas of clients.
 //
-//   0  2.6     the first version
-//   1  2.8     flexible
+//   Version  Kafka   Change
+//   0        2.6     initial version
+//   1        2.8     first flexible version
 import { api, array, bool, float64, int16, int32, string } from '../schema/index.ts'
 
 export const AlterClientQuotas = api(49, 'AlterClientQuotas', {

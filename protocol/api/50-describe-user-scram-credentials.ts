@@ -1,6 +1,7 @@
 // Describes the SCRAM credentials of users, without secrets.
 //
-//   0  2.7     the first version
+//   Version  Kafka   Change
+//   0        2.7     initial version
 import { api, array, int16, int32, int8, string } from '../schema/index.ts'
 
 export const DescribeUserScramCredentials = api(50, 'DescribeUserScramCredentials', {

@@ -1,6 +1,7 @@
 // Sets and deletes SCRAM credentials of users.
 //
-//   0  2.7     the first version
+//   Version  Kafka   Change
+//   0        2.7     initial version
 import { api, array, bytes, int16, int32, int8, string } from '../schema/index.ts'
 
 export const AlterUserScramCredentials = api(51, 'AlterUserScramCredentials', {

@@ -1,9 +1,10 @@
-// Asks a voter of the metadata quorum for its vote, or for its opinion of a vote (pre-vote).
+// Requests a vote or a pre-vote from a voter of the metadata quorum.
 //
-//   0  2.8     the first version
-//   1  3.9     request adds voterId, replicaDirectoryId, voterDirectoryId; response adds
-//             nodeEndpoints (KIP-853)
-//   2  4.0     request adds preVote
+//   Version  Kafka   Change
+//   0        2.8     initial version
+//   1        3.9     request adds voterId, replicaDirectoryId, voterDirectoryId; response adds
+//                    nodeEndpoints (KIP-853)
+//   2        4.0     request adds preVote
 import { api, array, bool, int16, int32, int64, string, uint16, uuid } from '../schema/index.ts'
 
 export const Vote = api(52, 'Vote', {

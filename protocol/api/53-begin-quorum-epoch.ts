@@ -1,8 +1,9 @@
-// A new leader of the metadata quorum tells the voters so.
+// Announces a new leader of the metadata quorum to the voters.
 //
-//   0  2.8     the first version
-//   1  3.9     flexible; request adds voterId, voterDirectoryId, leaderEndpoints; response adds
-//             nodeEndpoints (KIP-853)
+//   Version  Kafka   Change
+//   0        2.8     initial version
+//   1        3.9     first flexible version; request adds voterId, voterDirectoryId,
+//                    leaderEndpoints; response adds nodeEndpoints (KIP-853)
 import { api, array, int16, int32, string, uint16, uuid } from '../schema/index.ts'
 
 export const BeginQuorumEpoch = api(53, 'BeginQuorumEpoch', {

@@ -1,8 +1,9 @@
-// A leader of the metadata quorum gives up and names who should follow.
+// Announces that the leader of the metadata quorum resigns, and lists its preferred successors.
 //
-//   0  2.8     the first version
-//   1  3.9     flexible; request drops preferredSuccessors; request adds preferredCandidates,
-//             leaderEndpoints; response adds nodeEndpoints (KIP-853)
+//   Version  Kafka   Change
+//   0        2.8     initial version
+//   1        3.9     first flexible version; request drops preferredSuccessors; request adds
+//                    preferredCandidates, leaderEndpoints; response adds nodeEndpoints (KIP-853)
 import { api, array, int16, int32, string, uint16, uuid } from '../schema/index.ts'
 
 export const EndQuorumEpoch = api(54, 'EndQuorumEpoch', {

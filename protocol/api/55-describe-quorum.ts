@@ -1,8 +1,10 @@
-// Describes the metadata quorum: leader, epoch, voters, observers and how far each is.
+// Describes the metadata quorum: its leader, epoch, voters and observers, with their replication
+// progress.
 //
-//   0  2.8     the first version
-//   1  3.3     response adds lastFetchTimestamp, lastCaughtUpTimestamp (KIP-836)
-//   2  3.9     response adds errorMessage, replicaDirectoryId, nodes (KIP-853)
+//   Version  Kafka   Change
+//   0        2.8     initial version
+//   1        3.3     response adds lastFetchTimestamp, lastCaughtUpTimestamp (KIP-836)
+//   2        3.9     response adds errorMessage, replicaDirectoryId, nodes (KIP-853)
 import { api, array, int16, int32, int64, string, uint16, uuid } from '../schema/index.ts'
 
 const replicaState = {

@@ -1,7 +1,9 @@
-// A partition leader asks the controller to change the insync replicas.
+// Asks the controller to change a partition's in-sync replicas (ISR). Partition leaders send this
+// request.
 //
-//   2  3.3     the oldest that Apache Kafka 4 accepts
-//   3  3.5     request drops newIsr; request adds newIsrWithEpochs (KIP-903)
+//   Version  Kafka   Change
+//   2        3.3     oldest version that Apache Kafka 4 supports
+//   3        3.5     request drops newIsr; request adds newIsrWithEpochs (KIP-903)
 import { api, array, int16, int32, int64, int8, uuid } from '../schema/index.ts'
 
 export const AlterPartition = api(56, 'AlterPartition', {

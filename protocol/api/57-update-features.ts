@@ -1,8 +1,9 @@
 // Raises or lowers finalized feature levels.
 //
-//   0  2.7     the first version
-//   1  3.3     request drops allowDowngrade; request adds upgradeType, validateOnly
-//   2  4.0     response drops results
+//   Version  Kafka   Change
+//   0        2.7     initial version
+//   1        3.3     request drops allowDowngrade; request adds upgradeType, validateOnly
+//   2        4.0     response drops results
 import { api, array, bool, int16, int32, int8, string } from '../schema/index.ts'
 
 export const UpdateFeatures = api(57, 'UpdateFeatures', {

@@ -1,6 +1,8 @@
-// Carries a client's request from a broker to the controller, with the principal it came from.
+// Forwards a client's request from a broker to the controller, together with the client's
+// principal.
 //
-//   0  2.8     the first version
+//   Version  Kafka   Change
+//   0        2.8     initial version
 import { api, bytes, int16 } from '../schema/index.ts'
 
 export const Envelope = api(58, 'Envelope', {

@@ -1,7 +1,8 @@
 // Reads a part of a snapshot of the metadata log.
 //
-//   0  2.8     the first version
-//   1  3.9     request adds replicaDirectoryId; response adds nodeEndpoints (KIP-853)
+//   Version  Kafka   Change
+//   0        2.8     initial version
+//   1        3.9     request adds replicaDirectoryId; response adds nodeEndpoints (KIP-853)
 import {
   api,
   array,

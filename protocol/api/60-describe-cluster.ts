@@ -1,8 +1,9 @@
 // Describes the cluster: its id, controller, brokers or controllers.
 //
-//   0  2.8     the first version
-//   1  3.7     request adds endpointType; response adds endpointType (KIP-919)
-//   2  4.0     request adds includeFencedBrokers; response adds isFenced (KIP-1073)
+//   Version  Kafka   Change
+//   0        2.8     initial version
+//   1        3.7     request adds endpointType; response adds endpointType (KIP-919)
+//   2        4.0     request adds includeFencedBrokers; response adds isFenced (KIP-1073)
 import { api, array, bool, int16, int32, int8, string } from '../schema/index.ts'
 
 export const DescribeCluster = api(60, 'DescribeCluster', {

@@ -1,6 +1,7 @@
-// Describes the producers that partitions know.
+// Describes the active producers of partitions.
 //
-//   0  2.8     the first version
+//   Version  Kafka   Change
+//   0        2.8     initial version
 import { api, array, int16, int32, int64, string } from '../schema/index.ts'
 
 export const DescribeProducers = api(61, 'DescribeProducers', {

@@ -1,8 +1,10 @@
-// Keeps a broker's registration alive; asks to be unfenced, fenced or to shut down.
+// Keeps a broker's registration alive. The broker also uses it to request unfencing, fencing or
+// controlled shutdown.
 //
-//   0  2.8     the first version
-//   1  3.7     request adds offlineLogDirs
-//   2  4.3     request adds cordonedLogDirs
+//   Version  Kafka   Change
+//   0        2.8     initial version
+//   1        3.7     request adds offlineLogDirs
+//   2        4.3     request adds cordonedLogDirs
 import { api, array, bool, int16, int32, int64, uuid } from '../schema/index.ts'
 
 export const BrokerHeartbeat = api(63, 'BrokerHeartbeat', {

@@ -1,6 +1,7 @@
 // Removes a broker's registration.
 //
-//   0  2.8     the first version
+//   Version  Kafka   Change
+//   0        2.8     initial version
 import { api, int16, int32, string } from '../schema/index.ts'
 
 export const UnregisterBroker = api(64, 'UnregisterBroker', {

@@ -1,6 +1,7 @@
 // Describes transactions.
 //
-//   0  3.0     the first version
+//   Version  Kafka   Change
+//   0        3.0     initial version
 import { api, array, int16, int32, int64, string } from '../schema/index.ts'
 
 export const DescribeTransactions = api(65, 'DescribeTransactions', {

@@ -1,8 +1,9 @@
 // Lists the transactions that a broker coordinates.
 //
-//   0  3.0     the first version
-//   1  3.8     request adds durationFilter (KIP-1152, KIP-994)
-//   2  4.1     request adds transactionalIdPattern (KIP-1152)
+//   Version  Kafka   Change
+//   0        3.0     initial version
+//   1        3.8     request adds durationFilter (KIP-1152, KIP-994)
+//   2        4.1     request adds transactionalIdPattern (KIP-1152)
 import { api, array, int16, int32, int64, string } from '../schema/index.ts'
 
 export const ListTransactions = api(66, 'ListTransactions', {

@@ -1,6 +1,7 @@
 // Gives a broker a block of producer ids.
 //
-//   0  3.0     the first version
+//   Version  Kafka   Change
+//   0        3.0     initial version
 import { api, int16, int32, int64 } from '../schema/index.ts'
 
 export const AllocateProducerIds = api(67, 'AllocateProducerIds', {

@@ -1,7 +1,9 @@
-// Heartbeat of the consumer group protocol: joins, reports, receives the assignment, leaves.
+// The heartbeat of the consumer protocol (KIP-848). A member uses it to join, report its
+// partitions, receive its assignment and leave.
 //
-//   0  3.7     the first version
-//   1  4.0     request adds subscribedTopicRegex (KIP-1082, KIP-848)
+//   Version  Kafka   Change
+//   0        3.7     initial version
+//   1        4.0     request adds subscribedTopicRegex (KIP-1082, KIP-848)
 import { api, array, int16, int32, string, struct, uuid } from '../schema/index.ts'
 
 const topicPartitions = { topicId: uuid, partitions: array(int32) }

@@ -1,7 +1,8 @@
-// Describes groups of the consumer protocol.
+// Describes groups that use the consumer protocol (KIP-848).
 //
-//   0  3.8     the first version
-//   1  4.0     response adds memberType (KIP-1099)
+//   Version  Kafka   Change
+//   0        3.8     initial version
+//   1        4.0     response adds memberType (KIP-1099)
 import { api, array, bool, int16, int32, int8, string, struct, uuid } from '../schema/index.ts'
 
 const topicPartitions = { topicId: uuid, topicName: string, partitions: array(int32) }

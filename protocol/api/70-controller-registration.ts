@@ -1,6 +1,7 @@
 // Registers a controller: incarnation, listeners, features.
 //
-//   0  3.7     the first version
+//   Version  Kafka   Change
+//   0        3.7     initial version
 import { api, array, bool, int16, int32, string, uint16, uuid } from '../schema/index.ts'
 
 export const ControllerRegistration = api(70, 'ControllerRegistration', {

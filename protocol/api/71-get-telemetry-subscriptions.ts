@@ -1,6 +1,7 @@
 // Tells a client which metrics it should push.
 //
-//   0  3.7     the first version
+//   Version  Kafka   Change
+//   0        3.7     initial version
 import { api, array, bool, int16, int32, int8, string, uuid } from '../schema/index.ts'
 
 export const GetTelemetrySubscriptions = api(71, 'GetTelemetrySubscriptions', {

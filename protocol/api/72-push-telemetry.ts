@@ -1,6 +1,7 @@
-// Takes the metrics of a client.
+// Sends a client's metrics to the broker.
 //
-//   0  3.7     the first version
+//   Version  Kafka   Change
+//   0        3.7     initial version
 import { api, bool, bytes, int16, int32, int8, uuid } from '../schema/index.ts'
 
 export const PushTelemetry = api(72, 'PushTelemetry', {

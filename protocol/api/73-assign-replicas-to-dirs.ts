@@ -1,6 +1,7 @@
-// Tells the controller in which log directories a broker's replicas are.
+// Tells the controller which log directory holds each of a broker's replicas.
 //
-//   0  3.7     the first version
+//   Version  Kafka   Change
+//   0        3.7     initial version
 import { api, array, int16, int32, int64, uuid } from '../schema/index.ts'
 
 export const AssignReplicasToDirs = api(73, 'AssignReplicasToDirs', {

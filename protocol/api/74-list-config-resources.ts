@@ -1,7 +1,8 @@
 // Lists the resources that have a configuration.
 //
-//   0  3.7     the first version
-//   1  4.1     request adds resourceTypes; response adds resourceType (KIP-1142)
+//   Version  Kafka   Change
+//   0        3.7     initial version
+//   1        4.1     request adds resourceTypes; response adds resourceType (KIP-1142)
 import { api, array, int16, int32, int8, string } from '../schema/index.ts'
 
 export const ListConfigResources = api(74, 'ListConfigResources', {

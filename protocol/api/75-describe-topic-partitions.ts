@@ -1,6 +1,7 @@
 // Describes the partitions of topics, in pages.
 //
-//   0  3.8     the first version
+//   Version  Kafka   Change
+//   0        3.8     initial version
 import { api, array, bool, int16, int32, string, struct, uuid } from '../schema/index.ts'
 
 export const DescribeTopicPartitions = api(75, 'DescribeTopicPartitions', {

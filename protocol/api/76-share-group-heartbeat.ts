@@ -1,6 +1,7 @@
-// Heartbeat of a share group: joins, receives the assignment, leaves.
+// The heartbeat of a share group. A member uses it to join, receive its assignment and leave.
 //
-//   1  4.1     the oldest that Apache Kafka 4 accepts
+//   Version  Kafka   Change
+//   1        4.1     oldest version that Apache Kafka 4 supports
 import { api, array, int16, int32, string, struct, uuid } from '../schema/index.ts'
 
 const topicPartitions = { topicId: uuid, partitions: array(int32) }

@@ -1,6 +1,7 @@
 // Describes share groups.
 //
-//   1  4.1     the oldest that Apache Kafka 4 accepts
+//   Version  Kafka   Change
+//   1        4.1     oldest version that Apache Kafka 4 supports
 import { api, array, bool, int16, int32, string, struct, uuid } from '../schema/index.ts'
 
 const topicPartitions = { topicId: uuid, topicName: string, partitions: array(int32) }

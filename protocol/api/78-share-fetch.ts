@@ -1,7 +1,8 @@
-// Acquires records for a member of a share group, and acknowledges earlier ones on the way.
+// Acquires records for a member of a share group. The same request can acknowledge earlier records.
 //
-//   1  4.1     the oldest that Apache Kafka 4 accepts
-//   2  4.2     request adds shareAcquireMode, isRenewAck (KIP-1206, KIP-1222)
+//   Version  Kafka   Change
+//   1        4.1     oldest version that Apache Kafka 4 supports
+//   2        4.2     request adds shareAcquireMode, isRenewAck (KIP-1206, KIP-1222)
 import {
   api,
   array,

@@ -1,7 +1,8 @@
 // Acknowledges records of a share group.
 //
-//   1  4.1     the oldest that Apache Kafka 4 accepts
-//   2  4.2     request adds isRenewAck; response adds acquisitionLockTimeoutMs (KIP-1222)
+//   Version  Kafka   Change
+//   1        4.1     oldest version that Apache Kafka 4 supports
+//   2        4.2     request adds isRenewAck; response adds acquisitionLockTimeoutMs (KIP-1222)
 import {
   api,
   array,

@@ -1,7 +1,8 @@
 // Adds a voter to the metadata quorum.
 //
-//   0  3.9     the first version
-//   1  4.2     request adds ackWhenCommitted
+//   Version  Kafka   Change
+//   0        3.9     initial version
+//   1        4.2     request adds ackWhenCommitted
 import { api, array, bool, int16, int32, string, uint16, uuid } from '../schema/index.ts'
 
 export const AddRaftVoter = api(80, 'AddRaftVoter', {

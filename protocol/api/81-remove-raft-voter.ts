@@ -1,6 +1,7 @@
 // Removes a voter from the metadata quorum.
 //
-//   0  3.9     the first version
+//   Version  Kafka   Change
+//   0        3.9     initial version
 import { api, int16, int32, string, uuid } from '../schema/index.ts'
 
 export const RemoveRaftVoter = api(81, 'RemoveRaftVoter', {

@@ -1,6 +1,8 @@
-// A voter of the metadata quorum updates its endpoints and supported versions.
+// Updates the endpoints and supported versions of a voter in the metadata quorum. The voter itself
+// sends this request.
 //
-//   0  3.9     the first version
+//   Version  Kafka   Change
+//   0        3.9     initial version
 import { api, array, int16, int32, string, struct, uint16, uuid } from '../schema/index.ts'
 
 export const UpdateRaftVoter = api(82, 'UpdateRaftVoter', {

@@ -1,6 +1,7 @@
 // Creates the persistent state of share-group partitions.
 //
-//   0  4.1     the first version
+//   Version  Kafka   Change
+//   0        4.1     initial version
 import { api, array, int16, int32, int64, string, uuid } from '../schema/index.ts'
 
 export const InitializeShareGroupState = api(83, 'InitializeShareGroupState', {

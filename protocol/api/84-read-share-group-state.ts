@@ -1,6 +1,7 @@
 // Reads the persistent state of share-group partitions.
 //
-//   0  4.1     the first version
+//   Version  Kafka   Change
+//   0        4.1     initial version
 import { api, array, int16, int32, int64, int8, string, uuid } from '../schema/index.ts'
 
 export const ReadShareGroupState = api(84, 'ReadShareGroupState', {

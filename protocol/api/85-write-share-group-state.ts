@@ -1,7 +1,8 @@
 // Writes the persistent state of share-group partitions.
 //
-//   0  4.1     the first version
-//   1  4.2     request adds deliveryCompleteCount (KIP-1226)
+//   Version  Kafka   Change
+//   0        4.1     initial version
+//   1        4.2     request adds deliveryCompleteCount (KIP-1226)
 import { api, array, int16, int32, int64, int8, string, uuid } from '../schema/index.ts'
 
 export const WriteShareGroupState = api(85, 'WriteShareGroupState', {

@@ -1,6 +1,7 @@
 // Deletes the persistent state of share-group partitions.
 //
-//   0  4.1     the first version
+//   Version  Kafka   Change
+//   0        4.1     initial version
 import { api, array, int16, int32, string, uuid } from '../schema/index.ts'
 
 export const DeleteShareGroupState = api(86, 'DeleteShareGroupState', {

@@ -1,7 +1,8 @@
-// Reads the persistent state of share-group partitions without its batches.
+// Reads the persistent state of share-group partitions, without the state batches.
 //
-//   0  4.1     the first version
-//   1  4.2     response adds deliveryCompleteCount (KIP-1226)
+//   Version  Kafka   Change
+//   0        4.1     initial version
+//   1        4.2     response adds deliveryCompleteCount (KIP-1226)
 import { api, array, int16, int32, int64, string, uuid } from '../schema/index.ts'
 
 export const ReadShareGroupStateSummary = api(87, 'ReadShareGroupStateSummary', {

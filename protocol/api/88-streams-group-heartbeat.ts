@@ -1,9 +1,11 @@
-// Heartbeat of a streams group: joins with a topology, reports tasks, receives tasks, leaves.
+// The heartbeat of a streams group. A member uses it to join with its topology, report and receive
+// tasks, and leave.
 //
-//   0  4.2     the first version
-//   1  4.4     response drops acceptableRecoveryLagLegacy; response adds acceptableRecoveryLag,
-//             topologyDescriptionRequired; status 6 MISSING_CLIENT_TAGS may be answered
-//             (KIP-1331)
+//   Version  Kafka   Change
+//   0        4.2     initial version
+//   1        4.4     response drops acceptableRecoveryLagLegacy; response adds
+//                    acceptableRecoveryLag, topologyDescriptionRequired; status 6
+//                    MISSING_CLIENT_TAGS can be returned (KIP-1331)
 import {
   api,
   array,

@@ -1,8 +1,9 @@
 // Describes streams groups, their topology and members.
 //
-//   0  4.2     the first version
-//   1  4.4     request adds includeTopologyDescription; response adds topologyDescription,
-//             topologyDescriptionStatus, assignorName (KIP-1331, KIP-1357)
+//   Version  Kafka   Change
+//   0        4.2     initial version
+//   1        4.4     request adds includeTopologyDescription; response adds topologyDescription,
+//                    topologyDescriptionStatus, assignorName (KIP-1331, KIP-1357)
 import {
   api,
   array,

@@ -1,7 +1,8 @@
 // Describes the start offsets of share groups.
 //
-//   0  4.1     the first version
-//   1  4.2     response adds lag (KIP-1226)
+//   Version  Kafka   Change
+//   0        4.1     initial version
+//   1        4.2     response adds lag (KIP-1226)
 import { api, array, int16, int32, int64, string, uuid } from '../schema/index.ts'
 
 export const DescribeShareGroupOffsets = api(90, 'DescribeShareGroupOffsets', {

@@ -1,6 +1,7 @@
-// Sets the start offsets of a share group without members.
+// Sets the start offsets of a share group that has no members.
 //
-//   0  4.1     the first version
+//   Version  Kafka   Change
+//   0        4.1     initial version
 import { api, array, int16, int32, int64, string, uuid } from '../schema/index.ts'
 
 export const AlterShareGroupOffsets = api(91, 'AlterShareGroupOffsets', {

@@ -1,6 +1,7 @@
-// Deletes the start offsets of a share group without members.
+// Deletes the start offsets of a share group that has no members.
 //
-//   0  4.1     the first version
+//   Version  Kafka   Change
+//   0        4.1     initial version
 import { api, array, int16, int32, string, uuid } from '../schema/index.ts'
 
 export const DeleteShareGroupOffsets = api(92, 'DeleteShareGroupOffsets', {

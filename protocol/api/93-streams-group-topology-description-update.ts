@@ -1,6 +1,7 @@
 // Stores the description of a streams group's topology.
 //
-//   0  4.4     the first version
+//   Version  Kafka   Change
+//   0        4.4     initial version
 import { api, array, int16, int32, int8, string, struct } from '../schema/index.ts'
 
 const topologyDescriptionNode = {

@@ -1,6 +1,7 @@
 // Removes a controller's registration.
 //
-//   0  4.4     the first version
+//   Version  Kafka   Change
+//   0        4.4     initial version
 import { api, int16, int32, string } from '../schema/index.ts'
 
 export const UnregisterController = api(94, 'UnregisterController', {

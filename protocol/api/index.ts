@@ -1,4 +1,5 @@
-// All APIs in the order of their keys. ApiVersions, dispatch and the tables derive from this array.
+// Lists all APIs in the order of their keys. The ApiVersions response, request dispatch and the
+// message tables are derived from this list.
 import type { Api } from '../schema/message.ts'
 import { Produce } from './00-produce.ts'
 import { Fetch } from './01-fetch.ts'
@@ -280,7 +281,7 @@ export {
   UnregisterController,
 }
 
-/** The API with this key; undefined if Apache Kafka 4 has none. */
+/** Returns the API with this key, or undefined if Apache Kafka 4 has no such API. */
 export function apiByKey(key: number): Api | undefined {
   return byKey[key]
 }

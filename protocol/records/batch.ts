@@ -1,5 +1,5 @@
-// The header of a record batch of magic 2 (KIP-98): reads its fields in place, writes those that a
-// broker sets, and checks it. Records are read by record.ts. A view is valid as long as its buffer.
+// Reads, updates and validates the header of a v2 record batch (KIP-98) in place, like Apache
+// Kafka's DefaultRecordBatch. record.ts reads the records. The header's layout, by byte offset:
 //
 //   0 baseOffset int64            21 attributes int16         43 producerId int64
 //   8 batchLength int32           23 lastOffsetDelta int32    51 producerEpoch int16
@@ -7,16 +7,20 @@
 //  16 magic int8                  35 maxTimestamp int64       57 recordCount int32
 //  17 crc uint32 of [21, end)                                 61 records
 //
-// attributes: bits 0-2 codec, 3 LogAppendTime, 4 transactional, 5 control, 6 delete horizon (the
-// base timestamp then is the time after which tombstones and markers may go: KIP-534).
+// Attribute bits: 0-2 codec, 3 LogAppendTime, 4 transactional, 5 control, 6 delete horizon. If bit
+// 6 is set, the base timestamp is the time after which compaction may remove the batch's tombstones
+// and transaction markers (KIP-534).
 import { crc32c } from './crc32c.ts'
 import { int16At, int32At, int64At, putInt16, putInt32, putInt64, uint32At } from './int.ts'
 
-/** Offset and length: what stands before the counted bytes of every batch and legacy message. */
+/**
+ * The size of the offset and length fields that start every batch and legacy message. The length
+ * does not include them.
+ */
 export const LOG_OVERHEAD = 12
-/** Header of a magic 2 batch; its records start here. */
+/** The size of a v2 batch header. The records start at this position. */
 export const RECORD_BATCH_OVERHEAD = 61
-/** The smallest counted size of a legacy message (magic 0, null key and value). */
+/** The minimum value of a legacy message's length field (magic 0, with a null key and value). */
 export const LEGACY_MINIMUM_BYTES = 14
 export const MAGIC_V2 = 2
 
@@ -45,7 +49,7 @@ export const TRANSACTIONAL_BIT = 0x10
 export const CONTROL_BIT = 0x20
 export const DELETE_HORIZON_BIT = 0x40
 
-/** Codec names by their number in the attributes. */
+/** Codec names, indexed by their id in the batch attributes. */
 export const COMPRESSION_TYPES = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
 export type CompressionType = (typeof COMPRESSION_TYPES)[number]
 
@@ -123,11 +127,16 @@ export class BatchView {
   get nextOffset(): number {
     return this.lastOffset + 1
   }
-  /** Milliseconds. If `hasDeleteHorizon` is true, this is the delete horizon. */
+  /**
+   * The base timestamp in milliseconds. If `hasDeleteHorizon` is true, this is the delete horizon.
+   */
   get baseTimestamp(): number {
     return int64At(this.buffer, this.start + BASE_TIMESTAMP_AT)
   }
-  /** Milliseconds. If `isLogAppendTime` is true, this is the time of the append. */
+  /**
+   * The largest timestamp in milliseconds. If `isLogAppendTime` is true, this is the time of the
+   * append.
+   */
   get maxTimestamp(): number {
     return int64At(this.buffer, this.start + MAX_TIMESTAMP_AT)
   }
@@ -152,15 +161,18 @@ export class BatchView {
     return int32At(this.buffer, this.start + RECORD_COUNT_AT)
   }
 
-  /** Outside the checksum. */
+  /** Sets the base offset. The CRC does not cover this field, so it stays valid. */
   setBaseOffset(offset: number): void {
     putInt64(this.buffer, this.start, offset)
   }
-  /** Outside the checksum. */
+  /** Sets the partition leader epoch. The CRC does not cover this field, so it stays valid. */
   setPartitionLeaderEpoch(epoch: number): void {
     putInt32(this.buffer, this.start + LEADER_EPOCH_AT, epoch)
   }
-  /** Sets the time and its kind with a new checksum; a no-op when both stand there already. */
+  /**
+   * Sets the max timestamp and the timestamp type, and recomputes the CRC. Does nothing if both are
+   * unchanged.
+   */
   setMaxTimestamp(timestampMs: number, logAppendTime: boolean): void {
     if (this.isLogAppendTime === logAppendTime && this.maxTimestamp === timestampMs) return
     const kept =
@@ -180,8 +192,9 @@ export class BatchView {
 }
 
 /**
- * Size in bytes of the batch or legacy message at `offset`. Returns 0 if it does not end before
- * `end` or has an invalid length; `checkBatch` tells which. Reads no bytes from `end` on.
+ * Returns the size in bytes of the batch or legacy message at `offset`. Returns 0 if the batch
+ * extends past `end` or has an invalid length; use `checkBatch` to find out which. Never reads at
+ * or after `end`.
  */
 export function nextBatch(buffer: Uint8Array, offset: number, end: number): number {
   if (end - offset < MAGIC_AT + 1) return 0
@@ -193,7 +206,7 @@ export function nextBatch(buffer: Uint8Array, offset: number, end: number): numb
   return size < least || size > end - offset ? 0 : size
 }
 
-/** Reason why a batch is refused: the name of Kafka's error, and a sentence for people. */
+/** Why a batch is rejected: the name of the Kafka error and a human-readable message. */
 export interface BatchFault {
   readonly error:
     | 'CORRUPT_MESSAGE'

@@ -1,5 +1,6 @@
-// Builds record batches of magic 2, with the same bytes as Apache Kafka's builder. Used for
-// internal topics, the client, recompression and tests; produced batches are stored as they came.
+// Builds v2 record batches, with the same bytes as Apache Kafka's MemoryRecordsBuilder. It is used
+// for internal topics, the client, recompression and tests. Other produced batches are stored as
+// they were received.
 import { assert } from '../../base/assert.ts'
 import {
   BatchView,
@@ -34,21 +35,24 @@ import { putInt16, putInt32, putInt64 } from './int.ts'
 import { putVarint, putVarlong, sizeOfVarint, sizeOfVarlong } from './varint.ts'
 
 export interface NewRecord {
-  /** Milliseconds, or -1 for none. */
+  /** The timestamp in milliseconds, or -1 for none. */
   readonly timestamp: number
   readonly key: Uint8Array | null
   readonly value: Uint8Array | null
   readonly headers?: readonly RecordHeader[]
-  /** Offset minus base offset, ascending. Default: the index in the batch. */
+  /**
+   * The record's offset minus the base offset. It must increase within a batch. Default: the
+   * record's index.
+   */
   readonly offsetDelta?: number
 }
 
 export interface BatchFields {
   readonly baseOffset?: number
   readonly partitionLeaderEpoch?: number
-  /** 0 none (default), 1 gzip, 2 snappy, 3 lz4, 4 zstd. */
+  /** The compression codec: 0 none (default), 1 gzip, 2 snappy, 3 lz4, 4 zstd. */
   readonly codec?: number
-  /** Compression level in the codec's own range. Default: that of the codec. */
+  /** The compression level, in the codec's own range. Default: the codec's default level. */
   readonly level?: number | undefined
   readonly producerId?: number
   readonly producerEpoch?: number
@@ -61,7 +65,7 @@ export interface BatchFields {
   readonly deleteHorizon?: number
   /** Last offset minus base offset, if compaction removed the last records. */
   readonly lastOffsetDelta?: number
-  /** Milliseconds. Only for a batch without records. */
+  /** The max timestamp in milliseconds. Needed only for a batch without records. */
   readonly maxTimestamp?: number
 }
 
@@ -76,7 +80,7 @@ export function buildBatch(
   const placed = records.map((record, place) => placeRecord(record, place, baseTimestamp))
   let size = 0
   for (const { bodySize } of placed) size += sizeOfVarint(bodySize) + bodySize
-  // Uncompressed records are written where they stay.
+  // Uncompressed records are written directly to their final position, after the header.
   const front = codec === 0 ? RECORD_BATCH_OVERHEAD : 0
   let batch = Buffer.allocUnsafe(front + size)
   let at = front

@@ -19,7 +19,7 @@ export const CONTROL_TYPES = {
 } as const
 
 export interface ControlRecord {
-  /** One of CONTROL_TYPES. Skip other types: newer brokers write them. */
+  /** One of CONTROL_TYPES. Skip any other type, which a newer broker may have written. */
   readonly type: number
   /** The encoded message body. */
   readonly value: Uint8Array
@@ -29,7 +29,7 @@ const KEY_VERSION = 0
 const KEY_BYTES = 4
 
 /**
- * Builds a batch of control records with the timestamp `timestampMs`. The end of a transaction also
+ * Builds a batch of control records with the timestamp `timestampMs`. A transaction marker also
  * needs `transactional: true` and the producer's id and epoch in `fields`.
  */
 export function buildControlBatch(
@@ -45,7 +45,10 @@ export function buildControlBatch(
   return buildBatch(made, { ...fields, control: true })
 }
 
-/** Control records of an uncompressed control batch, as views; undefined if it is malformed. */
+/**
+ * Returns the records of an uncompressed control batch as views, or undefined if the batch is
+ * malformed.
+ */
 export function controlRecords(batch: BatchView): ControlRecord[] | undefined {
   const found: ControlRecord[] = []
   const cursor = new RecordCursor()
@@ -59,7 +62,10 @@ export function controlRecords(batch: BatchView): ControlRecord[] | undefined {
   return cursor.fault === undefined ? found : undefined
 }
 
-/** Type of the first control record; undefined if `batch` is not a readable control batch. */
+/**
+ * Returns the type of the first control record, or undefined if `batch` is not a readable control
+ * batch.
+ */
 export function controlType(batch: BatchView): number | undefined {
   if (!batch.isControl || batch.codec !== 0) return undefined
   const cursor = new RecordCursor()

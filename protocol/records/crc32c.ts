@@ -1,6 +1,6 @@
-// CRC-32C (Castagnoli, RFC 3720 appendix B.4), the checksum of record batches: by crc-32 in plain
-// JS, or by the optional native @node-rs/crc32 where its call costs less.
-// docs/decisions/0001-compression-and-checksum.md has the measurement.
+// CRC-32C (Castagnoli, RFC 3720 appendix B.4), the checksum of record batches. It uses the pure
+// JavaScript crc-32 package, or the optional native @node-rs/crc32 when that is faster. See
+// docs/decisions/0001-compression-and-checksum.md for measurements.
 import sums from 'crc-32/crc32c.js'
 import { optionalModule } from './native.ts'
 
@@ -10,15 +10,17 @@ interface NativeCrc {
 
 /** Shorter ranges are faster in JS than through the native call. */
 const NATIVE_FROM_BYTES = 320
-/** To find and load the native form takes as long as the sums of so many bytes: a start that reads
- * little does without. */
+/**
+ * Loading the native module takes as long as checksumming this many bytes, so a startup that reads
+ * less does not load it.
+ */
 const NATIVE_AFTER_BYTES = 64 * 1024
 
 let native: NativeCrc | undefined
 let nativeTried = false
 let summedBytes = 0
 
-/** The checksum of bytes[start, end) as an unsigned 32-bit number. */
+/** Returns the checksum of bytes[start, end) as an unsigned 32-bit number. */
 export function crc32c(bytes: Uint8Array, start: number, end: number): number {
   if (end - start >= NATIVE_FROM_BYTES) {
     if (!nativeTried && (summedBytes += end - start) > NATIVE_AFTER_BYTES) {
@@ -30,7 +32,7 @@ export function crc32c(bytes: Uint8Array, start: number, end: number): number {
   return portableCrc32c(bytes, start, end)
 }
 
-/** The same in plain JS. */
+/** Like crc32c, but always in pure JavaScript. */
 export function portableCrc32c(bytes: Uint8Array, start: number, end: number): number {
   return sums.buf(bytes.subarray(start, end)) >>> 0
 }

@@ -1,24 +1,30 @@
-// Decodes the batches of a log or a Fetch response for those who want records as objects: small
-// batches whole, and one that unfolds to much in parts, so that it is never there as a whole.
+// Decodes the batches of a log or a Fetch response into record objects. A small batch is decoded at
+// once. A large compressed batch is decoded in parts, so that it is never fully decompressed in
+// memory.
 import { type BatchFault, BatchView, checkBatch, nextBatch } from './batch.ts'
 import type { Codecs } from './compression/codecs.ts'
 import { type DecodedRecord, decodeRecord, decodeRecords } from './decode.ts'
 import { RecordCursor } from './record.ts'
 import { isHeldWhole, walkPieces } from './record-pieces.ts'
 
-/** A part of a large batch unfolds to about so much. */
+/** The approximate decompressed size of one part of a large batch. */
 const PART_BYTES = 1024 * 1024
 
 export interface DecodedPart {
   readonly records: readonly DecodedRecord[]
-  /** Of another batch after the next step. */
+  /** A reused view, valid only until the generator is resumed. */
   readonly batch: BatchView
-  /** More of the same batch comes: others may want their turn first. */
+  /**
+   * True if more records of the same batch follow. The caller should let other work run before it
+   * continues.
+   */
   readonly goesOn: boolean
 }
 
-/** All whole batches in `bytes`, control batches without their records. Returns a fault where a batch
- * cannot be read. */
+/**
+ * Yields the records of every complete batch in `bytes`. A control batch is yielded without
+ * records. Returns an error if a batch cannot be read.
+ */
 export function* decodeParts(
   bytes: Uint8Array,
   codecs: Codecs,
@@ -75,7 +81,7 @@ function* decodeLarge(
   }
 }
 
-/** The decoder writes over what it has shown. */
+/** Copies a record, because the streaming decoder overwrites its buffer. */
 function copied({ key, value, headers, ...facts }: DecodedRecord): DecodedRecord {
   return {
     ...facts,

@@ -18,7 +18,10 @@ export interface RecordHeader {
 
 export interface DecodedRecord {
   readonly offset: number
-  /** Milliseconds: the producer's time, or that of the append for topics with LogAppendTime. */
+  /**
+   * The timestamp in milliseconds: the producer's time, or the append time for topics with
+   * LogAppendTime.
+   */
   readonly timestamp: number
   /** Sequence number, or -1 without a producer id. */
   readonly sequence: number
@@ -31,8 +34,8 @@ export interface DecodedRecord {
 export type RecordBytes = Uint8Array | BatchFault
 
 /**
- * The records of the checked batch `batch` as bytes: a view of the batch, or of the scratch of
- * `codecs`, which the next call overwrites.
+ * Returns the uncompressed record bytes of a validated batch. The result is a view of the batch, or
+ * of the buffer in `codecs`, which the next call overwrites.
  */
 export function recordBytes(batch: BatchView, codecs: Codecs, maxBytes: number): RecordBytes {
   const compressed = batch.buffer.subarray(batch.start + RECORD_BATCH_OVERHEAD, batch.end)
@@ -68,7 +71,7 @@ export function decodeRecords(
   return cursor.fault === undefined ? records : { error: 'INVALID_RECORD', reason: cursor.fault }
 }
 
-/** The record that `cursor` stands on, in `batch`. */
+/** Decodes the current record of `cursor`, which belongs to `batch`. */
 export function decodeRecord(batch: BatchView, cursor: RecordCursor): DecodedRecord {
   const sequence = batch.baseSequence
   return {
@@ -83,7 +86,7 @@ export function decodeRecord(batch: BatchView, cursor: RecordCursor): DecodedRec
   }
 }
 
-/** The headers of the record that `cursor` stands on; the walk has checked their bounds. */
+/** Decodes the headers of the current record. The cursor has already checked their bounds. */
 export function decodeHeaders(cursor: RecordCursor): RecordHeader[] {
   const headers: RecordHeader[] = []
   const { bytes } = cursor

@@ -1,5 +1,5 @@
-// Records: the part of a Produce and a Fetch that stays bytes. Everything that the layers above
-// use.
+// The entry point for record batches, which Produce and Fetch carry as raw bytes. It exports what
+// the higher layers use.
 export * from './batch.ts'
 export { crc32c } from './crc32c.ts'
 export { type BatchFields, type NewRecord, buildBatch } from './builder.ts'

@@ -1,7 +1,6 @@
-// Big-endian integers at a fixed position, for the structures of records that are read and written
-// in place. Owns the rule for int64: a JS number, exact within +-2^53, beyond it +-Infinity;
-// written back, +-Infinity is the 64-bit extreme. Checks no bounds: whoever calls has checked the
-// length.
+// Reads and writes big-endian integers in place in record batches. An int64 is a JavaScript number
+// that is exact within +-2^53 and becomes +-Infinity beyond that. +-Infinity is written as the
+// largest or smallest int64. The caller must check bounds.
 
 const TWO_32 = 0x1_0000_0000
 const HIGH_LIMIT = 0x20_0000
@@ -18,7 +17,7 @@ export function uint32At(bytes: Uint8Array, at: number): number {
   return int32At(bytes, at) >>> 0
 }
 
-/** Exact from -2^53 to 2^53 - 1, outside of it -Infinity or Infinity. */
+/** Reads an int64. Values outside -2^53 to 2^53 - 1 become -Infinity or Infinity. */
 export function int64At(bytes: Uint8Array, at: number): number {
   const high = int32At(bytes, at)
   if (high >= HIGH_LIMIT) return Infinity

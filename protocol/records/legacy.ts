@@ -4,9 +4,9 @@
 //   int64 offset, int32 size of what follows; uint32 crc of what follows (CRC-32), int8 magic,
 //   int8 attributes, magic 1: int64 timestamp; int32 keyLength, key; int32 valueLength, value
 //
-// attributes: bits 0-2 codec, bit 3 LogAppendTime (magic 1). The value of a compressed message is a
-// message set: with absolute offsets in magic 0; in magic 1 they count from 0 and the offset
-// outside is that of the last one inside.
+// Attribute bits: 0-2 codec, 3 LogAppendTime (magic 1). The value of a compressed message is itself
+// a message set. With magic 0, its inner offsets are absolute. With magic 1, they start at 0, and
+// the outer message has the absolute offset of the last inner message.
 import { assert } from '../../base/assert.ts'
 import {
   type BatchFault,
@@ -22,7 +22,7 @@ import { int32At, int64At, putInt32, putInt64, uint32At } from './int.ts'
 
 export interface LegacyMessage {
   readonly offset: number
-  /** Milliseconds; -1 in magic 0. */
+  /** The timestamp in milliseconds, or -1 for magic 0. */
   readonly timestamp: number
   readonly key: Uint8Array | null
   readonly value: Uint8Array | null
@@ -30,9 +30,12 @@ export interface LegacyMessage {
 
 export interface LegacyFields {
   readonly magic: 0 | 1
-  /** 0 none (default), 1 gzip, 2 snappy, 3 lz4; there was no zstd. */
+  /**
+   * The compression codec: 0 none (default), 1 gzip, 2 snappy, 3 lz4. The legacy formats do not
+   * support zstd.
+   */
   readonly codec?: number
-  /** Milliseconds: the broker's time, on every message (magic 1). */
+  /** The broker's append time in milliseconds, which is set on every message (magic 1 only). */
   readonly logAppendTime?: number
 }
 
@@ -184,7 +187,9 @@ function putBytes(to: Buffer, at: number, bytes: Uint8Array | null): number {
   return at + 4 + (bytes?.length ?? 0)
 }
 
-/** CRC-32 (IEEE 802.3), a bit at a time: tools have the time, and it needs no table. */
+/**
+ * Computes CRC-32 (IEEE 802.3) one bit at a time. That is fast enough for tools and needs no table.
+ */
 function crc32(bytes: Uint8Array, start: number, end: number): number {
   let crc = -1
   for (let i = start; i < end; i++) {

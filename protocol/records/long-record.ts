@@ -1,9 +1,8 @@
-// Reads one record that is longer than what is held of a batch at a time: its numbers and its key
-// are kept, value and headers are stepped over as they come. The bytes that it refuses are those
-// that RecordCursor refuses.
+// Incrementally reads a record that is too large to buffer. It keeps the numeric fields and the
+// key, and skips the value and headers as they arrive. It rejects the same input as RecordCursor.
 import type { LongFields, RecordFault } from './record.ts'
 
-/** What comes next in the record. A length is followed by so many bytes. */
+/** The next field to read. For keys and values, this is the length that precedes the bytes. */
 type Field =
   | 'size'
   | 'attributes'
@@ -26,12 +25,12 @@ export class LongRecord implements LongFields {
   keyLength = 0
   valueLength = 0
   headerCount = 0
-  /** Empty where there is none. */
+  /** The key, which is empty if the key is null. */
   key: Uint8Array = new Uint8Array(0)
   fault: RecordFault | undefined
   #keyBytes = 0
   #field: Field = 'size'
-  /** Bytes of the record behind those that were read. */
+  /** The number of bytes of the record that have not been read yet. */
   #left = Infinity
   #skipped = 0
   #headersLeft = 0
@@ -41,7 +40,7 @@ export class LongRecord implements LongFields {
     return this.#isLastField && this.#skipped === 0
   }
 
-  /** Reads from `at` on; returns the first position that it has not done with. */
+  /** Reads from `at` up to `end`, and returns the first position that it did not consume. */
   read(bytes: Uint8Array, at: number, end: number): number {
     for (;;) {
       const skipped = Math.min(this.#skipped, end - at)
@@ -108,7 +107,10 @@ export class LongRecord implements LongFields {
     }
   }
 
-  /** A long one grows with what is there: its length alone may be a lie. */
+  /**
+   * Appends to the key. The buffer grows as bytes arrive, because the declared length cannot be
+   * trusted.
+   */
   #keepKey(part: Uint8Array): void {
     const needed = this.#keyBytes + part.length
     if (needed > this.key.length) {
@@ -128,7 +130,7 @@ export class LongRecord implements LongFields {
   }
 }
 
-/** Bytes of the varint at `at`; 0 where it is cut, 11 where it is longer than any may be. */
+/** Returns the size of the varint at `at`: 0 if it is incomplete, or 11 if it is too long. */
 function varintWidth(bytes: Uint8Array, at: number, end: number): number {
   for (let width = 1; width <= LONGEST_VARLONG; width++) {
     if (at + width > end) return 0
@@ -137,7 +139,7 @@ function varintWidth(bytes: Uint8Array, at: number, end: number): number {
   return LONGEST_VARLONG + 1
 }
 
-/** As RecordCursor reads it: an int64 beyond 2^53 saturates. */
+/** Decodes a varint as RecordCursor does, so a value beyond +-2^53 becomes +-Infinity. */
 function varint(bytes: Uint8Array, at: number, width: number): number {
   if (width <= 4) {
     let bits = 0

@@ -1,9 +1,8 @@
-// Loads the optional native and WebAssembly parts, and what of Node a start can do without, at
-// first use and never at import. A part that is not installed is not an error: each caller has a
-// slower form of its own. Knows nothing of codecs.
+// Lazily loads optional native modules and node:zlib, to keep them out of startup. A missing
+// optional module is not an error, because each caller has a slower fallback.
 import { createRequire } from 'node:module'
 
-/** The module, or undefined when it is not installed or does not load on this machine. */
+/** Returns the module, or undefined if it is not installed or fails to load on this machine. */
 export function optionalModule(name: string): unknown {
   try {
     return createRequire(import.meta.url)(name)
@@ -14,7 +13,7 @@ export function optionalModule(name: string): unknown {
 
 let loadedZlib: typeof import('node:zlib') | undefined
 
-/** node:zlib. */
+/** Returns node:zlib, loading it on first use. */
 export function zlib(): typeof import('node:zlib') {
   return (loadedZlib ??= process.getBuiltinModule('node:zlib'))
 }

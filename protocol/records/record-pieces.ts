@@ -1,5 +1,6 @@
-// Reads the records of a batch that unfolds to much, a piece at a time: neither the unfolded batch
-// nor a long record is ever held whole, unless somebody wants the values.
+// Streams through the records of a large compressed batch one block at a time. The decompressed
+// batch is never held in memory in full, and neither is a large record unless the caller needs
+// values.
 import { type BatchView, RECORD_BATCH_OVERHEAD } from './batch.ts'
 import { PieceDecoder, unfoldsToMore } from './compression/codecs.ts'
 import type { CodecFault } from './compression/scratch.ts'
@@ -7,30 +8,31 @@ import { LongRecord } from './long-record.ts'
 import type { RecordCursor } from './record.ts'
 
 const MEBIBYTE = 1024 * 1024
-/** By codec: to decompress so much and to walk its records takes about 20 ms. */
+/** For each codec, the decompressed size that takes about 20 ms to decompress and iterate. */
 const WHOLE_BYTES = [undefined, 4 * MEBIBYTE, MEBIBYTE, MEBIBYTE, MEBIBYTE] as const
 
-/** Whether the records of a batch unfold to so little that they are best looked at at once. */
+/** Returns true if the batch is uncompressed, or small enough to decompress in one step. */
 export function isHeldWhole({ codec, buffer, start, end }: BatchView): boolean {
   const most = WHOLE_BYTES[codec]
   if (most === undefined) return true
   return !unfoldsToMore(codec, buffer.subarray(start + RECORD_BATCH_OVERHEAD, end), most)
 }
 
-/** A record of more bytes is not held where only keys are wanted. */
+/** If values are not needed, records larger than this are streamed instead of buffered. */
 const HELD_BYTES = 1024 * 1024
 
 export interface PieceLimits {
   readonly maxBytes: number
-  /** Records are held whole, however long they are. */
+  /**
+   * Set if the caller needs values. Every record is then buffered in full, regardless of its size.
+   */
   readonly hasValues?: boolean
 }
 
 /**
- * Each step decompresses a block and moves `cursor` on; `look` is called for the records that are
- * whole now, and takes them with `cursor.next()`. Returns why the batch cannot be decompressed;
- * what is wrong with its records stands in `cursor.fault`. Ends early where `look` returns
- * false.
+ * Decompresses one block per step. After each block it calls `onRecords`, which should read the
+ * available records with `cursor.next()` and can return false to stop early. Returns a
+ * decompression error, if any. Invalid records are reported in `cursor.fault`.
  */
 export function* walkPieces(
   batch: BatchView,
@@ -65,7 +67,7 @@ export function* walkPieces(
     yield
   }
   if (decoder.fault !== undefined) return decoder.fault
-  // What is left is no whole record: the cursor says what is wrong with it.
+  // Any remaining bytes are an incomplete record. Let the cursor report the error.
   if (long !== undefined) cursor.fault = 'A record is larger than the bytes that remain.'
   cursor.resume(decoder.bytes, used, decoder.end, false)
   look()

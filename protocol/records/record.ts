@@ -1,12 +1,12 @@
 // Reads the decompressed records of a batch in place, with one reused cursor and no object per
-// record. It refuses the same bytes as Apache Kafka, and reports them in `fault` instead of
+// record. It rejects the same input as Apache Kafka, and reports errors in `fault` instead of
 // throwing.
 //
 //   varint length of what follows; int8 attributes; varlong timestampDelta; varint offsetDelta;
 //   varint keyLength, key; varint valueLength, value; varint headerCount;
 //   per header: varint keyLength, key (UTF-8); varint valueLength, value.        length -1: null
 
-/** Reason why the records of a batch are invalid. Kafka's error is INVALID_RECORD. */
+/** Why the records of a batch are invalid. The corresponding Kafka error is INVALID_RECORD. */
 export type RecordFault =
   | 'The number of records is negative.'
   | 'The records end early.'
@@ -18,7 +18,7 @@ export type RecordFault =
   | 'A header has a negative key size.'
   | 'Bytes remain behind the last record.'
 
-/** What is known of a record whose value was not kept. */
+/** The fields of a large record whose value was skipped. */
 export interface LongFields {
   readonly key: Uint8Array
   readonly sizeInBytes: number
@@ -43,10 +43,10 @@ export class RecordCursor {
   timestampDelta = 0
   offsetDelta = 0
   keyStart = 0
-  /** -1: null. */
+  /** The key length, or -1 for a null key. */
   keyLength = 0
   valueStart = 0
-  /** -1: null. */
+  /** The value length, or -1 for a null value. */
   valueLength = 0
   headersStart = 0
   headerCount = 0
@@ -54,11 +54,13 @@ export class RecordCursor {
   #at = 0
   #end = 0
   #count = 0
-  /** Whether more bytes come behind the end: a record that is not whole waits for them. */
+  /** True if more input will follow, so that an incomplete record is not an error. */
   #isPart = false
   #hasTaken = false
   #takenKey: Uint8Array = new Uint8Array(0)
-  /** The bytes behind a record whose key stands elsewhere. */
+  /**
+   * The input buffer, saved while `bytes` points to the separately stored key of a large record.
+   */
   #behind: Uint8Array | undefined
 
   /** Starts with `count` records in `bytes` from `start` to `end`. */
@@ -74,8 +76,11 @@ export class RecordCursor {
     return this
   }
 
-  /** Goes on with the bytes from `start`, the first that was not read, to `end`. Where `isPart` is
-   * true, more may come: `next` returns false before a record that is cut. */
+  /**
+   * Continues with new input from `start`, the first unread byte, to `end`. If `isPart` is true,
+   * more input may follow, and `next` returns false at an incomplete record without reporting an
+   * error.
+   */
   resume(bytes: Uint8Array, start: number, end: number, isPart: boolean): void {
     this.bytes = bytes
     this.#behind = undefined
@@ -86,13 +91,15 @@ export class RecordCursor {
     if (isDone && start !== end) this.#fail('Bytes remain behind the last record.')
   }
 
-  /** Where the next record begins, also when it is cut. */
+  /** The start of the next record, even if that record is incomplete. */
   get position(): number {
     return this.#at
   }
 
-  /** Bytes of the next record, its length included; undefined while not even that is there, and
-   * when there is none. */
+  /**
+   * Returns the size of the next record including its length prefix, or undefined if the prefix is
+   * missing or incomplete.
+   */
   nextSize(): number | undefined {
     const start = this.#at
     for (let at = start; at < this.#end && at < start + 5; at++) {
@@ -104,8 +111,10 @@ export class RecordCursor {
     return undefined
   }
 
-  /** Stands for the next record, which was read elsewhere because it is long: `next` moves to it.
-   * There is no value. */
+  /**
+   * Supplies a large record that was read separately, without its value. The next call to `next`
+   * moves to it.
+   */
   take(record: LongFields): void {
     this.sizeInBytes = record.sizeInBytes
     this.timestampDelta = record.timestampDelta
@@ -117,7 +126,7 @@ export class RecordCursor {
     this.#hasTaken = true
   }
 
-  /** Moves to the next record. Returns false at the end and at invalid bytes. */
+  /** Moves to the next record. Returns false after the last record or if the input is invalid. */
   next(): boolean {
     if (this.fault !== undefined || this.index + 1 >= this.#count) {
       this.#leaveTaken()
@@ -150,8 +159,10 @@ export class RecordCursor {
     this.#behind = undefined
   }
 
-  /** The usual record, several times faster: no varint has more than three bytes, there are no
-   * headers, all is as it should be. False: not such a one, and nothing has changed. */
+  /**
+   * A fast path, several times faster than #step, for a valid record with no headers and no varint
+   * longer than three bytes. For any other record it returns false and changes nothing.
+   */
   #stepShort(): boolean {
     const bytes = this.bytes
     const start = this.#at
@@ -168,7 +179,7 @@ export class RecordCursor {
     const key = shortVarint(bytes, at)
     const keyStart = at + shortWidth(key)
     at = keyStart + ((key & 1) === 1 ? 0 : key >> 1)
-    // Nothing behind the bytes is looked at.
+    // Do not read past the end of the record.
     if (at >= end) return false
     const value = shortVarint(bytes, at)
     const valueStart = at + shortWidth(value)
@@ -188,7 +199,7 @@ export class RecordCursor {
     return true
   }
 
-  /** Any record. */
+  /** Reads any record, with full validation. */
   #step(): boolean {
     const start = (this.start = this.#at)
     const size = this.#varint()
@@ -197,7 +208,7 @@ export class RecordCursor {
     if (size < 0) return this.#fail('A record has a negative size.')
     const end = body + size
     if (end > this.#end) return this.#fail('A record is larger than the bytes that remain.')
-    // From here on nothing may reach behind this record.
+    // Limit all further reads to this record.
     const records = this.#end
     this.#end = end
     this.attributes = this.bytes[body]!
@@ -237,7 +248,7 @@ export class RecordCursor {
     return start
   }
 
-  /** Every negative length means null, as Apache Kafka reads it. */
+  /** Reads a key or value length. As in Apache Kafka, any negative length means null. */
   #length(): number {
     const length = this.#varint()
     return length < 0 ? -1 : length
@@ -260,7 +271,7 @@ export class RecordCursor {
     return (value >>> 1) ^ -(value & 1)
   }
 
-  /** An int64 that saturates beyond 2^53. */
+  /** Reads an int64 varint. Values beyond +-2^53 become +-Infinity. */
   #varlong(): number {
     const bytes = this.bytes
     let at = this.#at
@@ -291,11 +302,16 @@ export class RecordCursor {
   }
 }
 
-/** Reading the fields in front of a key never passes the end of so many bytes. */
+/**
+ * The fast path needs this many bytes, so that it can read the fields before the key without bounds
+ * checks.
+ */
 const MOST_SHORT_BYTES = 16
 
-/** The bits of a varint of one to three bytes, sign in the lowest; -1 for a longer one, and for one
- * that is longer than it need be. */
+/**
+ * Returns the zigzag-encoded value of a varint of one to three bytes. Returns -1 if the varint is
+ * longer or not minimally encoded.
+ */
 function shortVarint(bytes: Uint8Array, at: number): number {
   const first = bytes[at]!
   if (first < 0x80) return first
@@ -311,7 +327,10 @@ function shortWidth(value: number): number {
   return value < 0x4000 ? 2 : 3
 }
 
-/** The time of a record from its batch's base; what saturates stays saturated. */
+/**
+ * Adds a record's timestamp delta to the batch's base timestamp. An infinite base is returned
+ * unchanged.
+ */
 export function addTimestamp(base: number, delta: number): number {
   return Number.isFinite(base) ? base + delta : base
 }

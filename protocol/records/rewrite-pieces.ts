@@ -1,6 +1,6 @@
-// Writes some or all records of a large batch anew, under another codec or without what lies
-// between them: a piece at a time, so that neither the batch nor what becomes of it is ever there
-// unfolded. Which records stay is said by the one who asks.
+// Rewrites the records of a large batch, to change the codec, filter records or close offset gaps.
+// It works in chunks, so that neither the input nor the output is ever fully decompressed in
+// memory. The caller decides which records to keep.
 import {
   ATTRIBUTES_AT,
   BASE_TIMESTAMP_AT,
@@ -24,11 +24,11 @@ export interface RecordRewrite {
   readonly codec: number
   readonly level?: number | undefined
   readonly maxBytes: number
-  /** undefined: that of the first record that stays. */
+  /** The new base timestamp. Default: the timestamp of the first record that is kept. */
   readonly baseTimestamp?: number | undefined
-  /** Offsets follow each other without a gap. */
+  /** If true, the kept records get consecutive offsets. */
   readonly isDense: boolean
-  /** Whether the record under the cursor stays. */
+  /** Returns true to keep the cursor's current record. */
   keeps(cursor: RecordCursor, timestamp: number): boolean
 }
 
@@ -38,7 +38,10 @@ export interface RewrittenRecords {
   readonly baseTimestamp: number
 }
 
-/** A string says why the batch cannot be read. */
+/**
+ * Rewrites the records in steps. Returns the compressed result, or an error string if the batch
+ * cannot be read.
+ */
 export function* rewriteRecords(
   batch: BatchView,
   rewrite: RecordRewrite,
@@ -73,7 +76,7 @@ export function* rewriteRecords(
   return { records: pieces.end(), count, baseTimestamp: baseTimestamp ?? -1 }
 }
 
-/** The time of the record under the cursor. */
+/** Returns the timestamp of the cursor's current record. */
 export function timestampOf(batch: BatchView, { timestampDelta }: RecordCursor): number {
   return batch.isLogAppendTime
     ? batch.maxTimestamp
@@ -83,13 +86,13 @@ export function timestampOf(batch: BatchView, { timestampDelta }: RecordCursor):
 export interface HeaderChange {
   readonly attributes: number
   readonly baseTimestamp: number
-  /** undefined: as it was. */
+  /** The new max timestamp, or undefined to keep the existing one. */
   readonly maxTimestamp: number | undefined
   readonly count: number
   readonly lastOffsetDelta: number
 }
 
-/** A batch of these records under the header of another one. */
+/** Builds a batch from `records` and a copy of the header of `batch`, with `change` applied. */
 export function batchWith(batch: BatchView, records: Uint8Array, change: HeaderChange): Buffer {
   const to = Buffer.allocUnsafe(RECORD_BATCH_OVERHEAD + records.length)
   to.set(batch.buffer.subarray(batch.start, batch.start + RECORD_BATCH_OVERHEAD))
@@ -104,7 +107,7 @@ export function batchWith(batch: BatchView, records: Uint8Array, change: HeaderC
   return to
 }
 
-/** Records that wait until they fill a piece. */
+/** Buffers rewritten records until there are enough to compress a chunk. */
 class RecordPieces {
   readonly #encoder: ReturnType<typeof pieceEncoder>
   #waiting = Buffer.allocUnsafe(2 * ENCODED_PIECE_BYTES)
@@ -114,7 +117,10 @@ class RecordPieces {
     this.#encoder = pieceEncoder(codec, level)
   }
 
-  /** Byte for byte as it was, but for its deltas. */
+  /**
+   * Appends the cursor's current record with new deltas. Its key, value and headers are copied
+   * unchanged.
+   */
   add(cursor: RecordCursor, timestampDelta: number, offsetDelta: number): void {
     const { bytes, start, sizeInBytes } = cursor
     const attributes = behindVarint(bytes, start)
@@ -132,7 +138,7 @@ class RecordPieces {
     this.#end = at + end - rest
   }
 
-  /** Compresses a piece in each step, until less than `least` bytes wait. */
+  /** Compresses one chunk per step, until fewer than `minBytes` bytes are buffered. */
   *encode(least: number): Generator<void, void> {
     let at = 0
     for (; this.#end - at >= least; at = Math.min(this.#end, at + ENCODED_PIECE_BYTES)) {

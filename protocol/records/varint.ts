@@ -1,9 +1,8 @@
-// Zigzag varints, as the records of a batch use them: int32 in at most 5 bytes, int64 in at most
-// 10. Only writing stands here; reading is part of the record walk (record.ts), which counts its
-// bytes.
+// Writes the zigzag varints used in records: an int32 takes at most 5 bytes, and an int64 at most
+// 10. Reading is done by RecordCursor (record.ts).
 import { assert } from '../../base/assert.ts'
 
-/** Bytes of `value`, an int32. */
+/** Returns the encoded size of an int32. */
 export function sizeOfVarint(value: number): number {
   const zigzag = ((value << 1) ^ (value >> 31)) >>> 0
   if (zigzag < 0x80) return 1
@@ -12,7 +11,7 @@ export function sizeOfVarint(value: number): number {
   return zigzag < 0x1000_0000 ? 4 : 5
 }
 
-/** Writes an int32 and returns the position behind it. */
+/** Writes an int32 and returns the position after it. */
 export function putVarint(bytes: Uint8Array, at: number, value: number): number {
   let rest = ((value << 1) ^ (value >> 31)) >>> 0
   let to = at
@@ -24,18 +23,18 @@ export function putVarint(bytes: Uint8Array, at: number, value: number): number 
   return to
 }
 
-/** Bytes of `value`, a safe integer. */
+/** Returns the encoded size of a safe integer. */
 export function sizeOfVarlong(value: number): number {
   let size = 1
   for (let rest = halfZigzag(value); rest >= 0x40; size++) rest = Math.floor(rest / 0x80)
   return size
 }
 
-/** Writes a safe integer as int64 and returns the position behind it. */
+/** Writes a safe integer as an int64 and returns the position after it. */
 export function putVarlong(bytes: Uint8Array, at: number, value: number): number {
   const half = halfZigzag(value)
   let to = at
-  // The first byte carries the sign in its lowest bit, so six bits of the magnitude.
+  // The lowest bit of the first byte is the sign, which leaves six bits for the magnitude.
   let low = (half % 0x40) * 2 + (value < 0 ? 1 : 0)
   let rest = Math.floor(half / 0x40)
   while (rest > 0) {
@@ -47,8 +46,10 @@ export function putVarlong(bytes: Uint8Array, at: number, value: number): number
   return to
 }
 
-/** The zigzag number without its lowest bit, the sign: it stays exact where twice of it
- * would not. */
+/**
+ * Returns the zigzag encoding without its sign bit. The full encoding could exceed 2^53 and lose
+ * precision.
+ */
 function halfZigzag(value: number): number {
   assert(Number.isSafeInteger(value), 'a varlong is a safe integer')
   return value < 0 ? -value - 1 : value

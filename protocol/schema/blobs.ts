@@ -1,5 +1,5 @@
-// Kinds with a length in front: string, bytes and records. Bytes are views of the frame when read;
-// records may be written from parts, which the writer references instead of copying.
+// The length-prefixed field types: string, bytes and records. Decoded bytes are views of the frame.
+// Records can be written from parts, which the writer references instead of copying.
 import type { RecordParts } from '../wire/part.ts'
 import type { Kind } from './kind.ts'
 import { readLength, readLengthText, writeNull, writeNullText, writerCall } from './kind.ts'

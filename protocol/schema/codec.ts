@@ -1,5 +1,6 @@
-// Readers and writers of messages. They are compiled at first use for each message and version, and
-// interpreted where the process may not create code from strings.
+// Creates readers and writers for messages. They are compiled on first use for each message and
+// version. If the process does not allow code generation from strings, an interpreter is used
+// instead.
 import { assert } from '../../base/assert.ts'
 import { isError } from '../../base/built-in-types.ts'
 import { Reader } from '../wire/reader.ts'

@@ -1,23 +1,24 @@
-// Compares tables of messages: ours with a file in the same vocabulary, or with Apache Kafka's own
-// JSON schemas. Pure; the script reads the files. Compared for every valid version: order, name
-// (first letter aside), type (a struct is a struct), array, nullability, tag, default, ignorable,
-// classic encoding, flexible and header versions. Not compared: struct names, map keys, entity
-// types.
+// Compares Samsa's message tables with another table file, or with Apache Kafka's JSON schemas. The
+// calling script reads the files.
+//
+// For every valid version it compares field order, names (ignoring the case of the first letter),
+// types, nullability, tags, defaults, the ignorable flag, classic encoding, and flexible and header
+// versions. It does not compare struct names, map keys or entity types.
 
 /** A message as a table, as `samsa protocol --json` prints it. */
 export interface MessageTable {
   readonly kind: string
   readonly name: string
   readonly apiKey?: number
-  /** "3-13", "0", or "none". */
+  /** The valid versions, such as "3-13", "0" or "none". */
   readonly validVersions: string
-  /** "9+" or "none". */
+  /** The flexible versions, such as "9+" or "none". */
   readonly flexibleVersions: string
   readonly listeners?: readonly string[]
   readonly latestVersionUnstable?: boolean
-  /** Range of versions to header version. */
+  /** Maps ranges of message versions to their header version. */
   readonly headerVersions?: Readonly<Record<string, number>>
-  /** Internal topic of a record. */
+  /** For a record type, the internal topic that stores it. */
   readonly topic?: string
   readonly fields: readonly FieldTable[]
   readonly commonStructs?: readonly StructTable[]
@@ -47,12 +48,15 @@ export interface StructTable {
 
 export interface Difference {
   readonly message: string
-  /** Dotted path, "" for the message itself. */
+  /** The dotted path of the field, or "" for the message itself. */
   readonly field: string
   readonly what: string
 }
 
-/** What differs between `ours` and `theirs`; messages that only one side has are named too. */
+/**
+ * Returns the differences between two sets of tables, including messages that are in only one of
+ * them.
+ */
 export function compareTables(
   ours: readonly MessageTable[],
   theirs: readonly MessageTable[],
@@ -132,7 +136,7 @@ function compareFields(
   }
 }
 
-/** Tagged fields stand behind the others, in the order of their tags, wherever they are listed. */
+/** Returns the field names in wire order: untagged fields first, then tagged fields by tag. */
 function inWireOrder(fields: readonly Flat[]): readonly string[] {
   const plain = fields.filter(({ facts }) => facts.tag === 'none')
   const tagged = fields.filter(({ facts }) => facts.tag !== 'none')
@@ -140,7 +144,7 @@ function inWireOrder(fields: readonly Flat[]): readonly string[] {
   return [...plain, ...byTag].map(({ name }) => name)
 }
 
-/** The fields that `version` has, with the facts of that version. */
+/** Returns the fields that exist in `version`, with their properties in that version. */
 function expand(
   table: MessageTable,
   fields: readonly FieldTable[],

@@ -1,6 +1,7 @@
-// Makes a reader or writer for one (message, version) from source text. The only file that makes
-// code from strings; where the process forbids that, it throws EvalError and codec.ts interprets.
-// Each function carries a sourceURL, so that stacks and profiles name it.
+// Compiles the reader or writer for one version of a message from generated source. This is the
+// only file that creates code from strings. If the process forbids that, it throws EvalError and
+// codec.ts falls back to the interpreter. Each function has a sourceURL, so that it is named in
+// stack traces and profiles.
 import type { ReadValue, WriteValue } from './kind.ts'
 import type { Message } from './message.ts'
 import { bodyPlace } from './message.ts'
@@ -14,7 +15,7 @@ export function compileWriter(message: Message, version: number): WriteValue {
   return made(writerText(message, version), `write-${message.name}-${version}`) as WriteValue
 }
 
-/** The function's text, for people and tests. */
+/** Returns the generated source of the reader. Exported for debugging and tests. */
 export function readerText(message: Message, version: number): string {
   const out = new Source()
   out.line(`return function read${message.name}${version}(r) {`)
@@ -28,7 +29,7 @@ export function readerText(message: Message, version: number): string {
   return out.text()
 }
 
-/** The function's text, for people and tests. */
+/** Returns the generated source of the writer. Exported for debugging and tests. */
 export function writerText(message: Message, version: number): string {
   const out = new Source()
   out.line(`return function write${message.name}${version}(w, draft) {`)

@@ -1,4 +1,4 @@
-// The two kinds that hold others: arrays and structs.
+// The compound field types: arrays and structs.
 import type { Reader } from '../wire/reader.ts'
 import type { Writer } from '../wire/writer.ts'
 import type { Kind, Member, Place, ReadValue, WriteValue } from './kind.ts'
@@ -8,8 +8,8 @@ import { structReads, structWrites } from './struct-closures.ts'
 import { structReadText, structWriteText } from './struct-text.ts'
 import type { Source } from './source.ts'
 
-// Classes, because the import of the protocol makes some six hundred of these, and closures cost
-// more.
+// These are classes because importing the protocol creates about 600 instances, and closures would
+// cost more.
 
 export class ArrayKind implements Kind {
   readonly type: string
@@ -147,7 +147,7 @@ export class StructKind implements Kind {
   }
 }
 
-/** A struct of defaults, its keys in schema order. */
+/** Returns a struct with default values, with its keys in schema order. */
 function zeroOf(members: readonly Member[]): Record<string, unknown> {
   const struct: Record<string, unknown> = {}
   for (const member of members) {
@@ -166,7 +166,7 @@ function structMinBytes(members: readonly Member[], place: Place): number {
   return bytes
 }
 
-/** The place of the items of an array at `place`. */
+/** Returns the context for the items of an array. */
 function itemPlace(place: Place): Place {
   return { ...place, nullable: false, inTag: false }
 }
@@ -181,13 +181,14 @@ function arrayReadText(out: Source, to: string, item: Kind, place: Place): void 
   const few = item.minBytes(inside)
   const there = few > 0 ? ` || ${count} * ${few} > end - p` : ''
   out.line(`if (${count} > 1000000${there}) r.tooMany(${count}, ${path})`)
-  // Most arrays of the data path have one item, and a push makes room for seventeen.
+  // Most arrays on the data path have one item. Use a literal for those, because a push allocates
+  // room for 17.
   out.line(`if (${count} !== 1) ${to} = []`)
   out.line(`for (let ${index} = 0; ${index} < ${count}; ${index}++) {`)
   if (item.fixedBytes === undefined) {
     item.readText(out, value, inside)
   } else {
-    // The count was checked against the bytes that are there.
+    // No bounds check is needed, because the count was already checked against the remaining bytes.
     item.readAtText(out, value, 0)
     out.line(`p += ${item.fixedBytes}`)
   }
@@ -254,7 +255,8 @@ function arrayWrites(item: Kind, place: Place): WriteValue {
   }
 }
 
-// A nullable struct has a marker in front: int8 -1 or 1, in a tagged field uvarint 0 or 1.
+// A nullable struct is preceded by a marker for null or present: int8 -1 or 1, or in a tagged field
+// uvarint 0 or 1.
 
 function nullableStructReadText(
   out: Source,

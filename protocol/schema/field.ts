@@ -1,21 +1,23 @@
-// The vocabulary in which messages are stated, and the types that follow from it. A field is a kind
-// and its facts; modifiers give a new field. Knows nothing of any message.
+// The schema language for declaring message fields, and the TypeScript types derived from it. A
+// field has a type and properties, and each modifier returns a new field.
 //
-// A read value has every field. A draft, what is written, may leave out a field that has an
-// explicit default, is tagged, is ignorable or is absent in some versions.
+// A decoded value has every field. A draft (a value to encode) may omit fields that have an
+// explicit default, are tagged, are ignorable or are absent in some versions.
 import type { EncodedItems, RecordParts } from '../wire/part.ts'
 import { bytesKind, recordsKind, stringKind } from './blobs.ts'
 import { ArrayKind, StructKind } from './compound.ts'
 import type { Kind, Member } from './kind.ts'
 import * as scalars from './scalars.ts'
 
-/** The fields of a struct, in the order of the wire. One shape serves all versions. */
+/** The fields of a struct, in wire order. One shape covers all versions. */
 export interface Shape {
   readonly [name: string]: Field<Slot, boolean>
 }
 
-/** What a field holds, when it was read and to be written. Types only; named, so that they stay
- * short. */
+/**
+ * The TypeScript types of a field when it is read and when it is written. These are named
+ * interfaces to keep inferred types short.
+ */
 export interface Slot {
   readonly read: unknown
   readonly write: unknown
@@ -51,14 +53,14 @@ export interface OrEncoded<Inner extends Slot> extends Slot {
   readonly write: Inner['write'] | EncodedItems
 }
 
-/** What a reader gives for a shape. */
+/** The type that a reader returns for a shape. */
 export type Read<S> = {
   readonly [Name in keyof S]: S[Name] extends { readonly $slot: infer T extends Slot }
     ? T['read']
     : never
 }
 
-/** What a writer accepts for a shape. */
+/** The type that a writer accepts for a shape. */
 export type DraftOf<S> = {
   readonly [Name in RequiredNames<S>]: WriteOf<S[Name]>
 } & {
@@ -85,7 +87,7 @@ const PLAIN: Facts = {
 }
 
 export class Field<T extends Slot, Optional extends boolean = false> {
-  /** Types only. */
+  /** Used only for type inference. These properties do not exist at run time. */
   declare readonly $slot: T
   declare readonly $optional: Optional
   readonly kind: Kind
@@ -96,47 +98,53 @@ export class Field<T extends Slot, Optional extends boolean = false> {
     this.facts = facts
   }
 
-  /** Present from version `version` on. */
+  /** The field exists in `version` and later. */
   since(version: number): Field<T, true> {
     return new Field(this.kind, { ...this.facts, since: version, optional: true })
   }
 
-  /** Present up to version `version`. */
+  /** The field exists up to and including `version`. */
   until(version: number): Field<T, true> {
     return new Field(this.kind, { ...this.facts, until: version, optional: true })
   }
 
-  /** Present from version `first` to version `last`. */
+  /** The field exists in versions `first` to `last`, inclusive. */
   between(first: number, last: number): Field<T, true> {
     return new Field(this.kind, { ...this.facts, since: first, until: last, optional: true })
   }
 
-  /** May be null, from version `from` on; the default stays what it is. */
+  /** The field can be null in version `from` and later. This does not change its default. */
   nullable(from = 0): Field<OrNull<T>, Optional> {
     return new Field(this.kind, { ...this.facts, nullableFrom: from })
   }
 
-  /** Stands in the tag section, from version `from` on. */
+  /** The field is a tagged field in version `from` and later. */
   tagged(tag: number, from = 0): Field<T, true> {
     return new Field(this.kind, { ...this.facts, tag, taggedFrom: from, optional: true })
   }
 
-  /** The value where the version or the draft lacks the field; without it zero, "", empty. */
+  /**
+   * Sets the value used if the version or the draft lacks the field. Otherwise the default is zero
+   * or empty.
+   */
   default(value: T['write']): Field<T, true> {
     return new Field(this.kind, { ...this.facts, default: value, optional: true })
   }
 
-  /** Silently dropped where the version lacks it; other fields are then an error. */
+  /**
+   * The value is silently dropped in versions that lack the field. Without this, a non-default
+   * value is an error there.
+   */
   ignorable(): Field<T, true> {
     return new Field(this.kind, { ...this.facts, ignorable: true, optional: true })
   }
 
-  /** An array that may also be written from items that are encoded already. */
+  /** Allows an array to be written from pre-encoded items. */
   orEncoded(): Field<OrEncoded<T>, Optional> {
     return new Field(this.kind, this.facts)
   }
 
-  /** Classic encoding in flexible versions too. */
+  /** Uses the classic (non-compact) encoding even in flexible versions. */
   classic(): Field<T, Optional> {
     return new Field(this.kind, { ...this.facts, classic: true })
   }
@@ -148,15 +156,15 @@ export const int16 = new Field<Leaf<number>>(scalars.int16Kind)
 export const uint16 = new Field<Leaf<number>>(scalars.uint16Kind)
 export const int32 = new Field<Leaf<number>>(scalars.int32Kind)
 export const uint32 = new Field<Leaf<number>>(scalars.uint32Kind)
-/** Saturates to +-Infinity beyond +-2^53. */
+/** Values beyond +-2^53 become +-Infinity. */
 export const int64 = new Field<Leaf<number>>(scalars.int64Kind)
 export const float64 = new Field<Leaf<number>>(scalars.float64Kind)
-/** 22 characters of unpadded URL-safe base64. */
+/** A UUID, represented as 22 characters of unpadded URL-safe base64. */
 export const uuid = new Field<Leaf<string>>(scalars.uuidKind)
 export const string = new Field<Leaf<string>>(stringKind)
-/** Read as a view of the frame. */
+/** Decoded as a view of the frame, without copying. */
 export const bytes = new Field<Leaf<Buffer, Uint8Array>>(bytesKind)
-/** Read as a view of the frame; may be written from parts. */
+/** Decoded as a view of the frame. It can also be written from parts. */
 export const records = new Field<Leaf<Buffer, Uint8Array | RecordParts>>(recordsKind)
 
 export function array<T extends Slot>(item: Field<T, boolean>): Field<ListOf<T>>
@@ -169,7 +177,7 @@ export function struct<S extends Shape>(shape: S): Field<StructOf<S>> {
   return new Field(kindOf(shape))
 }
 
-/** The kind of a struct with these fields. */
+/** Returns the field type of a struct with these fields. */
 export function kindOf(shape: Shape): Kind {
   return new StructKind(() =>
     Object.entries(shape).map(([name, { kind, facts }]) => ({ name, kind, ...facts })),

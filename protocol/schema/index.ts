@@ -1,4 +1,4 @@
-// What a file that states messages needs of the schema language.
+// Exports the parts of the schema language that message declarations use.
 export { api, message } from './message.ts'
 export {
   array,

@@ -1,5 +1,6 @@
-// Readers and writers made of closures: the oracle of the compiler, and what remains where the
-// process may not make code from strings. Four to six times slower than compiled.
+// The interpreter, which builds readers and writers from closures. Tests check the compiler against
+// it, and it is the fallback if the process does not allow code generation. It is four to six times
+// slower than compiled code.
 import type { ReadValue, WriteValue } from './kind.ts'
 import type { Message } from './message.ts'
 import { bodyPlace } from './message.ts'

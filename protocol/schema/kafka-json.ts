@@ -1,6 +1,6 @@
-// Turns one of Apache Kafka's own JSON schemas, as they lie in its jars, into our vocabulary: line
-// comments, defaults as strings, "type" for kind. A `"default": null` without quotes means no
-// default to Kafka's generator.
+// Converts one of Apache Kafka's JSON message schemas, as shipped in its jars, to a MessageTable.
+// Kafka's files have line comments, write defaults as strings, and use "type" for the message kind.
+// To Kafka's generator, an unquoted `"default": null` means that there is no default.
 import type { FieldTable, MessageTable } from './compare.ts'
 
 interface KafkaField extends Omit<FieldTable, 'default' | 'versions' | 'fields'> {

@@ -1,23 +1,26 @@
-// What a field type knows about itself. Each kind answers for itself, as text for the compiler and
-// as closures for the interpreter; shared code never asks which kind it has.
+// The interface of a field type (a "kind"). Each kind generates source text for the compiler and
+// closures for the interpreter, so shared code never has to switch on the kind.
 //
-// The texts speak of a few locals of the function they stand in: b (the bytes), p (the position),
-// end (after the last byte, reading), r (the Reader), w (the Writer).
+// Generated source uses these local variables: b (the buffer), p (the position), end (the end of
+// the input), r (the Reader) and w (the Writer).
 import type { Reader } from '../wire/reader.ts'
 import type { Writer } from '../wire/writer.ts'
 import type { Source } from './source.ts'
 
-/** Where a value stands in one version of one message. */
+/** The encoding context of a value in one version of one message. */
 export interface Place {
   readonly version: number
-  /** Compact lengths: the version is flexible and the field is not classic. */
+  /**
+   * True if lengths use the compact encoding: the version is flexible and the field is not marked
+   * classic.
+   */
   readonly compact: boolean
-  /** The version is flexible: structs end with a tag section. */
+  /** True in flexible versions, where structs end with tagged fields. */
   readonly flexible: boolean
   readonly nullable: boolean
-  /** The value is the payload of a tagged field. */
+  /** True if the value is the payload of a tagged field. */
   readonly inTag: boolean
-  /** For error messages: "ProduceRequest.topicData.name". */
+  /** The field's path for error messages, such as "ProduceRequest.topicData.name". */
   readonly path: string
 }
 
@@ -25,52 +28,62 @@ export type ReadValue = (reader: Reader) => unknown
 export type WriteValue = (writer: Writer, value: unknown) => void
 
 export interface Kind {
-  /** Kafka's name: "int32", "[]string", "struct", "[]struct". */
+  /** Kafka's name for the type, such as "int32", "[]string", "struct" or "[]struct". */
   readonly type: string
-  /** Bytes on the wire where that is always the same number; such kinds have the At texts too. */
+  /** The encoded size, if it is constant. Only such kinds support readAtText and writeAtText. */
   readonly fixedBytes: number | undefined
-  /** The fewest bytes a value can take: bounds the elements an array may announce. */
+  /** Returns the minimum encoded size, which is used to reject impossible array lengths. */
   minBytes(place: Place): number
-  /** The value without a default of its own: 0, false, "", empty, a struct of such. */
+  /** Returns the implicit default: 0, false, "", an empty array or a struct of defaults. */
   zero(): unknown
 
-  /** Declares `to` and reads a value into it. */
+  /** Emits code that declares `to` and reads a value into it. */
   readText(out: Source, to: string, place: Place): void
-  /** The same for fixed kinds, `offset` bytes behind p, which stays; bounds are checked before. */
+  /**
+   * Like readText, for a fixed-size kind at p + `offset`. It does not advance p or check bounds.
+   */
   readAtText(out: Source, to: string, offset: number): void
   writeText(out: Source, from: string, place: Place): void
-  /** The same for fixed kinds, `offset` bytes behind p, which stays; room is made before. */
+  /**
+   * Like writeText, for a fixed-size kind at p + `offset`. It does not advance p or grow the
+   * buffer.
+   */
   writeAtText(out: Source, from: string, offset: number, path: string): void
-  /** An expression for a fresh `value`; undefined means zero. */
+  /**
+   * Returns an expression that creates `value`, or the implicit default if `value` is undefined.
+   */
   valueText(value: unknown): string
-  /** A condition: the value of expression `from` is `value` (undefined means zero). */
+  /**
+   * Returns an expression that tests whether `from` equals `value`, or the implicit default if
+   * `value` is undefined.
+   */
   isText(from: string, value: unknown): string
 
   reads(place: Place): ReadValue
   writes(place: Place): WriteValue
   is(actual: unknown, value: unknown): boolean
-  /** The fields of a struct, or of the structs of an array; undefined for every other kind. */
+  /** Returns the fields of a struct or of an array's structs, and undefined for other kinds. */
   members(): readonly Member[] | undefined
 }
 
-/** One field of a struct, with its facts. Versions are those of the message. */
+/** One field of a struct, with its properties. Version numbers refer to the enclosing message. */
 export interface Member {
   readonly name: string
   readonly kind: Kind
   readonly since: number
   readonly until: number
-  /** First version that may carry null; Infinity if none. */
+  /** The first version in which the field is nullable, or Infinity if it never is. */
   readonly nullableFrom: number
   readonly tag: number | undefined
-  /** First version where the field is tagged; Infinity if none. */
+  /** The first version in which the field is tagged, or Infinity if it never is. */
   readonly taggedFrom: number
-  /** undefined: the kind's zero. */
+  /** The explicit default, or undefined to use the kind's implicit default. */
   readonly default: unknown
-  /** Left out without an error where the version lacks it. */
+  /** If true, the value is dropped without an error in versions that lack the field. */
   readonly ignorable: boolean
-  /** Never compact. */
+  /** If true, the field never uses the compact encoding. */
   readonly classic: boolean
-  /** A draft may leave it out; the writer then puts the default. */
+  /** If true, a draft may omit the field, and the writer uses the default. */
   readonly optional: boolean
 }
 
@@ -82,14 +95,16 @@ export function isTagged(member: Member, version: number): boolean {
   return version >= member.taggedFrom
 }
 
-/** Fields that say whether something was refused. */
+/**
+ * The names of fields that hold error codes. Writers accumulate their values in Writer.errorCodes.
+ */
 export const ERROR_CODES: ReadonlySet<string> = new Set([
   'errorCode',
   'partitionErrorCode',
   'acknowledgeErrorCode',
 ])
 
-/** The place of `member` in a struct that stands at `parent`. */
+/** Returns the context of `member` within a struct whose context is `parent`. */
 export function placeOf(member: Member, parent: Place): Place {
   return {
     version: parent.version,
@@ -101,17 +116,19 @@ export function placeOf(member: Member, parent: Place): Place {
   }
 }
 
-/** Runs `call` on the writer from within a text that keeps its position in locals. */
+/**
+ * Returns code that calls a Writer method, and syncs the local position and buffer around the call.
+ */
 export function writerCall(call: string): string {
   return `w.position = p; w.${call}; p = w.position; b = w.buffer`
 }
 
-/** Makes room for `bytes` (an expression) in a text. */
+/** Returns code that ensures capacity for `bytes`, which may be an expression. */
 export function roomText(bytes: number | string): string {
   return `if (p + ${bytes} > b.length) { ${writerCall(`room(${bytes})`)} }`
 }
 
-/** Declares `to` and reads a uvarint into it. */
+/** Emits code that declares `to` and reads a uvarint into it. */
 export function readUvarintText(out: Source, to: string, path: string): void {
   out.line(`if (p >= end) r.short(p, ${JSON.stringify(path)})`)
   out.line(`let ${to} = b[p++]`)
@@ -120,7 +137,10 @@ export function readUvarintText(out: Source, to: string, path: string): void {
   out.line('}')
 }
 
-/** Declares `to` and reads a length into it, negative for null: compact or of `bytes` bytes. */
+/**
+ * Emits code that declares `to` and reads a length into it, which is negative for null. A classic
+ * length has `bytes` bytes.
+ */
 export function readLengthText(out: Source, to: string, bytes: 2 | 4, place: Place): void {
   if (place.compact) {
     readUvarintText(out, to, place.path)
@@ -133,7 +153,7 @@ export function readLengthText(out: Source, to: string, bytes: 2 | 4, place: Pla
   out.line(`p += ${bytes}`)
 }
 
-/** Writes a null in place of a value with a length: compact or of `bytes` bytes. */
+/** Emits code that writes the null length. A classic length has `bytes` bytes. */
 export function writeNullText(out: Source, bytes: 2 | 4, place: Place): void {
   if (!place.nullable) {
     out.line(`w.bad(${JSON.stringify(place.path)}, null)`)
@@ -146,7 +166,7 @@ export function writeNullText(out: Source, bytes: 2 | 4, place: Place): void {
   }
 }
 
-/** The length of a value, negative for null: compact or of `bytes` bytes. */
+/** Reads a length, which is negative for null. A classic length has `bytes` bytes. */
 export function readLength(reader: Reader, bytes: 2 | 4, place: Place): number {
   const length = rawLength(reader, bytes, place)
   if (length < 0 && !place.nullable) reader.badNull(place.path)

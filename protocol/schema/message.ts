@@ -16,7 +16,7 @@ export interface Message<S extends Shape = Shape> {
   readonly flexible: number
   readonly fields: S
   readonly kind: Kind
-  /** Compiled readers and writers by version. */
+  /** A cache of the readers and writers, indexed by version. */
   readonly made: Made
 }
 
@@ -54,9 +54,9 @@ export type ResponseOf<A extends Sides> = Value<A['response']>
 export type ResponseDraft<A extends Sides> = Draft<A['response']>
 
 export interface MessageFacts<S extends Shape> {
-  /** "0-4" or "0". */
+  /** The valid versions, such as "0-4" or "0". */
   readonly versions: string
-  /** "3+" or "none". */
+  /** The flexible versions, such as "3+" or "none". */
   readonly flexible: string
   readonly fields: S
 }
@@ -102,7 +102,7 @@ export function api<Request extends Shape, Response extends Shape>(
   }
 }
 
-/** Encoding of a message's body in `version`. */
+/** Returns the encoding context of a message's body in `version`. */
 export function bodyPlace(of: Message, version: number): Place {
   const flexible = version >= of.flexible
   return { version, compact: flexible, flexible, nullable: false, inTag: false, path: of.name }

@@ -1,5 +1,5 @@
-// Kinds of one fixed size: bool, the integers, float64 and uuid.
-// An int64 is a number that saturates to +-Infinity beyond +-2^53 (docs/architecture.md).
+// The fixed-size field types: bool, the integers, float64 and uuid. An int64 is a JavaScript
+// number, and values beyond +-2^53 become +-Infinity (docs/architecture.md).
 import { ZERO_UUID } from '../../base/uuid.ts'
 import type { Reader } from '../wire/reader.ts'
 import type { Writer } from '../wire/writer.ts'
@@ -10,10 +10,10 @@ interface Scalar<Value> {
   readonly type: string
   readonly bytes: number
   readonly zero: Value
-  /** Statements or one expression that declare `to`. */
+  /** Returns code that declares `to` and reads a value into it. */
   readText(to: string, at: (byte: number) => string, position: string): string
   writeText(from: string, at: (byte: number) => string, position: string): string
-  /** A condition that `from` is no value of this kind. */
+  /** Returns an expression that is true if `from` is not a valid value of this type. */
   refuseText(from: string): string
   read(reader: Reader, path: string): Value
   write(writer: Writer, value: Value, path: string): void
@@ -163,7 +163,8 @@ export const uuidKind = scalar({
   zero: ZERO_UUID,
   readText: (to, _at, position) =>
     `const ${to} = b.toString('base64url', ${position}, ${position} + 16)`,
-  // The length was checked before; fewer bytes means characters outside the alphabet.
+  // The string's length was already checked, so a short write means that it contains invalid
+  // characters.
   writeText: (from, _at, position) =>
     `if (b.write(${from}, ${position}, 16, 'base64url') !== 16) w.bad('uuid', ${from})`,
   refuseText: (from) => `typeof ${from} !== 'string' || ${from}.length !== 22`,

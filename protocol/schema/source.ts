@@ -1,11 +1,11 @@
-// A function under construction as text: lines, fresh names, and values bound from outside. Knows
-// nothing of Kafka. The text becomes a function in compile.ts only.
+// Collects the source lines of a generated function and hands out unique variable names. compile.ts
+// turns the source into a function.
 
 export class Source {
   #lines: string[] = []
   #names = 0
 
-  /** A name that nothing else in this function has. */
+  /** Returns a variable name that is unique within this function. */
   local(prefix: string): string {
     return `${prefix}${this.#names++}`
   }

@@ -1,5 +1,5 @@
-// The closures that read and write one struct in one version: what the interpreter consists of.
-// Slow, plain, and the oracle of the compiled text.
+// The interpreter's closures for reading and writing one version of a struct. They are slow but
+// simple, and tests check the compiled code against them.
 import type { Reader } from '../wire/reader.ts'
 import { MAX_TAGGED_FIELDS } from '../wire/reader.ts'
 import type { Writer } from '../wire/writer.ts'

@@ -1,6 +1,6 @@
-// The text that reads and writes one struct in one version. Neighbours of fixed size share one
-// bounds check; the struct is built as one object literal with all keys in schema order, whatever
-// the version, so that all versions share one hidden class.
+// Generates the source that reads and writes one version of a struct. Adjacent fixed-size fields
+// share one bounds check. A struct is always built as one object literal with all keys in schema
+// order, so that all versions share one V8 hidden class.
 import type { Member, Place } from './kind.ts'
 import {
   ERROR_CODES,
@@ -13,7 +13,7 @@ import {
 } from './kind.ts'
 import type { Source } from './source.ts'
 
-/** Declares `to` and reads the struct's body into it. */
+/** Emits code that declares `to` and reads the struct's body into it. */
 export function structReadText(
   out: Source,
   to: string,
@@ -29,7 +29,7 @@ export function structReadText(
   out.line(`const ${to} = { ${fields.join(', ')} }`)
 }
 
-/** Writes the struct `from`, which may lack fields that have a default. */
+/** Emits code that writes the struct `from`, which may omit optional fields. */
 export function structWriteText(
   out: Source,
   from: string,
@@ -54,7 +54,7 @@ function taggedMembers(members: readonly Member[], { version }: Place): readonly
     .toSorted((a, b) => a.tag! - b.tag!)
 }
 
-/** Cuts the members into neighbours of fixed size and single others. */
+/** Groups adjacent fixed-size fields into runs. Each variable-size field forms its own run. */
 function runsOf(members: readonly Member[]): readonly (readonly Member[])[] {
   const runs: Member[][] = []
   let open = false
@@ -131,7 +131,10 @@ function readTags(
   out.line('}')
 }
 
-/** Declares a local for the draft's value of `member`, its default where that is missing. */
+/**
+ * Emits a local variable with the draft's value of `member`, or its default if it is omitted.
+ * Returns the variable's name.
+ */
 function valueOf(out: Source, from: string, member: Member): string {
   const value = out.local('v')
   if (member.optional) {

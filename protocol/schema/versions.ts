@@ -5,7 +5,7 @@ export interface VersionRange {
   readonly max: number
 }
 
-/** A closed range: "3-13" or "0". */
+/** Parses a closed range such as "3-13" or "0". */
 export function parseVersions(text: string): VersionRange {
   const match = /^(\d+)(?:-(\d+))?$/.exec(text)
   if (match === null) throw new TypeError(`not a closed version range: ${text}`)
@@ -13,7 +13,7 @@ export function parseVersions(text: string): VersionRange {
   return { min, max: match[2] === undefined ? min : Number(match[2]) }
 }
 
-/** The first flexible version: "9+" gives 9, "none" gives Infinity. */
+/** Returns the first flexible version: 9 for "9+", and Infinity for "none". */
 export function parseFlexible(text: string): number {
   if (text === 'none') return Infinity
   const match = /^(\d+)\+$/.exec(text)

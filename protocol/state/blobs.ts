@@ -1,12 +1,13 @@
-// Messages inside bytes fields of other messages: an int16 version and the body.
+// Messages that are embedded in bytes fields of other messages. Each is encoded as an int16 version
+// followed by the body.
 import { array, bool, bytes, int32, message, string } from '../schema/index.ts'
 
 /**
  * Subscription of a consumer that joins a classic group. Readers treat unknown higher versions as
  * their highest.
- * 1: adds ownedPartitions
- * 2: adds generationId
- * 3: adds rackId
+ * Version 1 adds ownedPartitions.
+ * Version 2 adds generationId.
+ * Version 3 adds rackId.
  */
 export const ConsumerProtocolSubscription = message('ConsumerProtocolSubscription', {
   versions: '0-3',
@@ -25,9 +26,7 @@ export const ConsumerProtocolSubscription = message('ConsumerProtocolSubscriptio
 /**
  * Partitions that the leader of a classic group assigns to a member. Readers treat unknown higher
  * versions as their highest.
- * 1: the same fields
- * 2: the same fields
- * 3: the same fields
+ * All versions have the same fields.
  */
 export const ConsumerProtocolAssignment = message('ConsumerProtocolAssignment', {
   versions: '0-3',

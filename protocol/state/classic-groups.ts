@@ -19,10 +19,10 @@ const memberMetadata = {
 }
 
 /**
- * 1: adds rebalanceTimeout
- * 2: adds currentStateTimestamp
- * 3: adds groupInstanceId
- * 4: flexible
+ * Version 1 adds rebalanceTimeout.
+ * Version 2 adds currentStateTimestamp.
+ * Version 3 adds groupInstanceId.
+ * Version 4 is flexible.
  */
 export const GroupMetadataValue = message('GroupMetadataValue', {
   versions: '0-4',

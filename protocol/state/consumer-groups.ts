@@ -13,7 +13,7 @@ export const ConsumerGroupMetadataValue = message('ConsumerGroupMetadataValue', 
   fields: { epoch: int32, metadataHash: int64.tagged(0).default(0) },
 })
 
-/** Deprecated since 4.1: still read, no longer written. */
+/** Deprecated since Kafka 4.1. These records are still read, but no longer written. */
 export const ConsumerGroupPartitionMetadataKey = message('ConsumerGroupPartitionMetadataKey', {
   versions: '0',
   flexible: 'none',
@@ -51,8 +51,9 @@ export const ConsumerGroupMemberMetadataValue = message('ConsumerGroupMemberMeta
     subscribedTopicRegex: string.nullable(),
     rebalanceTimeoutMs: int32.default(-1),
     serverAssignor: string.nullable(),
-    // Kafka's schema says `"default": null`, which its generator takes for no default: absent on the
-    // wire means an empty struct; null, no classic member, is written.
+    // Kafka's schema has `"default": null`, which its generator treats as no default. An absent
+    // field therefore decodes as an empty struct, and null (not a classic member) is written
+    // explicitly.
     classicMemberMetadata: struct({
       sessionTimeoutMs: int32,
       supportedProtocols: array({ name: string, metadata: bytes }),
@@ -110,7 +111,8 @@ export const ConsumerGroupCurrentMemberAssignmentKey = message(
 const topicPartitions = {
   topicId: uuid,
   partitions: array(int32),
-  // Kafka's schema says `"default": null`, which its generator takes for no default: it is [].
+  // Kafka's schema has `"default": null`, which its generator treats as no default, so the default
+  // is [].
   assignmentEpochs: array(int32).tagged(0).nullable(),
 }
 

@@ -29,7 +29,7 @@ const voter = { voterId: int32, voterDirectoryId: uuid.since(1) }
 
 /**
  * Control record 2: the first record of each leader epoch of the metadata log.
- * 1: adds voterDirectoryId
+ * Version 1 adds voterDirectoryId.
  */
 export const LeaderChangeMessage = message('LeaderChangeMessage', {
   versions: '0-1',

@@ -1,5 +1,6 @@
-// How a coordinator's record lies in its log: key = int16 record type + body, value = int16 version
-// + body, no value = tombstone. Knows no record type of its own: the tables are in index.ts.
+// Encodes and decodes coordinator records. The key is an int16 record type followed by the body,
+// and the value is an int16 version followed by the body. A null value is a tombstone. The record
+// types are listed in index.ts.
 import type { Shape } from '../schema/field.ts'
 import type { Draft, Message, Value } from '../schema/message.ts'
 import {
@@ -11,7 +12,7 @@ import {
 } from './prefixed.ts'
 
 export interface CoordinatorRecord<Key extends Shape = Shape, Body extends Shape = Shape> {
-  /** The int16 in front of the key. */
+  /** The record type, which is the int16 prefix of the key. */
   readonly type: number
   readonly key: Message<Key>
   readonly value: Message<Body>
@@ -22,19 +23,21 @@ export interface CoordinatorRecords {
   readonly [name: string]: CoordinatorRecord
 }
 
-/** A record of one of the types in `Table`; `name` tells which. */
+/** A decoded record of one of the types in `Table`, discriminated by `name`. */
 export type Decoded<Table extends CoordinatorRecords> =
   | {
       [Name in keyof Table]: {
         readonly name: Name
         readonly key: Value<Table[Name]['key']>
-        /** null: a tombstone. */
+        /** The value, or null for a tombstone. */
         readonly value: Value<Table[Name]['value']> | null
-        /** Of the value; -1 for a tombstone. */
+        /** The version of the value, or -1 for a tombstone. */
         readonly version: number
       }
     }[keyof Table]
-  /** A type that this release does not know: Kafka skips such records when it loads a log. */
+  /**
+   * A record type that this release does not know. Kafka skips such records when it loads a log.
+   */
   | { readonly name: 'unknown'; readonly type: number }
 
 export function coordinatorRecord<Key extends Shape, Body extends Shape>(
@@ -49,7 +52,7 @@ export function encodeKey<R extends CoordinatorRecord>(record: R, key: Draft<R['
   return encodePrefixed(record.key, { prefix: record.type, version: 0 }, key)
 }
 
-/** `version` is that of the value's schema. */
+/** Encodes a record's value in the given schema version. */
 export function encodeValue<R extends CoordinatorRecord>(
   record: R,
   version: number,
@@ -58,7 +61,10 @@ export function encodeValue<R extends CoordinatorRecord>(
   return encodeVersioned(record.value, version, value)
 }
 
-/** Throws MalformedFrame on bytes that are no such record and on value versions not known. */
+/**
+ * Decodes a record. Throws MalformedFrame if the bytes are invalid or the value's version is
+ * unknown.
+ */
 export function decodeRecord<Table extends CoordinatorRecords>(
   table: Table,
   key: Uint8Array,
@@ -78,7 +84,10 @@ export function decodeRecord<Table extends CoordinatorRecords>(
 
 const RECORD_KEY = { name: 'a record key' }
 
-/** A loop over some twenty entries without garbage: logs are loaded record by record. */
+/**
+ * Finds the name of a record type. This runs for every record loaded, so it scans the roughly 20
+ * entries without allocating.
+ */
 function nameOf(table: CoordinatorRecords, type: number): string | undefined {
   for (const name in table) {
     if (table[name]!.type === type) return name

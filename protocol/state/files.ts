@@ -32,7 +32,7 @@ export const ProducerSnapshot = message('ProducerSnapshot', {
 
 /**
  * Content of the `quorum-state` file. The file is JSON with a data_version, never this binary form.
- * 1: drops clusterId, appliedOffset, currentVoters; adds votedDirectoryId
+ * Version 1 drops clusterId, appliedOffset, currentVoters, and adds votedDirectoryId.
  */
 export const QuorumStateData = message('QuorumStateData', {
   versions: '0-1',

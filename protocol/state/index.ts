@@ -1,5 +1,5 @@
-// The record types of each internal topic, by name. An int16 or uvarint before each record is its
-// type. coordinator-record.ts and metadata-record.ts read and write these records.
+// The record types of each internal topic, by name. Each record's type number is stored as an int16
+// or uvarint prefix. coordinator-record.ts and metadata-record.ts encode and decode these records.
 import type { Decoded } from './coordinator-record.ts'
 import type { DecodedMetadata } from './metadata-record.ts'
 import {

@@ -13,10 +13,10 @@ import {
 } from '../schema/index.ts'
 
 /**
- * 1: adds inControlledShutdown
- * 2: adds isMigratingZkBroker
- * 3: adds logDirs
- * 4: adds cordonedLogDirs
+ * Version 1 adds inControlledShutdown.
+ * Version 2 adds isMigratingZkBroker.
+ * Version 3 adds logDirs.
+ * Version 4 adds cordonedLogDirs.
  */
 export const RegisterBrokerRecord = message('RegisterBrokerRecord', {
   versions: '0-4',
@@ -55,9 +55,9 @@ export const UnfenceBrokerRecord = message('UnfenceBrokerRecord', {
 })
 
 /**
- * 1: adds inControlledShutdown
- * 2: adds logDirs
- * 3: adds cordonedLogDirs
+ * Version 1 adds inControlledShutdown.
+ * Version 2 adds logDirs.
+ * Version 3 adds cordonedLogDirs.
  */
 export const BrokerRegistrationChangeRecord = message('BrokerRegistrationChangeRecord', {
   versions: '0-3',

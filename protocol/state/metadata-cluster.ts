@@ -41,7 +41,7 @@ export const ProducerIdsRecord = message('ProducerIdsRecord', {
   fields: { brokerId: int32, brokerEpoch: int64.default(-1), nextProducerId: int64 },
 })
 
-/** Keeps the high watermark of the metadata log moving; changes nothing. */
+/** Advances the high watermark of the metadata log without changing any metadata. */
 export const NoOpRecord = message('NoOpRecord', {
   versions: '0',
   flexible: '0+',

@@ -1,5 +1,6 @@
-// How a record lies in __cluster_metadata: the value is uvarint frame version 1, uvarint record
-// type, uvarint version and the body; there is no key. Knows no record type: the table is in index.ts.
+// Encodes and decodes the records of __cluster_metadata. A record has no key. Its value consists of
+// three uvarints (frame version 1, record type and version), followed by the body. The record types
+// are listed in index.ts.
 import { reader, writer } from '../schema/codec.ts'
 import type { Shape } from '../schema/field.ts'
 import type { Draft, Message, Value } from '../schema/message.ts'
@@ -17,7 +18,7 @@ export interface MetadataRecords {
   readonly [name: string]: MetadataRecord
 }
 
-/** A record of one of the types in `Table`; `name` tells which. */
+/** A decoded record of one of the types in `Table`, discriminated by `name`. */
 export type DecodedMetadata<Table extends MetadataRecords> = {
   [Name in keyof Table]: {
     readonly name: Name
@@ -48,10 +49,16 @@ export function encodeMetadata<R extends MetadataRecord>(
   return Buffer.from(target.buffer.subarray(target.start, target.position))
 }
 
-/** One for all records, of which a topic has thousands: what is written is copied out of it. */
+/**
+ * One writer is shared, because creating a topic can encode thousands of records. Each result is
+ * copied out of it.
+ */
 const target = new Writer(4096)
 
-/** Throws MalformedFrame; an unknown type or version and leftover bytes are errors too. */
+/**
+ * Decodes a record. Throws MalformedFrame for invalid bytes, an unknown type or version, or
+ * trailing bytes.
+ */
 export function decodeMetadata<Table extends MetadataRecords>(
   table: Table,
   bytes: Uint8Array,
@@ -72,7 +79,7 @@ export function decodeMetadata<Table extends MetadataRecords>(
   return { name, version, value } as DecodedMetadata<Table>
 }
 
-/** By table: logs are loaded record by record. */
+/** Caches each table's names by record type, because the lookup runs for every record loaded. */
 const namesByType = new WeakMap<MetadataRecords, ReadonlyMap<number, string>>()
 
 function nameOf(table: MetadataRecords, type: number): string | undefined {

@@ -8,8 +8,8 @@ export const TopicRecord = message('TopicRecord', {
 })
 
 /**
- * 1: adds directories
- * 2: adds eligibleLeaderReplicas, lastKnownElr
+ * Version 1 adds directories.
+ * Version 2 adds eligibleLeaderReplicas, lastKnownElr.
  */
 export const PartitionRecord = message('PartitionRecord', {
   versions: '0-2',
@@ -32,8 +32,8 @@ export const PartitionRecord = message('PartitionRecord', {
 })
 
 /**
- * 1: adds directories
- * 2: adds eligibleLeaderReplicas, lastKnownElr
+ * Version 1 adds directories.
+ * Version 2 adds eligibleLeaderReplicas, lastKnownElr.
  */
 export const PartitionChangeRecord = message('PartitionChangeRecord', {
   versions: '0-2',

@@ -1,7 +1,7 @@
 // Records of committed offsets in __consumer_offsets.
 import { int32, int64, message, string, uuid } from '../schema/index.ts'
 
-/** As OffsetCommitKey, with type 0; written by Kafka 0.8. */
+/** The same fields as OffsetCommitKey, but with record type 0. Kafka 0.8 wrote these records. */
 export const LegacyOffsetCommitKey = message('LegacyOffsetCommitKey', {
   versions: '0',
   flexible: 'none',
@@ -21,10 +21,10 @@ export const OffsetCommitKey = message('OffsetCommitKey', {
 })
 
 /**
- * 1: adds expireTimestamp
- * 2: drops expireTimestamp
- * 3: adds leaderEpoch
- * 4: flexible; adds topicId
+ * Version 1 adds expireTimestamp.
+ * Version 2 drops expireTimestamp.
+ * Version 3 adds leaderEpoch.
+ * Version 4 is flexible and adds topicId.
  */
 export const OffsetCommitValue = message('OffsetCommitValue', {
   versions: '0-4',

@@ -1,5 +1,5 @@
-// Messages that travel as bytes inside others: an int16 in front, then the body. The int16 is the
-// version of the body (or, for keys of coordinator records, the record type).
+// Encodes and decodes messages that have an int16 prefix before the body. The prefix is the body's
+// version, or the record type in the key of a coordinator record.
 import { decode, reader, writer } from '../schema/codec.ts'
 import type { DraftOf, Read, Shape } from '../schema/field.ts'
 import type { Message } from '../schema/message.ts'
@@ -9,7 +9,7 @@ import { Writer } from '../wire/writer.ts'
 
 const PREFIX_BYTES = 2
 
-/** int16 `version` and the body in that version. */
+/** Encodes an int16 `version`, followed by the body in that version. */
 export function encodeVersioned<S extends Shape>(
   message: Message<S>,
   version: number,
@@ -18,7 +18,7 @@ export function encodeVersioned<S extends Shape>(
   return encodePrefixed(message, { prefix: version, version }, draft)
 }
 
-/** int16 `prefix` and the body in `version`. */
+/** Encodes an int16 `prefix`, followed by the body in `version`. */
 export function encodePrefixed<S extends Shape>(
   message: Message<S>,
   { prefix, version }: { readonly prefix: number; readonly version: number },
@@ -30,7 +30,10 @@ export function encodePrefixed<S extends Shape>(
   return target.toBuffer()
 }
 
-/** The body behind its version. Throws MalformedFrame, for unknown versions too. */
+/**
+ * Decodes an int16 version and the body that follows. Throws MalformedFrame for invalid bytes or an
+ * unknown version.
+ */
 export function decodeVersioned<S extends Shape>(message: Message<S>, bytes: Uint8Array): Read<S> {
   const version = readPrefix(message, bytes)
   if (!includesVersion(message.versions, version)) {
@@ -40,8 +43,9 @@ export function decodeVersioned<S extends Shape>(message: Message<S>, bytes: Uin
 }
 
 /**
- * The same as clients read their own protocol (ConsumerProtocolSubscription and Assignment): a
- * version above the highest is read as the highest, and bytes left over are not looked at.
+ * Like decodeVersioned, but forward-compatible, in the way that clients read
+ * ConsumerProtocolSubscription and ConsumerProtocolAssignment. A newer version is read as the
+ * highest known one, and trailing bytes are ignored.
  */
 export function decodeForward<S extends Shape>(message: Message<S>, bytes: Uint8Array): Read<S> {
   const { min, max } = message.versions
@@ -50,8 +54,10 @@ export function decodeForward<S extends Shape>(message: Message<S>, bytes: Uint8
   return reader(message, version)(new Reader(bytes, PREFIX_BYTES))
 }
 
-/** The fields of the first version, whatever the int16 says: kafkajs writes an assignor's own
- * version there, and later versions only add fields at the end. */
+/**
+ * Decodes the fields of the first version and ignores the prefix. KafkaJS writes the assignor's own
+ * version in the prefix, and later versions only append fields.
+ */
 export function decodeFirstVersion<S extends Shape>(
   message: Message<S>,
   bytes: Uint8Array,
@@ -59,7 +65,7 @@ export function decodeFirstVersion<S extends Shape>(
   return reader(message, message.versions.min)(new Reader(bytes, PREFIX_BYTES))
 }
 
-/** The body behind an int16 that was looked at before. */
+/** Decodes the body in `version`, skipping the int16 prefix. */
 export function decodeBehindPrefix<S extends Shape>(
   message: Message<S>,
   version: number,
@@ -68,7 +74,7 @@ export function decodeBehindPrefix<S extends Shape>(
   return decode(message, version, bytes, PREFIX_BYTES)
 }
 
-/** The int16 in front. */
+/** Reads the int16 prefix. */
 export function readPrefix(message: { readonly name: string }, bytes: Uint8Array): number {
   return new Reader(bytes).int16(message.name)
 }

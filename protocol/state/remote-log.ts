@@ -1,4 +1,4 @@
-// Records of __remote_log_metadata: where the segments of tiered storage are.
+// Records of __remote_log_metadata, which track the segments in tiered storage.
 import {
   array,
   bool,
@@ -62,7 +62,7 @@ export const RemotePartitionDeleteMetadataRecord = message('RemotePartitionDelet
   },
 })
 
-/** An entry of a local snapshot file, not of the topic. */
+/** This record is stored in a local snapshot file, not in the topic. */
 export const RemoteLogSegmentMetadataSnapshotRecord = message(
   'RemoteLogSegmentMetadataSnapshotRecord',
   {

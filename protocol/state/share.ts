@@ -1,5 +1,5 @@
-// Records of __share_group_state: what members of share groups did with the records of a
-// partition.
+// Records of __share_group_state, which store a share group's delivery state for the records of
+// each partition.
 import { array, int16, int32, int64, int8, message, string, uuid } from '../schema/index.ts'
 
 export const ShareSnapshotKey = message('ShareSnapshotKey', {

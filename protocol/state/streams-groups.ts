@@ -24,7 +24,8 @@ export const StreamsGroupMetadataValue = message('StreamsGroupMetadataValue', {
     epoch: int32,
     metadataHash: int64,
     validatedTopologyEpoch: int32.tagged(0).default(-1),
-    // Kafka's schema says `"default": null`, which its generator takes for no default: it is [].
+    // Kafka's schema has `"default": null`, which its generator treats as no default, so the
+    // default is [].
     lastAssignmentConfigs: array({ key: string, value: string }).tagged(1).nullable(),
     storedDescriptionTopologyEpoch: int32.tagged(2).default(-1),
     failedDescriptionTopologyEpoch: int32.tagged(3).default(-1),
@@ -110,7 +111,8 @@ export const StreamsGroupCurrentMemberAssignmentKey = message(
 const streamsGroupCurrentMemberAssignmentValueTaskIds = {
   subtopologyId: string,
   partitions: array(int32),
-  // Kafka's schema says `"default": null`, which its generator takes for no default: it is [].
+  // Kafka's schema has `"default": null`, which its generator treats as no default, so the default
+  // is [].
   assignmentEpochs: array(int32).tagged(0).nullable(),
 }
 

@@ -8,8 +8,8 @@ export const TransactionLogKey = message('TransactionLogKey', {
 })
 
 /**
- * 1: flexible; adds previousProducerId, nextProducerId, clientTransactionVersion,
- *   nextProducerEpoch
+ * Version 1 is flexible and adds previousProducerId, nextProducerId, clientTransactionVersion,
+ * nextProducerEpoch.
  */
 export const TransactionLogValue = message('TransactionLogValue', {
   versions: '0-1',

@@ -1,13 +1,13 @@
-// Frames: the int32 length before every request and response.
+// Reads and writes the int32 length prefix that frames every request and response.
 import { MalformedFrame } from './reader.ts'
 import type { Writer } from './writer.ts'
 
 export const LENGTH_BYTES = 4
 
 /**
- * Reads the length of a frame from its four bytes at `at`. Throws MalformedFrame if it is negative
- * or above `maxBytes`. Do not allocate memory for the length alone: the peer may never send the
- * bytes.
+ * Reads a frame's length from the four bytes at `at`. Throws MalformedFrame if it is negative or
+ * above `maxBytes`. Do not allocate memory based on the length alone, because the peer may never
+ * send the bytes.
  */
 export function frameLength(bytes: Uint8Array, at: number, maxBytes: number): number {
   const length =
@@ -21,7 +21,8 @@ export function frameLength(bytes: Uint8Array, at: number, maxBytes: number): nu
 /** Reserves the length of a frame. Returns the mark for `endFrame`. */
 export function beginFrame(writer: Writer): number {
   const mark = writer.position - writer.start
-  // What was written before stands in the reserved bytes until endFrame needs it.
+  // Until endFrame runs, the length field holds the number of bytes that were written before the
+  // frame.
   writer.int32(writer.byteLength(), 'frame')
   return mark
 }

@@ -1,7 +1,9 @@
-// Request and response headers. The functions are written by hand, because every request uses them;
-// the two declared messages serve tables and tests. Flexible versions have request header 2 and
-// response header 1, others 1 and 0. Exception: the response header of ApiVersions is always 0, so
-// that a client can read the answer to a version that the broker does not know.
+// Reads and writes request and response headers. The functions are hand-written for speed, and the
+// two declared messages are used for tables and tests.
+//
+// Flexible versions use request header v2 and response header v1. Other versions use v1 and v0. The
+// ApiVersions response always uses header v0, so that a client can read the response to a version
+// that the broker does not support.
 import { apiByKey } from '../api/index.ts'
 import { int16, int32, message, string } from '../schema/index.ts'
 import { Reader } from './reader.ts'
@@ -14,7 +16,7 @@ export const RequestHeader = message('RequestHeader', {
     requestApiKey: int16,
     requestApiVersion: int16,
     correlationId: int32,
-    // An int16 length in every version.
+    // The client id has an int16 length even in flexible versions.
     clientId: string.nullable().classic(),
   },
 })
@@ -42,9 +44,9 @@ export type ReusedHead = {
 const API_VERSIONS = 18
 
 /**
- * Reads the request header of a frame; `start` is after the frame's length. An unknown API key is
- * read with header 1, an unknown higher version with the header of the highest known one. Throws
- * MalformedFrame.
+ * Reads a request header. `start` is the position after the frame's length. An unknown API key is
+ * read with header v1, and an unknown higher version with the header of the highest known version.
+ * Throws MalformedFrame.
  */
 export function readRequestHeader(bytes: Uint8Array, start: number, end: number): RequestHead {
   const reader = new Reader(bytes, start, end)
@@ -53,8 +55,10 @@ export function readRequestHeader(bytes: Uint8Array, start: number, end: number)
   return { ...head, bodyStart: reader.position }
 }
 
-/** As readRequestHeader, without allocating: it fills `head` and leaves the reader at the body.
- * Only a new client id creates a string. */
+/**
+ * Like readRequestHeader, but fills in `head` and leaves the reader at the body. It allocates only
+ * if the client id has changed.
+ */
 export function readRequestHeaderInto(head: ReusedHead, reader: Reader): void {
   head.apiKey = reader.int16('request header')
   head.apiVersion = reader.int16('request header')

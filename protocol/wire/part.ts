@@ -1,5 +1,6 @@
-// The parts of an encoded message: bytes in memory, and regions of files. The connection reads a
-// region only when its socket has room, so that old records do not fill the memory.
+// The parts of an encoded message: bytes in memory and regions of files. The connection reads a
+// file region only when its socket can accept more data, so that fetching old records does not fill
+// up memory.
 
 /** Bytes outside memory, such as a region of a segment file. */
 export interface Region {
@@ -9,7 +10,7 @@ export interface Region {
 
 export type Part = Uint8Array | Region
 
-/** Encoded items of an array. They must be encoded in the version of the message. */
+/** Pre-encoded items of an array. They must be encoded in the version of the enclosing message. */
 export class EncodedItems {
   readonly count: number
   readonly parts: RecordParts
@@ -20,7 +21,7 @@ export class EncodedItems {
   }
 }
 
-/** Value of a `records` field in parts, which are sent without copying them together. */
+/** The value of a `records` field as a list of parts, which are sent without being concatenated. */
 export interface RecordParts {
   readonly kind: 'parts'
   readonly byteLength: number

@@ -1,6 +1,6 @@
 // Reads the primitive types of Kafka's protocol from one frame, with bounds checks. Compiled codecs
-// inline most of it and call it for rare cases. Sizes sent by a peer are compared with the bytes
-// that are left before memory is allocated for them.
+// inline most of this logic and call the Reader only for rare cases. Every size sent by a peer is
+// checked against the remaining bytes before memory is allocated.
 
 /** Largest number of elements in one array, as in Apache Kafka 4.4. */
 export const MAX_ARRAY_ELEMENTS = 1_000_000
@@ -8,13 +8,19 @@ export const MAX_ARRAY_ELEMENTS = 1_000_000
 export const MAX_TAGGED_FIELDS = 10_000
 export const MAX_STRING_BYTES = 0x7fff
 
-/** The bytes are not a valid message. Readers throw it; the owner of the connection catches it. */
+/**
+ * Thrown by readers if the bytes are not a valid message. The code that owns the connection catches
+ * it.
+ */
 export class MalformedFrame extends Error {
   override readonly name = 'MalformedFrame'
   readonly code = 'MALFORMED_FRAME'
 }
 
-/** Of the strings that a reader remembers: topics, groups, client ids. */
+/**
+ * The maximum length of a cached string. Typical cached strings are topic names, group ids and
+ * client ids.
+ */
 const LONGEST_REMEMBERED = 40
 const MOST_REMEMBERED = 256
 
@@ -25,7 +31,10 @@ export class Reader {
   /** Index after the last byte that belongs to the frame. */
   end: number
 
-  /** Short ASCII strings that were read, by a few of their bytes; null: none is remembered. */
+  /**
+   * A cache of recently read short strings, indexed by a hash of a few of their bytes. It is null
+   * if caching is off.
+   */
   #remembered: (string | undefined)[] | null = null
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.byteLength) {
@@ -34,14 +43,17 @@ export class Reader {
     this.end = Math.min(end, bytes.byteLength)
   }
 
-  /** For a reader of many frames: a string that comes again is compared instead of decoded. */
+  /**
+   * Creates a reader for many frames. It caches short strings, so that a repeated string is not
+   * decoded again.
+   */
   static remembering(): Reader {
     const reader = new Reader(new Uint8Array(0))
     reader.#remembered = Array.from({ length: MOST_REMEMBERED })
     return reader
   }
 
-  /** Continues with other bytes, from `start` to `end`. */
+  /** Points the reader at new input, from `start` to `end`. */
   reset(bytes: Uint8Array, start = 0, end = bytes.byteLength): this {
     this.buffer = asBuffer(bytes)
     this.position = start
@@ -49,7 +61,7 @@ export class Reader {
     return this
   }
 
-  /** Number of bytes left. */
+  /** Returns the number of unread bytes. */
   remaining(): number {
     return this.end - this.position
   }
@@ -116,13 +128,13 @@ export class Reader {
     throw new MalformedFrame(`${what}: varint longer than 5 bytes`)
   }
 
-  /** UTF-8 of `length` bytes. */
+  /** Reads a UTF-8 string of `length` bytes. */
   string(length: number, what: string): string {
     if (length > MAX_STRING_BYTES) this.badLength(length, what)
     return this.text(this.#take(length, what), length)
   }
 
-  /** UTF-8 of the `length` bytes at `at`, which are there. */
+  /** Decodes `length` bytes at `at` as UTF-8. The caller must check bounds. */
   text(at: number, length: number): string {
     const remembered = this.#remembered
     if (remembered === null || length > LONGEST_REMEMBERED || length === 0) {
@@ -135,18 +147,18 @@ export class Reader {
     const known = remembered[place]
     if (known !== undefined && known.length === length && isAt(buffer, at, known)) return known
     const text = buffer.toString('utf8', at, end)
-    // Others are never equal to their bytes.
+    // Caching a non-ASCII string is harmless, because it never matches in isAt.
     remembered[place] = text
     return text
   }
 
-  /** Whether the next `length` bytes are there and are `text`, which is then ASCII. */
+  /** Returns true if `text` is ASCII and equals the next `length` bytes. */
   isNext(text: string, length: number): boolean {
     if (length !== text.length || length > this.end - this.position) return false
     return isAt(this.buffer, this.position, text)
   }
 
-  /** A view into the frame. Copy it to keep it after the request. */
+  /** Returns a view of the next `length` bytes. Copy it if you need it after the request. */
   bytes(length: number, what: string): Buffer {
     const at = this.#take(length, what)
     return this.buffer.subarray(at, at + length)
@@ -166,7 +178,7 @@ export class Reader {
     }
   }
 
-  /** Refuses a count before anything is allocated for it. */
+  /** Rejects an impossible array length before anything is allocated for it. */
   checkCount(count: number, minBytes: number, what: string): void {
     if (count > MAX_ARRAY_ELEMENTS || count * minBytes > this.end - this.position) {
       this.tooMany(count, what)
@@ -206,14 +218,14 @@ export class Reader {
   }
 }
 
-/** The number for a two's complement 64-bit value; +-Infinity beyond +-2^53. */
+/** Combines the halves of an int64 into a number. Values beyond +-2^53 become +-Infinity. */
 export function saturated(high: number, low: number): number {
   if (high >= 0x200000) return Infinity
   if (high < -0x200000) return -Infinity
   return high * 0x100000000 + low
 }
 
-/** Whether `text` is ASCII and stands there. */
+/** Returns true if `text` is ASCII and matches the bytes at `at`. */
 function isAt(buffer: Buffer, at: number, text: string): boolean {
   for (let i = 0; i < text.length; i++) {
     const byte = buffer[at + i]!

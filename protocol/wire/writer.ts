@@ -14,7 +14,7 @@ export class Unencodable extends Error {
 }
 
 interface Cut {
-  /** Bytes of this message before the cut. */
+  /** The position in the message at which the referenced parts are inserted. */
   readonly at: number
   readonly record: RecordParts
 }
@@ -22,12 +22,15 @@ interface Cut {
 const SLAB_BYTES = 64 * 1024
 
 export class Writer {
-  /** Public for the compiled codecs, which keep buffer and position in locals. */
+  /** Public so that the compiled codecs can keep the buffer and position in local variables. */
   buffer: Buffer
   position = 0
-  /** Where the message being written begins; a mark is a distance from here. */
+  /** The buffer position at which the current message starts. Marks are relative to it. */
   start = 0
-  /** Error codes of the messages written, ored: 0 if all were NONE. Who reads it sets it back. */
+  /**
+   * The bitwise OR of all error codes written, so 0 if all were NONE. The code that reads it must
+   * reset it.
+   */
   errorCodes = 0
   #slabBytes: number
   #cuts: Cut[] = []
@@ -47,7 +50,8 @@ export class Writer {
   take(): Part[] {
     let from = this.start
     if (this.#cuts.length === 0 && this.position > from) {
-      // Nearly every reply. Pushed onto an empty array it would take room for seventeen.
+      // This is the case for nearly every response. An array literal is used because pushing onto
+      // an empty array would allocate room for 17 elements.
       this.start = this.position
       return [this.buffer.subarray(from, this.position)]
     }
@@ -64,8 +68,10 @@ export class Writer {
     return parts
   }
 
-  /** As take(), for a message in one piece and without a view of it: it is buffer[from, position),
-   * with the `from` that is returned. -1: it is empty or has parts, and take() is needed. */
+  /**
+   * Like take(), but allocates no view. Returns `from`, where the message is buffer[from,
+   * position). Returns -1 if the message is empty or references parts; call take() in that case.
+   */
   takeRange(): number {
     const from = this.start
     if (this.#cuts.length > 0 || this.position === from) return -1
@@ -89,7 +95,7 @@ export class Writer {
     this.#forgetCuts()
   }
 
-  /** Makes room for `bytes` more; `buffer`, `position` and `start` may change. */
+  /** Ensures capacity for `bytes` more bytes. This may change `buffer`, `position` and `start`. */
   room(bytes: number): void {
     if (this.position + bytes <= this.buffer.length) return
     const written = this.position - this.start
@@ -164,7 +170,7 @@ export class Writer {
     this.position = putUvarint(this.buffer, this.position, value)
   }
 
-  /** uvarint(length + 1) and UTF-8. */
+  /** Writes uvarint(length + 1), followed by the UTF-8 bytes. */
   compactString(value: string, what: string): void {
     if (typeof value !== 'string' || value.length > MAX_STRING_BYTES) this.bad(what, value)
     const chars = value.length
@@ -180,7 +186,7 @@ export class Writer {
     this.position = putUvarint(this.buffer, at, length + 1) + length
   }
 
-  /** int16 length and UTF-8. */
+  /** Writes an int16 length, followed by the UTF-8 bytes. */
   classicString(value: string, what: string): void {
     if (typeof value !== 'string' || value.length > MAX_STRING_BYTES) this.bad(what, value)
     this.room(value.length * 3 + 2)
@@ -189,28 +195,34 @@ export class Writer {
     this.position = this.buffer.writeInt16BE(length, this.position) + length
   }
 
-  /** Bytes without their length; copied. */
+  /** Copies the bytes without a length prefix. */
   raw(value: Uint8Array): void {
     this.room(value.byteLength)
     this.buffer.set(value, this.position)
     this.position += value.byteLength
   }
 
-  /** uvarint(length + 1) and the bytes, copied or, where they are parts, referenced. */
+  /**
+   * Writes uvarint(length + 1), followed by the bytes. A Uint8Array is copied, and record parts are
+   * referenced.
+   */
   compactBytes(value: Uint8Array | RecordParts, what: string): void {
     if (!isBytesOrParts(value)) this.bad(what, value)
     this.uvarint(value.byteLength + 1)
     this.#content(value)
   }
 
-  /** int32 length and the bytes, copied or, where they are parts, referenced. */
+  /**
+   * Writes an int32 length, followed by the bytes. A Uint8Array is copied, and record parts are
+   * referenced.
+   */
   classicBytes(value: Uint8Array | RecordParts, what: string): void {
     if (!isBytesOrParts(value)) this.bad(what, value)
     this.int32(value.byteLength, what)
     this.#content(value)
   }
 
-  /** An array whose items are encoded already: its length, and the items referenced. */
+  /** Writes an array of pre-encoded items: the count, followed by a reference to the items. */
   encodedItems(value: unknown, isCompact: boolean, what: string): void {
     if (!(value instanceof EncodedItems)) this.bad(what, value)
     if (isCompact) this.uvarint(value.count + 1)
@@ -218,13 +230,15 @@ export class Writer {
     this.reference(value.parts)
   }
 
-  /** Reserves one byte for the size of what follows; closeSized fills it in. */
+  /** Reserves one byte for a size prefix, and returns the mark to pass to closeSized. */
   openSized(): number {
     this.room(1)
     return this.position++ - this.start
   }
 
-  /** Writes the size of what was written since openSized gave `mark`, moving it if need be. */
+  /**
+   * Fills in the size prefix at `mark`. Shifts the content if the prefix needs more than one byte.
+   */
   closeSized(mark: number): void {
     const lastCut = this.#cuts.at(-1)
     assert(lastCut === undefined || lastCut.at <= mark, 'no record parts inside a tagged field')
@@ -242,7 +256,7 @@ export class Writer {
     throw new Unencodable(`${what}: cannot write ${shown}`)
   }
 
-  /** A value other than the default in a version that has no such field. */
+  /** Throws because a field has a non-default value but does not exist in this version. */
   unsupported(what: string, version: number): never {
     throw new Unencodable(`${what}: version ${version} has no such field`)
   }
@@ -257,7 +271,7 @@ export class Writer {
     else this.reference(value)
   }
 
-  /** Parts that stay as they are: they follow what was written, and are not copied. */
+  /** Appends parts by reference, without copying them. */
   reference(record: RecordParts): void {
     if (record.byteLength === 0) return
     this.#cuts.push({ at: this.position - this.start, record })
@@ -292,7 +306,10 @@ function putUvarint(buffer: Buffer, at: number, value: number): number {
   return at
 }
 
-/** Short ASCII, nearly every string of the protocol, is faster by hand than by a native call. */
+/**
+ * Writes a string as UTF-8 and returns its byte length. For short ASCII strings, which nearly all
+ * protocol strings are, a loop is faster than a native call.
+ */
 function putUtf8(buffer: Buffer, at: number, value: string): number {
   const chars = value.length
   if (chars > 40) return buffer.write(value, at, 'utf8')

@@ -1,5 +1,5 @@
-// Compresses and decompresses with the codecs of record batches, synchronously and with a limit of
-// output. docs/decisions/0001-compression-and-checksum.md gives the reasons for each library.
+// Synchronous compression and decompression of record batches, with a limit on the decompressed
+// size. docs/decisions/0001-compression-and-checksum.md explains the choice of each implementation.
 import { assert } from '../../../base/assert.ts'
 import { gzipBlocks, gzipBound, gzipCompress, gzipDecompress } from './gzip.ts'
 import { lz4Blocks, lz4Bound, lz4Compress, lz4Decompress } from './lz4.ts'
@@ -7,14 +7,18 @@ import { type CodecFault, type Decoding, Scratch } from './scratch.ts'
 import { snappyBlocks, snappyBound, snappyCompress, snappyDecompress } from './snappy.ts'
 import { ZstdDecoder, zstdBound, zstdCompress } from './zstd.ts'
 
-/** The compression codecs. Reuse one instance, as it holds a buffer. */
+/**
+ * Compresses and decompresses with any of Kafka's codecs. Reuse one instance, because it keeps an
+ * output buffer.
+ */
 export class Codecs {
   readonly #scratch = new Scratch()
   readonly #zstd = new ZstdDecoder()
 
   /**
-   * Returns the decompressed bytes, in a buffer that the next call overwrites. For codec 0 that is
-   * `bytes` itself. Returns 'MESSAGE_TOO_LARGE' above `maxBytes`, and never throws for bad bytes.
+   * Returns the decompressed bytes in a buffer that the next call overwrites. For codec 0 it
+   * returns `bytes` itself. It returns an error name instead of throwing: 'MESSAGE_TOO_LARGE' if
+   * the output exceeds `maxBytes`, or 'CORRUPT_MESSAGE' for invalid input.
    */
   decompress(codec: number, bytes: Uint8Array, maxBytes: number): Uint8Array | CodecFault {
     this.#scratch.begin(maxBytes)
@@ -60,13 +64,13 @@ export class Codecs {
 }
 
 /**
- * Decompresses piece by piece, for bytes that unfold to much: what was used is dropped, so that the
- * buffer holds hardly more than the decoder looks back to. Each has a buffer of its own.
+ * Decompresses large inputs one block at a time. Output that the caller has consumed is dropped, so
+ * the buffer holds little more than the codec's window. Each instance has its own buffer.
  */
 export class PieceDecoder {
   readonly #scratch = new Scratch(true)
   readonly #decoding: Decoding
-  /** The buffer holds output before this position. */
+  /** The position in `bytes` at which the output ends. */
   end = 0
   fault: CodecFault | undefined
 
@@ -75,17 +79,22 @@ export class PieceDecoder {
     this.#decoding = blocksOf(codec, bytes, this.#scratch)
   }
 
-  /** Output from `start` of the last piece on, if `next` was told so. */
+  /**
+   * The output buffer. It still holds all output from the position last passed to `next` as `used`.
+   */
   get bytes(): Uint8Array {
     return this.#scratch.bytes
   }
 
-  /** Decodes one more block. What stands before `used` may go; returns by how many bytes everything
-   * has moved to the front, or -1 at the end. */
+  /**
+   * Decodes one more block. Output before `used` may be dropped. Returns the number of bytes
+   * dropped, by which all positions shift down, or -1 at the end of the input.
+   */
   next(used: number): number {
     const scratch = this.#scratch
     const most = Math.min(used, this.end - scratch.window)
-    // What stays is moved, so it is done when the buffer is full, and never for little.
+    // Dropping requires moving the remaining output, so do it only when the buffer is nearly full
+    // and the gain is large.
     const { length } = scratch.bytes
     const isFull = length - this.end < DROPPED_BYTES && scratch.dropped + length < scratch.maxBytes
     const dropped = isFull && most >= Math.max(DROPPED_BYTES, scratch.window) ? most : 0
@@ -132,7 +141,10 @@ function* storedBytes(bytes: Uint8Array, scratch: Scratch): Decoding {
 
 const STORED_STEP_BYTES = 128 * 1024
 
-/** Bytes that unfold to more than `most`, unless they are damaged. Cheap beside decoding them. */
+/**
+ * Returns true if the input may decompress to more than `maxBytes`. It uses an upper bound that
+ * holds for valid input and is much cheaper than decompressing.
+ */
 export function unfoldsToMore(codec: number, bytes: Uint8Array, most: number): boolean {
   switch (codec) {
     case 1:

@@ -1,12 +1,13 @@
-// Gzip (RFC 1952) by the process's own zlib, synchronous and capped; several members are one
-// stream. What unfolds to more than is decoded at once goes through inflate.ts, which can stop.
+// Gzip (RFC 1952) through node:zlib, synchronous and with an output limit. Concatenated members are
+// read as one stream. Input that is too large to decompress in one step goes through inflate.ts,
+// which can pause.
 import { zlib } from '../native.ts'
 import { DEFLATE_MATCH_BYTES, DEFLATE_WINDOW_BYTES, Inflate } from './inflate.ts'
 import type { CodecFault, Decoding, Scratch } from './scratch.ts'
 
 const SMALLEST_CHUNK_BYTES = 4 * 1024
 const LARGEST_CHUNK_BYTES = 1024 * 1024
-/** Header and trailer of a member without content. */
+/** The size of an empty member's header and trailer. */
 const LEAST_BYTES = 18
 
 const MAGIC = Buffer.from([0x1f, 0x8b, 8])
@@ -14,11 +15,13 @@ const HEADER_BYTES = 10
 const FLAGS_AT = 3
 const [HEADER_CHECKSUM_BIT, EXTRA_BIT, NAME_BIT, COMMENT_BIT, RESERVED_BITS] = [2, 4, 8, 16, 0xe0]
 const STEP_BYTES = 128 * 1024
-/** Deflate makes no more of a byte. */
+/** The maximum compression ratio of deflate. */
 const LARGEST_RATIO = 1032
 
-/** At least what the members unfold to, if they are sound: the size in the trailer is that of the
- * last one alone. */
+/**
+ * Returns an upper bound on the decompressed size of valid input. The size in the trailer covers
+ * only the last member, so it is used only if there is a single member.
+ */
 export function gzipBound(bytes: Uint8Array): number {
   const { buffer, byteOffset, length } = bytes
   if (length < LEAST_BYTES) return 0
@@ -26,11 +29,12 @@ export function gzipBound(bytes: Uint8Array): number {
   return isOne ? littleEndian(bytes, length - 4) : length * LARGEST_RATIO
 }
 
-/** Decodes every member; what stands behind the last one is left out, as zlib does. */
+/** Decodes every member. Like zlib, it ignores any bytes after the last member. */
 export function* gzipBlocks(bytes: Uint8Array, scratch: Scratch): Decoding {
   scratch.window = DEFLATE_WINDOW_BYTES
   const most = scratch.maxBytes
-  // Nobody knows that a stream ends where the cap is before one step more.
+  // Reserve room for one extra step, because only that step shows whether the stream ends exactly
+  // at the limit.
   scratch.maxBytes += STEP_BYTES + DEFLATE_MATCH_BYTES
   let end = 0
   let at = 0
@@ -59,7 +63,10 @@ export function* gzipBlocks(bytes: Uint8Array, scratch: Scratch): Decoding {
   return undefined
 }
 
-/** Where the deflated bytes of the member at `start` begin. */
+/**
+ * Returns the start of the deflate data of the member at `start`, or undefined if its header is
+ * invalid.
+ */
 function behindHeader(bytes: Uint8Array, start: number): number | undefined {
   if (!MAGIC.every((byte, i) => bytes[start + i] === byte)) return undefined
   const flags = bytes[start + FLAGS_AT]!
@@ -84,7 +91,8 @@ function littleEndian(bytes: Uint8Array, at: number): number {
 
 export function gzipDecompress(bytes: Uint8Array, maxBytes: number): Uint8Array | CodecFault {
   if (bytes.length < LEAST_BYTES) return 'CORRUPT_MESSAGE'
-  // The trailer's size is a hint for the chunk: one right chunk is not copied again.
+  // Use the size in the trailer as the chunk size, so that zlib does not have to concatenate
+  // chunks.
   const trailer = bytes.length - 4
   const hint = bytes[trailer]! | (bytes[trailer + 1]! << 8) | (bytes[trailer + 2]! << 16)
   const chunkSize = Math.min(Math.max(hint + 1, SMALLEST_CHUNK_BYTES), LARGEST_CHUNK_BYTES)

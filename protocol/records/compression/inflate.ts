@@ -1,18 +1,18 @@
-// Deflate (RFC 1951) in pieces, for gzip batches that unfold to more than is decoded at once:
-// node:zlib has no synchronous form that stops in between. Owns the deflated stream of one gzip
-// member; header and trailer are gzip.ts.
+// An incremental deflate (RFC 1951) decoder for large gzip batches. It exists because node:zlib has
+// no synchronous API that can pause. It decodes the deflate stream of one gzip member; gzip.ts
+// handles the header and trailer.
 import { copyMatch, isLongMatch, NATIVE_FROM_BYTES } from './match.ts'
 
-/** No match reaches further back. */
+/** The maximum distance of a match. */
 export const DEFLATE_WINDOW_BYTES = 32 * 1024
-/** The longest that one step writes behind `pause`. */
+/** The maximum length of a match, and so the most that one step can write past `pause`. */
 export const DEFLATE_MATCH_BYTES = 258
 
 const LONGEST_CODE = 15
 const END_OF_BLOCK = 256
 const LENGTH_CODES = 286
 const DISTANCE_CODES = 30
-/** The order in which the lengths of the codes for code lengths stand. */
+/** The order in which the stream lists the code lengths of the code length alphabet. */
 const CODE_LENGTH_ORDER = [16, 17, 18, 0, 8, 7, 9, 6, 10, 5, 11, 4, 12, 3, 13, 2, 14, 1, 15]
 // prettier-ignore
 const LENGTH_BITS = Uint8Array.of(
@@ -31,7 +31,10 @@ function baselines(bits: Uint8Array, first: number): Uint16Array {
   return base
 }
 
-/** By the next bits of the stream: symbol << 4 | bits of its code; 0 where there is no code. */
+/**
+ * A Huffman table, indexed by the next bits of the stream. An entry is `symbol << 4 | code length`,
+ * or 0 for an unused code.
+ */
 interface Codes {
   readonly table: Uint16Array
   readonly mask: number
@@ -39,7 +42,7 @@ interface Codes {
 
 let fixed: { lengths: Codes; distances: Codes } | undefined
 
-/** The codes that a block of kind 1 has. */
+/** Returns the fixed Huffman codes, which blocks of type 1 use. */
 function fixedCodes(): { lengths: Codes; distances: Codes } {
   const lengths = new Uint8Array(288).fill(8).fill(9, 144, 256).fill(7, 256, 280)
   return (fixed ??= {
@@ -48,8 +51,10 @@ function fixedCodes(): { lengths: Codes; distances: Codes } {
   })
 }
 
-/** The canonical code with these lengths; undefined when they make none: there are too many, or,
- * unless there is a single one, too few. */
+/**
+ * Builds the canonical Huffman code for these lengths. Returns undefined if the code is
+ * over-subscribed, or incomplete with more than one symbol.
+ */
 function codesOf(lengths: Uint8Array): Codes | undefined {
   const next = new Uint16Array(LONGEST_CODE + 2)
   let longest = 1
@@ -81,7 +86,7 @@ function codesOf(lengths: Uint8Array): Codes | undefined {
 
 export class Inflate {
   readonly #bytes: Uint8Array
-  /** The next byte that is not among the bits. */
+  /** The position of the next input byte to load into `#bits`. */
   #at: number
   #bits = 0
   #count = 0
@@ -100,15 +105,18 @@ export class Inflate {
     return this.#state === 'ended'
   }
 
-  /** Where the input goes on behind the stream. */
+  /**
+   * The position of the first unconsumed input byte. Once the stream has ended, this is the byte
+   * after it.
+   */
   get end(): number {
     return this.#at - (this.#count >> 3)
   }
 
   /**
-   * Writes from `from` on until `pause` is reached or the stream ends; `out` has room for one match
-   * behind that. Matches may reach back to `history`. Returns the end of the output, -1 when the
-   * stream is malformed.
+   * Writes output starting at `from` until it reaches `pause` or the stream ends. `out` must have
+   * room for one match after `pause`. Matches may refer back as far as `history`. Returns the end
+   * of the output, or -1 if the stream is malformed.
    */
   run(
     out: Uint8Array,
@@ -122,13 +130,13 @@ export class Inflate {
         this.#state === 'stored'
           ? this.#copy(out, at, pause)
           : this.#decode(out, at, { pause, history })
-      // Bits behind the end of the input are zeros.
+      // Reads past the end of the input return zero bits, so truncation must be detected here.
       if (at < 0 || this.end > this.#bytes.length) return -1
     }
     return at
   }
 
-  /** The next `count` <= 16 bits. */
+  /** Consumes and returns the next `count` bits (at most 16). */
   #take(count: number): number {
     while (this.#count < count) {
       this.#bits |= (this.#bytes[this.#at++] ?? 0) << this.#count
@@ -225,7 +233,8 @@ export class Inflate {
     const { table: distances, mask: distanceMask } = this.#distances
     let [i, bits, count, o] = [this.#at, this.#bits, this.#count, from]
     while (o < pause) {
-      // Never 31 bits, so that the sign stays out of it; a code and its extra bits are 20 at most.
+      // Buffer at most 30 bits, so that the value stays positive. A code and its extra bits need at
+      // most 20.
       while (count <= 22) {
         bits |= (bytes[i++] ?? 0) << count
         count += 8

@@ -1,29 +1,36 @@
-// The lz4 block format (lz4_Block_format.md): sequences of literals and matches. Owns one block;
-// frames are lz4.ts. Both directions are bounded by the buffers they are given.
+// Encodes and decodes one block in the lz4 block format (lz4_Block_format.md): sequences of
+// literals and matches. lz4.ts handles frames. Both directions stay within the buffers they are
+// given.
 import { NATIVE_FROM_BYTES, copyMatch, isLongMatch } from './match.ts'
 
 const MIN_MATCH = 4
 const MAX_DISTANCE = 0xffff
-/** The last match starts at least this far from the end, and the last 5 bytes are literals. */
+/**
+ * The format requires that the last match starts at least this far from the end, and that the last
+ * 5 bytes are literals.
+ */
 const END_OF_MATCHES = 12
 const LAST_LITERALS = 5
 const HASH_BITS = 14
 const HASH_PRIME = 0x9e37_79b1
 
-/** Input and output of one block; the decoder moves `outAt`. */
+/** The input and output of one block. Encoding and decoding advance `outAt`. */
 export interface Lz4Block {
   from: Uint8Array
   start: number
   end: number
   out: Uint8Array
   outAt: number
-  /** The block may not write at or behind it. */
+  /** The exclusive end of the writable output. */
   outEnd: number
-  /** Matches may not reach before it: the block's own start, or earlier where blocks are linked. */
+  /**
+   * The earliest position that a match may refer to: the start of the block, or of the frame if
+   * blocks are linked.
+   */
   history: number
 }
 
-/** Decodes a block; false when it is malformed or wants more room than it may have. */
+/** Decodes a block. Returns false if it is malformed or does not fit before `outEnd`. */
 export function lz4DecodeBlock(block: Lz4Block): boolean {
   const { from, end, out, outEnd, history } = block
   let i = block.start
@@ -80,17 +87,22 @@ export function lz4DecodeBlock(block: Lz4Block): boolean {
   return false
 }
 
-/** The largest block that `length` bytes can become. */
+/** Returns the maximum compressed size of `length` bytes. */
 export function lz4BlockBound(length: number): number {
   return length + Math.floor(length / 255) + 16
 }
 
-/** Reused between blocks: position + 1 of the last four bytes with this hash, 0 for none. */
+/**
+ * Creates the match table, which is reused between blocks. It maps a hash of four bytes to their
+ * last position + 1, or to 0.
+ */
 export function lz4HashTable(): Int32Array {
   return new Int32Array(1 << HASH_BITS)
 }
 
-/** Encodes a block; `out` has `lz4BlockBound` room from `outAt`, which is moved. */
+/**
+ * Encodes a block and advances `outAt`. `out` must have `lz4BlockBound` bytes free after `outAt`.
+ */
 export function lz4EncodeBlock(block: Lz4Block, table: Int32Array): void {
   const { from, start, end } = block
   const lastMatch = end - END_OF_MATCHES
@@ -111,7 +123,7 @@ export function lz4EncodeBlock(block: Lz4Block, table: Int32Array): void {
       from[candidate + 2] !== from[i + 2] ||
       from[candidate + 3] !== from[i + 3]
     ) {
-      // What does not compress is stepped over faster and faster.
+      // Take larger steps after repeated misses, to get through incompressible data quickly.
       i += 1 + (misses++ >> 6)
       continue
     }

@@ -1,7 +1,7 @@
-// The lz4 frame format (lz4_Frame_format.md). Reads every variant: block sizes, linked blocks,
-// block checksums, content size, content checksum (not compared: the batch's own checksum covers
-// it), several frames, skippable frames. Writes what Java's reader demands: independent 64 KB
-// blocks.
+// The lz4 frame format (lz4_Frame_format.md). The reader supports all block sizes, linked blocks,
+// block checksums, content size, concatenated frames and skippable frames. It skips the content
+// checksum, because the batch CRC already covers the data. The writer produces independent 64 KB
+// blocks, as Kafka's Java reader requires.
 import {
   type Lz4Block,
   lz4BlockBound,
@@ -24,7 +24,7 @@ const DICTIONARY_BIT = 0x01
 const UNCOMPRESSED_BIT = 0x8000_0000
 const WRITTEN_BLOCK_CODE = 4
 const WRITTEN_BLOCK_BYTES = 64 * 1024
-/** No match reaches further back. */
+/** The maximum distance of a match. */
 const WINDOW_BYTES = 64 * 1024
 
 export function lz4Decompress(bytes: Uint8Array, scratch: Scratch): Uint8Array | CodecFault {
@@ -41,7 +41,7 @@ export function* lz4Blocks(bytes: Uint8Array, scratch: Scratch): Decoding {
   return undefined
 }
 
-/** At least what the frames unfold to, if they are sound. */
+/** Returns an upper bound on the decompressed size of valid frames. */
 export function lz4Bound(bytes: Uint8Array): number {
   const state = { bytes, at: 0 }
   let bound = 0
@@ -135,7 +135,10 @@ function* readFrame(state: FrameState): Decoding {
   return state.at > bytes.length ? 'CORRUPT_MESSAGE' : undefined
 }
 
-/** Steps over the header; undefined when it is malformed or needs a dictionary. */
+/**
+ * Reads the frame header and advances past it. Returns undefined if it is malformed or requires a
+ * dictionary.
+ */
 function readHeader(state: { bytes: Uint8Array; at: number }): FrameHeader | undefined {
   const { bytes } = state
   const start = state.at + MAGIC_BYTES
@@ -145,7 +148,8 @@ function readHeader(state: { bytes: Uint8Array; at: number }): FrameHeader | und
   const end = start + 2 + (flags & CONTENT_SIZE_BIT ? 8 : 0)
   if (end >= bytes.length) return undefined
   const checksum = bytes[end]
-  // Kafka's producers before 0.10 took the checksum from the magic on (KAFKA-3160); still readable.
+  // Kafka producers before 0.10 wrongly included the magic number in this checksum (KAFKA-3160), so
+  // both forms are accepted.
   const valid =
     ((xxh32(bytes, start, end) >> 8) & 0xff) === checksum ||
     ((xxh32(bytes, state.at, end) >> 8) & 0xff) === checksum
@@ -162,7 +166,10 @@ function storedBlock(state: FrameState, end: number): CodecFault | undefined {
   return undefined
 }
 
-/** The size that a block has when decoded is nowhere written: room comes first, then less of it. */
+/**
+ * Decodes a compressed block. Its decompressed size is not stored, so this reserves room for the
+ * worst case, up to the output limit.
+ */
 function packedBlock(
   state: FrameState,
   end: number,

@@ -1,7 +1,8 @@
-// Long matches, for all three of our decoders: what was produced `distance` bytes ago, again.
-// Matches may overlap what they produce; a run of one byte is a match of distance 1.
+// Copies long matches for the deflate, lz4, snappy and zstd decoders. A match repeats the output
+// from `distance` bytes earlier and may overlap its own output. For example, a run of one byte is a
+// match with distance 1.
 
-/** Shorter copies are loops: a native call costs more. */
+/** Shorter copies use a loop, which is cheaper than a native call. */
 export const NATIVE_FROM_BYTES = 40
 const DOUBLE_FROM_BYTES = 1024
 

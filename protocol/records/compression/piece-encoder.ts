@@ -1,6 +1,6 @@
-// Compresses piece by piece into one stream that every reader of the codec takes as a whole: what
-// was added is not held. Each piece is compressed for itself, but for gzip's, which know the piece
-// before them.
+// Compresses data chunk by chunk into a single stream that any decoder for the codec can read,
+// without keeping all of the input in memory. Each chunk is compressed independently, except with
+// gzip, which uses the previous chunk as its dictionary.
 import { assert } from '../../../base/assert.ts'
 import { zlib } from '../native.ts'
 import { DEFLATE_WINDOW_BYTES } from './inflate.ts'
@@ -9,13 +9,19 @@ import { snappyCompress } from './snappy.ts'
 import { zstdEncodeBlocks } from './zstd-encode.ts'
 import { nativeZstdCompress } from './zstd-native.ts'
 
-/** What a piece should have: less compresses badly, more takes long. */
+/**
+ * The target chunk size. Smaller chunks compress poorly, and larger ones block the event loop for
+ * too long.
+ */
 export const ENCODED_PIECE_BYTES = 256 * 1024
-/** So much is kept for the process's own zstd, which packs better and knows no pieces. */
+/**
+ * Up to this much input is buffered for the zstd in node:zlib, which compresses better but cannot
+ * work in chunks.
+ */
 const NATIVE_ZSTD_BYTES = 8 * 1024 * 1024
 
 export interface PieceEncoder {
-  /** The bytes are lent. */
+  /** Adds a chunk. The caller may reuse its buffer after the call. */
   add(piece: Uint8Array): void
   end(): Uint8Array
 }
@@ -41,7 +47,10 @@ const XERIAL_HEADER_BYTES = 16
 const LZ4_HEADER_BYTES = 7
 const LZ4_END = Buffer.alloc(4)
 
-/** A codec whose blocks do not look back: the first stream lends its header to the others. */
+/**
+ * Creates an encoder for a codec with independent blocks. It compresses each chunk as its own
+ * stream, and joins the blocks under a single header.
+ */
 function joined(form: {
   readonly pack: (piece: Uint8Array) => Uint8Array
   readonly front: number
@@ -59,7 +68,7 @@ function joined(form: {
   }
 }
 
-// ID, deflate, no flags, no time, unknown system: as zlib writes it.
+// The gzip magic, the deflate method, no flags, no timestamp and an unknown operating system.
 const GZIP_HEADER = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff])
 
 class GzipPieces implements PieceEncoder {
@@ -74,7 +83,7 @@ class GzipPieces implements PieceEncoder {
   }
 
   add(piece: Uint8Array): void {
-    // Ends at a whole byte, with the stream still open.
+    // A sync flush ends on a byte boundary and leaves the stream open.
     this.#deflate(piece, zlib().constants.Z_SYNC_FLUSH)
     this.#checksum = zlib().crc32(piece, this.#checksum)
     this.#size += piece.length
@@ -96,15 +105,20 @@ class GzipPieces implements PieceEncoder {
   }
 }
 
-/** Magic, no content size, a window of 1 MB (RFC 8878, 3.1.1.1): the encoder looks back no
- * further. */
+/**
+ * A frame header with no content size and a 1 MB window (RFC 8878, 3.1.1.1), which is the encoder's
+ * maximum match distance.
+ */
 const ZSTD_HEADER = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 10 << 3])
-/** A raw block without content, the last one. */
+/** An empty raw block that is marked as the last block. */
 const ZSTD_END = Buffer.from([1, 0, 0])
 
 class ZstdPieces implements PieceEncoder {
   readonly #level: number | undefined
-  /** For the process's own zstd, until there is too much. */
+  /**
+   * Input buffered for the zstd in node:zlib. It is undefined if that is unavailable or the input
+   * has grown too large.
+   */
   #kept: Buffer[] | undefined = []
   #keptBytes = 0
   readonly #parts: Uint8Array[] = [ZSTD_HEADER]

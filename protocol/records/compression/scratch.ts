@@ -1,32 +1,37 @@
-// The one buffer that a set of codecs decodes into, over and over: a fresh buffer per call costs
-// more than the decoding. Owns its growth and its cap; keeps nothing large once the caller has
-// moved on. Decoders stop after each block, so that a caller may use what there is and drop it.
+// The reusable output buffer of the decoders. Allocating a new buffer for each call would cost more
+// than decoding. The buffer grows up to a limit, and a large one is released at the next call.
+// Decoders yield after each block, so that the caller can consume the output and drop it.
 
-/** What stays allocated between calls. */
+/** The largest buffer that is kept between calls. */
 const RETAINED_BYTES = 4 * 1024 * 1024
 const SMALLEST_BYTES = 64 * 1024
 const GROWN_BYTES = 256 * 1024
-/** Besides the window and what may be dropped: a record that is not whole, and a block. */
+/**
+ * Extra room when streaming, for one incomplete record and one block, in addition to the window and
+ * the droppable output.
+ */
 const PASSING_BYTES = 1.25 * 1024 * 1024
 
 /** Why bytes could not be decompressed, as the name of a Kafka error. */
 export type CodecFault = 'MESSAGE_TOO_LARGE' | 'CORRUPT_MESSAGE' | 'UNSUPPORTED_COMPRESSION_TYPE'
 
-/** A decoder at work: yields where its output ends, and is told how many bytes were dropped from
- * the front of the buffer meanwhile. All output was yielded when it returns; a fault is
- * returned. */
+/**
+ * A running decoder. It yields the end position of its output, and is resumed with the number of
+ * bytes dropped from the front of the buffer in the meantime. It returns an error name, or
+ * undefined once all output has been yielded.
+ */
 export type Decoding = Generator<number, CodecFault | undefined, number>
 
 export class Scratch {
-  /** Written by decoders up to what `reserve` has promised. */
+  /** The output buffer. Decoders may write up to the size they have reserved. */
   bytes: Uint8Array = new Uint8Array(0)
-  /** The cap of the current call. */
+  /** The output limit of the current call. */
   maxBytes = 0
-  /** How many bytes have left the front of the buffer. */
+  /** The number of bytes dropped from the front of the buffer so far. */
   dropped = 0
-  /** How far back the decoder may look: so much of its output has to stay. */
+  /** How far back the decoder's matches can refer. This much output must not be dropped. */
   window = 0
-  /** Whether output is dropped before all of it is there. */
+  /** True if output is consumed and dropped while decoding is still in progress. */
   readonly isPassing: boolean
 
   constructor(isPassing = false) {
@@ -40,25 +45,33 @@ export class Scratch {
     if (this.bytes.length > RETAINED_BYTES) this.bytes = new Uint8Array(0)
   }
 
-  /** Gives up a large buffer at once: for a call that ends without a result. */
+  /**
+   * Releases a large buffer immediately. Used when a call fails, because no result refers to the
+   * buffer.
+   */
   release(): void {
     if (this.bytes.length > RETAINED_BYTES) this.bytes = new Uint8Array(0)
   }
 
-  /** The output will be `size` bytes in total. Makes room where all of it stays; false: over the
-   * cap. */
+  /**
+   * Announces a total output of `size` bytes, and reserves room for it unless streaming. Returns
+   * false if it exceeds the limit.
+   */
   expect(size: number, used: number): boolean {
     if (this.isPassing) return this.dropped + size <= this.maxBytes
     return this.reserve(size, used)
   }
 
-  /** Removes the first `count` bytes of `used`. */
+  /** Drops the first `count` bytes, and moves the rest of the `used` bytes to the front. */
   drop(count: number, used: number): void {
     this.bytes.copyWithin(0, count, used)
     this.dropped += count
   }
 
-  /** Makes room for `size` bytes in total, keeping the first `used`; false: over the cap. */
+  /**
+   * Grows the buffer to at least `size` bytes, keeping the first `used`. Returns false if that
+   * exceeds the limit.
+   */
   reserve(size: number, used: number): boolean {
     if (this.dropped + size > this.maxBytes) return false
     if (size <= this.bytes.length) return true
@@ -70,13 +83,18 @@ export class Scratch {
     return true
   }
 
-  /** A buffer whose front is dropped soon gets the size that it will have: to copy what a large
-   * window holds into a larger one takes long, and memory that is not written yet costs nothing. */
+  /**
+   * Returns the final size of a streaming buffer. Growing straight to that size avoids repeatedly
+   * copying a large window, and memory that has not been written costs nothing.
+   */
   #passingBytes(): number {
     return this.isPassing ? 2 * this.window + PASSING_BYTES : 0
   }
 
-  /** As `reserve`, but with less where the cap is nearer; returns the end of the room. */
+  /**
+   * Like `reserve`, but reserves less if `size` exceeds the limit. Returns the end of the reserved
+   * room.
+   */
   reserveUpTo(size: number, used: number): number {
     const end = Math.min(size, this.maxBytes - this.dropped)
     this.reserve(end, used)
@@ -84,7 +102,7 @@ export class Scratch {
   }
 }
 
-/** Runs a decoder to its end. */
+/** Runs a decoder to completion, and returns its output or an error name. */
 export function decodeWhole(decoding: Decoding, scratch: Scratch): Uint8Array | CodecFault {
   for (let end = 0; ;) {
     const step = decoding.next(0)

@@ -1,9 +1,9 @@
-// One raw snappy block (format_description.txt): its uncompressed length as a varint, then literals
-// and copies. Both directions are bounded by the buffers they are given.
+// Encodes and decodes one raw snappy block (format_description.txt): the uncompressed length as a
+// varint, followed by literals and copies. Both directions stay within the buffers they are given.
 import { NATIVE_FROM_BYTES, copyMatch, isLongMatch } from './match.ts'
 
 const MIN_MATCH = 4
-/** So near to the end no match is looked for. */
+/** The encoder does not look for matches within this many bytes of the end. */
 const END_OF_MATCHES = 15
 const HASH_BITS = 14
 const HASH_PRIME = 0x1e35_a7bd
@@ -16,7 +16,10 @@ export interface SnappyBlock {
   outAt: number
 }
 
-/** Steps over the length in front of a block and returns it; undefined when it is malformed. */
+/**
+ * Reads the uncompressed length at the start of a block and advances past it. Returns undefined if
+ * it is malformed.
+ */
 export function snappyLength(block: SnappyBlock): number | undefined {
   let length = 0
   for (let shift = 0; shift < 35 && block.start < block.end; shift += 7) {
@@ -27,7 +30,10 @@ export function snappyLength(block: SnappyBlock): number | undefined {
   return undefined
 }
 
-/** How far back the copies of a block reach; 0 when it is malformed. */
+/**
+ * Scans a block and returns the largest distance that its copies refer back. It does not validate
+ * the block.
+ */
 export function snappyWindow({ from, start, end }: SnappyBlock): number {
   let largest = 0
   for (let i = start; i < end;) {
@@ -46,8 +52,11 @@ export function snappyWindow({ from, start, end }: SnappyBlock): number {
   return largest || 0
 }
 
-/** Decodes from `start`, behind the length, until `pause` is reached or the block ends; false when
- * it is malformed. Nothing is written from `outEnd` on, nor read before `history`. */
+/**
+ * Decodes from `start` (after the length) until the output reaches `pause` or the block ends.
+ * Returns false if the block is malformed. Never writes at or after `outEnd`, and never reads
+ * output before `history`.
+ */
 export function snappyDecodeBlock(
   block: SnappyBlock,
   { history, pause, outEnd }: { history: number; pause: number; outEnd: number },
@@ -108,17 +117,23 @@ export function snappyDecodeBlock(
   return true
 }
 
-/** The largest block that `length` bytes can become. */
+/** Returns the maximum compressed size of `length` bytes. */
 export function snappyBlockBound(length: number): number {
   return 32 + length + Math.floor(length / 6)
 }
 
-/** Reused between blocks: position + 1 of the last four bytes with this hash, 0 for none. */
+/**
+ * Creates the match table, which is reused between blocks. It maps a hash of four bytes to their
+ * last position + 1, or to 0.
+ */
 export function snappyHashTable(): Int32Array {
   return new Int32Array(1 << HASH_BITS)
 }
 
-/** Encodes at most 64 KB; `out` has `snappyBlockBound` room from `outAt`, which is moved. */
+/**
+ * Encodes at most 64 KB and advances `outAt`. `out` must have `snappyBlockBound` bytes free after
+ * `outAt`.
+ */
 export function snappyEncodeBlock(block: SnappyBlock, table: Int32Array): void {
   const { from, start, end, out } = block
   let rest = end - start
@@ -140,7 +155,7 @@ export function snappyEncodeBlock(block: SnappyBlock, table: Int32Array): void {
       from[candidate + 2] !== from[i + 2] ||
       from[candidate + 3] !== from[i + 3]
     ) {
-      // What does not compress is stepped over faster and faster.
+      // Take larger steps after repeated misses, to get through incompressible data quickly.
       i += 1 + (misses++ >> 5)
       continue
     }
@@ -169,7 +184,10 @@ function putLiteral(block: SnappyBlock, start: number, end: number): void {
   block.outAt += end - start
 }
 
-/** Copies of at most 64 bytes; what remains is never shorter than the four that a copy needs. */
+/**
+ * Writes a match as copies of at most 64 bytes, split so that the last one has the required minimum
+ * of 4 bytes.
+ */
 function putCopies(block: SnappyBlock, distance: number, length: number): void {
   const { out } = block
   let rest = length

@@ -1,6 +1,6 @@
-// Snappy (format_description.txt): the raw format that librdkafka and Go write, and the framing of
-// snappy-java ("xerial"), which Java reads and writes: a header, then raw blocks with their
-// lengths. Not the official framing format, which no Kafka client uses.
+// Snappy (format_description.txt) in the two forms that Kafka clients use. librdkafka and Go
+// clients write the raw format. Java uses the "xerial" framing of snappy-java: a header, followed
+// by length-prefixed raw blocks. No Kafka client uses snappy's official framing format.
 //
 //   xerial: 82 53 4e 41 50 50 59 00, int32 version, int32 oldest reader; { int32 length, block }
 import { int32At, putInt32 } from '../int.ts'
@@ -16,13 +16,13 @@ import {
 } from './snappy-block.ts'
 
 const XERIAL_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00])
-/** The magic's first four bytes, where a block's length would stand. */
+/** The first four bytes of the magic, as they appear when read as a block length. */
 const XERIAL_START = XERIAL_MAGIC.readInt32BE(0)
 const XERIAL_HEADER_BYTES = 16
 const XERIAL_VERSION = 1
 const WRITTEN_BLOCK_BYTES = 32 * 1024
 
-/** So much of a raw block is decoded at once where its output does not stay. */
+/** The amount of output that one step decodes from a raw block when streaming. */
 const STEP_BYTES = 128 * 1024
 
 export function snappyDecompress(bytes: Uint8Array, scratch: Scratch): Uint8Array | CodecFault {
@@ -34,7 +34,7 @@ export function* snappyBlocks(bytes: Uint8Array, scratch: Scratch): Decoding {
   if (!startsXerial(bytes, 0)) return yield* readBlock(block, scratch)
   const blocks = xerialBlocks(bytes)
   if (blocks === undefined) return 'CORRUPT_MESSAGE'
-  // Every block says its length: the sum is refused before anything is decoded.
+  // Each block declares its decompressed size, so oversized input is rejected before any decoding.
   if (!scratch.expect(blocks.total, 0)) return 'MESSAGE_TOO_LARGE'
   for (let i = 0; i < blocks.bounds.length; i += 2) {
     block.start = blocks.bounds[i]!
@@ -45,7 +45,10 @@ export function* snappyBlocks(bytes: Uint8Array, scratch: Scratch): Decoding {
   return undefined
 }
 
-/** What the blocks say that they unfold to, or as much of it as is more than `most`. */
+/**
+ * Returns the decompressed size that the blocks declare. It may stop adding once the total exceeds
+ * `maxBytes`.
+ */
 export function snappyBound(bytes: Uint8Array, most: number): number {
   if (startsXerial(bytes, 0)) return xerialBlocks(bytes, most)?.total ?? 0
   return snappyLength({ from: bytes, start: 0, end: bytes.length, out: bytes, outAt: 0 }) ?? 0
@@ -73,7 +76,7 @@ export function snappyCompress(bytes: Uint8Array): Uint8Array {
 interface XerialBlocks {
   /** Start and end of each raw block. */
   readonly bounds: readonly number[]
-  /** Bytes of all when decoded, as they say. */
+  /** The total decompressed size that the blocks declare. */
   readonly total: number
 }
 
@@ -84,7 +87,7 @@ function xerialBlocks(bytes: Uint8Array, most = Infinity): XerialBlocks | undefi
     const left = bytes.length - at
     const size = left < 4 ? -1 : int32At(bytes, at)
     if (size === XERIAL_START && startsXerial(bytes, at)) {
-      // Streams may stand one behind the other, each with its header.
+      // Streams may be concatenated, each with its own header.
       at += XERIAL_HEADER_BYTES
       continue
     }
@@ -104,7 +107,7 @@ function startsXerial(bytes: Uint8Array, at: number): boolean {
   return XERIAL_MAGIC.every((byte, i) => bytes[at + i] === byte)
 }
 
-/** Decodes the raw block from `start` to `end`, appending to what the scratch holds. */
+/** Decodes the raw block from `start` to `end`, and appends its output to the scratch buffer. */
 function* readBlock(block: SnappyBlock, scratch: Scratch): Decoding {
   const size = snappyLength(block)
   if (size === undefined) return 'CORRUPT_MESSAGE'
@@ -116,7 +119,7 @@ function* readBlock(block: SnappyBlock, scratch: Scratch): Decoding {
   do {
     const outEnd = last - scratch.dropped
     const pause = isWhole ? Infinity : block.outAt + STEP_BYTES
-    // A literal behind the last pause is at most as long as what is left of the block.
+    // A literal that crosses `pause` cannot be longer than the remaining input of the block.
     const room = Math.min(outEnd, pause + block.end - block.start + STEP_BYTES)
     if (!scratch.reserve(room, block.outAt)) return 'MESSAGE_TOO_LARGE'
     block.out = scratch.bytes

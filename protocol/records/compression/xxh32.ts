@@ -6,7 +6,7 @@ const PRIME_3 = 0xc2b2_ae3d
 const PRIME_4 = 0x27d4_eb2f
 const PRIME_5 = 0x1656_67b1
 
-/** The checksum of bytes[start, end) as an unsigned 32-bit number. */
+/** Returns the checksum of bytes[start, end) as an unsigned 32-bit number. */
 export function xxh32(bytes: Uint8Array, start: number, end: number): number {
   let at = start
   let hash: number

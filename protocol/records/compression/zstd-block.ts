@@ -1,6 +1,6 @@
-// Compressed blocks of zstd (RFC 8878, section 3.1.1.3): literals, then sequences that copy
-// literals and matches to the output. Owns the tables that a block may take over from the one
-// before it.
+// Decodes compressed zstd blocks (RFC 8878, section 3.1.1.3): literals, followed by sequences that
+// copy literals and matches to the output. The decoder keeps the tables that a block may reuse from
+// the previous block.
 import { NATIVE_FROM_BYTES, copyMatch, isLongMatch } from './match.ts'
 import {
   type FseSource,
@@ -19,20 +19,20 @@ import {
   OFFSET_DEFAULT,
 } from './zstd-tables.ts'
 
-/** No block regenerates more. */
+/** The maximum decompressed size of a block. */
 export const ZSTD_BLOCK_BYTES = 128 * 1024
 
-/** One block: what to read, and where its output may go. The decoder moves `outAt`. */
+/** The input and output range of one block. The decoder advances `outAt`. */
 export interface ZstdBlock {
   bytes: Uint8Array
-  /** Of the same bytes; it goes on for a word behind `end`. */
+  /** A view of `bytes`. It must extend at least one word past `end`. */
   words: DataView
   start: number
   end: number
   out: Uint8Array
   outAt: number
   outEnd: number
-  /** Where the frame's output starts; matches may not reach before it. */
+  /** The start of the frame's output. Matches may not refer to anything before it. */
   history: number
 }
 
@@ -69,7 +69,7 @@ export class ZstdBlockDecoder {
   #literalEnd = 0
   #repeated: [number, number, number] = [1, 4, 8]
 
-  /** A frame starts: nothing is taken over from the one before. */
+  /** Starts a new frame, discarding the tables and repeat offsets of the previous one. */
   reset(): void {
     this.#huffman.log = -1
     this.#literalLengths.log = -1
@@ -78,7 +78,9 @@ export class ZstdBlockDecoder {
     this.#repeated = [1, 4, 8]
   }
 
-  /** Decodes a compressed block; false when it is malformed or wants more room than it may have. */
+  /**
+   * Decodes a compressed block. Returns false if it is malformed or does not fit before `outEnd`.
+   */
   decode(block: ZstdBlock): boolean {
     const sequences = this.#readLiterals(block)
     if (sequences < 0 || sequences >= block.end) return false
@@ -94,7 +96,10 @@ export class ZstdBlockDecoder {
     return this.#runSequences(block, source.start, count) && this.#putRest(block)
   }
 
-  /** Leaves the literals in place; returns where the sequences start, or -1. */
+  /**
+   * Reads the literals section into `#literals`. Returns the start of the sequences section, or -1
+   * if the input is malformed.
+   */
   #readLiterals(block: ZstdBlock): number {
     const { bytes, start, end } = block
     if (end - start < 1) return -1
@@ -157,7 +162,10 @@ export class ZstdBlockDecoder {
     return good ? behind : -1
   }
 
-  /** Three sizes, then four streams, each of a quarter of the literals. */
+  /**
+   * Decodes a jump table of three sizes and then four Huffman streams, each with a quarter of the
+   * literals.
+   */
   #fourStreams(all: HuffmanStream): boolean {
     const { bytes, start, end, to } = all
     const quarter = (to + 3) >> 2
@@ -237,7 +245,8 @@ export class ZstdBlockDecoder {
       } else {
         while (o < matchEnd) out[o++] = out[match++]!
       }
-      // Inside the loop, so that the optimizer has seen them: else it gives up at each block's end.
+      // These stores are inside the loop so that V8 has seen them run. Otherwise it deoptimizes at
+      // the end of each block.
       this.#literalAt = literalAt
       block.outAt = o
       const usedUp = left === 0
@@ -251,7 +260,7 @@ export class ZstdBlockDecoder {
     }
   }
 
-  /** The literals behind the last sequence. */
+  /** Copies the literals that remain after the last sequence. */
   #putRest(block: ZstdBlock): boolean {
     const rest = this.#literals.subarray(this.#literalAt, this.#literalEnd)
     if (block.outAt + rest.length > block.outEnd) return false
@@ -262,16 +271,18 @@ export class ZstdBlockDecoder {
 }
 
 /**
- * The `width` < 26 bits from bit `at` of the stream at `start`. In a damaged stream `at` may be as
- * low as -89 before that is noticed: garbage, but still inside the words, since what stands before
- * the first stream of a frame is at least 12 bytes.
+ * Returns `width` bits (at most 25) starting at bit `at` of the stream at `start`. In a corrupt
+ * stream, `at` can fall to -89 before the error is detected. The result is then garbage, but the
+ * read stays in bounds, because at least 12 bytes precede a frame's first stream.
  */
 function bitsAt(words: DataView, start: number, at: number, width: number): number {
   return (words.getUint32(start + (at >> 3), true) >>> (at & 7)) & ((1 << width) - 1)
 }
 
-/** Offsets 1-3 mean one of the last three; every use moves it to the front. Returns the
- * distance. */
+/**
+ * Returns the match distance and updates the repeat offsets. Offset values 1 to 3 refer to the
+ * three most recent distances, and the distance used moves to the front.
+ */
 function stepRepeated(last: [number, number, number], offset: number, noLiterals: boolean): number {
   if (offset > 3) {
     last[2] = last[1]
@@ -299,7 +310,10 @@ function readSequenceCount(source: FseSource): number {
   return bytes[start + 1]! + (bytes[start + 2]! << 8) + 0x7f00
 }
 
-/** mode: 0 predefined, 1 one symbol, 2 described, 3 that of the block before. */
+/**
+ * Sets up a sequence table. `mode` is 0 for the predefined table, 1 for a single symbol (RLE), 2
+ * for a table described in the block, and 3 to reuse the previous table.
+ */
 function readTable(table: FseTable, source: FseSource, kind: SequenceKind, mode: number): boolean {
   const largestSymbol =
     kind === OFFSETS

@@ -1,6 +1,6 @@
-// A small zstd encoder for processes whose zlib has none: greedy matches, literals as they are,
-// sequences with the default tables (RFC 8878). Its frames are valid for every decoder; they are
-// larger than those of the reference encoder, which codes literals too.
+// A small zstd encoder for Node.js versions whose zlib has no zstd. It uses greedy matching, raw
+// literals and the predefined sequence tables (RFC 8878). Any decoder can read its frames, but they
+// are larger than those of the reference encoder, which also entropy-codes the literals.
 import { FseTable, newCounts } from './zstd-entropy.ts'
 import {
   LITERAL_LENGTH_BASE,
@@ -13,12 +13,15 @@ import {
 } from './zstd-tables.ts'
 
 const FRAME_MAGIC = 0xfd2f_b528
-/** A content size of four bytes, no checksum. */
+/** Frame flags for a four-byte content size and no checksum. */
 const FRAME_FLAGS = 0x80
-/** The window is the content. */
+/** Marks a frame whose window is its entire content. */
 const SINGLE_SEGMENT_BIT = 0x20
 const MOST_HEADER_BYTES = 10
-/** No match reaches further back, so that a reader need not hold a large frame whole. */
+/**
+ * Limits the match distance, so that a decoder does not have to keep all of a large frame in
+ * memory.
+ */
 const WINDOW_LOG = 20
 const BLOCK_BYTES = 128 * 1024
 const BLOCK_HEADER_BYTES = 3
@@ -29,14 +32,17 @@ const MIN_MATCH = 4
 const MOST_SEQUENCES = 0x7f00 + 0xffff
 const HASH_BITS = 16
 const HASH_PRIME = 0x9e37_79b1
-/** Offsets 1-3 mean a repeated one; this encoder writes none. */
+/**
+ * Added to each distance, because offset values 1 to 3 mean repeat offsets, which this encoder does
+ * not use.
+ */
 const FIRST_OFFSET = 3
 
 interface Sequences {
   count: number
-  /** Per sequence: literals, match length, distance. */
+  /** Three values per sequence: literal length, match length and distance. */
   readonly fields: Int32Array
-  /** Where the literals behind the last sequence start. */
+  /** The start of the literals that follow the last sequence. */
   rest: number
 }
 
@@ -54,7 +60,7 @@ export function zstdEncode(bytes: Uint8Array): Uint8Array {
   return out.subarray(0, putBlocks(bytes, out, { at, isEnd: true }))
 }
 
-/** Blocks of a frame that goes on behind them. They look back to nothing before them. */
+/** Encodes non-final blocks of a frame. Their matches never refer to data before `bytes`. */
 export function zstdEncodeBlocks(bytes: Uint8Array): Uint8Array {
   const out = Buffer.allocUnsafe(roomFor(bytes))
   return out.subarray(0, putBlocks(bytes, out, { at: 0, isEnd: false }))
@@ -68,7 +74,10 @@ function roomFor(bytes: Uint8Array): number {
   return blocksIn(bytes) * BLOCK_HEADER_BYTES + bytes.length
 }
 
-/** Returns where they end in `out`. `isEnd`: the last one ends the frame. */
+/**
+ * Writes the blocks and returns their end position in `out`. If `isEnd` is true, the last block
+ * ends the frame.
+ */
 function putBlocks(
   bytes: Uint8Array,
   out: Buffer,
@@ -103,7 +112,10 @@ interface Range {
   readonly end: number
 }
 
-/** Matches may start in earlier blocks of the frame: the table keeps their positions. */
+/**
+ * Finds the sequences of one block. `table` keeps positions from earlier blocks, so matches can
+ * refer to those too.
+ */
 function findMatches(range: Range, found: Sequences, table: Int32Array): void {
   const { bytes, start, end } = range
   const { fields } = found
@@ -138,7 +150,9 @@ function findMatches(range: Range, found: Sequences, table: Int32Array): void {
   found.rest = anchor
 }
 
-/** Writes a compressed block and returns its size; 0 when it would not be smaller. */
+/**
+ * Writes a compressed block and returns its size, or 0 if compression would not make it smaller.
+ */
 function packBlock(range: Range, found: Sequences, coders: Coders, out: Buffer): number {
   const { bytes, start, end } = range
   const { count, fields } = found
@@ -153,7 +167,7 @@ function packBlock(range: Range, found: Sequences, coders: Coders, out: Buffer):
   if (at + (end - from) + 8 > out.length) return 0
   out.set(bytes.subarray(from, end), at)
   at += end - from
-  // Raw literals, size in 20 bits.
+  // The header for raw literals with a 20-bit size.
   out.writeUIntLE(((at - LITERALS_HEADER_BYTES) << 4) | 0x0c, 0, LITERALS_HEADER_BYTES)
   if (count < 128) {
     out[at++] = count
@@ -171,7 +185,7 @@ function packBlock(range: Range, found: Sequences, coders: Coders, out: Buffer):
   return size < out.length ? size : 0
 }
 
-/** From the last sequence to the first: the decoder reads the bits from the end. */
+/** Writes the sequences in reverse order, because the decoder reads the bitstream backward. */
 function putSequences(writer: BitWriter, found: Sequences, coders: Coders): void {
   const { lengths, matches, offsets } = coders
   for (let i = found.count - 1; i >= 0; i--) {
@@ -218,7 +232,10 @@ function newCoders(): Coders {
   }
 }
 
-/** The inverse of a decoding table: which state of a symbol leads to a given next state. */
+/**
+ * An FSE encoder, built by inverting the decoding table: for a symbol, it finds the state that
+ * leads to a given next state.
+ */
 class FseCoder {
   readonly #table = new FseTable()
   readonly #states: Uint8Array
@@ -236,7 +253,7 @@ class FseCoder {
     }
   }
 
-  /** Puts `symbol` in front of what was put so far. */
+  /** Encodes `symbol` so that it is decoded before the symbols encoded so far. */
   step(writer: BitWriter, symbol: number): void {
     const next = Math.max(0, this.#state)
     const state = this.#states[(symbol << this.#table.log) + next]!
@@ -244,14 +261,17 @@ class FseCoder {
     this.#state = state
   }
 
-  /** Puts the first state and starts over. */
+  /** Writes the decoder's initial state and resets the encoder. */
   finish(writer: BitWriter): void {
     writer.put(this.#state, this.#table.log)
     this.#state = -1
   }
 }
 
-/** Bits from the lowest up; what does not fit is counted but not written. */
+/**
+ * Writes bits, least significant first. Bits past the end of the buffer are counted but not
+ * written.
+ */
 class BitWriter {
   readonly #out: Buffer
   #at: number
@@ -263,7 +283,7 @@ class BitWriter {
     this.#at = at
   }
 
-  /** The lowest `width` <= 28 bits of `value`, which has no others. */
+  /** Writes `width` bits (at most 28). `value` must fit in that many bits. */
   put(value: number, width: number): void {
     if (width > 16) {
       this.put(value & 0xffff, 16)
@@ -278,7 +298,7 @@ class BitWriter {
     }
   }
 
-  /** The end mark; returns the position behind it. */
+  /** Writes the end mark and returns the position after it. */
   finish(): number {
     this.put(1, 1)
     if (this.#bits > 0) this.#out[this.#at++] = this.#word

@@ -1,6 +1,6 @@
-// The two entropy coders of zstd (RFC 8878, section 4): FSE and Huffman decoding tables, read from
-// their descriptions into arrays that are reused from block to block. Every reader returns the
-// position behind what it read, or -1 when that is malformed.
+// The decoding tables for zstd's two entropy coders, FSE and Huffman (RFC 8878, section 4). Tables
+// are read into arrays that are reused between blocks. Each `read` method returns the position
+// after the description, or -1 if it is malformed.
 
 const FSE_LARGEST_LOG = 9
 const FSE_SMALLEST_LOG = 5
@@ -9,7 +9,10 @@ const WEIGHTS_LARGEST_LOG = 6
 const LARGEST_WEIGHT = 12
 const SYMBOLS = 256
 
-/** Counts of the table being read; one reader runs at a time and leaves nothing behind. */
+/**
+ * Working arrays for building an FSE table. They can be shared, because only one table is built at
+ * a time.
+ */
 export interface Counts {
   readonly normalized: Int16Array
   readonly next: Uint16Array
@@ -19,15 +22,21 @@ export function newCounts(): Counts {
   return { normalized: new Int16Array(SYMBOLS), next: new Uint16Array(SYMBOLS) }
 }
 
-/** A decoding table: in state s stands symbols[s]; the next state is base[s] + bits[s] bits. */
+/**
+ * An FSE decoding table. State s decodes to symbols[s], and the next state is base[s] plus the next
+ * bits[s] bits of input.
+ */
 export class FseTable {
   readonly symbols = new Uint8Array(1 << FSE_LARGEST_LOG)
   readonly bits = new Uint8Array(1 << FSE_LARGEST_LOG)
   readonly base = new Uint16Array(1 << FSE_LARGEST_LOG)
-  /** Bits of the first state; -1 while there is no table. */
+  /**
+   * The accuracy log, which is the number of bits in the initial state, or -1 if there is no table
+   * yet.
+   */
   log = -1
 
-  /** One symbol, forever. */
+  /** Sets up a table that always decodes to `symbol` (RLE mode). */
   setSingle(symbol: number): void {
     this.log = 0
     this.symbols[0] = symbol
@@ -35,7 +44,10 @@ export class FseTable {
     this.base[0] = 0
   }
 
-  /** Spreads `counts.normalized[0, used)`, whose sum is 1 << log; false when it is not. */
+  /**
+   * Builds the table from `counts.normalized[0, used)`, which must sum to 1 << log. Returns false
+   * if the counts are inconsistent.
+   */
   build(counts: Counts, used: number, log: number): boolean {
     const { normalized, next } = counts
     const { symbols } = this
@@ -109,7 +121,7 @@ export class FseTable {
   }
 }
 
-/** Where a description stands. */
+/** The input range from which a table description is read. */
 export interface FseSource {
   readonly bytes: Uint8Array
   start: number
@@ -117,11 +129,14 @@ export interface FseSource {
   readonly counts: Counts
 }
 
-/** A Huffman table: the next `log` bits name the symbol and how many of them it takes. */
+/**
+ * A Huffman decoding table. The next `log` bits of input index the symbol and the length of its
+ * code.
+ */
 export class HuffmanTable {
   readonly symbols = new Uint8Array(1 << HUFFMAN_LARGEST_LOG)
   readonly bits = new Uint8Array(1 << HUFFMAN_LARGEST_LOG)
-  /** -1 while there is no table. */
+  /** The length of the longest code, or -1 if there is no table yet. */
   log = -1
   readonly #weights = new Uint8Array(SYMBOLS)
   readonly #weightTable = new FseTable()
@@ -148,7 +163,10 @@ export class HuffmanTable {
     return count > 0 && this.#build(count) ? behind : -1
   }
 
-  /** Weights by two alternating states, until the bits are used up; returns their number or 0. */
+  /**
+   * Decodes the weights with two interleaved FSE states until the input ends. Returns their number,
+   * or 0 if the input is malformed.
+   */
   #readWeights(source: FseSource): number {
     const { bytes, start, end } = source
     const table = this.#weightTable
@@ -160,7 +178,7 @@ export class HuffmanTable {
       const from = Math.max(0, left)
       const i = start + (from >> 3)
       const word = (bytes[i]! | (bytes[i + 1]! << 8)) >> (from & 7)
-      // Bits before the first are zero.
+      // Bits before the start of the stream are read as zero.
       return (left < 0 ? word << -left : word) & ((1 << count) - 1)
     }
     let one = take(table.log)
@@ -179,7 +197,10 @@ export class HuffmanTable {
     return 0
   }
 
-  /** The last symbol's weight is what is missing to a power of two. */
+  /**
+   * Builds the table from `given` weights. The last symbol's weight is implied: it brings the total
+   * up to a power of two.
+   */
   #build(given: number): boolean {
     const weights = this.#weights
     const starts = new Uint16Array(LARGEST_WEIGHT + 2)
@@ -210,7 +231,9 @@ export class HuffmanTable {
     return true
   }
 
-  /** Decodes one stream of bytes[start, end) to fill out[from, to); false when malformed. */
+  /**
+   * Decodes one stream from bytes[start, end) into out[from, to). Returns false if it is malformed.
+   */
   decode(stream: HuffmanStream): boolean {
     const { bytes, start, end, out, to } = stream
     const { symbols, bits, log } = this
@@ -227,7 +250,7 @@ export class HuffmanTable {
       out[o++] = symbols[code]!
       left -= bits[code]!
     }
-    // Fewer bits than a code may have: those before the first are zero.
+    // Fewer than `log` bits remain, so pad them with zeros.
     while (o < to && left > 0) {
       const word = (bytes[start]! | (bytes[start + 1]! << 8)) & ((1 << left) - 1)
       const code = (word << (log - left)) & mask

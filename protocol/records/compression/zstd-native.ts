@@ -1,6 +1,6 @@
-// Zstd by the process's own zlib, which has it from Node 22.15 on; older ones answer undefined and
-// the portable form takes over. Never asked for more than one frame: zlib would stop, silently,
-// behind the first.
+// Zstd through node:zlib, which supports it from Node.js 22.15. On older versions these functions
+// return undefined, and callers use the portable implementation. Pass only one frame, because zlib
+// silently stops after the first.
 import { zlib } from '../native.ts'
 import type { CodecFault } from './scratch.ts'
 
@@ -10,7 +10,7 @@ interface ZstdOptions {
   readonly params?: Readonly<Record<number, number>>
 }
 
-/** What newer type declarations of node:zlib say. */
+/** The zstd functions as newer type declarations of node:zlib declare them. */
 interface ZlibWithZstd {
   readonly zstdCompressSync?: (bytes: Uint8Array, options: ZstdOptions) => Uint8Array
   readonly zstdDecompressSync?: (bytes: Uint8Array, options: ZstdOptions) => Uint8Array
@@ -20,7 +20,7 @@ interface ZlibWithZstd {
 const COMPRESSION_LEVEL = 100
 const CHUNK_BYTES = 64 * 1024
 
-/** Decompresses exactly one frame; undefined where the process cannot. */
+/** Decompresses exactly one frame. Returns undefined if node:zlib has no zstd. */
 export function nativeZstdDecompress(
   frame: Uint8Array,
   maxBytes: number,
@@ -35,7 +35,7 @@ export function nativeZstdDecompress(
   }
 }
 
-/** One frame; undefined where the process cannot. `level` 1-22, 3 when left out. */
+/** Compresses to one frame, at level 3 by default. Returns undefined if node:zlib has no zstd. */
 export function nativeZstdCompress(bytes: Uint8Array, level = 3): Uint8Array | undefined {
   const compress = (zlib() as ZlibWithZstd).zstdCompressSync
   return compress?.(bytes, { params: { [COMPRESSION_LEVEL]: level } })

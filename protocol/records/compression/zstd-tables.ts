@@ -1,5 +1,5 @@
-// Constant tables of zstd's sequences (RFC 8878, sections 3.1.1.3.2.1.1 and 3.1.1.3.2.2): codes of
-// lengths with their baselines and extra bits, and the default distributions.
+// Constant tables of zstd's sequences (RFC 8878, sections 3.1.1.3.2.1.1 and 3.1.1.3.2.2): the
+// baselines and extra bits of the length codes, and the default distributions.
 
 // prettier-ignore
 export const LITERAL_LENGTH_BITS = Uint8Array.of(
@@ -30,7 +30,10 @@ export const OFFSET_DEFAULT: readonly number[] = [
   1, 1, 1, 1, 1, 1, 2, 2, 2, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, -1, -1, -1, -1, -1,
 ]
 
-/** Each code stands for 2^bits values, one code behind the other. */
+/**
+ * Computes the baseline of each code. Each code covers the next 2^bits values after the previous
+ * code.
+ */
 function baselines(bits: Uint8Array, first: number): Int32Array {
   const base = new Int32Array(bits.length)
   let next = first

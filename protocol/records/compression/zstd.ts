@@ -1,7 +1,7 @@
-// The zstd frame format (RFC 8878, section 3.1.1): several frames, skippable frames, every block
-// kind, no dictionaries. The frame's own checksum is not compared: the batch's covers its bytes.
-// Where the process has zstd in its zlib (Node 22.15 on), that does the work, behind the same
-// checks.
+// The zstd frame format (RFC 8878, section 3.1.1). It supports concatenated frames, skippable
+// frames and all block types, but not dictionaries. It skips the frame checksum, because the batch
+// CRC already covers the data. If node:zlib supports zstd (Node.js 22.15 and later), zlib does the
+// work after the same header checks.
 import { type CodecFault, type Decoding, decodeWhole, type Scratch } from './scratch.ts'
 import { ZSTD_BLOCK_BYTES, type ZstdBlock, ZstdBlockDecoder } from './zstd-block.ts'
 import { zstdEncode } from './zstd-encode.ts'
@@ -15,17 +15,19 @@ const SINGLE_SEGMENT_BIT = 0x20
 const RAW = 0
 const RLE = 1
 const COMPRESSED = 2
-/** What the reference decoder accepts unless told otherwise; so do the clients that must
- * read it. */
+/**
+ * The default window limit of the reference decoder, and so also of the clients that must read the
+ * batch.
+ */
 const LARGEST_WINDOW_BYTES = 2 ** 27
-/** Behind the input, for reads of whole words. */
+/** Padding after the input, so that whole words can be read at its end. */
 const PADDING_BYTES = 8
 const SMALLEST_INPUT_BYTES = 64 * 1024
 const RETAINED_INPUT_BYTES = 1024 * 1024
-/** Below it, setting up the native decoder costs more than decoding. */
+/** For smaller inputs, setting up the native decoder costs more than decoding in JavaScript. */
 const NATIVE_FROM_BYTES = 2 * 1024
 
-/** `level` counts only where the process's own zlib does the work. */
+/** Compresses to one frame. `level` has an effect only if node:zlib supports zstd. */
 export function zstdCompress(bytes: Uint8Array, level?: number): Uint8Array {
   return nativeZstdCompress(bytes, level) ?? zstdEncode(bytes)
 }
@@ -34,7 +36,7 @@ interface Frame {
   /** Where the blocks start. */
   readonly start: number
   readonly hasChecksum: boolean
-  /** Bytes, where the frame says so. */
+  /** The decompressed size, if the frame header declares it. */
   readonly contentBytes: number | undefined
   readonly windowBytes: number
   readonly maxBlockBytes: number
@@ -43,7 +45,7 @@ interface Frame {
 export class ZstdDecoder {
   #input = Buffer.allocUnsafeSlow(0)
   #words = new DataView(this.#input.buffer)
-  /** Made at first use: it holds 128 KB. */
+  /** Created on first use, because it allocates 128 KB. */
   #blocks: ZstdBlockDecoder | undefined
 
   decompress(bytes: Uint8Array, scratch: Scratch): Uint8Array | CodecFault {
@@ -54,7 +56,7 @@ export class ZstdDecoder {
     return this.portable(bytes, scratch)
   }
 
-  /** The same without the process's zlib. */
+  /** Like `decompress`, but never uses node:zlib. */
   portable(bytes: Uint8Array, scratch: Scratch): Uint8Array | CodecFault {
     return decodeWhole(this.blocks(bytes, scratch), scratch)
   }
@@ -99,7 +101,7 @@ export class ZstdDecoder {
     return undefined
   }
 
-  /** A copy with bytes behind it: bits are read a word at a time. */
+  /** Returns a copy of the input with trailing padding, because bits are read a word at a time. */
   #padded(compressed: Uint8Array): Uint8Array {
     const needed = compressed.length + PADDING_BYTES
     if (this.#input.length < needed || this.#input.length > RETAINED_INPUT_BYTES) {
@@ -143,7 +145,7 @@ export class ZstdDecoder {
   }
 }
 
-/** At least what the frames unfold to, if they are sound. */
+/** Returns an upper bound on the decompressed size of valid frames. */
 export function zstdBound(bytes: Uint8Array): number {
   let bound = 0
   for (let at = 0; ;) {
@@ -163,7 +165,7 @@ export function zstdBound(bytes: Uint8Array): number {
   }
 }
 
-/** Whether one frame fills `bytes`, and does not itself say that it is over the cap. */
+/** Returns true if `bytes` is exactly one frame that does not declare a size above `maxBytes`. */
 function isOneFrame(bytes: Uint8Array, maxBytes: number): boolean {
   const frame = littleEndian(bytes, 0, 4) === FRAME_MAGIC ? readFrame(bytes, 0) : undefined
   if (frame === undefined || (frame.contentBytes ?? 0) > maxBytes) return false
@@ -176,7 +178,10 @@ function isOneFrame(bytes: Uint8Array, maxBytes: number): boolean {
   }
 }
 
-/** The header of the frame at `at`; undefined when it is malformed or names a dictionary. */
+/**
+ * Reads the header of the frame at `at`. Returns undefined if it is malformed or requires a
+ * dictionary.
+ */
 function readFrame(bytes: Uint8Array, at: number): Frame | undefined {
   const flags = bytes[at + 4]
   if (flags === undefined || flags & RESERVED_BIT) return undefined
@@ -207,7 +212,7 @@ function readFrame(bytes: Uint8Array, at: number): Frame | undefined {
   }
 }
 
-/** `count` bytes as a number; undefined behind the end. */
+/** Reads a little-endian integer of `count` bytes. Returns undefined if it extends past the end. */
 function littleEndian(bytes: Uint8Array, at: number, count: number): number | undefined {
   if (at + count > bytes.length) return undefined
   let value = 0
