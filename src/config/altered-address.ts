@@ -1,27 +1,28 @@
-// advertised.listeners as it may be altered in a container, and only there: older Testcontainers
-// modules learn the published port when the broker runs, and tell it then by kafka-configs. Apache
-// Kafka allowed it until ZooKeeper went.
+// Dynamic updates of advertised.listeners, which Samsa allows only in a container. Older
+// Testcontainers modules learn the published port after the broker has started, and then set it
+// with kafka-configs. Apache Kafka allowed this update until it dropped ZooKeeper.
 import type { ConfigLayers } from './layers.ts'
 import { advertisedEndpoints, type Endpoint } from './listeners.ts'
 import { StartFailure } from './start-failure.ts'
 
 const KEY = 'advertised.listeners'
 
-/** What clients of `listener` are told instead of what the start said. */
+/** Returns the dynamically set advertised address of `listener`, or undefined if there is none. */
 export function alteredAddress(layers: ConfigLayers, listener: string): Endpoint | undefined {
   const text = layers.brokerOverrides.get(KEY)
   if (text === undefined || !layers.broker.get('samsa.container')) return undefined
-  // What was stored before a start with other listeners may name one that is gone.
+  // A value stored before a restart with different listeners may name a listener that no longer
+  // exists.
   if (addressFault(layers, text) !== undefined) return undefined
   return advertisedEndpoints(text.split(','), layers.broker.listeners).get(listener)
 }
 
-/** Whether this broker may have another value of the key while it runs. */
+/** Returns true if `name` is advertised.listeners and this broker may update it dynamically. */
 export function mayAlterAddress({ broker }: ConfigLayers, name: string): boolean {
   return name === KEY && broker.get('samsa.container')
 }
 
-/** One sentence about a value that no client could use. */
+/** Returns an error message if `text` is not a valid advertised.listeners for this broker. */
 export function addressFault({ broker }: ConfigLayers, text: string): string | undefined {
   try {
     advertisedEndpoints(text.split(','), broker.listeners)

@@ -1,4 +1,4 @@
-// What may be set in a client metrics subscription (KIP-714), and which clients its patterns mean.
+// Validates client metrics subscriptions (KIP-714) and matches clients against their patterns.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../base/java-pattern.ts'
 import { ownValue } from '../../base/own-value.ts'
 import { clientMetricsKeys } from './keys/client-metrics.ts'
@@ -7,7 +7,7 @@ import type { Overrides } from './layers.ts'
 import { notAllowed } from './topic.ts'
 import { parseLenient } from './value.ts'
 
-/** What a pattern may ask for. */
+/** The client properties that a match pattern can test. */
 const PROPERTIES = [
   'client_instance_id',
   'client_id',
@@ -21,12 +21,12 @@ export type ClientProperty = (typeof PROPERTIES)[number]
 
 interface ClientPattern {
   readonly property: ClientProperty
-  /** Of the whole value. */
+  /** Must match the entire property value. */
   readonly pattern: JavaPattern
 }
 
 export interface SubscriptionFault {
-  /** Kafka has another error code for each. */
+  /** Selects the error code: INVALID_REQUEST for 'request', INVALID_CONFIG for 'value'. */
   readonly kind: 'request' | 'value'
   readonly sentence: string
 }
@@ -35,7 +35,7 @@ export function clientMetricsKey(name: string): Key | undefined {
   return ownValue<Key>(clientMetricsKeys, name)
 }
 
-/** undefined when these are good values for a subscription. */
+/** Validates the configuration of a subscription. Returns undefined if it is valid. */
 export function clientMetricsFault(
   subscription: string,
   values: Overrides,
@@ -61,8 +61,11 @@ export function clientMetricsFault(
   return undefined
 }
 
-/** Whether the patterns of a subscription mean that client. Of several for one property the last
- * counts, as in Apache Kafka. One that is not valid, or too costly for a value, fits nothing. */
+/**
+ * Returns true if the client matches all of a subscription's patterns. If several patterns test the
+ * same property, the last one wins, as in Apache Kafka. A pattern that is invalid or too expensive
+ * to evaluate matches no client.
+ */
 export function fitsClient(
   patterns: readonly string[],
   client: Readonly<Record<ClientProperty, string>>,
@@ -81,7 +84,10 @@ export function fitsClient(
   }
 }
 
-/** Such as `client_id=payments-.*`, with an expression of Java; or why that is none. */
+/**
+ * Parses a pattern such as `client_id=payments-.*` (a Java regular expression). Returns an error
+ * message if it is invalid.
+ */
 function clientPattern(text: string): ClientPattern | string {
   const [name = '', expression, ...rest] = text.split('=')
   const property = PROPERTIES.find((one) => one === name.trim())

@@ -1,23 +1,26 @@
-// How many connections there may be, of all listeners and of one, from one address with its
-// exceptions, and how many new ones in a second: as the keys are now.
+// Computes the current connection limits from the configuration: broker-wide, per listener and per
+// client address, and the limits on the connection creation rate.
 import { interBrokerListener } from './inter-broker.ts'
 import { type ConfigLayers, effectiveValue } from './layers.ts'
 import type { BrokerConfig } from './load.ts'
 
 export interface ConnectionLimits {
   readonly total: number
-  /** By listener; one that is not there has no limit of its own. */
+  /** Limits by listener name. A listener without an entry has no limit of its own. */
   readonly ofListeners: ReadonlyMap<string, number>
-  /** Listeners of the nodes among themselves, which wait for no client. */
+  /** Inter-broker and controller listeners, which are exempt from the broker-wide limit. */
   readonly ofNodes: ReadonlySet<string>
   readonly usualPerHost: number
   readonly exceptions: ReadonlyMap<string, number>
-  /** Clients that may wait for a place. */
+  /**
+   * The maximum number of connections that may wait for a free slot (socket.listen.backlog.size).
+   */
   readonly waiting: number
 }
 
 export function connectionLimits(layers: ConfigLayers): ConnectionLimits {
-  // A stored 0 was written when nobody checked it: it would keep out everybody who could undo it.
+  // Ignore a dynamic value of 0 that was stored before such values were rejected. It would lock out
+  // the clients that could undo it.
   const ofKey = (key: 'max.connections' | 'max.connections.per.ip'): number =>
     effectiveValue(layers, key) || layers.broker.get(key)
   const exceptions = exceptionsPerHost(effectiveValue(layers, 'max.connections.per.ip.overrides'))
@@ -31,7 +34,10 @@ export function connectionLimits(layers: ConfigLayers): ConnectionLimits {
   }
 }
 
-/** max.connection.creation.rate: of all listeners, and of that one. */
+/**
+ * Returns the broker-wide and the per-listener max.connection.creation.rate that apply to
+ * `listener`.
+ */
 export function creationRates(
   layers: ConfigLayers,
   listener: string,
@@ -45,8 +51,10 @@ export function creationRates(
   }
 }
 
-/** Only their own limits hold for them: that of the brokers where others have listeners too, and
- * those of controllers. */
+/**
+ * Returns the listeners that are exempt from broker-wide limits: the controller listeners, and the
+ * inter-broker listener unless it is the only broker listener.
+ */
 function listenersOfNodes(config: BrokerConfig): ReadonlySet<string> {
   const own = interBrokerListener(config)
   const ofBroker = config.listeners.filter(({ isController }) => !isController)
@@ -58,7 +66,10 @@ function listenersOfNodes(config: BrokerConfig): ReadonlySet<string> {
 
 const INT_MAX = 2 ** 31 - 1
 
-/** `listener.name.external.max.connections` is about the listener EXTERNAL. */
+/**
+ * Returns the per-listener values of `key`. For example, `listener.name.external.max.connections`
+ * sets the limit for EXTERNAL.
+ */
 function limitsOfListeners(
   layers: ConfigLayers,
   key: 'max.connections' | 'max.connection.creation.rate',
@@ -77,12 +88,15 @@ function limitsOfListeners(
   return limits
 }
 
-/** By address, or one sentence about the first entry that is not ADDRESS:COUNT. */
+/**
+ * Parses max.connections.per.ip.overrides into limits by address. Returns an error message for the
+ * first entry that is not ADDRESS:COUNT.
+ */
 export function exceptionsPerHost(overrides: string): ReadonlyMap<string, number> | string {
   const exceptions = new Map<string, number>()
   for (const entry of overrides.split(',')) {
     if (entry.trim() === '') continue
-    // The count stands after the last colon: an IPv6 address has others.
+    // The count follows the last colon, because an IPv6 address contains colons too.
     const match = /^\s*(\S+)\s*:\s*(\d{1,10})\s*$/.exec(entry)
     if (match === null) {
       const place = `max.connections.per.ip.overrides has the entry '${entry.trim()}'`

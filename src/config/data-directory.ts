@@ -1,5 +1,5 @@
-// Taking a directory for a broker's data, or saying in one sentence why it cannot be had: another
-// process holds it, or it cannot be written. What is in it is the affair of whoever formats it.
+// Creates and locks a broker's data directory, and turns failures (locked by another process, not
+// writable) into clear error messages. Formatting the directory is done elsewhere.
 import { makeDirectory } from '../../storage/fs/durable-directory.ts'
 import type { DirectoryLock, FileSystem } from '../../storage/fs/fs.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
@@ -10,11 +10,16 @@ import { RESERVE_FILE } from '../../storage/directory/reserve.ts'
 import { shortageOf } from '../../storage/fs/shortage.ts'
 import { StartFailure } from './start-failure.ts'
 
-/** Written to see whether one can; each start removes what a crash left of it. */
+/**
+ * A file written to test that the directory is writable. If a crash leaves it behind, the next
+ * start removes it.
+ */
 export const WRITE_PROBE = '.samsa-lock-probe'
 
-/** Makes the directory if it is missing and takes its lock. The lock is the caller's to
- * release. Throws StartFailure. */
+/**
+ * Creates the directory if it is missing and locks it. The caller must release the lock. Throws
+ * StartFailure.
+ */
 export async function claimDataDirectory(
   fs: FileSystem,
   directory: string,
@@ -23,9 +28,10 @@ export async function claimDataDirectory(
     const wasThere = fs.stat(directory) !== undefined
     makeDirectory(fs, directory)
     probeWrite(fs, directory)
-    // A data directory inside a checkout is nobody's to commit.
+    // Keep a data directory that is inside a Git checkout from being committed.
     if (!wasThere) writeFile(fs, join(directory, '.gitignore'), Buffer.from('*\n'))
-    // `rm -rf DIR/*` leaves the marker, which would tell the controller that nothing was lost.
+    // `rm -rf DIR/*` leaves the hidden clean-shutdown marker behind, which would wrongly tell the
+    // controller that no data was lost.
     if (fs.stat(join(directory, META_PROPERTIES)) === undefined) removeCleanShutdown(fs, directory)
     const lock = await fs.lock(directory)
     if (lock !== undefined) return lock
@@ -38,7 +44,10 @@ export async function claimDataDirectory(
   )
 }
 
-/** On a full disk what was put by makes room for the start. */
+/**
+ * Checks that the directory is writable. If the disk is full, deletes the reserve file to free
+ * space and retries.
+ */
 function probeWrite(fs: FileSystem, directory: string): void {
   try {
     writeProbe(fs, directory)
@@ -55,7 +64,10 @@ function writeProbe(fs: FileSystem, directory: string): void {
   fs.unlink(probe)
 }
 
-/** The sentence for a failed operation on the directory; bugs are passed through. */
+/**
+ * Converts a known file system error on the directory to a StartFailure. Returns any other error
+ * unchanged.
+ */
 export function directoryFailure(directory: string, error: unknown): unknown {
   if (error instanceof StartFailure) return error
   const code = codeOf(error)

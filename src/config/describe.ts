@@ -1,5 +1,6 @@
-// The entries of DescribeConfigs: value, source and synonyms of every key of a broker, topic or
-// group, as Apache Kafka's ConfigHelper gives them. Knows no wire format.
+// Builds the entries of a DescribeConfigs response: the value, source and synonyms of each key of a
+// broker, topic or group. The counterpart in Apache Kafka is ConfigHelper. This file does not
+// depend on the wire format.
 import { effectiveText, type ConfigLayers, type Overrides } from './layers.ts'
 import {
   type BrokerKeyName,
@@ -18,7 +19,7 @@ import { groupConfig } from './group.ts'
 import { topicConfig } from './topic.ts'
 import { canonicalText, initialValue, parseLenient, printValue } from './value.ts'
 
-/** Kafka's numbers for where a value came from. */
+/** Kafka's protocol codes for the source of a value. */
 export const CONFIG_SOURCE = {
   topic: 1,
   broker: 2,
@@ -31,7 +32,7 @@ export const CONFIG_SOURCE = {
 
 export type ConfigSource = (typeof CONFIG_SOURCE)[keyof typeof CONFIG_SOURCE]
 
-/** Kafka's numbers for the kinds of values; 0 is unknown. */
+/** Kafka's protocol codes for value types. The code 0 means unknown. */
 export const CONFIG_TYPE: Readonly<Record<Kind, number>> = {
   boolean: 1,
   string: 2,
@@ -61,7 +62,9 @@ export interface DescribedConfig {
   readonly documentation: string | null
 }
 
-/** Every topic key that is not internal or is set, in alphabetical order. */
+/**
+ * Describes the topic keys in alphabetical order. Internal keys are included only if they are set.
+ */
 export function describeTopicConfigs(
   layers: ConfigLayers,
   overrides: Overrides,
@@ -75,7 +78,9 @@ export function describeTopicConfigs(
   })
 }
 
-/** Every group key that is not internal or is set, in alphabetical order. */
+/**
+ * Describes the group keys in alphabetical order. Internal keys are included only if they are set.
+ */
 export function describeGroupConfigs(
   layers: ConfigLayers,
   overrides: Overrides,
@@ -90,7 +95,10 @@ export function describeGroupConfigs(
   })
 }
 
-/** Every key of a client metrics subscription, in alphabetical order; any name has the defaults. */
+/**
+ * Describes the keys of a client metrics subscription in alphabetical order. A subscription that
+ * does not exist is described with the defaults.
+ */
 export function describeClientMetricsConfigs(overrides: Overrides): DescribedConfig[] {
   return resourceKeys(clientMetricsKeys, overrides).map((name) => {
     const key = clientMetricsKey(name)
@@ -100,13 +108,19 @@ export function describeClientMetricsConfigs(overrides: Overrides): DescribedCon
   })
 }
 
-/** A text that no longer parses counts as not set. */
+/**
+ * Returns the parsed value, or the default if the key is not set or its stored value no longer
+ * parses.
+ */
 function clientMetricsValue(key: Key, text: string | undefined): ConfigValue {
   const parsed = text === undefined ? undefined : parseLenient(key, text)
   return parsed === undefined || typeof parsed === 'string' ? initialValue(key) : parsed.value
 }
 
-/** Every broker key, or with `isPerBroker` false the cluster's dynamic defaults only. */
+/**
+ * Describes every broker key. If `isPerBroker` is false, describes only the cluster-wide dynamic
+ * defaults.
+ */
 export function describeBrokerConfigs(
   layers: ConfigLayers,
   isPerBroker: boolean,
@@ -139,7 +153,7 @@ interface ResourceEntry {
 
 function resourceEntry(entry: ResourceEntry): DescribedConfig {
   const { name, key, overrides, inherited, source } = entry
-  // A name that is no key any more might be a secret.
+  // Treat a key that is no longer known as sensitive, because it might hold a secret.
   const isSensitive = key === undefined || key.kind === 'password'
   const value = isSensitive ? null : entryText(key, entry)
   const synonyms = overrides.has(name) ? [{ name, value, source }, ...inherited] : inherited
@@ -155,7 +169,10 @@ function resourceEntry(entry: ResourceEntry): DescribedConfig {
   }
 }
 
-/** A number beyond 2^53 lost its digits when it was parsed, so its own text is printed. */
+/**
+ * Returns the value to report. Parsing turns a number beyond 2^53 into Infinity, so the original
+ * text is used for such a number.
+ */
 function entryText(key: Key, { name, value, overrides }: ResourceEntry): string | null {
   const isBeyond = typeof value === 'number' && !Number.isFinite(value)
   const own = isBeyond ? canonicalText(key, overrides.get(name) ?? '') : undefined
@@ -194,8 +211,9 @@ function firstText(layers: ConfigLayers, name: string): string | null {
   )
 }
 
-/** Names that Kafka treats as one setting in several units, each list in the order of
- * precedence. */
+/**
+ * Keys that Kafka treats as one setting in different units. Each list is in order of precedence.
+ */
 const FAMILIES: readonly (readonly string[])[] = [
   ['log.roll.ms', 'log.roll.hours'],
   ['log.roll.jitter.ms', 'log.roll.jitter.hours'],
@@ -210,8 +228,11 @@ function familyOf(name: string): readonly string[] {
   return base === name ? [name] : [name, base]
 }
 
-/** Layer by layer, and in each layer the family in order; what comes before the first entry of the
- * name itself is dropped, as Kafka does. */
+/**
+ * Returns the synonyms of a broker key in order of precedence: by layer, and within a layer by the
+ * order of the key's family. As in Kafka, entries before the first one for `name` itself are
+ * dropped.
+ */
 function brokerSynonyms(layers: ConfigLayers, name: string): DescribedSynonym[] {
   const family = familyOf(name)
   const isSensitive = isSecret(name)
@@ -229,7 +250,8 @@ function brokerSynonyms(layers: ConfigLayers, name: string): DescribedSynonym[] 
   add(layers.broker.explicit, CONFIG_SOURCE.static)
   for (const member of family) {
     const key = brokerKey(member)
-    // A default of null is no synonym; without one for the name itself there is none at all.
+    // A null default is not listed as a synonym. If no entry for `name` itself is found, the result
+    // is empty.
     if (key === undefined || key.required || key.initial === null) continue
     found.push({ name: member, value: key.initial, source: CONFIG_SOURCE.default })
   }

@@ -1,6 +1,6 @@
-// Durations as people write them for Apache Kafka: ISO 8601, as far as java.time.Duration goes.
+// Parses ISO 8601 durations such as PT1H30M, which Apache Kafka reads with java.time.Duration.
 
-/** Milliseconds; undefined when `text` is no duration. */
+/** Returns the duration in milliseconds, or undefined if `text` is not a valid duration. */
 export function durationMs(text: string): number | undefined {
   const match = /^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(text)
   if (match === null) return undefined

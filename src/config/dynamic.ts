@@ -1,4 +1,5 @@
-// Which broker keys may be altered while the broker runs, and to what. KIP-226.
+// Validates dynamic broker configuration (KIP-226): which keys can be updated while the broker
+// runs, and to which values.
 import { addressFault, mayAlterAddress } from './altered-address.ts'
 import { type BrokerKeyName, brokerKey, withoutListenerPrefix } from './keys/index.ts'
 import type { Key } from './keys/key.ts'
@@ -8,14 +9,14 @@ import { validateValue } from './topic.ts'
 
 const CORDONED = 'cordoned.log.dirs'
 
-/** Cluster-wide keys that stay so behind a listener prefix. */
+/** Keys that can be set cluster-wide even with a listener prefix. */
 const CLUSTER_WIDE_WITH_PREFIX = new Set([
   'max.connections',
   'max.connection.creation.rate',
   'num.network.threads',
 ])
 
-/** Apache Kafka at most halves or doubles a pool of threads at a time. */
+/** Thread pool sizes. Apache Kafka lets one update at most halve or double them. */
 const THREAD_POOLS: readonly BrokerKeyName[] = [
   'background.threads',
   'log.cleaner.threads',
@@ -29,14 +30,20 @@ const THREAD_POOLS: readonly BrokerKeyName[] = [
   'remote.log.reader.threads',
 ]
 
-/** Nobody could connect to take them back. */
+/** Keys that cannot be updated to 0, because no client could then connect to undo the change. */
 const NOT_ZERO: readonly BrokerKeyName[] = ['max.connections', 'max.connection.creation.rate']
 
-/** Its registration names them. */
+/**
+ * Keys that cannot be updated because they are part of the broker's registration with the
+ * controller.
+ */
 const LISTENER_KEYS: readonly BrokerKeyName[] = ['listeners', 'listener.security.protocol.map']
 
-/** undefined when the broker may have these dynamic values, its own (`isPerBroker`) or the default
- * of the cluster, otherwise one sentence. Unknown names are allowed: plug-ins have keys. */
+/**
+ * Validates dynamic values for this broker (`isPerBroker`) or for the cluster-wide default. Returns
+ * an error message, or undefined if they are valid. Unknown keys are allowed, because plugins have
+ * their own keys.
+ */
 export function validateBrokerConfigs(
   layers: ConfigLayers,
   overrides: Overrides,
@@ -57,7 +64,7 @@ export function validateBrokerConfigs(
   const after = isPerBroker
     ? { ...layers, brokerOverrides: overrides }
     : { ...layers, clusterOverrides: overrides }
-  // A directory that was cordoned and then retired is in the way of no other change.
+  // A directory that was cordoned and then removed from log.dirs must not block unrelated updates.
   const isCordonKept =
     effectiveValue(layers, CORDONED).join() === effectiveValue(after, CORDONED).join()
   const get: Settings = (name) =>
@@ -65,13 +72,16 @@ export function validateBrokerConfigs(
   return stepFault(layers, after, overrides) ?? brokerConfigFault(layers.broker, get)
 }
 
-/** As validateBrokerConfigs, for the values of another node. Rules that depend on its settings,
- * such as its log.dirs, are left out: that node has checked them before it asked the controller. */
+/**
+ * Like validateBrokerConfigs, but for the values of another node. It skips rules that depend on
+ * that node's settings, such as its log.dirs, because the node checked them before it forwarded the
+ * request to the controller.
+ */
 export function validateOtherBrokerConfigs(overrides: Overrides): string | undefined {
   for (const [name, value] of overrides) {
     const base = withoutListenerPrefix(name)
     const key = brokerKey(base)
-    // A node in a container may alter its address.
+    // A node in a container may update its advertised address.
     if (key === undefined || name === 'advertised.listeners') continue
     const sentence = placeFault({ name, base, key }, true) ?? validateValue(key, name, value)
     if (sentence !== undefined) return sentence
@@ -79,7 +89,10 @@ export function validateOtherBrokerConfigs(overrides: Overrides): string | undef
   return undefined
 }
 
-/** The key cannot be altered, or not here. */
+/**
+ * Returns an error message if the key cannot be updated dynamically, either at all or at this
+ * scope.
+ */
 function placeFault(
   { name, base, key }: { readonly name: string; readonly base: string; readonly key: Key },
   isPerBroker: boolean,
@@ -93,7 +106,10 @@ function placeFault(
   return `Cannot update these configs at default cluster level, broker id must be specified: ${name}`
 }
 
-/** What may be the value at a start, and cannot follow on what it is now. */
+/**
+ * Returns an error message for a value that is valid at startup but not as an update of the current
+ * value.
+ */
 function stepFault(
   before: ConfigLayers,
   after: ConfigLayers,

@@ -1,6 +1,6 @@
-// Environment variables to configuration keys: KAFKA_ variables as the container images of Apache,
-// Confluent and Bitnami map them, and SAMSA_ variables. The environment is a record that the caller
-// passes; this file does not look at the process.
+// Maps environment variables to configuration keys. KAFKA_ variables are mapped as in the Apache,
+// Confluent and Bitnami container images, and SAMSA_ variables set Samsa's own keys. The caller
+// passes in the environment; this file does not read process.env.
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
@@ -8,25 +8,36 @@ export interface EnvironmentEntry {
   readonly variable: string
   readonly name: string
   readonly value: string
-  /** A SAMSA_ variable can only be meant for us, so an unknown one is an error. */
+  /** True for a SAMSA_ variable. It can only be meant for Samsa, so an unknown name is an error. */
   readonly strict: boolean
 }
 
-/** Bitnami's image reads keys under this prefix only. */
+/** Bitnami's image reads configuration keys only from variables with this prefix. */
 const BITNAMI_PREFIX = 'KAFKA_CFG_'
 
-/** Variables whose names are not made from the key: the images format a new directory with them. */
+/**
+ * Variables from which the container images take the cluster id when they format a new directory.
+ * They all set samsa.cluster.id.
+ */
 const CLUSTER_ID_VARIABLES = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID']
 
-/** No key: the native module is shared by all brokers of a process (base/accelerator.ts). */
+/**
+ * This variable is not a configuration key, because all brokers in a process share the native
+ * module (base/accelerator.ts).
+ */
 const NATIVE_VARIABLE = 'SAMSA_NATIVE'
 
-/** For these an empty variable counts as none, as in the images: a compose file passes on what was
- * not set as an empty text. */
+/**
+ * For these keys an empty variable counts as unset, as in the container images. Docker Compose
+ * passes an unset variable on as an empty string.
+ */
 const UNSET_WHEN_EMPTY = ['listeners', 'advertised.listeners', 'samsa.cluster.id']
 
-/** In the order of the names of the variables, so that a run does not depend on its shell;
- * Bitnami's come last, because they say more exactly that a key is meant. */
+/**
+ * Returns the configuration entries in the environment. They are sorted by variable name, so that
+ * the result does not depend on the shell. KAFKA_CFG_ variables come last and so take precedence,
+ * because that prefix is used only for configuration keys.
+ */
 export function environmentEntries(environment: Environment): EnvironmentEntry[] {
   const entries: EnvironmentEntry[] = []
   for (const variable of Object.keys(environment).sort(byPrefixAndName)) {
@@ -46,7 +57,7 @@ export function environmentEntries(environment: Environment): EnvironmentEntry[]
   return entries
 }
 
-/** Java's option for the file with login modules. */
+/** Matches the Java option that names the JAAS file. */
 const JAAS_FILE = /(?:^|\s)-Djava\.security\.auth\.login\.config==?"?([^\s"]+)/
 
 function byPrefixAndName(one: string, other: string): number {
@@ -54,8 +65,10 @@ function byPrefixAndName(one: string, other: string): number {
   return order === 0 ? (one < other ? -1 : 1) : order
 }
 
-/** Where clients find a broker and how they log in, as `samsa run` and many others say it: no
- * configuration of one. */
+/**
+ * Variables that tell clients how to connect and authenticate. `samsa run` and many other tools set
+ * them. They are not broker configuration.
+ */
 const OF_CLIENTS = [
   'KAFKA_BOOTSTRAP_SERVERS',
   'KAFKA_BROKERS',
@@ -70,8 +83,11 @@ const OF_CLIENTS = [
   'SAMSA_RUN_COMMAND_CONFIG',
 ]
 
-/** Kubernetes and Docker's links describe every service `samsa` or `kafka-x` to all containers
- * beside it: SAMSA_SERVICE_HOST, SAMSA_PORT=tcp://10.0.0.1:9092, SAMSA_PORT_9092_TCP_ADDR. */
+/**
+ * Returns true for a variable that Kubernetes or a Docker link injects to describe a service named
+ * `samsa` or `kafka-x`, such as SAMSA_SERVICE_HOST, SAMSA_PORT=tcp://10.0.0.1:9092 or
+ * SAMSA_PORT_9092_TCP_ADDR.
+ */
 function isServiceLink(variable: string, value: string): boolean {
   if (/_SERVICE_(HOST|PORT(_.+)?)$/.test(variable)) return true
   if (/_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(variable)) return true
@@ -82,7 +98,8 @@ function keyOf(variable: string): string | undefined {
   if (variable === NATIVE_VARIABLE) return undefined
   if (CLUSTER_ID_VARIABLES.includes(variable)) return 'samsa.cluster.id'
   if (variable.startsWith(BITNAMI_PREFIX)) {
-    // Of listeners that are called as their protocol; the image knows one underscore only.
+    // Restore the underscore in the listener names SASL_SSL and SASL_PLAINTEXT. Bitnami's image has
+    // no escape for an underscore.
     return dotted(variable.slice(BITNAMI_PREFIX.length)).replace(/sasl\.(ssl|plaintext)/, 'sasl_$1')
   }
   if (variable.startsWith('KAFKA_')) return dotted(variable.slice('KAFKA_'.length))
@@ -90,20 +107,25 @@ function keyOf(variable: string): string | undefined {
   return undefined
 }
 
-/** One underscore is a dot, two are an underscore, three are a dash. */
+/**
+ * Converts a variable name to a key: one underscore becomes a dot, two become an underscore, and
+ * three become a dash.
+ */
 export function dotted(text: string): string {
   return text
     .toLowerCase()
     .replace(/___|__|_/g, (run) => (run.length === 3 ? '-' : run.length === 2 ? '_' : '.'))
 }
 
-/** Variables of Apache Kafka's scripts and images that configure Java, its log or the installation:
- * never a key, and nothing a broker without Java could do with them. */
+/**
+ * Returns true for a variable that configures the JVM, Log4j or the installation in Apache Kafka's
+ * scripts and images. Such a variable is never a configuration key and does not apply to Samsa.
+ */
 export function isForJava(variable: string): boolean {
   return /^KAFKA_((.+_)?OPTS|JMX_.+|LOG4J_.+|TOOLS_LOG4J_.+|HOME|VERSION|DEBUG)$/.test(variable)
 }
 
-/** The variable that sets a key: `num.partitions` is KAFKA_NUM_PARTITIONS. */
+/** Returns the variable that sets a key, such as KAFKA_NUM_PARTITIONS for `num.partitions`. */
 export function variableOf(key: string): string {
   return `KAFKA_${key.replaceAll('_', '__').replaceAll('-', '___').replaceAll('.', '_').toUpperCase()}`
 }

@@ -1,7 +1,7 @@
-// The bytes of a settings file as text, in whichever encoding an editor saved it. Java reads
-// properties as Latin-1 with \u escapes; people's editors write UTF-8, Windows' also UTF-16.
+// Decodes a configuration file, detecting its encoding. Java reads properties files as Latin-1 with
+// \u escapes, but most editors write UTF-8, and some on Windows write UTF-16.
 
-/** undefined when the bytes are no text in any of these encodings. */
+/** Returns the decoded text, or undefined if the bytes are not text in any of these encodings. */
 export function textOf(bytes: Uint8Array): string | undefined {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const isBigEndian = utf16HighFirst(buffer)
@@ -9,8 +9,11 @@ export function textOf(bytes: Uint8Array): string | undefined {
   return text.includes('\0') ? undefined : text.replace(/^\uFEFF/, '')
 }
 
-/** Whether UTF-16 has its high bytes first; undefined where it is not UTF-16. Without a byte-order
- * mark the zero bytes of the ASCII characters, of which keys are made, tell. */
+/**
+ * Returns true for big-endian UTF-16, false for little-endian UTF-16 and undefined for anything
+ * else. Without a byte-order mark, it looks for the zero byte of the first character, since keys
+ * are ASCII.
+ */
 export function utf16HighFirst(buffer: Buffer): boolean | undefined {
   if (buffer.length % 2 !== 0 || buffer.length === 0) return undefined
   const mark = buffer.readUInt16BE(0)
@@ -23,7 +26,10 @@ function wideText(buffer: Buffer, isBigEndian: boolean): string {
   return (isBigEndian ? Buffer.from(buffer).swap16() : buffer).toString('utf16le')
 }
 
-/** UTF-8, but for lines that are not: those are Latin-1. So a stray byte spoils its own line. */
+/**
+ * Decodes UTF-8, and falls back to Latin-1 for each line that is not valid UTF-8. A stray byte
+ * therefore affects only its own line.
+ */
 function narrowText(buffer: Buffer): string {
   return utf8(buffer) ?? buffer.toString('latin1').split('\n').map(narrowLine).join('\n')
 }

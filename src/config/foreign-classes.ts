@@ -1,6 +1,6 @@
-// Keys that name a Java class which would decide who a client is or whom it may trust. Apache
-// Kafka's own classes are what Samsa does; any other one refuses the start, because ignoring it
-// could open the cluster.
+// Rejects custom Java classes in keys that control authentication or trust. Samsa implements the
+// behavior of Apache Kafka's own classes. Any other class fails startup, because ignoring it could
+// leave the cluster unprotected.
 import { withoutListenerPrefix } from './keys/index.ts'
 import type { BrokerConfig } from './load.ts'
 import { usageFailure } from './start-failure.ts'
@@ -11,7 +11,10 @@ const DECIDING = [
   'sasl.oauthbearer.jwt.validator.class',
 ]
 
-/** Throws StartFailure. Also for the keys of single listeners. */
+/**
+ * Throws StartFailure if one of these keys, with or without a listener prefix, names a custom
+ * class.
+ */
 export function refuseForeignClasses({ explicit }: BrokerConfig): void {
   for (const [key, text] of explicit) {
     const name = text.trim()

@@ -1,5 +1,5 @@
-// What a group's configuration is worth, and what may be set: group keys fall back to the broker's
-// `group.*` keys and stay inside the broker's minima and maxima. KIP-848, KIP-932, KIP-1071.
+// Computes and validates a group's configuration (KIP-848, KIP-932, KIP-1071). Group keys fall back
+// to the broker's `group.*` keys and must stay within the broker's minimum and maximum values.
 import { type ConfigLayers, effectiveValue, type Overrides } from './layers.ts'
 import {
   type BrokerKeyName,
@@ -13,10 +13,13 @@ import {
 } from './keys/index.ts'
 import { effectiveConfig, unknownKey, validateValue } from './topic.ts'
 
-/** Every group key with its effective value, by Kafka's name. */
+/** The effective value of every group key, by its Kafka name. */
 export type GroupConfig = { readonly [Name in GroupKeyName]: GroupValue<Name> }
 
-/** `overrides` are the values set on the group itself; they are cut to the broker's bounds. */
+/**
+ * Returns a group's effective configuration. `overrides` are the values set on the group itself,
+ * which are clamped to the broker's bounds.
+ */
 export function groupConfig(layers: ConfigLayers, overrides: Overrides): GroupConfig {
   const config = effectiveConfig(layers, overrides, groupKeys)
   for (const name of overrides.keys()) {
@@ -26,7 +29,7 @@ export function groupConfig(layers: ConfigLayers, overrides: Overrides): GroupCo
   return config as GroupConfig
 }
 
-/** A broker key that begins with one of these is about groups. */
+/** Prefixes of the broker keys that configure groups. */
 const PREFIXES = ['group.', 'offset.', 'offsets.', 'samsa.group.'] as const
 type BrokerGroupKeyName = Extract<BrokerKeyName, `${(typeof PREFIXES)[number]}${string}`>
 
@@ -34,7 +37,7 @@ const NAMES = Object.keys(brokerKeys).filter((name): name is BrokerGroupKeyName 
   PREFIXES.some((prefix) => name.startsWith(prefix)),
 )
 
-/** Every broker key about groups with its effective value, by Kafka's name. */
+/** The effective value of every group-related broker key, by its Kafka name. */
 export type BrokerGroupConfig = { readonly [Name in BrokerGroupKeyName]: BrokerValue<Name> }
 
 export function brokerGroupConfig(layers: ConfigLayers): BrokerGroupConfig {
@@ -42,7 +45,9 @@ export function brokerGroupConfig(layers: ConfigLayers): BrokerGroupConfig {
   return Object.fromEntries(values) as BrokerGroupConfig
 }
 
-/** undefined when the values may be set together, otherwise one sentence. */
+/**
+ * Validates a group's overrides together. Returns an error message, or undefined if they are valid.
+ */
 export function validateGroupConfigs(
   layers: ConfigLayers,
   overrides: Overrides,
@@ -87,7 +92,7 @@ function outOfBounds(name: string, min: number, max: number): string {
   return `${name} must be in the range ${min} to ${max} inclusive.`
 }
 
-/** A session must outlive at least one heartbeat. */
+/** Returns an error message unless the session timeout is greater than the heartbeat interval. */
 function sessionFault(
   layers: ConfigLayers,
   overrides: Overrides,
@@ -106,7 +111,9 @@ function clamped(layers: ConfigLayers, name: string, value: number): number {
   return Math.min(Math.max(value, min), max)
 }
 
-/** Broker keys that bound a group key where the pattern of the names does not tell. */
+/**
+ * Group keys whose maximum is set by a broker key that does not follow the usual naming pattern.
+ */
 const ODD_MAXIMA: ReadonlyMap<string, BrokerKeyName> = new Map([
   ['streams.num.standby.replicas', 'group.streams.max.standby.replicas'],
   ['streams.num.warmup.replicas', 'group.streams.max.warmup.replicas'],

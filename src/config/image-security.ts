@@ -1,16 +1,22 @@
-// What the container images of Apache, Confluent and Bitnami make of variables that are no keys:
-// key stores in a folder of secrets with passwords in files beside them, and users by name. They
-// become the variables of the keys that mean the same, and Bitnami's files for clients. Files are
-// read by the caller's function.
+// Supports the security variables of the Apache, Confluent and Bitnami container images that are
+// not configuration keys: key stores and password files in a secrets directory, and lists of users.
+// This file translates them to the variables of the equivalent keys and generates Bitnami's client
+// properties files. It reads files through a function that the caller passes in.
 import { type Environment, variableOf } from './environment.ts'
 import { usageFailure } from './start-failure.ts'
 
-/** Text of a file, empty where it is none; undefined when it is not there. */
+/**
+ * Returns a file's text, an empty string for a binary file, or undefined if the file does not
+ * exist.
+ */
 export type ReadText = (path: string) => string | undefined
 
 type Variables = Record<string, string | undefined>
 
-/** Throws StartFailure, without secrets. */
+/**
+ * Returns the environment with the images' security variables translated. Throws a StartFailure
+ * whose message contains no secrets.
+ */
 export function withImageSecurity(environment: Environment, read: ReadText): Environment {
   const variables: Variables = { ...environment }
   takeSecrets(variables, read)
@@ -22,12 +28,15 @@ function isBitnami(environment: Environment): boolean {
   return Object.keys(environment).some((name) => name.startsWith('KAFKA_CFG_'))
 }
 
-/** Stands in the files for clients that are this package's own. */
+/** Marks the client properties files that ship with this package and may be regenerated. */
 const REWRITTEN = '# In a container the broker writes this file anew at its start'
 const FROM_VARIABLES = '# From the variables of the container:\n'
 
-/** By path, the new texts of producer.properties and consumer.properties: that of a mounted file or
- * of the package, and then how to log in. Throws StartFailure. */
+/**
+ * Returns the new contents of producer.properties and consumer.properties, by path. Each consists
+ * of the mounted file (or else the packaged one), followed by the client's security settings.
+ * Throws StartFailure.
+ */
 export function bitnamiClientFiles(environment: Environment, read: ReadText): Map<string, string> {
   const files = new Map<string, string>()
   if (!isBitnami(environment)) return files
@@ -48,7 +57,7 @@ export function bitnamiClientFiles(environment: Environment, read: ReadText): Ma
   return files
 }
 
-/** As a value in a properties file, which Java reads as Latin-1. */
+/** Escapes a value for a properties file, which Java reads as Latin-1. */
 function escaped(value: string): string {
   return value.replace(/^ |\\|[^ -~]/g, (character) => {
     if (character === ' ' || character === '\\') return `\\${character}`
@@ -57,7 +66,7 @@ function escaped(value: string): string {
   })
 }
 
-/** Where the images of Apache and Confluent want the mounted files. */
+/** The directory in which the Apache and Confluent images expect mounted secrets. */
 const SECRETS = '/etc/kafka/secrets/'
 const STORES = ['KAFKA_SSL_KEYSTORE', 'KAFKA_SSL_TRUSTSTORE']
 const PASSWORDS = ['KAFKA_SSL_KEYSTORE', 'KAFKA_SSL_KEY', 'KAFKA_SSL_TRUSTSTORE']
@@ -74,7 +83,7 @@ function takeSecrets(variables: Variables, read: ReadText): void {
     const password = read(SECRETS + file)?.replace(/[\r\n]+$/, '')
     if (password !== undefined) variables[`${owner}_PASSWORD`] = password
     else if (variables[`${owner}_PASSWORD`] === undefined && hasTls(variables)) {
-      // The value is not quoted: it may be the password itself.
+      // Do not include the value in the message: it may be the password itself.
       throw usageFailure(
         `${variable} has to name a file in ${SECRETS} with the password, and there is none of that ` +
           `name: mount it, or set ${owner}_PASSWORD.`,
@@ -88,7 +97,10 @@ function hasTls(variables: Variables): boolean {
   return names.some((name) => variables[`KAFKA_${name}`]?.includes('SSL') === true)
 }
 
-/** Removes the variable: no key is called so. An empty one counts as none. */
+/**
+ * Removes a variable that is not a configuration key and returns its value. An empty value counts
+ * as unset.
+ */
 function taken(variables: Variables, name: string): string | undefined {
   const value = variables[name]
   delete variables[name]
@@ -97,13 +109,16 @@ function taken(variables: Variables, name: string): string | undefined {
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule required'
-/** Where Bitnami's image looks for mounted files, in this order. */
+/** The directories in which Bitnami's image looks for mounted files. FOLDERS is in search order. */
 const MOUNTED = '/bitnami/kafka/config/'
 const FOLDERS = ['/opt/bitnami/kafka/config/', MOUNTED]
 
-/** The strongest first. */
+/** SASL mechanisms, strongest first. */
 const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN']
-/** The tools of the container show the broker's own certificate. */
+/**
+ * TLS keys that are copied to the client files, so that tools in the container present the broker's
+ * own certificate.
+ */
 const OF_BOTH = [
   'ssl.key.password',
   'ssl.keystore.certificate.chain',
@@ -128,7 +143,7 @@ class BitnamiVariables {
     this.#read = read
   }
 
-  /** Returns the properties with which a client gets in. */
+  /** Translates Bitnami's variables, and returns the properties that a client needs to connect. */
   take(): Map<string, string> {
     const clients = this.#clients()
     const oldName = this.#own('CLIENT_LISTENER')
@@ -145,8 +160,8 @@ class BitnamiVariables {
       clientAuth: this.#own('TLS_CLIENT_AUTH') ?? 'required',
       password: this.#own('CERTIFICATE_PASSWORD'),
     }
-    // With a file of their own none of these variables counts in the image. The other folder always
-    // has one: that of this package.
+    // Bitnami's image ignores all of these variables if the user mounts a server.properties. Only
+    // MOUNTED is checked, because the other directory always contains this package's own file.
     if (this.#read(`${MOUNTED}server.properties`) !== undefined) return new Map()
     const protocols = this.#protocols()
     const listeners = [...protocols].filter(([, protocol]) => protocol.startsWith('SASL_'))
@@ -169,7 +184,8 @@ class BitnamiVariables {
     const protocols = this.#protocols()
     const controllers = this.#key('CONTROLLER_LISTENER_NAMES')?.split(',') ?? []
     for (const name of controllers) protocols.delete(name.trim())
-    // Without a listener of that name there is no doubt either where all others are alike.
+    // If no listener has that name but all broker listeners use the same protocol, use that
+    // protocol.
     const [only, ...others] = new Set(protocols.values())
     const protocol = protocols.get(wish.listener) ?? (others.length === 0 ? only : undefined)
     const login = new Map<string, string>()
@@ -190,7 +206,10 @@ class BitnamiVariables {
     return login
   }
 
-  /** KAFKA_name, or the content of the file that KAFKA_name_FILE names. */
+  /**
+   * Returns the contents of the file named by KAFKA_<name>_FILE, or else the value of KAFKA_<name>.
+   * Removes both variables.
+   */
   #own(name: string): string | undefined {
     const file = taken(this.#variables, `KAFKA_${name}_FILE`)
     const value = taken(this.#variables, `KAFKA_${name}`)
@@ -216,12 +235,15 @@ class BitnamiVariables {
     return { name, password: this.#own(`${role}_PASSWORD`) ?? 'bitnami' }
   }
 
-  /** A key of the configuration, by either of its variables. */
+  /**
+   * Returns the value of a configuration key from its KAFKA_CFG_ variable, or else from its KAFKA_
+   * variable.
+   */
   #key(name: string): string | undefined {
     return this.#variables[`KAFKA_CFG_${name}`] ?? this.#variables[`KAFKA_${name}`]
   }
 
-  /** The least exact of all variables: what a compose file says itself counts. */
+  /** Sets a key with the lowest precedence, so that a variable set by the user wins. */
   #set(key: string, value: string): void {
     this.#variables[variableOf(key)] ??= value
   }
@@ -230,7 +252,7 @@ class BitnamiVariables {
     return FOLDERS.map((folder) => folder + file).find((path) => this.#read(path) !== undefined)
   }
 
-  /** Of the listeners of this node. */
+  /** Returns the security protocol of each of this node's listeners. */
   #protocols(): Map<string, string> {
     const map = this.#key('LISTENER_SECURITY_PROTOCOL_MAP') ?? ''
     const known = new Map(map.split(',').map((pair) => pair.trim().split(':') as [string, string]))
@@ -313,7 +335,9 @@ class BitnamiVariables {
   }
 }
 
-/** `own`: as whom this node or client logs in at others. */
+/**
+ * Builds a JAAS login module entry. `own` is the user that this node or client authenticates as.
+ */
 function module(name: string, own: User | undefined, users: readonly User[]): string {
   const options = [
     ...(own === undefined

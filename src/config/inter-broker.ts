@@ -1,31 +1,40 @@
-// The listener on which brokers reach each other, and whether any connection of a node is secured.
+// Helpers for communication between nodes: which listeners they use, and whether any connection is
+// secured.
 import type { BrokerConfig } from './load.ts'
 
-/** By name; without inter.broker.listener.name it is called after its protocol, as in Apache Kafka.
- * */
+/**
+ * Returns the name of the inter-broker listener. As in Apache Kafka, it defaults to
+ * security.inter.broker.protocol if inter.broker.listener.name is not set.
+ */
 export function interBrokerListener(config: BrokerConfig): string {
   const name = config.get('inter.broker.listener.name')
   return (name ?? config.get('security.inter.broker.protocol')).toUpperCase()
 }
 
-/** The listener on which nodes reach controllers, by name. */
+/** Returns the name of the listener that nodes use to connect to controllers. */
 export function controllerListener(config: BrokerConfig): string | undefined {
   return config.get('controller.listener.names')?.[0]?.toUpperCase()
 }
 
-/** Broker and the only controller: it needs no other node. */
+/**
+ * Returns true if this node is both a broker and the only configured controller, so that it needs
+ * no other node.
+ */
 export function isFirstNode(config: BrokerConfig): boolean {
   const roles = config.get('process.roles')
   const isCombined = roles === null || (roles.includes('broker') && roles.includes('controller'))
   return isCombined && config.get('controller.quorum.voters').length < 2
 }
 
-/** Without a port for them no other nodes can join. */
+/**
+ * Returns true for a self-contained node without a controller listener, which other nodes cannot
+ * join.
+ */
 export function isAlone(config: BrokerConfig): boolean {
   return isFirstNode(config) && !config.listeners.some(({ isController }) => isController)
 }
 
-/** False where all clients and other nodes come and are reached without TLS and login. */
+/** Returns true if any incoming or outgoing connection of this node uses TLS or SASL. */
 export function needsSecurity(config: BrokerConfig): boolean {
   const others = [controllerListener(config), interBrokerListener(config)]
   const protocols = [

@@ -1,6 +1,6 @@
-// The layers below a topic or group: what a broker's keys are worth now, with the changes made
-// while it runs. Order, strongest first: this broker's dynamic values, the cluster's dynamic
-// values, the static configuration, the default. KIP-226.
+// Resolves the current value of a broker key, including dynamic updates (KIP-226). The order of
+// precedence is: this broker's dynamic values, cluster-wide dynamic values, the static
+// configuration, the default.
 import type { BrokerConfig } from './load.ts'
 import { type BrokerKeyName, type BrokerValue, brokerKey } from './keys/index.ts'
 import { type ParsedValue, parseValue } from './value.ts'
@@ -9,20 +9,20 @@ export type Overrides = ReadonlyMap<string, string>
 
 export interface ConfigLayers {
   readonly broker: BrokerConfig
-  /** Dynamic values of this broker (Config records of its id). */
+  /** Dynamic values for this broker, from the config records with its id. */
   readonly brokerOverrides: Overrides
-  /** Dynamic values of every broker (Config records with an empty name). */
+  /** Cluster-wide dynamic values, from the config records with an empty resource name. */
   readonly clusterOverrides: Overrides
 }
 
 const NONE: Overrides = new Map()
 
-/** The layers of a broker on which nothing was changed. */
+/** Returns the layers of a broker that has no dynamic values. */
 export function staticLayers(broker: BrokerConfig): ConfigLayers {
   return { broker, brokerOverrides: NONE, clusterOverrides: NONE }
 }
 
-/** Value of a broker key now. */
+/** Returns the current value of a broker key. */
 export function effectiveValue<Name extends BrokerKeyName>(
   layers: ConfigLayers,
   name: Name,
@@ -33,7 +33,7 @@ export function effectiveValue<Name extends BrokerKeyName>(
     : (overridden.value as BrokerValue<Name>)
 }
 
-/** Text of a broker key now, as DescribeConfigs prints it. */
+/** Returns the current value of a broker key as DescribeConfigs prints it. */
 export function effectiveText(layers: ConfigLayers, name: BrokerKeyName): string | null {
   const overridden = dynamicValue(layers, name)
   return overridden === undefined ? layers.broker.text(name) : overridden.text
@@ -44,8 +44,10 @@ export function isSet(layers: ConfigLayers, name: BrokerKeyName): boolean {
   return dynamicValue(layers, name) !== undefined || layers.broker.sourceOf(name) !== 'default'
 }
 
-/** A stored value that no longer parses counts as not set, so that an old log cannot stop a
- * start. */
+/**
+ * Returns the dynamic value of a key. A stored value that no longer parses counts as unset, so that
+ * an old metadata log cannot prevent startup.
+ */
 function dynamicValue(layers: ConfigLayers, name: BrokerKeyName): ParsedValue | undefined {
   const key = brokerKey(name)!
   for (const overrides of [layers.brokerOverrides, layers.clusterOverrides]) {

@@ -1,17 +1,22 @@
-// How `listeners` and `advertised.listeners` follow each other when only one of them was said, or
-// when `--port` moves a listener. Works on their texts, before they are parsed: an entry that is no
-// NAME://host:port is left as it is, for the parser to name.
+// Keeps `listeners` and `advertised.listeners` consistent when only one of them is set, or when
+// `--port` changes a listener. These functions work on the unparsed strings. They leave a malformed
+// entry unchanged, so that the parser can report it.
 
-/** Apache's and Confluent's images listen on the advertised ports, on every address, where only the
- * advertised addresses are given. */
+/**
+ * Derives `listeners` from `advertised.listeners`: the same ports, on all interfaces. The Apache
+ * and Confluent images do this if only the advertised addresses are set.
+ */
 export function listenersOf(advertised: string): string {
   return entriesOf(advertised)
     .map((entry) => entry.replace(/:\/\/.*:(?=\d+$)/, '://:'))
     .join(',')
 }
 
-/** Settings with a second listener on port 9092 that answers as the only advertised one; undefined
- * where there are several, or where that port is taken or used already. */
+/**
+ * Returns settings that add a second listener on port 9092 with the same advertised address.
+ * Returns undefined unless there is exactly one advertised listener, and it uses PLAINTEXT and a
+ * port other than 9092.
+ */
 export function publishedToo(
   advertised: string,
   protocolMap = 'PLAINTEXT:PLAINTEXT',
@@ -33,9 +38,11 @@ export interface ListenerTexts {
   readonly controllerNames: string
 }
 
-/** The texts with the first listener that clients may use on `port`. What clients are told moves too,
- * if it was the port of the listener; another one leads through a proxy or a published port and
- * stays. undefined where every listener is the controller's. */
+/**
+ * Moves the first non-controller listener to `port`. Its advertised port changes too if it was
+ * equal to the listener's port. A different advertised port belongs to a proxy or a published
+ * container port, and is kept. Returns undefined if there are only controller listeners.
+ */
 export function movedTo(port: number, texts: ListenerTexts): ListenerTexts | undefined {
   const entries = entriesOf(texts.listeners)
   const controllers = new Set(entriesOf(texts.controllerNames.toUpperCase()))
@@ -54,7 +61,7 @@ export function movedTo(port: number, texts: ListenerTexts): ListenerTexts | und
   return { ...texts, listeners: entries.join(','), advertised }
 }
 
-/** The first advertised entry whose port is not the one that its listener listens on. */
+/** Returns the first advertised entry whose port differs from the port that its listener binds. */
 export function elsewhere(
   listeners: string,
   advertised: string,

@@ -1,5 +1,6 @@
-// A broker key as one listener sees it: `listener.name.<listener>.<key>` counts before `<key>`, and
-// for SASL `listener.name.<listener>.<mechanism>.<key>` before both (KIP-103, KIP-226).
+// Resolves a broker key for one listener. `listener.name.<listener>.<key>` takes precedence over
+// `<key>`. For SASL, `listener.name.<listener>.<mechanism>.<key>` takes precedence over both
+// (KIP-103, KIP-226).
 import { type BrokerKeyName, type BrokerValue, brokerKey } from './keys/index.ts'
 import { type ConfigLayers, effectiveValue } from './layers.ts'
 import { parseLenient } from './value.ts'
@@ -21,17 +22,19 @@ export function listenerValues(layers: ConfigLayers, listener: string): Listener
   return (name, mechanism) => {
     const ofMechanism =
       mechanism === undefined ? undefined : textOf(`${prefix}${mechanism.toLowerCase()}.${name}`)
-    // A login module without a mechanism is not that of each one: the JAAS file goes before it.
+    // Do not fall back to a sasl.jaas.config without the mechanism prefix here, because the JAAS
+    // file takes precedence over it.
     if (name === 'sasl.jaas.config' && mechanism !== undefined) {
       return (ofMechanism ?? null) as BrokerValue<typeof name>
     }
-    // On SASL_SSL only the listener's own key asks for a certificate beside the login.
+    // A SASL_SSL listener asks for a client certificate only if the key is set with the listener's
+    // prefix.
     const isLoginEnough =
       name === 'ssl.client.auth' && broker.protocols.get(listener.toUpperCase()) === 'SASL_SSL'
     const text = ofMechanism ?? textOf(prefix + name) ?? (isLoginEnough ? 'none' : undefined)
     if (text === undefined) return effectiveValue(layers, name)
     const parsed = parseLenient(brokerKey(name)!, text)
-    // A stored value that no longer parses counts as not set.
+    // A stored value that no longer parses counts as unset.
     return typeof parsed === 'string'
       ? effectiveValue(layers, name)
       : (parsed.value as BrokerValue<typeof name>)

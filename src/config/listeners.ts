@@ -1,10 +1,11 @@
-// `listeners`, `advertised.listeners` and `listener.security.protocol.map` as one list of what to
-// bind and what to tell clients. Opens nothing: port 0 stays 0 until the listener is bound.
+// Parses `listeners`, `advertised.listeners` and `listener.security.protocol.map` into one list of
+// the addresses to bind and to advertise. No socket is opened here, so port 0 stays 0 until the
+// listener is bound.
 import { usageFailure } from './start-failure.ts'
 
 export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL'
 
-/** In the order of their ids in metadata records. */
+/** The index of each protocol is its id in metadata records. */
 export const SECURITY_PROTOCOLS: readonly string[] = [
   'PLAINTEXT',
   'SSL',
@@ -18,35 +19,48 @@ export interface Endpoint {
 }
 
 export interface Listener {
-  /** Upper case, as Kafka normalises it. */
+  /** The listener name, normalized to upper case as in Kafka. */
   readonly name: string
   readonly protocol: SecurityProtocol
-  /** Name or address to bind. '' is every address of this machine, `localhost` the loopback
-   * addresses of both families. */
+  /**
+   * The host name or address to bind. '' means all interfaces, and `localhost` means both the IPv4
+   * and the IPv6 loopback address.
+   */
   readonly host: string
-  /** 0: any free port. */
+  /** The port to bind, or 0 for any free port. */
   readonly port: number
-  /** What clients are told; its port 0 stands for the port that was bound. null: the answer depends
-   * on the address a connection arrived at (wildcard and default listeners). */
+  /**
+   * The address advertised to clients, where port 0 means the bound port. It is null for wildcard
+   * and default listeners, whose advertised address depends on the address that each connection
+   * arrived at.
+   */
   readonly advertised: Endpoint | null
-  /** One of `controller.listener.names`: the controller answers here, clients are not told. */
+  /**
+   * True if the listener is in `controller.listener.names`. Such a listener is not advertised to
+   * clients.
+   */
   readonly isController: boolean
 }
 
 export interface ListenerTexts {
   readonly listeners: readonly string[]
-  /** The key that messages name for them: the one that was set. */
+  /** The key that the user set, which error messages about `listeners` refer to. */
   readonly key: 'listeners' | 'advertised.listeners'
-  /** True for the address that Samsa chose itself: it answers per connection. */
+  /** True if Samsa chose the listener. Its advertised address is then determined per connection. */
   readonly isDefault: boolean
   readonly advertised: readonly string[] | null
   readonly protocolMap: string
-  /** The map is Kafka's default, which controller names extend with PLAINTEXT. */
+  /**
+   * True if the protocol map is Kafka's default. Controller listeners then default to PLAINTEXT.
+   */
   readonly isDefaultMap: boolean
   readonly controllerNames: readonly string[]
 }
 
-/** Throws StartFailure with a sentence naming the key and the entry that is wrong. */
+/**
+ * Parses and validates the listeners. Throws a StartFailure that names the key and the invalid
+ * entry.
+ */
 export function parseListeners(texts: ListenerTexts): Listener[] {
   const controllerNames = new Set(texts.controllerNames.map((name) => name.toUpperCase()))
   const protocols = listenerProtocols(texts)
@@ -73,8 +87,10 @@ export function parseListeners(texts: ListenerTexts): Listener[] {
   })
 }
 
-/** What clients are told, by listener; one without a host stands for the way they came. Throws
- * StartFailure. */
+/**
+ * Returns the advertised endpoints by listener name. An entry without a host is omitted, so that
+ * its address is determined per connection. Throws StartFailure.
+ */
 export function advertisedEndpoints(
   texts: readonly string[],
   bound: readonly (Endpoint & { readonly name: string })[],
@@ -85,7 +101,7 @@ export function advertisedEndpoints(
   return new Map(advertised.filter(({ host }) => host !== '').map((told) => [told.name, told]))
 }
 
-/** Every address, in either family's spelling. */
+/** Returns true if `host` means all interfaces, in IPv4 or IPv6 notation. */
 export function isWildcard(host: string): boolean {
   return host === '' || host === '0.0.0.0' || host === '::'
 }
@@ -131,7 +147,9 @@ function refuseRepeats(key: string, endpoints: readonly NamedEndpoint[], areBoun
   }
 }
 
-/** One port may be bound once by an IPv4 and once by an IPv6 address. */
+/**
+ * Returns true if one address is IPv4 and the other is IPv6. Two such addresses can share a port.
+ */
 function ofTwoFamilies(one: string, other: string): boolean {
   const isV4 = (host: string): boolean => /^[\d.]+$/.test(host)
   const isV6 = (host: string): boolean => host.includes(':')
@@ -143,8 +161,8 @@ function refuseBadAdvertised(
   bound: readonly (Endpoint & { readonly name: string })[],
 ): void {
   const isOwnPort = bound.some(({ name, port }) => name === told.name && port === told.port)
-  // `PLAINTEXT://:9092` is this machine, as in Apache Kafka; each connection is told how it got
-  // here.
+  // As in Apache Kafka, `PLAINTEXT://:9092` means this machine. Each client is given the address
+  // that it connected to.
   if (isWildcard(told.host) && !(told.host === '' && isOwnPort)) {
     throw usageFailure(
       `advertised.listeners has the entry '${told.text}': no client can connect to that address, ` +
@@ -159,7 +177,10 @@ function refuseBadAdvertised(
   }
 }
 
-/** Of the listeners of this node and of others, by name. Throws StartFailure. */
+/**
+ * Returns the security protocol of each listener name, including those that only other nodes use.
+ * Throws StartFailure.
+ */
 export function listenerProtocols(
   texts: Pick<ListenerTexts, 'protocolMap' | 'isDefaultMap' | 'controllerNames'>,
 ): ReadonlyMap<string, SecurityProtocol> {

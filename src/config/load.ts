@@ -1,6 +1,7 @@
-// From all sources to one BrokerConfig: defaults, profile, server.properties, environment, command
-// line, each over the one before. Owns the rules for values that are wrong, unknown or outdated.
-// Reads no file and no process: the texts are passed in.
+// Merges all configuration sources into one BrokerConfig. In increasing precedence, they are the
+// defaults, the profile, server.properties, the environment and the command line. This file also
+// reports invalid values and unknown or removed keys. The caller passes in the file's text and the
+// environment.
 import { assert } from '../../base/assert.ts'
 import { isSamePath } from '../../storage/fs/path.ts'
 import { environmentEntries, type Environment, isForJava, variableOf } from './environment.ts'
@@ -27,20 +28,23 @@ import { brokerConfigFault } from './rules.ts'
 import { type StartFailure, usageFailure } from './start-failure.ts'
 import { initialValue, parseLenient } from './value.ts'
 
-/** Where a value came from, weakest first. */
+/** The source of a value, in increasing precedence. */
 export type Source = 'default' | 'profile' | 'file' | 'environment' | 'command line'
 
 export interface ConfigInput {
-  /** A server.properties file; `name` is what messages call it. */
+  /** A server.properties file. `name` is used in messages. */
   readonly file?: { readonly name: string; readonly text: string }
   readonly environment?: Environment
-  /** key=value of `--override`, in order. As in a file, an unknown or removed key only warns. */
+  /**
+   * The key=value arguments of `--override`, in order. As in a file, an unknown or removed key only
+   * causes a warning.
+   */
   readonly overrides?: readonly string[]
-  /** key=value of the command line, in order. */
+  /** The key=value arguments of `--set`, in order. */
   readonly set?: readonly string[]
-  /** Port of the first listener that is not the controller's, over all sources. */
+  /** The port of the first non-controller listener. It overrides all other sources. */
   readonly port?: number
-  /** The value of `listeners` where nobody sets it, over that of any profile. */
+  /** The default for `listeners`. It takes precedence over the profile's default. */
   readonly defaultListeners?: string | undefined
   /** Makes an unknown key in the file an error. */
   readonly strict?: boolean
@@ -51,19 +55,24 @@ export interface BrokerConfig {
   /** The value as DescribeConfigs prints it. */
   text(name: BrokerKeyName): string | null
   sourceOf(name: BrokerKeyName): Source
-  /** Everything that was set, listener prefixes and plug-in keys included: what Kafka calls the
-   * static configuration. The texts are as they were written. */
+  /**
+   * Every key that was set, including listener-prefixed and plugin keys, with its unparsed value.
+   * Kafka calls this the static configuration.
+   */
   readonly explicit: ReadonlyMap<string, string>
   readonly nodeId: number
   readonly listeners: readonly Listener[]
-  /** Of this node's listeners and those of others, by name. */
+  /** The security protocol of each listener name, including those that only other nodes use. */
   readonly protocols: ReadonlyMap<string, SecurityProtocol>
   /** At least one directory. */
   readonly logDirectories: readonly string[]
-  /** metadata.log.dir, spelled as in log.dirs if it is one of them; else the first of those. */
+  /**
+   * metadata.log.dir, or else the first log directory. If it is one of log.dirs, it has the same
+   * spelling as there.
+   */
   readonly metadataDirectory: string
   readonly warnings: readonly string[]
-  /** Remarks for the debug level. */
+  /** Messages to log at debug level. */
   readonly remarks: readonly string[]
   /** The key or variable that set zookeeper.connect, which has no effect. */
   readonly zooKeeperSetting?: string | undefined
@@ -74,7 +83,7 @@ interface Setting {
   readonly source: Source
 }
 
-/** What is being gathered; later sources overwrite earlier ones. */
+/** The configuration while it is being loaded. Later sources overwrite earlier ones. */
 interface Gathered {
   readonly settings: Map<string, Setting>
   readonly warnings: string[]
@@ -82,7 +91,7 @@ interface Gathered {
   zooKeeperSetting?: string
 }
 
-/** Throws StartFailure (exit code 2) with one sentence for the first thing that is wrong. */
+/** Loads and validates the configuration. Throws StartFailure (exit code 2) for the first error. */
 export function loadConfig(input: ConfigInput = {}): BrokerConfig {
   const gathered: Gathered = { settings: new Map(), warnings: [], remarks: [] }
   if (input.file) gatherFile(gathered, input.file, input.strict ?? false)
@@ -188,7 +197,10 @@ function gatherAssignment(gathered: Gathered, assignment: string): void {
   gathered.settings.set(name, { text: value, source: 'command line' })
 }
 
-/** Keys of Kafka's plug-ins travel under these prefixes; nobody but the plug-in knows them. */
+/**
+ * Prefixes of the keys that belong to Kafka plugins. Samsa accepts these keys without validating
+ * them.
+ */
 const PLUG_IN_PREFIXES = ['rsm.config.', 'rlmm.config.', 'config.providers.']
 
 function isKnown(name: string): boolean {
@@ -251,7 +263,10 @@ function applyProfile(gathered: Gathered): void {
   applyDefaults(gathered, DEVELOPMENT_VALUES)
 }
 
-/** Development, unless the configuration speaks of other nodes. */
+/**
+ * Returns the default profile: 'kafka' if several controllers are configured, otherwise
+ * 'development'.
+ */
 function usualProfile(gathered: Gathered): 'development' | 'kafka' {
   const others = ['controller.quorum.voters', 'controller.quorum.bootstrap.servers']
   const isCluster = others.some((name) => gathered.settings.get(name)?.text.includes(','))
@@ -281,8 +296,11 @@ function settleNodeId(gathered: Gathered): void {
   }
 }
 
-/** True when `listeners` was made from `advertised.listeners`. A file that sets only the latter
- * means Kafka's default listener; variables are those of a container image. */
+/**
+ * Derives `listeners` from `advertised.listeners` if the latter comes from the environment and the
+ * former is not set, as the container images do. Returns true if it did. A file that sets only
+ * `advertised.listeners` keeps the default listener.
+ */
 function listenOnAdvertised(gathered: Gathered): boolean {
   const { settings } = gathered
   const advertised = settings.get('advertised.listeners')
@@ -292,8 +310,11 @@ function listenOnAdvertised(gathered: Gathered): boolean {
   return true
 }
 
-/** `-p 19092:9092` with one advertised address localhost:19092 leads to port 9092, as in Bitnami's
- * image; `-p 19092:19092`, which Apache's needs, to the advertised one. So both are listened on. */
+/**
+ * Listens on port 9092 as well as on the advertised port, so that both Docker port mappings work.
+ * With the advertised address localhost:19092, Bitnami's image needs `-p 19092:9092` and Apache's
+ * needs `-p 19092:19092`.
+ */
 function listenWherePublished(settings: Map<string, Setting>, advertised: string): void {
   const also = publishedToo(advertised, settings.get('listener.security.protocol.map')?.text)
   if (also === undefined) return
@@ -317,7 +338,10 @@ function settlePort({ settings }: Gathered, port: number): void {
 
 const SOURCES: readonly Source[] = ['default', 'profile', 'file', 'environment', 'command line']
 
-/** `listeners` was changed over a file or environment that still tells clients the old port. */
+/**
+ * Warns if `listeners` was overridden while a lower-precedence source still advertises a different
+ * port.
+ */
 function warnOfOtherPort({ settings, warnings }: Gathered): void {
   const listeners = settings.get('listeners')
   const advertised = settings.get('advertised.listeners')
@@ -332,7 +356,10 @@ function warnOfOtherPort({ settings, warnings }: Gathered): void {
   )
 }
 
-/** A Java class that is not known here: consumers read from leaders, as without one. */
+/**
+ * Warns about an unknown replica selector class. The class is ignored, so consumers fetch from
+ * leaders.
+ */
 function warnOfReplicaSelector({ settings, warnings }: Gathered): void {
   const name = settings.get('replica.selector.class')?.text ?? ''
   if (name === '' || selectsByRack(name)) return
@@ -342,12 +369,14 @@ function warnOfReplicaSelector({ settings, warnings }: Gathered): void {
   )
 }
 
-/** Whether that class sends consumers to a replica in their rack (KIP-392). */
+/**
+ * Returns true if the selector class directs consumers to a replica in their own rack (KIP-392).
+ */
 export function selectsByRack(selectorClass: string | null): boolean {
   return selectorClass?.split('.').at(-1) === 'RackAwareReplicaSelector'
 }
 
-/** Where `listeners` came from, if nobody set it. */
+/** How `listeners` was chosen if the user did not set it. */
 interface ListenersOrigin {
   readonly hasOwnListeners: boolean
   readonly isFromAdvertised: boolean

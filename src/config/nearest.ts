@@ -1,6 +1,6 @@
-// The known name nearest to a misspelt one, for messages.
+// Finds the known name closest to a misspelled one, for "did you mean" hints.
 
-/** undefined when nothing is near enough to be what was meant. */
+/** Returns the closest known name, or undefined if none is close enough to be a likely typo. */
 export function nearest(text: string, known: Iterable<string>): string | undefined {
   let best: string | undefined
   let bestDistance = Math.max(2, Math.floor(text.length / 3)) + 1
@@ -15,7 +15,7 @@ export function nearest(text: string, known: Iterable<string>): string | undefin
   return best
 }
 
-/** Levenshtein: characters to insert, delete or replace. */
+/** Returns the Levenshtein distance: the number of characters to insert, delete or replace. */
 function editDistance(from: string, to: string): number {
   let previous = Array.from({ length: to.length + 1 }, (_, i) => i)
   for (let i = 1; i <= from.length; i++) {

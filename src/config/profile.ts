@@ -1,21 +1,24 @@
-// The development profile: defaults that suit one developer's machine, where Apache Kafka's suit a
-// data centre. One table; every key in it can be set alone. `samsa.profile=kafka` empties it.
+// The development profile: defaults for a developer's machine, whereas Apache Kafka's defaults are
+// for production. Each key can be overridden individually. `samsa.profile=kafka` disables the
+// profile.
 import type { BrokerKeyName } from './keys/index.ts'
 
-/** Defaults of `samsa.container`, over those of the profile. */
+/** Defaults for `samsa.container=true`. They take precedence over the profile's defaults. */
 export const CONTAINER_VALUES: Partial<Record<BrokerKeyName, string>> = {
-  // A container's own loopback is of no use to anyone.
+  // A container's loopback address cannot be reached from outside the container.
   listeners: 'PLAINTEXT://:9092',
   'log.dir': '/data',
 }
 
 export const DEVELOPMENT_VALUES: Partial<Record<BrokerKeyName, string>> = {
-  // Nobody outside this machine asked for a broker, and /tmp is emptied at a restart.
+  // Do not expose a development broker to the network, and keep its data out of /tmp, which a
+  // reboot may clear.
   listeners: 'PLAINTEXT://localhost:9092',
   'log.dir': './samsa-data',
-  // The first Metadata of a new topic has its leader, so that a first send does not fail.
+  // The first Metadata response for a new topic includes its leader, so that the first send does
+  // not fail.
   'samsa.auto.create.wait': 'true',
-  // A first test waits three seconds otherwise.
+  // With Kafka's default, every new group would wait three seconds before its first rebalance.
   'group.initial.rebalance.delay.ms': '0',
   'group.min.session.timeout.ms': '100',
   'group.consumer.heartbeat.interval.ms': '500',

@@ -1,14 +1,14 @@
-// The .properties format of Java (java.util.Properties.load): comments, continued lines, escapes
-// and its three ways to end a key. Knows nothing of what keys mean.
+// Parses Java's .properties format as java.util.Properties.load does, including comments,
+// continuation lines, escapes and the three key separators ('=', ':' and whitespace).
 
 export interface Property {
   readonly name: string
   readonly value: string
-  /** Line on which the entry begins, from 1. */
+  /** The 1-based number of the line on which the entry starts. */
   readonly line: number
 }
 
-/** Entries in file order; a name that comes twice is there twice. */
+/** Returns the entries in file order, including duplicate keys. */
 export function parseProperties(text: string): Property[] {
   const entries: Property[] = []
   for (const logical of logicalLines(text.replace(/^\uFEFF/, ''))) {
@@ -23,7 +23,7 @@ export function parseProperties(text: string): Property[] {
   return entries
 }
 
-/** Java reads a file of properties as ISO 8859-1, with escapes. */
+/** Escapes a value for a properties file, which Java reads as ISO 8859-1. */
 export function propertyValue(text: string): string {
   return text
     .replaceAll('\\', '\\\\')
@@ -41,7 +41,7 @@ function logicalLines(text: string): LogicalLine[] {
   for (let i = 0; i < natural.length; i++) {
     const line = i + 1
     let joined = natural[i]!.replace(/^[ \t\f]+/, '')
-    // A comment ends with its line, whatever that ends with.
+    // A comment line is never continued, even if it ends with a backslash.
     if (joined === '' || joined.startsWith('#') || joined.startsWith('!')) continue
     while (endsOpen(joined) && i + 1 < natural.length) {
       i++
@@ -69,7 +69,10 @@ function keyEnd(text: string): number {
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' }
 
-/** A backslash before any other character stands for that character: a bad \u is read so too. */
+/**
+ * Resolves escapes. An unknown escape, including a malformed \u, yields the character after the
+ * backslash.
+ */
 function unescaped(text: string): string {
   return text.replace(/\\(?:u([0-9a-fA-F]{4})|([^]))/g, (_, code?: string, char?: string) => {
     if (code !== undefined) return String.fromCharCode(Number.parseInt(code, 16))

@@ -1,6 +1,6 @@
-// What holds between several broker keys, as Apache Kafka's KafkaConfig and GroupCoordinatorConfig
-// have it. Asked of a whole configuration: at the start, and of what a dynamic change would make of
-// it. Bounds of one key stand with the key.
+// Validates constraints between broker keys, following Apache Kafka's KafkaConfig and
+// GroupCoordinatorConfig. The whole configuration is checked at startup and before each dynamic
+// update. The bounds of a single key are part of its definition in keys/.
 import { isInside, isSamePath } from '../../storage/fs/path.ts'
 import { exceptionsPerHost } from './connections.ts'
 import { type BrokerKeyName, type BrokerValue, brokerKey, brokerKeyNames } from './keys/index.ts'
@@ -8,14 +8,19 @@ import type { ConfigValue } from './keys/key.ts'
 import type { BrokerConfig } from './load.ts'
 import { initialValue } from './value.ts'
 
-/** The value of every broker key. */
+/** Returns the value of any broker key. */
 export type Settings = <Name extends BrokerKeyName>(name: Name) => BrokerValue<Name>
 
 const LEAST_MAP_BYTES_PER_CLEANER = 1024 * 1024
 
-/** undefined, or one sentence that names the keys; `get` has the dynamic changes too. The group keys
- * of the development profile suit each other: whoever sets one of them may have the others of the
- * profile in mind, or Apache Kafka's defaults. */
+/**
+ * Returns an error message that names the conflicting keys, or undefined if there is no conflict.
+ * `get` includes dynamic values.
+ *
+ * A user who sets one group key may be assuming either the development profile's values or Apache
+ * Kafka's defaults for the other group keys. The configuration is accepted if it is valid under
+ * either assumption.
+ */
 export function brokerConfigFault(config: BrokerConfig, get: Settings): string | undefined {
   if (faultOf(get) === undefined) return undefined
   return faultOf((name) => {
@@ -32,7 +37,10 @@ function faultOf(get: Settings): string | undefined {
   )
 }
 
-/** `group.KIND.NAME` lies between `group.KIND.min.NAME` and `group.KIND.max.NAME`. */
+/**
+ * Pairs of keys that must be in order. `group.KIND.NAME` must be between `group.KIND.min.NAME` and
+ * `group.KIND.max.NAME`.
+ */
 const GROUP_BOUNDS: readonly (readonly [low: BrokerKeyName, high: BrokerKeyName])[] =
   brokerKeyNames().flatMap((bound) => {
     const [, kind, side, rest] =

@@ -1,18 +1,25 @@
-// StartFailure: the reason why a start failed, as one sentence for people. Every failure with a
-// cause outside Samsa (a value, a port, a directory) becomes one. The command line prints the
-// sentence and exits with the code; a stack trace means a bug in Samsa.
+// StartFailure is the error for failures that the user can fix, such as an invalid value, a port in
+// use or an unwritable directory. The CLI prints its message and exits with its exit code. A stack
+// trace therefore means a bug in Samsa.
 
-/** Exit code of a wrong configuration or command line. */
+/** The exit code for an invalid configuration or command line. */
 export const EXIT_USAGE = 2
-/** Exit code of a start or command that failed for another reason. */
+/** The exit code for any other failure of startup or of a command. */
 export const EXIT_FAILURE = 1
 
-/** The broker could not start, for a reason outside Samsa. */
+/**
+ * Thrown when the broker cannot start for a reason outside Samsa, such as an invalid configuration
+ * value or a port in use. `message` says what is wrong and how to fix it.
+ */
 export class StartFailure extends Error {
   override readonly name = 'StartFailure'
-  /** What is wrong and what to change, for people. */
+  /**
+   * The same text as `message`. This alias is kept for compatibility; use `message` in new code.
+   */
   readonly sentence: string
-  /** Exit code of the command line: 2 for a wrong configuration, else 1. */
+  /**
+   * The exit code that the CLI uses for this error: 2 for an invalid configuration, otherwise 1.
+   */
   readonly exitCode: number
 
   constructor(sentence: string, exitCode: number = EXIT_FAILURE, cause?: unknown) {

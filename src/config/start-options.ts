@@ -1,22 +1,25 @@
-// The options of startBroker as JavaScript passes them, and failures in their words: a program has
-// no use for advice to type a flag.
+// Validates the options of startBroker at run time, for JavaScript callers. Also rewrites error
+// messages to name these options instead of command-line flags.
 import type { Logger } from '../../base/logger.ts'
 import { nearest } from './nearest.ts'
 import { usageFailure } from './start-failure.ts'
 
 /** Options of startBroker. */
 export interface StartBrokerOptions {
-  /** Keeps all data in memory; it ends with the broker. Default: false. */
+  /** Keep all data in memory. The data is lost when the broker stops. Default: false. */
   readonly memory?: boolean
-  /** Port for clients. 0 takes a free port: see RunningBroker.listeners. Default: 9092. */
+  /**
+   * The port for clients. Use 0 to pick a free port, and read it from RunningBroker.listeners.
+   * Default: 9092.
+   */
   readonly port?: number
   /** Data directory for topics and metadata. Default: ./samsa-data. */
   readonly dataDir?: string
   /** Kafka's configuration keys, such as { 'num.partitions': '3' }. */
   readonly config?: Readonly<Record<string, string>>
-  /** Receives the broker's log lines. Default: none are written. */
+  /** Receives the broker's log lines. Default: no logging. */
   readonly log?: Logger
-  /** Called once if the broker cannot continue and has stopped serving. */
+  /** Called once if the broker has stopped serving because of a fatal error. */
   readonly failed?: (error: unknown) => void
 }
 
@@ -29,13 +32,18 @@ const OPTIONS = {
   failed: 'function',
 } as const satisfies Record<keyof StartBrokerOptions, string>
 
-/** Without TypeScript a misspelt `memory` would mean a broker on the disk. */
+/**
+ * Validates the options of startBroker. In plain JavaScript, a misspelled `memory` would otherwise
+ * silently start a broker that writes to disk.
+ */
 export function givenOptions(options: StartBrokerOptions): StartBrokerOptions {
   return checkedOptions('startBroker', OPTIONS, options)
 }
 
-/** The options that are set. `types` has what `typeof` says of each; `caller` is the function that
- * takes them. Throws StartFailure. */
+/**
+ * Validates `options` and returns those that are not null or undefined. `types` maps each option to
+ * its expected `typeof`, and `caller` is the function name for error messages. Throws StartFailure.
+ */
 export function checkedOptions<Options extends object>(
   caller: string,
   types: Readonly<Record<string, string>>,
@@ -54,7 +62,7 @@ export function checkedOptions<Options extends object>(
       throw usageFailure(`${caller} has no option ${name}: ${hint}`)
     }
     const type = types[name]
-    // A port may come from the environment, as text.
+    // The port may be a string, for example if it comes from an environment variable.
     const isRight = name === 'port' ? isPort(value) : isOfType(value, type)
     if (isRight && (name !== 'log' || isLogger(value))) continue
     throw usageFailure(
@@ -87,7 +95,7 @@ function isPort(value: unknown): boolean {
   return /^\d{1,5}$/.test(String(value)) && Number(value) <= 65_535
 }
 
-/** Advice that names a flag of `samsa start`, for people who called a function. */
+/** Replaces the flags of `samsa start` in an error message with the equivalent API options. */
 export function inWordsOfOptions(sentence: string): string {
   return sentence
     .replaceAll(/(?<=[ (])--set(?=[ )])/g, 'config')

@@ -1,13 +1,15 @@
-// What a valid configuration may ask for and Samsa does not do yet, and roles that do not fit the
-// listeners and voters: refused at the start, in one sentence, because a broker that silently
-// ignores an authorizer or its place in the quorum would be worse than none.
+// Rejects, at startup, valid Kafka settings that Samsa does not support, and roles that conflict
+// with the listeners or voters. Failing to start is safer than silently ignoring an authorizer or
+// the node's role in the quorum.
 import { refuseForeignClasses } from './foreign-classes.ts'
 import type { BrokerConfig } from './load.ts'
 import { usageFailure } from './start-failure.ts'
 
 const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
-/** Apache Kafka's authorizers of the time of ZooKeeper: the same rules, and compose files name
- * them. */
+/**
+ * Apache Kafka's ZooKeeper-era authorizers. They apply the same rules as StandardAuthorizer, and
+ * Compose files still use them.
+ */
 const OLD_AUTHORIZERS = [
   'kafka.security.authorizer.AclAuthorizer',
   'kafka.security.auth.SimpleAclAuthorizer',
@@ -33,13 +35,16 @@ export function refuseUnsupported(config: BrokerConfig): void {
   if (fault !== undefined) throw usageFailure(fault)
 }
 
-/** super.users, each as `type:name`. */
+/** Returns the entries of super.users, each in the form `type:name`. */
 export function superUsers(config: BrokerConfig): string[] {
   const users = (config.get('super.users') ?? '').split(';').map((user) => user.trim())
   return users.filter((user) => user !== '')
 }
 
-/** How process.roles, listeners and the voters fit together; the rules are Apache Kafka's. */
+/**
+ * Checks that process.roles, the listeners and the voters are consistent, by Apache Kafka's rules.
+ * Returns an error message if they are not.
+ */
 function roleFault(config: BrokerConfig): string | undefined {
   const { nodeId, listeners } = config
   const roles = config.get('process.roles') ?? []

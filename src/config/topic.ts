@@ -1,6 +1,7 @@
-// What a topic's configuration is worth: its own values, then the broker keys that stand in for
-// them, in Kafka's order and with its units (retention.ms from log.retention.hours). One typed
-// object, made once per change, which the log and the partition read on the hot path.
+// Computes and validates a topic's configuration. A key that the topic does not set falls back to
+// broker keys, in Kafka's order and with unit conversion (for example, from log.retention.hours to
+// retention.ms). The result is one typed object, built once per change, which the log and the
+// partition read on the hot path.
 import { type ConfigLayers, effectiveValue, isSet, type Overrides } from './layers.ts'
 import {
   type BrokerKeyName,
@@ -13,23 +14,30 @@ import type { ConfigValue, Key } from './keys/key.ts'
 import { nearest } from './nearest.ts'
 import { initialValue, parseLenient, parseValue } from './value.ts'
 
-/** Every topic key with its effective value, by Kafka's name: `config['max.message.bytes']`. */
+/**
+ * The effective value of every topic key, by its Kafka name, as in `config['max.message.bytes']`.
+ */
 export type TopicConfig = { readonly [Name in TopicKeyName]: TopicValue<Name> }
 
-/** `overrides` are the values set on the topic itself. */
+/**
+ * Returns a topic's effective configuration. `overrides` are the values set on the topic itself.
+ */
 export function topicConfig(layers: ConfigLayers, overrides: Overrides): TopicConfig {
   return effectiveConfig(layers, overrides, topicKeys) as TopicConfig
 }
 
-/** undefined when the value may be set, otherwise one sentence that says what is allowed. */
+/** Validates one topic setting. Returns an error message, or undefined if it is valid. */
 export function validateTopicConfig(name: string, value: string): string | undefined {
   const key = topicKey(name)
   if (key === undefined) return unknownKey('topic', name, Object.keys(topicKeys))
-  // Unlike elsewhere, a list of a topic may name something twice.
+  // Unlike other dynamic values, a list in a topic configuration may contain duplicates.
   return validateValue(key, name, value, parseLenient)
 }
 
-/** Rules over several keys, checked on what the topic would then have. */
+/**
+ * Validates a topic's overrides, including constraints between keys of the resulting configuration.
+ * Returns an error message, or undefined if they are valid.
+ */
 export function validateTopicConfigs(
   layers: ConfigLayers,
   overrides: Overrides,
@@ -51,7 +59,10 @@ export function validateTopicConfigs(
   return undefined
 }
 
-/** Shared with group keys: own value, broker synonyms in order, the default of the key. */
+/**
+ * Resolves topic or group keys. Each key takes its override, else the first broker synonym that has
+ * a value, else its default.
+ */
 export function effectiveConfig(
   layers: ConfigLayers,
   overrides: Overrides,
@@ -70,7 +81,7 @@ export function effectiveConfig(
 function inherited(layers: ConfigLayers, key: Key): ConfigValue {
   for (const { name, times } of key.from ?? []) {
     const value: ConfigValue = effectiveValue(layers, name as BrokerKeyName)
-    // A list of assignors stands for its first where one name is wanted.
+    // If the broker key is a list of assignors and this key holds one name, use the first.
     if (Array.isArray(value) && key.kind !== 'list') return value[0] ?? null
     if (value !== null) return typeof value === 'number' ? inUnit(value, times) : value
     if (isSet(layers, name as BrokerKeyName)) return value
@@ -78,7 +89,7 @@ function inherited(layers: ConfigLayers, key: Key): ConfigValue {
   return initialValue(key)
 }
 
-/** -1 means no limit in every unit. */
+/** Converts the unit. A negative value means no limit in every unit, and is left unchanged. */
 function inUnit(value: number, times: number): number {
   return value < 0 ? value : value * times
 }

@@ -1,12 +1,15 @@
-// The text of a configuration value to its typed value and back, by the kind and rules of its key.
-// Accepts what Apache Kafka's ConfigDef accepts, Java's spellings included; Java classes are names
-// only. Knows no source and no key by name.
+// Parses and prints configuration values according to the type and constraints of their key. It
+// accepts what Apache Kafka's ConfigDef accepts, including Java's number formats. Java class names
+// are treated as plain strings.
 import { directoryOfEntry } from './directory-list.ts'
 import { type ConfigValue, type Key, LONG_MAX } from './keys/key.ts'
 
 export interface ParsedValue {
   readonly value: ConfigValue
-  /** The text as DescribeConfigs prints it: trimmed, lists without spaces, Java's numbers. */
+  /**
+   * The value as DescribeConfigs prints it: trimmed, with no spaces in lists, and with numbers in
+   * Java's format.
+   */
   readonly text: string
 }
 
@@ -16,7 +19,10 @@ const INTEGERS = {
   long: { bits: 64, noun: 'a whole number' },
 } as const
 
-/** The parsed value, or what would be allowed, in words that complete "allowed is ...". */
+/**
+ * Returns the parsed value. If `text` is invalid, returns a description of the valid values that
+ * completes "expected ...".
+ */
 export function parseValue(key: Key, text: string): ParsedValue | string {
   const trimmed = text.trim()
   switch (key.kind) {
@@ -35,21 +41,21 @@ export function parseValue(key: Key, text: string): ParsedValue | string {
   }
 }
 
-/** As parseValue, but a list that names something twice names it once. */
+/** Like parseValue, but removes duplicates from a list instead of rejecting them. */
 export function parseLenient(key: Key, text: string): ParsedValue | string {
   if (key.kind !== 'list' || key.distinct !== true) return parseValue(key, text)
   return parseValue(key, [...new Set(text.trim().split(/\s*,\s*/))].join(','))
 }
 
-/** The typed default of a key; null where it has none. */
+/** Returns the parsed default of a key, or null if it has none. */
 export function initialValue(key: Key): ConfigValue {
   if (key.initial === null) return null
   const parsed = parseValue(key, key.initial)
-  // A default need not obey the bounds of what may be set (Kafka's own do not all).
+  // A default may be outside the bounds for user-supplied values, as some of Kafka's defaults are.
   return typeof parsed === 'string' ? key.initial : parsed.value
 }
 
-/** The text of a typed value, as DescribeConfigs prints it. */
+/** Formats a parsed value as DescribeConfigs prints it. */
 export function printValue(key: Key, value: ConfigValue): string | null {
   if (value === null) return null
   if (typeof value === 'number') {
@@ -59,7 +65,10 @@ export function printValue(key: Key, value: ConfigValue): string | null {
   return Array.isArray(value) ? value.join(',') : String(value)
 }
 
-/** The text that is reported for a value as it was written; undefined when it does not parse. */
+/**
+ * Normalizes `text` to the form that DescribeConfigs prints. Returns undefined if it does not
+ * parse.
+ */
 export function canonicalText(key: Key, text: string): string | undefined {
   const parsed = parseValue(key, text)
   return typeof parsed === 'string' ? undefined : parsed.text
@@ -88,7 +97,10 @@ function parseInteger(
   return { value, text: String(exact) }
 }
 
-/** Beyond 2^53 a number would silently lose digits, so it becomes infinite ("no limit"). */
+/**
+ * Converts to a number. A value beyond 2^53 would silently lose digits, so it becomes infinite ("no
+ * limit").
+ */
 function saturated(exact: bigint): number {
   const value = Number(exact)
   if (Number.isSafeInteger(value)) return value
@@ -122,7 +134,10 @@ function parseDouble(key: Key, text: string): ParsedValue | string {
   return { value, text: javaDouble(value) }
 }
 
-/** Java's Double.toString: always a fraction, and an exponent outside 10^-3 .. 10^7. */
+/**
+ * Formats a number like Java's Double.toString: always with a fraction, and with an exponent
+ * outside the range 10^-3 to 10^7.
+ */
 function javaDouble(value: number): string {
   const size = Math.abs(value)
   if (value === 0) return '0.0'

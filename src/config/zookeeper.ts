@@ -1,6 +1,7 @@
-// The notice for a configuration that expects ZooKeeper to join its brokers into one cluster. Samsa
-// never contacts ZooKeeper, so each such broker is a separate cluster. A broker cannot tell for
-// certain that it has siblings, and a single one must work, so the notice never stops the start.
+// Builds the warning for a configuration that relies on ZooKeeper to join its brokers into one
+// cluster. Samsa never contacts ZooKeeper, so each such broker forms a separate cluster. The
+// warning never fails startup, because a broker cannot be sure that other brokers exist, and a
+// single broker must still work.
 import { variableOf } from './environment.ts'
 import type { BrokerKeyName } from './keys/index.ts'
 import type { BrokerConfig } from './load.ts'

@@ -1,4 +1,4 @@
-// Keys of the process itself: sockets, threads, topics made by default, metrics.
+// General broker keys: sockets, threads, topic defaults and metrics.
 import { boolean, int, javaClass, list, long, string } from './key.ts'
 
 export const processKeys = {

@@ -1,4 +1,4 @@
-// Keys of a group, and the broker keys of the group, share and transaction coordinators.
+// Group keys, and the broker keys of the group, share and transaction coordinators.
 import { boolean, int, javaClass, list, long, short, string } from './key.ts'
 
 export const groupKeys = {

@@ -1,5 +1,4 @@
-// All key tables as one: the only place that lists them. Names are types, so a misspelt key does
-// not compile.
+// Combines all key tables. Key names are types, so a misspelled key does not compile.
 import { ownValue } from '../../../base/own-value.ts'
 import { processKeys } from './broker.ts'
 import { coordinatorKeys, groupKeys } from './group.ts'
@@ -11,7 +10,10 @@ import { samsaKeys } from './samsa.ts'
 import { authorizerKeys, securityKeys } from './security.ts'
 import { topicKeys } from './topic.ts'
 
-/** What DescribeConfigs of a broker lists whether set or not, but for internal keys. */
+/**
+ * The broker keys that DescribeConfigs lists even if they are not set, except for those marked
+ * internal.
+ */
 const listedKeys = {
   ...processKeys,
   ...logKeys,
@@ -49,18 +51,23 @@ export function groupKey(name: string): Key | undefined {
   return ownValue<Key>(groupKeys, name)
 }
 
-/** Names in alphabetical order. */
+/** Returns the names of all broker keys in alphabetical order. */
 export function brokerKeyNames(): BrokerKeyName[] {
   return Object.keys(brokerKeys).sort() as BrokerKeyName[]
 }
 
-/** Names that DescribeConfigs of a broker always lists, in alphabetical order. */
+/**
+ * Returns the names of the broker keys that DescribeConfigs always lists, in alphabetical order.
+ */
 export function listedBrokerKeyNames(): BrokerKeyName[] {
   const names = Object.keys(listedKeys) as (keyof typeof listedKeys)[]
   return names.filter((name) => !(listedKeys[name] as Key).internal).sort()
 }
 
-/** `listener.name.<listener>.` and, for SASL, `<mechanism>.` in front of a key: the key itself. */
+/**
+ * Strips the `listener.name.<listener>.` prefix from a key, and for SASL keys also the
+ * `<mechanism>.` prefix.
+ */
 export function withoutListenerPrefix(name: string): string {
   const match = /^listener\.name\.[^.]+\.(.+)$/.exec(name)
   if (match === null) return name

@@ -1,6 +1,6 @@
-// The vocabulary of the key tables: what one configuration key is. A key is data; its value's type
-// is inferred from the kind, so `config.get('log.segment.bytes')` is a number without a second
-// declaration. Knows nothing of sources, files or brokers. Kinds and names are Apache Kafka's.
+// Types and builders for defining configuration keys, like Apache Kafka's ConfigDef. The TypeScript
+// type of a value is inferred from the key's definition, so `config.get('log.segment.bytes')` is a
+// number without a second declaration. Value types and key names are Apache Kafka's.
 
 export type Kind =
   | 'boolean'
@@ -15,58 +15,70 @@ export type Kind =
 
 export type ConfigValue = boolean | number | string | readonly string[] | null
 
-/** How a broker key may change while the broker runs. */
+/** Whether, and at which scope, a broker key can be updated while the broker runs. */
 export type Dynamic = 'read-only' | 'per-broker' | 'cluster-wide'
 
 export interface Rules {
-  /** Bounds of a number, both included. */
+  /** Inclusive bounds of a number. */
   readonly min?: number
   readonly max?: number
-  /** One more number that is allowed although the bounds exclude it. */
+  /** An additional allowed value outside the bounds. */
   readonly or?: number
-  /** 0 is refused: a negative number means no limit, and 0 would leave nothing. */
+  /**
+   * Rejects 0. Used for retention, where a negative value means no limit and 0 would retain
+   * nothing.
+   */
   readonly notZero?: true
-  /** Allowed values: of a string, or of each element of a list. */
+  /** The allowed values of a string, or of each element of a list. */
   readonly oneOf?: readonly string[]
-  /** Like `oneOf`, whatever the case of the letters. */
+  /** Like `oneOf`, but case-insensitive. */
   readonly anyCaseOf?: readonly string[]
   readonly notEmpty?: true
   /** Elements of a list may not repeat. */
   readonly distinct?: true
   /** Elements of a list are directories, written as directory-list.ts describes. */
   readonly directories?: true
-  /** The whole text, or each element of a list, must match; `shape` says so in words. */
+  /**
+   * The value, or each element of a list, must match. `shape` describes the pattern in error
+   * messages.
+   */
   readonly pattern?: RegExp
   readonly shape?: string
 }
 
-/** A broker key that a topic or group key falls back to; `times` converts its unit. */
+/**
+ * A broker key that a topic or group key falls back to. Its value is multiplied by `times` to
+ * convert the unit.
+ */
 export interface Synonym {
   readonly name: string
   readonly times: number
 }
 
 export interface Facts extends Rules {
-  /** One sentence. */
+  /** A one-sentence description, shown by DescribeConfigs and in docs/configuration.md. */
   readonly doc: string
   readonly dynamic?: Dynamic
-  /** False: accepted for compatibility, Samsa does not act on it. */
+  /** False if Samsa accepts the key for compatibility but does not act on it. */
   readonly used?: false
   /** Not listed by DescribeConfigs unless it is set. */
   readonly internal?: true
-  /** Apache Kafka has no default and does not start without it; Samsa finds a value. */
+  /**
+   * Apache Kafka has no default for this key and requires it. Samsa chooses a value if it is not
+   * set.
+   */
   readonly required?: true
-  /** Topic and group keys: broker keys asked in this order when the resource sets nothing. */
+  /** For topic and group keys, the broker keys to fall back to, in order of precedence. */
   readonly from?: readonly Synonym[]
 }
 
-/** `Value` exists for inference only. */
+/** A key definition. The `Value` parameter exists only for type inference. */
 export interface Key<out Value extends ConfigValue = ConfigValue> extends Omit<
   Facts,
   'dynamic' | 'used'
 > {
   readonly kind: Kind
-  /** Text of the default as DescribeConfigs prints it; null where there is none. */
+  /** The default as DescribeConfigs prints it, or null if there is no default. */
   readonly initial: string | null
   readonly dynamic: Dynamic
   readonly used: boolean
@@ -76,7 +88,7 @@ export interface Key<out Value extends ConfigValue = ConfigValue> extends Omit<
 export type KeyTable = Readonly<Record<string, Key>>
 export type ValueOf<K> = K extends Key<infer Value> ? Value : never
 
-/** Largest int64, which Apache Kafka uses for "no limit"; the value becomes Infinity. */
+/** The largest int64, which Apache Kafka uses for "no limit". It is parsed as Infinity. */
 export const LONG_MAX = '9223372036854775807'
 
 type Widened<Default, Value> = Default extends null ? Value | null : Value
@@ -114,12 +126,12 @@ export function long<D extends number | typeof LONG_MAX | null>(
   return key('long', initial, facts)
 }
 
-/** A text default keeps Java's spelling of the number. */
+/** Pass the default as a string to keep Java's formatting of the number. */
 export function double(initial: number | string, facts: Facts): Key<number> {
   return key('double', initial, facts)
 }
 
-/** The default is comma separated. */
+/** The default is a comma-separated string. */
 export function list<D extends string | null>(
   initial: D,
   facts: Facts,
@@ -127,7 +139,7 @@ export function list<D extends string | null>(
   return key('list', initial, facts)
 }
 
-/** The name of a Java class; Samsa loads none. */
+/** Defines a key whose value is a Java class name. Samsa never loads the class. */
 export function javaClass(initial: string | null, facts: Facts): Key<string | null> {
   return key('class', initial, facts)
 }

@@ -1,4 +1,4 @@
-// Broker keys of logs: segments, retention, compaction, tiered storage.
+// Broker keys for logs: segments, retention, compaction and tiered storage.
 import { boolean, double, int, list, long, LONG_MAX, string } from './key.ts'
 
 export const logKeys = {

@@ -1,4 +1,4 @@
-// Broker keys of quotas and throttles.
+// Broker keys for quotas and replication throttles.
 import { int, javaClass, long, LONG_MAX } from './key.ts'
 
 export const quotaKeys = {
@@ -39,7 +39,10 @@ export const quotaKeys = {
   }),
 } as const
 
-/** Can be set only while the broker runs; DescribeConfigs lists them when they are set. */
+/**
+ * Throttles, which are meant to be set dynamically. DescribeConfigs lists them only if they are
+ * set.
+ */
 export const throttleKeys = {
   'leader.replication.throttled.rate': long(LONG_MAX, {
     min: 0,

@@ -1,7 +1,7 @@
-// Keys of older releases of Apache Kafka that a server.properties may still hold. They are ignored
-// with a word about what to do instead; none of them is described or can be altered.
+// Keys from older Apache Kafka releases that may still appear in a server.properties. They are
+// ignored with a warning that says what to do instead. They cannot be described or altered.
 
-/** Exact names and prefixes (ending in a dot) with the advice that completes the warning. */
+/** Maps a key, or a prefix that ends in a dot, to the advice shown in the warning. */
 export const REMOVED_KEYS: ReadonlyMap<string, string> = new Map([
   ['advertised.host.name', 'use advertised.listeners'],
   ['advertised.port', 'use advertised.listeners'],

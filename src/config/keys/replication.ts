@@ -1,4 +1,4 @@
-// Broker keys of replication, the controller and its metadata log.
+// Broker keys for replication, the controller and the metadata log.
 import { boolean, int, list, long, LONG_MAX, string } from './key.ts'
 
 export const replicationKeys = {

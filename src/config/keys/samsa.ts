@@ -1,5 +1,6 @@
-// Samsa's own keys: what Apache Kafka has no name for. They begin with `samsa.`, so that they never
-// collide with one of Kafka's. Every limit on what a peer can make this process hold is here.
+// Samsa's own keys, which have no equivalent in Apache Kafka. The `samsa.` prefix keeps them from
+// colliding with Kafka's keys. They include the limits on how much memory a client or another node
+// can make this process use.
 import { boolean, int, long, password, string } from './key.ts'
 
 const MEBIBYTE = 1_048_576

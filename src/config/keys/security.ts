@@ -1,4 +1,4 @@
-// Broker keys of authentication, authorization and TLS.
+// Broker keys for authentication, authorization and TLS.
 import { boolean, double, int, javaClass, list, long, password, short, string } from './key.ts'
 
 export const securityKeys = {
@@ -351,7 +351,10 @@ export const securityKeys = {
   }),
 } as const
 
-/** Read by Kafka's standard authorizer, so not in Kafka's own list: described only when set. */
+/**
+ * Keys of Kafka's StandardAuthorizer. They are not part of Kafka's broker configuration, so
+ * DescribeConfigs lists them only if they are set.
+ */
 export const authorizerKeys = {
   'allow.everyone.if.no.acl.found': boolean(false, {
     doc: 'Whether a resource without any ACL is open to everyone.',

@@ -1,4 +1,4 @@
-// Keys of a topic, with the broker keys that stand in for them.
+// Topic keys, each with the broker keys that it falls back to.
 import { boolean, double, int, list, long, LONG_MAX, string } from './key.ts'
 
 export const topicKeys = {
