@@ -83,7 +83,7 @@ class Parser {
 
   whole(): Syntax {
     const term = this.#choice()
-    if (this.#at < this.#source.length) throw new PatternError("a ')' closes no group")
+    if (this.#at < this.#source.length) throw new PatternError("unmatched ')'")
     return { term, groupCount: this.#groupCount, groupNames: this.#groupNames }
   }
 
@@ -112,7 +112,7 @@ class Parser {
     const counted = comma === undefined ? Number(least) : Number(most ?? Infinity)
     const min = sign === undefined ? Number(least) : Number(sign === '+')
     const max = sign === undefined ? counted : sign === '?' ? 1 : Infinity
-    if (max < min) throw new PatternError(`${text} counts backwards`)
+    if (max < min) throw new PatternError(`the maximum of ${text} is less than its minimum`)
     // Whether Java fills such a group depends on which of its optimizations it chooses.
     if (this.#groupCount > groupsBefore && lengthsOf(body)[1] === 0) {
       throw new PatternError(`${text} repeats a group that is always empty`)
@@ -143,7 +143,7 @@ class Parser {
       case '\\':
         return this.#placeOrReference()
       default:
-        throw new PatternError(`a '${sign}' begins no repetition of something before it`)
+        throw new PatternError(`'${sign}' is not a valid quantifier at this position`)
     }
   }
 
@@ -161,7 +161,8 @@ class Parser {
     const named = this.#take(/k(?:<(\w+)>)?/y)
     if (named) {
       const index = this.#groupNames.get(named[1] ?? '')
-      if (index === undefined) throw new PatternError(`\\${named[0]} names no group before it`)
+      if (index === undefined)
+        throw new PatternError('\\${named[0]} does not refer to an earlier group')
       return index
     }
     // Further digits belong to the number as long as a group with that number exists.
@@ -188,7 +189,8 @@ class Parser {
     if (look) {
       const body = this.#choice()
       const behind = look[1] === '<' ? lengthsOf(body) : undefined
-      if (behind?.[1] === Infinity) throw new PatternError('a look behind has no longest match')
+      if (behind?.[1] === Infinity)
+        throw new PatternError('a lookbehind must have a maximum length')
       return { kind: 'look', body, behind, isNegative: look[2] === '!' }
     }
     if (this.#take(/\?>/y)) return { kind: 'atomic', body: this.#choice() }
@@ -198,7 +200,8 @@ class Parser {
       return this.#choice()
     }
     const name = this.#take(/\?<([a-zA-Z][a-zA-Z0-9]*)>/y)?.[1]
-    if (name === undefined && this.#take(/\?/y)) throw new PatternError("a '(?' begins no group")
+    if (name === undefined && this.#take(/\?/y))
+      throw new PatternError("unknown group type after '(?'")
     const index = ++this.#groupCount
     if (name !== undefined) {
       if (this.#groupNames.has(name)) throw new PatternError(`two groups are named ${name}`)
@@ -222,7 +225,7 @@ class Parser {
       if (this.#at >= this.#source.length) throw new PatternError("a '[' is not closed")
       const union = unions.at(-1)!
       if (this.#take(/&&/y)) {
-        if (union.length === 0 || this.#take(/[&\]]/y)) throw unknown("'&&' without two sides")
+        if (union.length === 0 || this.#take(/[&\]]/y)) throw unknown("'&&' with a missing operand")
         unions.push([])
       } else if (this.#take(/\[/y)) union.push(this.#nested(() => this.#class()))
       else union.push(this.#range())
@@ -237,7 +240,9 @@ class Parser {
     if (typeof first !== 'number' || !this.#take(/-(?![[\]]|$)/y)) return this.#asSet(first)
     const last = this.#character()
     if (typeof last !== 'number' || last < first) {
-      throw new PatternError(`the range from ${String.fromCodePoint(first)} has no end above it`)
+      throw new PatternError(
+        `the character range that starts at ${String.fromCodePoint(first)} has an invalid end`,
+      )
     }
     return rangeSet(first, last, this.#letterCase())
   }
@@ -262,7 +267,7 @@ class Parser {
       return property[1] === 'p' ? set : complement(set)
     }
     const letter = this.#take(/./suy)?.[0]
-    if (letter === undefined) throw new PatternError('it ends with a backslash')
+    if (letter === undefined) throw new PatternError('the pattern ends with a backslash')
     if (!/[a-zA-Z\d]/.test(letter)) return letter.codePointAt(0)!
     const known = CONTROLS[letter] ?? escapedSet(letter)
     if (known === undefined) throw unknown(`\\${letter}`)
@@ -279,7 +284,7 @@ class Parser {
   }
 
   #nested<Read>(read: () => Read): Read {
-    if (++this.#nesting > MAX_NESTING) throw new PatternError('it is nested too deeply')
+    if (++this.#nesting > MAX_NESTING) throw new PatternError('the pattern is nested too deeply')
     const result = read()
     this.#nesting--
     return result
@@ -299,7 +304,7 @@ function hex(digits: string): number {
 }
 
 function unknown(what: string): PatternError {
-  return new PatternError(`${what} is not known here`)
+  return new PatternError(`${what} is not supported`)
 }
 
 function lengthsOf(term: Term): Lengths {

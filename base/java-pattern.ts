@@ -121,7 +121,7 @@ class Search {
 
   match(term: Term, at: number, rest: Rest): boolean {
     this.#step()
-    if (++this.#depth > MAX_DEPTH) throw new MatchTooCostly('it repeats a group too often')
+    if (++this.#depth > MAX_DEPTH) throw new MatchTooCostly('a group is repeated too many times')
     const isMatch = this.#matchKind(term, at, rest)
     this.#depth--
     return isMatch
@@ -243,6 +243,7 @@ class Search {
   }
 
   #step(): void {
-    if (++this.steps > MAX_STEPS) throw new MatchTooCostly(`it needs over ${MAX_STEPS} steps`)
+    if (++this.steps > MAX_STEPS)
+      throw new MatchTooCostly(`matching takes more than ${MAX_STEPS} steps`)
   }
 }

@@ -63,7 +63,7 @@ export class VirtualClock implements Clock {
   /** Runs ticks until no end-of-tick callback is left. */
   settle(): void {
     for (let turns = 0; this.runTurn(); turns++) {
-      assert(turns < MAX_TURNS, 'the turns of the virtual clock never come to rest')
+      assert(turns < MAX_TURNS, 'the virtual clock eventually runs out of end-of-tick callbacks')
     }
   }
 

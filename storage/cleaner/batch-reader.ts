@@ -44,7 +44,7 @@ export class BatchReader {
   next(): BatchView | 'loading' | undefined {
     const left = this.segment.writtenSize - this.position
     if (left <= 0) return undefined
-    if (left < RECORD_BATCH_OVERHEAD) throw this.fault('the batch is cut short')
+    if (left < RECORD_BATCH_OVERHEAD) throw this.fault('the batch is incomplete')
     let at = this.#has(RECORD_BATCH_OVERHEAD)
     if (at < 0) return 'loading'
     const size = this.#sizeAt(at, left)
@@ -54,7 +54,7 @@ export class BatchReader {
     if (damage !== undefined) throw this.fault(damage.reason)
     const batch = this.#view.at(this.#window, at)
     if (batch.baseOffset < this.#nextOffset || batch.lastOffsetDelta < 0) {
-      throw this.fault('its offsets do not rise')
+      throw this.fault("the batch's offsets are out of order")
     }
     this.#nextOffset = batch.nextOffset
     this.position += size
@@ -85,7 +85,8 @@ export class BatchReader {
   #sizeAt(at: number, left: number): number {
     const size = int32At(this.#window, at + LENGTH_AT) + LOG_OVERHEAD
     const isBatch = this.#window[at + MAGIC_AT] === MAGIC_V2
-    if (!isBatch || size < RECORD_BATCH_OVERHEAD || size > left) throw this.fault('no batch begins')
+    if (!isBatch || size < RECORD_BATCH_OVERHEAD || size > left)
+      throw this.fault('no valid record batch found')
     return size
   }
 

@@ -9,18 +9,18 @@ import { RecordCursor, addTimestamp } from '../../protocol/records/record.ts'
 /** Returns the first problem in the batch's header, or undefined. */
 export function headerFault(batch: BatchView): string | undefined {
   const { recordCount, lastOffsetDelta, isTransactional, isControl } = batch
-  if (batch.codec >= COMPRESSION_TYPES.length) return `there is no compression type ${batch.codec}`
-  if (recordCount < 0) return `the number of records is ${recordCount}`
+  if (batch.codec >= COMPRESSION_TYPES.length) return `unknown compression type ${batch.codec}`
+  if (recordCount < 0) return `invalid record count ${recordCount}`
   if (recordCount - 1 > lastOffsetDelta) {
     return `${recordCount} records do not fit into ${lastOffsetDelta + 1} offsets`
   }
-  if (!Number.isFinite(batch.nextOffset)) return 'the offsets are beyond all that can be counted'
+  if (!Number.isFinite(batch.nextOffset)) return "the batch's offsets are too large to represent"
   if (batch.hasProducerId) {
-    if (batch.producerEpoch < 0) return `the producer epoch is ${batch.producerEpoch}`
+    if (batch.producerEpoch < 0) return `invalid producer epoch ${batch.producerEpoch}`
     if (!isControl && batch.baseSequence < 0) {
-      return `the first sequence number of producer ${batch.producerId} is ${batch.baseSequence}`
+      return `invalid base sequence ${batch.baseSequence} for producer ${batch.producerId}`
     }
-  } else if (isTransactional) return 'a transactional batch names no producer'
+  } else if (isTransactional) return 'a transactional batch has no producer id'
   if (!isControl) return undefined
   if (batch.codec !== 0) return 'a control batch is compressed'
   return controlRecords(batch) === undefined ? 'a control record cannot be read' : undefined
@@ -44,14 +44,18 @@ export function recordsFault(batch: BatchView, decompressor: Decompressor): stri
   cursor.at(bytes, 0, bytes.length, batch.recordCount)
   while (cursor.next()) {
     const { offsetDelta, index } = cursor
-    if (offsetDelta <= last) return `record ${index} is at offset ${batch.baseOffset + offsetDelta}`
+    if (offsetDelta <= last)
+      return `record ${index} is out of order at offset ${batch.baseOffset + offsetDelta}`
     last = offsetDelta
     largest = Math.max(largest, addTimestamp(baseTimestamp, cursor.timestampDelta))
   }
   if (cursor.fault !== undefined) return `record ${cursor.index}: ${cursor.fault}`
   if (last > lastOffsetDelta) {
     const lastOffset = batch.baseOffset + last
-    return `the last record is at offset ${lastOffset}, the batch ends with ${batch.lastOffset}`
+    return (
+      `the last record is at offset ${lastOffset}, but the batch header ends at ` +
+      `${batch.lastOffset}`
+    )
   }
   const isStated = batch.isLogAppendTime || batch.recordCount === 0
   if (isStated || largest === batch.maxTimestamp) return undefined

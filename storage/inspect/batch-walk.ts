@@ -110,8 +110,8 @@ export class BatchWalk {
     const window = this.#window
     const header = window.subarray(at, at + Math.min(left, RECORD_BATCH_OVERHEAD))
     if (isZero(header, 0)) {
-      if (!this.#isZeroFrom(position)) return noBatch('its magic would be 0')
-      return { kind: 'zeros', what: `${left} zero bytes from here to the end` }
+      if (!this.#isZeroFrom(position)) return noBatch('invalid magic 0')
+      return { kind: 'zeros', what: `the last ${left} bytes of the file are all zero` }
     }
     const magic = header[MAGIC_AT]
     if (magic !== undefined && magic < MAGIC_V2) {
@@ -119,17 +119,20 @@ export class BatchWalk {
       if (isLegacyMessage(this.#file, { from: position, to })) return legacyFault(magic)
     }
     if (left < RECORD_BATCH_OVERHEAD) {
-      return { kind: 'cut', what: `${left} bytes at the end are no whole batch header` }
+      return { kind: 'cut', what: `the file ends with an incomplete batch header (${left} bytes)` }
     }
     const bytes = int32At(header, 8) + LOG_OVERHEAD
-    if (magic !== MAGIC_V2) return noBatch(`its magic would be ${magic}`)
-    if (bytes < RECORD_BATCH_OVERHEAD) return noBatch(`its length would be ${bytes} bytes`)
-    if (int64At(header, 0) < 0) return noBatch('its base offset would be negative')
-    if (int32At(header, 23) < 0) return noBatch('its last offset would be before its first')
+    if (magic !== MAGIC_V2) return noBatch(`invalid magic ${magic}`)
+    if (bytes < RECORD_BATCH_OVERHEAD) return noBatch(`invalid length ${bytes}`)
+    if (int64At(header, 0) < 0) return noBatch('negative base offset')
+    if (int32At(header, 23) < 0) return noBatch('negative last offset delta')
     if (bytes > left) {
-      return { kind: 'cut', what: `a batch of ${bytes} bytes, of which the file has ${left}` }
+      return {
+        kind: 'cut',
+        what: `incomplete batch: the file has only ${left} of its ${bytes} bytes`,
+      }
     }
-    return bytes <= MOST_BATCH_BYTES ? undefined : noBatch(`its length would be ${bytes} bytes`)
+    return bytes <= MOST_BATCH_BYTES ? undefined : noBatch(`invalid length ${bytes}`)
   }
 
   /** Whether the bytes at this window index look enough like a batch to compute their checksum. */
@@ -172,11 +175,11 @@ export class BatchWalk {
 const CUT: Fault = { kind: 'cut', what: 'the file became shorter while it was read' }
 
 function noBatch(why: string): Fault {
-  return { kind: 'no batch', what: `no batch begins here: ${why}` }
+  return { kind: 'no batch', what: `no valid batch starts here (${why})` }
 }
 
 function legacyFault(magic: number): Fault {
-  return { kind: 'legacy', what: `a message of magic ${magic}, from before Kafka 0.11` }
+  return { kind: 'legacy', what: `a legacy message with magic ${magic}, from before Kafka 0.11` }
 }
 
 function checksumFault(batch: BatchView): Fault {

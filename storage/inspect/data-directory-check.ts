@@ -79,7 +79,7 @@ const OFFSETS: readonly { readonly file: string; readonly severity: Severity; wh
     what: 'was synced up to',
   },
   { file: checkpoints.HIGH_WATERMARK_CHECKPOINT, severity: 'warning', what: 'was committed up to' },
-  { file: checkpoints.LOG_START_OFFSET_CHECKPOINT, severity: 'warning', what: 'begins at' },
+  { file: checkpoints.LOG_START_OFFSET_CHECKPOINT, severity: 'warning', what: 'starts at' },
   { file: checkpoints.CLEANER_CHECKPOINT, severity: 'warning', what: 'was compacted up to' },
 ]
 
@@ -145,11 +145,14 @@ class DirectoryCheck {
       else if (this.isDirectory(name)) {
         const parsed = parsePartitionDirectory(name)
         if (parsed === undefined) {
-          const what = 'is no partition: Apache Kafka does not start while it is there'
+          const what =
+            'not a valid partition directory name; Apache Kafka will not start while it exists'
           report({ position: 0, severity: 'error', remedy: 'remove', what })
-        } else if (parsed.state === 'delete') note('waits for its removal')
-        else if (parsed.state === 'stray') note('was put aside: it belonged to no topic')
-        else if (parsed.state === 'future') note('is a copy that was being moved here')
+        } else if (parsed.state === 'delete') note('the directory is scheduled for deletion')
+        else if (parsed.state === 'stray')
+          note('a stray directory, renamed because it did not belong to any topic')
+        else if (parsed.state === 'future')
+          note('a copy of a partition that was being moved to this log directory')
       }
     }
   }
@@ -164,7 +167,7 @@ class DirectoryCheck {
         // Under a running broker, the topic may have been recreated in the meantime.
         severity: this.#options.isLive === true ? 'note' : severity,
         remedy: severity === 'error' ? 'restore' : 'start',
-        what: `${name} ${what} offset ${known.offset}, its log ends at ${endOffset}`,
+        what: `${name} ${what} offset ${known.offset}, but its log ends at ${endOffset}`,
       })
     }
   }
@@ -174,7 +177,7 @@ class DirectoryCheck {
     for (const [file, entries] of this.#known) {
       for (const [name, { position }] of entries) {
         if (found.has(name)) continue
-        const what = `names ${name}, which is not there`
+        const what = `has an entry for ${name}, which does not exist`
         const path = this.#path(file)
         this.#findings.add({ file: path, position, severity: 'note', remedy: 'none', what })
       }
@@ -191,8 +194,8 @@ class DirectoryCheck {
       remedy: 'restore',
       what:
         found === undefined
-          ? 'is not there: this is no data directory of a broker'
-          : 'lacks version=1, cluster.id or node.id, or one of them cannot be',
+          ? "the file is missing, so this is not a broker's data directory"
+          : 'version=1, cluster.id or node.id is missing, or a value is invalid',
     })
   }
 
@@ -200,7 +203,7 @@ class DirectoryCheck {
     const text = this.#read(CLEAN_SHUTDOWN)?.toString() ?? ''
     if (/^\{.*"brokerEpoch"\s*:\s*-?\d+.*\}\s*$/s.test(text)) return
     const report = this.#findings.reporter(this.#path(CLEAN_SHUTDOWN))
-    const what = 'is no JSON object with brokerEpoch'
+    const what = 'expected a JSON object with brokerEpoch'
     report({ position: 0, severity: 'warning', remedy: 'start', what })
   }
 

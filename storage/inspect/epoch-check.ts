@@ -56,20 +56,25 @@ export class EpochCheck {
   end(log: { readonly startOffset: number | undefined; readonly endOffset: number }): void {
     const entries = this.#entries
     if (!this.#isThere && this.#stretches.length > 0) {
-      this.#report({ position: 0, severity: 'warning', remedy: 'start', what: 'is not there' })
+      this.#report({
+        position: 0,
+        severity: 'warning',
+        remedy: 'start',
+        what: 'the file is missing',
+      })
     }
     if (entries === undefined) return
     this.#compare(entries, log.startOffset)
     const [first] = this.#stretches
     if (first !== undefined && entries.length > 0 && first.firstOffset < entries[0]!.startOffset) {
-      const what = `says nothing of what is below offset ${entries[0]!.startOffset}`
+      const what = `has no epoch for offsets below ${entries[0]!.startOffset}`
       const { position } = entries[0]!
       this.#report({ position, severity: 'note', remedy: 'none', what })
     }
     const last = entries.at(-1)
     if (last === undefined || last.startOffset <= log.endOffset) return
     const { epoch, startOffset, position } = last
-    const what = `epoch ${epoch} begins at ${startOffset}, the log ends at ${log.endOffset}`
+    const what = `epoch ${epoch} starts at ${startOffset}, but the log ends at ${log.endOffset}`
     this.#report({ position, severity: 'warning', remedy: 'start', what })
   }
 
@@ -83,7 +88,7 @@ export class EpochCheck {
         if (offset < from || covering?.epoch === epoch || wrong.has(position)) continue
         wrong.add(position)
         const said = covering === undefined ? 'no epoch' : `epoch ${covering.epoch}`
-        const what = `says ${said} for offset ${offset}, whose batch is of epoch ${epoch}`
+        const what = `lists ${said} for offset ${offset}, but that batch has epoch ${epoch}`
         const severity = covering === undefined ? 'warning' : 'error'
         this.#report({ position, severity, remedy: 'remove', what })
       }
@@ -99,7 +104,7 @@ function readEntries(bytes: Uint8Array, report: Report): Entry[] | undefined {
     const [epoch, startOffset] = words.map(Number) as [number, number]
     const last = entries.at(-1)
     if (last !== undefined && (epoch <= last.epoch || startOffset < last.startOffset)) {
-      const what = `epoch ${epoch} at ${startOffset} is not above epoch ${last.epoch} before it`
+      const what = `epoch ${epoch} at offset ${startOffset} is out of order after epoch ${last.epoch}`
       report({ position, severity: 'error', remedy: 'remove', what })
       return undefined
     }

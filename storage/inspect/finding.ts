@@ -72,7 +72,7 @@ export class Findings {
     const all = [...this.#found]
     for (const { first, gravest, count } of this.#beyond.values()) {
       const { severity, remedy } = gravest
-      all.push({ ...first, severity, remedy, what: `and ${count} more of this file` })
+      all.push({ ...first, severity, remedy, what: `and ${count} more findings in this file` })
     }
     return all.sort((a, b) => compare(a.file, b.file) || a.position - b.position)
   }

@@ -35,7 +35,7 @@ export class OffsetIndexCheck {
       const offset = this.#baseOffset + int32At(this.#bytes, entry * OFFSET_INDEX_ENTRY_BYTES)
       if (offset === batch.lastOffset) this.#right(entry)
       else {
-        const what = `says offset ${offset}, the batch at byte ${position} ends with`
+        const what = `has offset ${offset}, but the batch at byte ${position} ends with`
         entries.wrong(entry, `${what} ${batch.lastOffset}`)
       }
     }
@@ -51,7 +51,10 @@ export class OffsetIndexCheck {
     const entries = this.#entries
     this.#wrongBefore(logBytes)
     for (let entry; (entry = entries.nextBelow(Infinity)) >= 0;) {
-      entries.wrong(entry, `points at byte ${this.#positionOf(entry)}, the log ends at ${logBytes}`)
+      entries.wrong(
+        entry,
+        `points at byte ${this.#positionOf(entry)}, but the log ends at ${logBytes}`,
+      )
     }
   }
 
@@ -63,7 +66,7 @@ export class OffsetIndexCheck {
   }
 
   #right(entry: number): void {
-    if (entry < this.#lastRight) this.#entries.wrong(entry, 'stands before one of an earlier batch')
+    if (entry < this.#lastRight) this.#entries.wrong(entry, 'is out of order')
     else this.#lastRight = entry
   }
 
@@ -106,10 +109,13 @@ export class TimeIndexCheck {
     for (let entry; (entry = entries.nextBelow(nextOffset)) >= 0;) {
       const timestamp = int64At(this.#bytes, entry * TIME_INDEX_ENTRY_BYTES)
       if (timestamp !== maxTimestamp) {
-        const named = `says timestamp ${timestamp} at offset ${this.#offsetOf(entry)}`
-        entries.wrong(entry, `${named}, the batch there has ${maxTimestamp}`)
+        const named = `has timestamp ${timestamp} at offset ${this.#offsetOf(entry)}`
+        entries.wrong(entry, `${named}, but the batch there has ${maxTimestamp}`)
       } else if (this.#allSeen && timestamp <= this.#largest) {
-        entries.wrong(entry, `says timestamp ${timestamp}, but one before has ${this.#largest}`)
+        entries.wrong(
+          entry,
+          `has timestamp ${timestamp}, but an earlier batch already has ${this.#largest}`,
+        )
       } else this.#right(entry, timestamp)
     }
     if (maxTimestamp <= this.#largest) return
@@ -130,13 +136,18 @@ export class TimeIndexCheck {
     for (let entry; (entry = entries.nextBelow(Infinity)) >= 0;) {
       entries.wrong(
         entry,
-        `names offset ${this.#offsetOf(entry)}, the segment ends at ${endOffset}`,
+        `has offset ${this.#offsetOf(entry)}, but the segment ends at ${endOffset}`,
       )
     }
     const isWhole = this.#lastRight === this.count - 1 && this.#allSeen
     if (!sealed || !isWhole || this.#lastTimestamp >= this.#largest) return
-    const ends = this.count === 0 ? 'is empty' : `ends with timestamp ${this.#lastTimestamp}`
-    const what = `${ends}; the batch at byte ${this.#largestAt} of the log has ${this.#largest}`
+    const ends =
+      this.count === 0
+        ? 'the index is empty'
+        : `the index ends with timestamp ${this.#lastTimestamp}`
+    const what =
+      `${ends}, but the batch at byte ${this.#largestAt} of the log has timestamp ` +
+      `${this.#largest}`
     const position = this.count * TIME_INDEX_ENTRY_BYTES
     this.#report({ position, severity: 'error', remedy: 'remove', what })
   }
@@ -144,13 +155,13 @@ export class TimeIndexCheck {
   #wrongBefore(offset: number): void {
     const entries = this.#entries
     for (let entry; (entry = entries.nextBelow(offset)) >= 0;) {
-      entries.wrong(entry, `names offset ${this.#offsetOf(entry)}, which is in no batch`)
+      entries.wrong(entry, `has offset ${this.#offsetOf(entry)}, which is not in any batch`)
     }
   }
 
   #right(entry: number, timestamp: number): void {
     const rises = entry > this.#lastRight && timestamp > this.#lastTimestamp
-    if (!rises) return this.#entries.wrong(entry, 'does not rise above the one before')
+    if (!rises) return this.#entries.wrong(entry, 'is not greater than the previous entry')
     this.#lastRight = entry
     this.#lastTimestamp = timestamp
   }
@@ -192,17 +203,17 @@ class IndexBytes {
     while (count > 0 && this.#isEmpty(count - 1)) count--
     this.count = count
     if (surplus > 0) {
-      const what = `${surplus} bytes behind the last whole entry`
+      const what = `${surplus} extra bytes after the last complete entry`
       report({ position: whole * entryBytes, severity: 'warning', remedy: 'remove', what })
     }
     if (count < whole) {
-      const what = `${whole - count} empty entries at the end, as of an index made in advance`
+      const what = `${whole - count} empty entries at the end, which is normal for a preallocated index`
       report({ position: count * entryBytes, severity: 'note', remedy: 'none', what })
     }
     for (let entry = 0; entry < count; entry++) {
       if (!this.#isEmpty(entry)) continue
       this.#empty.add(entry)
-      this.wrong(entry, 'is zero, and others follow')
+      this.wrong(entry, 'is all zeros but is not at the end of the file')
     }
     this.#order = this.#ordered()
   }

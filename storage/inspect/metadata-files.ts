@@ -23,7 +23,7 @@ export function checkMetadataSnapshot(fs: FileSystem, path: string, report: Repo
         wrong(0, 'does not begin with a snapshot header')
       }
       if (position > 0 && batch.baseOffset !== expected) {
-        wrong(position, `offset ${batch.baseOffset} comes where ${expected} has to`)
+        wrong(position, `found offset ${batch.baseOffset}, expected ${expected}`)
       }
       const fault = headerFault(batch)
       if (fault !== undefined) wrong(position, fault)
@@ -47,7 +47,7 @@ export function checkQuorumState(bytes: Uint8Array, report: Report): void {
   }
   const { leaderEpoch, leaderId } = (state ?? {}) as { leaderEpoch?: unknown; leaderId?: unknown }
   if (Number.isSafeInteger(leaderEpoch) && Number.isSafeInteger(leaderId)) return
-  const what = 'is no JSON object with leaderId and leaderEpoch'
+  const what = 'expected a JSON object with leaderId and leaderEpoch'
   report({ position: 0, severity: 'error', remedy: 'restore', what })
 }
 
@@ -58,6 +58,6 @@ export function checkReach(snapshots: readonly string[], base: number, report: R
     0,
   )
   if (base <= newest) return
-  const what = `offsets ${newest} to ${base - 1} are in no snapshot and no segment`
+  const what = `offsets ${newest} to ${base - 1} are not in any snapshot or segment`
   report({ position: 0, severity: 'error', remedy: 'restore', what })
 }

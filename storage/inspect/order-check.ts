@@ -55,7 +55,10 @@ export class OrderCheck {
     const next = expected + lastOffsetDelta + 1
     this.#jump = baseOffset > expected ? { ...place, offset: baseOffset, next } : undefined
     if (isBefore) {
-      wrongAt(before, `offset ${before.offset} is not below ${baseOffset} behind it`)
+      wrongAt(
+        before,
+        `offset ${before.offset} is out of order: the next batch starts at ${baseOffset}`,
+      )
       this.gaps = Math.max(0, this.gaps - 1)
       this.#jump = undefined
     } else if (fault !== undefined) {
@@ -65,9 +68,12 @@ export class OrderCheck {
       return 'wrong'
     }
     if (!isBefore && !place.isBehindDamage && baseOffset > expected) {
-      this.#gap(place, `offsets ${expected} to ${baseOffset - 1} are in no batch`)
+      this.#gap(place, `offsets ${expected} to ${baseOffset - 1} are not in any batch`)
     } else if (recordCount - 1 !== lastOffsetDelta) {
-      this.#gap(place, `${recordCount} records have ${lastOffsetDelta + 1} offsets`)
+      this.#gap(
+        place,
+        `a batch spans ${lastOffsetDelta + 1} offsets but has ${recordCount} records`,
+      )
     }
     this.nextOffset = batch.nextOffset
     return isBefore ? 'the one before was wrong' : 'right'
@@ -77,18 +83,18 @@ export class OrderCheck {
     const { baseOffset, lastOffset } = batch
     if (baseOffset < base) return `offset ${baseOffset} is below the segment's base ${base}`
     if (lastOffset - base > MAX_RELATIVE_OFFSET)
-      return `offset ${lastOffset} is too far from ${base}`
+      return `offset ${lastOffset} is too far from the segment's base ${base}`
     if (nextBase !== undefined && lastOffset >= nextBase) {
       return `offset ${lastOffset} belongs to the next segment, which begins at ${nextBase}`
     }
     if (baseOffset >= this.nextOffset) return undefined
-    return `offset ${baseOffset} is not above ${this.nextOffset - 1} before it`
+    return `offset ${baseOffset} is out of order: the previous batch ends at ${this.nextOffset - 1}`
   }
 
   #epochs(batch: BatchView, place: BatchPlace): Judgement {
     const epoch = batch.partitionLeaderEpoch
     if (epoch < -1) {
-      wrongAt(place, `the leader epoch is ${epoch}`)
+      wrongAt(place, `invalid leader epoch ${epoch}`)
       return 'wrong'
     }
     // Batches written before Kafka had leader epochs.
@@ -102,10 +108,10 @@ export class OrderCheck {
     }
     this.#rise = undefined
     if (before === undefined || epoch < before.from) {
-      wrongAt(place, `leader epoch ${epoch} comes after ${last}`)
+      wrongAt(place, `leader epoch ${epoch} comes after the higher epoch ${last}`)
       return 'wrong'
     }
-    wrongAt(before, `leader epoch ${last} is followed by ${epoch}`)
+    wrongAt(before, `leader epoch ${last} is followed by the lower epoch ${epoch}`)
     this.#epoch = epoch
     return 'the one before was wrong'
   }

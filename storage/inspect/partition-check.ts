@@ -161,8 +161,8 @@ class PartitionCheck {
     const isEmpty = before >= this.order.nextOffset
     const file = this.path(names.segmentFileName(isEmpty ? before : base, names.LOG_SUFFIX))
     const what = isEmpty
-      ? `is empty: offsets ${before} to ${base - 1} are in no batch`
-      : `offsets ${this.order.nextOffset} to ${base - 1} before it are in no segment`
+      ? `the segment is empty: offsets ${before} to ${base - 1} are not in any batch`
+      : `offsets ${this.order.nextOffset} to ${base - 1} are missing before this segment`
     this.#holes.push({ file, what, isCompacted: isEmpty && this.#hasEmptyIndexes(before) })
   }
 
@@ -198,7 +198,7 @@ class PartitionCheck {
       const bytes = this.read(PARTITION_METADATA)
       if (bytes !== undefined) checkPartitionMetadata(bytes, this.reporter(PARTITION_METADATA))
     } else if (files.bases.length > 0) {
-      const what = 'is not there: Apache Kafka puts such a directory aside'
+      const what = 'the file is missing; Apache Kafka treats such a directory as a stray partition'
       const report = this.reporter(PARTITION_METADATA)
       report({ position: 0, severity: 'warning', remedy: 'start', what })
     }
@@ -311,8 +311,9 @@ class SegmentCheck {
     const to = walk.resume()
     const isTail = to === walk.size && this.#options.nextBase === undefined
     const isLive = this.#check.options.isLive === true
-    const legacy = kind === 'legacy' ? ': Apache Kafka of old wrote it, and Samsa refuses it' : ''
-    const behind = to === walk.size ? 'no sound batch follows' : `a sound batch is at byte ${to}`
+    const legacy = kind === 'legacy' ? ', which Samsa does not support' : ''
+    const behind =
+      to === walk.size ? 'no valid batch follows' : `the next valid batch is at byte ${to}`
     const isUsual = isTail && legacy === ''
     this.#options.report({
       position,
@@ -343,7 +344,7 @@ class SegmentCheck {
         names.segmentFileName(this.#options.base, suffix),
       )
       const isEmpty = index?.count === 0 && this.#count > 1 && logBytes > SUSPICIOUS_BYTES
-      if (isMissing) this.#lacksIndex(suffix, 'is not there')
+      if (isMissing) this.#lacksIndex(suffix, 'the file is missing')
       else if (isEmpty && suffix === names.OFFSET_INDEX_SUFFIX) {
         this.#lacksIndex(suffix, `has no entry for ${logBytes} bytes of log`)
       }
@@ -371,7 +372,7 @@ class SegmentCheck {
     const bytes = check.guarded(name, () => check.fs.stat(check.path(name))?.size ?? 0)
     if (bytes === undefined) return undefined
     if (bytes <= MOST_INDEX_BYTES) return check.read(name)
-    const what = `${bytes} bytes are more than any index has`
+    const what = `the file is too large for an index (${bytes} bytes)`
     check.reporter(name)({ position: 0, severity: 'error', remedy: 'remove', what })
     return undefined
   }
@@ -495,7 +496,7 @@ class ReplayCheck {
     const severity = this.#known === 'broken' ? 'note' : 'warning'
     const wrong = (what: string) => report({ position, severity, remedy: 'none', what })
     if (epoch < entry.epoch) {
-      wrong(`epoch ${epoch} of producer ${producerId} comes after ${entry.epoch}`)
+      wrong(`epoch ${epoch} of producer ${producerId} comes after the higher epoch ${entry.epoch}`)
       return
     }
     const last = entry.batches.at(-1)?.lastSequence
@@ -503,7 +504,7 @@ class ReplayCheck {
     const first = batch.baseSequence
     const distance = (first - last - 1) & 0x7fff_ffff
     if (distance < HALF_THE_SEQUENCES) return
-    wrong(`sequence ${first} of producer ${producerId} comes after ${last}`)
+    wrong(`sequence ${first} of producer ${producerId} is out of order after ${last}`)
   }
 
   #read(offset: number): ReturnType<typeof readSnapshot> {
@@ -515,7 +516,7 @@ class ReplayCheck {
     if (this.#read(offset) === undefined) return
     const isLive = this.#check.options.isLive === true
     const remedy = isLive ? 'none' : 'start'
-    const what = `is of offset ${offset}; ${why}`
+    const what = `the snapshot is for offset ${offset}, but ${why}`
     this.#reporter(offset)({ position: 0, severity: isLive ? 'note' : severity, remedy, what })
   }
 

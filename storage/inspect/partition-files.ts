@@ -52,10 +52,15 @@ export function checkNames(
     if (FIXED_NAMES.has(name) || METADATA_SNAPSHOT.test(name)) continue
     const offset = offsetOf(name)
     if (offset === undefined) {
-      const what = 'is no file of a partition; it is left alone'
+      const what = 'unknown file in a partition directory; it is ignored'
       report({ position: 0, severity: 'note', remedy: 'none', what })
     } else if (!known.has(offset) && names.INDEX_SUFFIXES.some((suffix) => name.endsWith(suffix))) {
-      report({ position: 0, severity: 'warning', remedy: 'start', what: 'has no segment' })
+      report({
+        position: 0,
+        severity: 'warning',
+        remedy: 'start',
+        what: 'the index has no matching .log file',
+      })
     }
   }
 }
@@ -68,14 +73,14 @@ interface Leftover {
 }
 
 const LEFTOVERS: readonly Leftover[] = [
-  { pattern: /\.deleted$/, what: 'waits for its removal', isUsual: true },
-  { pattern: /\.cleaned$/, what: 'is left of a compaction that did not end', isUsual: false },
+  { pattern: /\.deleted$/, what: 'the file is scheduled for deletion', isUsual: true },
+  { pattern: /\.cleaned$/, what: 'left over from an unfinished compaction', isUsual: false },
   {
     pattern: /\.swap$/,
-    what: 'is of a compaction that ended; the segments that it replaces are still there',
+    what: 'a compacted file that has not yet replaced its original segments',
     isUsual: false,
   },
-  { pattern: /\.(tmp|part)$/, what: 'is left of a write that did not end', isUsual: false },
+  { pattern: /\.(tmp|part)$/, what: 'left over from an unfinished write', isUsual: false },
 ]
 
 function offsetOf(name: string): number | undefined {

@@ -19,11 +19,16 @@ export function readSnapshot(bytes: Uint8Array, report: Report): ProducerEntry[]
     report({ position, severity: 'warning', remedy: 'remove', what })
   }
   if (bytes.length < SNAPSHOT_HEADER_BYTES)
-    wrong(0, `${bytes.length} bytes are no producer snapshot`)
+    wrong(0, `the file is too short for a producer snapshot (${bytes.length} bytes)`)
   else if (int16At(bytes, 0) !== 1) wrong(0, `the version is ${int16At(bytes, 0)}, not 1`)
   else if (crc32c(bytes, 6, bytes.length) !== uint32At(bytes, 2)) {
     wrong(2, 'the checksum does not match')
-  } else wrong(6, `${int32At(bytes, 6)} producers do not fill ${bytes.length} bytes`)
+  } else
+    wrong(
+      6,
+      `the producer count ${int32At(bytes, 6)} does not match the file size of ${bytes.length} ` +
+        'bytes',
+    )
   return undefined
 }
 
@@ -50,7 +55,7 @@ export function compareSnapshot(
     if (listed.has(entry.producerId)) wrong('is listed twice')
     listed.add(entry.producerId)
     const known = producers.get(entry.producerId)
-    if (known === undefined) wrong('has written nothing before')
+    if (known === undefined) wrong('has no batch before this snapshot')
     else {
       const latest = restated.get(entry.producerId)?.currentTxnFirstOffset
       const difference = differenceOf(entry, known, latest)
@@ -88,7 +93,10 @@ function differenceOf(
   const latest = latestTxnFirstOffset ?? knownBatch?.lastOffset ?? -1
   const isOpen = first !== undefined && first >= firstKnown && first <= latest
   if (!isOpen && (first !== undefined || latestTxnFirstOffset !== undefined)) {
-    return `has open transaction ${shown(first)}, not ${shown(known.currentTxnFirstOffset)}`
+    return (
+      `has open transaction start offset ${shown(first)}, not ` +
+      `${shown(known.currentTxnFirstOffset)}`
+    )
   }
   // A producer that expired and then started over has coordinator epoch -1.
   const { coordinatorEpoch } = entry

@@ -42,19 +42,22 @@ export function readCheckpoint(
   }
   if (count === undefined || !/^\d{1,15}$/.test(count.text)) {
     const position = count?.position ?? bytes.length
-    return garbled(position, `the number of entries is ${quoted(count?.text ?? '')}`)
+    return garbled(position, `invalid entry count ${quoted(count?.text ?? '')}`)
   }
   const entries: CheckpointLine[] = []
   for (const { text, position } of rest) {
     const found = text.trim().split(/\s+/)
     const numbers = found.slice(words - 2)
     if (found.length !== words || !numbers.every((word) => /^\d{1,16}$/.test(word))) {
-      return garbled(position, `${quoted(text)} is no entry`)
+      return garbled(position, `invalid entry ${quoted(text)}`)
     }
     entries.push({ words: found, position })
   }
   if (entries.length !== Number(count.text)) {
-    return garbled(count.position, `${count.text} entries are announced, ${entries.length} follow`)
+    return garbled(
+      count.position,
+      `the header declares ${count.text} entries, but the file has ${entries.length}`,
+    )
   }
   return entries
 }
@@ -67,9 +70,9 @@ export function checkPartitionMetadata(bytes: Uint8Array, report: Report): void 
   if (version?.text !== 'version: 0') {
     wrong(0, `begins with ${quoted(version?.text ?? '')}, not 'version: 0'`)
   } else if (parseUuid(/^topic_id: (\S+)\s*$/.exec(id?.text ?? '')?.[1] ?? '') === undefined) {
-    wrong(id?.position ?? bytes.length, `${quoted(id?.text ?? '')} names no topic id`)
+    wrong(id?.position ?? bytes.length, `expected a topic id, found ${quoted(id?.text ?? '')}`)
   } else if (rest.length > 0) {
-    wrong(rest[0]!.position, `${quoted(rest[0]!.text)} behind the topic id`)
+    wrong(rest[0]!.position, `unexpected ${quoted(rest[0]!.text)} after the topic id`)
   }
 }
 

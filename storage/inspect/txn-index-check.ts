@@ -43,16 +43,16 @@ export class TxnIndexCheck {
     const surplus = bytes.length % TXN_INDEX_ENTRY_BYTES
     if (surplus > 0) {
       const position = bytes.length - surplus
-      const what = `${surplus} bytes behind the last whole entry`
+      const what = `${surplus} extra bytes after the last complete entry`
       report({ position, severity: 'warning', remedy: 'rescan', what })
     }
     let last = -1
     for (let entry = 0; entry < this.#count; entry++) {
       const version = int16At(bytes, entry * TXN_INDEX_ENTRY_BYTES)
       const marker = this.#field(entry, 2)
-      if (version !== 0) this.#wrong(entry, `is of version ${version}`)
-      if (this.#byMarker.has(marker)) this.#wrong(entry, `names offset ${marker} once more`)
-      else if (marker < last) this.#wrong(entry, 'stands behind one of a later marker')
+      if (version !== 0) this.#wrong(entry, `has unknown version ${version}`)
+      if (this.#byMarker.has(marker)) this.#wrong(entry, `repeats marker offset ${marker}`)
+      else if (marker < last) this.#wrong(entry, 'is out of order')
       last = Math.max(last, marker)
       this.#byMarker.set(marker, entry)
     }
@@ -73,7 +73,7 @@ export class TxnIndexCheck {
     }
     if (this.#field(entry, 0) !== producerId) {
       const named = this.#field(entry, 0)
-      this.#wrong(entry, `names producer ${named}, the marker is of producer ${producerId}`)
+      this.#wrong(entry, `has producer ${named}, but the marker belongs to producer ${producerId}`)
     }
     const first = this.#field(entry, 1)
     const firstKnown = completed?.firstOffset
@@ -81,13 +81,13 @@ export class TxnIndexCheck {
     const isEarly = isExact && (firstKnown === undefined || first < firstKnown)
     if (first > offset || isLate || isEarly) {
       const txn = firstKnown === undefined ? 'has no records' : `begins at ${firstKnown}`
-      this.#wrong(entry, `begins at offset ${first}, the transaction ${txn}`)
+      this.#wrong(entry, `begins at offset ${first}, but the transaction ${txn}`)
     }
     const stable = this.#field(entry, 3)
     const isBehind = stable > offset + 1 || stable < 0
     const isOther = stable < lastStableOffset.from || stable > lastStableOffset.to
     if (isBehind || (isExact && isOther)) {
-      this.#wrong(entry, `says the last stable offset ${stable}, it was ${lastStableOffset.from}`)
+      this.#wrong(entry, `has last stable offset ${stable}, expected ${lastStableOffset.from}`)
     }
   }
 
@@ -95,7 +95,7 @@ export class TxnIndexCheck {
   end(isWhole: boolean): void {
     if (!isWhole) return
     for (const [offset, entry] of this.#byMarker) {
-      this.#wrong(entry, `names offset ${offset}, where no abort marker is`)
+      this.#wrong(entry, `points to offset ${offset}, which is not an abort marker`)
     }
   }
 

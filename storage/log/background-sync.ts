@@ -105,7 +105,7 @@ export class SyncSlots {
   }
 
   giveBack(): void {
-    assert(this.#taken > 0, 'a slot is given back once')
+    assert(this.#taken > 0, 'a slot is released only once')
     const next = this.#next()
     if (next === undefined) this.#taken--
     else next.begin()

@@ -231,8 +231,11 @@ export class Log {
   #appendNext(batch: BatchView, bytes: number, leaderEpoch: number, memory?: KeptMemory): void {
     this.#assertOpen('append')
     assert(bytes > 0 && batch.magic === MAGIC_V2, 'appended bytes are whole batches of magic 2')
-    assert(batch.baseOffset >= this.#offsets.logEndOffset, 'appended offsets rise')
-    assert(batch.partitionLeaderEpoch <= leaderEpoch, 'no batch is of a later leader epoch')
+    assert(batch.baseOffset >= this.#offsets.logEndOffset, 'appended offsets increase')
+    assert(
+      batch.partitionLeaderEpoch <= leaderEpoch,
+      'no appended batch has a later leader epoch than the partition',
+    )
     const wasDirty = this.dirty
     try {
       this.#appendBatch(batch, bytes, memory)
@@ -482,7 +485,10 @@ export class Log {
   /** Raises logStartOffset, at most to writtenEndOffset. The segments below it stay until
    * `dropBelowStart`, so that the caller can first write the new start to its checkpoint. */
   moveStartTo(offset: number): void {
-    assert(offset <= this.#offsets.writtenEndOffset, 'records that are not written are not deleted')
+    assert(
+      offset <= this.#offsets.writtenEndOffset,
+      'the log start offset never passes the written records',
+    )
     if (offset <= this.#offsets.logStartOffset) return
     this.#offsets.logStartOffset = offset
     this.#isChanged = true

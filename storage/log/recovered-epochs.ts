@@ -30,7 +30,7 @@ export class RecoveredEpochs {
     const bytes = isThere ? readFile(this.#context.fs, this.#path()) : undefined
     const parsed = bytes === undefined ? undefined : LeaderEpochs.parse(bytes.toString())
     if (parsed !== undefined) this.epochs = parsed
-    else this.#refuted = bytes === undefined ? 'there is no file' : 'it is garbled'
+    else this.#refuted = bytes === undefined ? 'the file is missing' : 'the file is corrupt'
   }
 
   /**
@@ -46,18 +46,18 @@ export class RecoveredEpochs {
     if (epoch < 0 || this.#refuted !== undefined) return
     const latest = this.epochs.latest()
     if (latest === undefined || epoch > latest.epoch) {
-      if (isFirst && !isContinued) this.#refuted = 'it is older than the log'
+      if (isFirst && !isContinued) this.#refuted = 'the file is older than the log'
       else this.epochs.assign(epoch, baseOffset)
     } else {
       const known = this.epochs.epochFor(Math.max(baseOffset, this.#logStartOffset))
-      if (known !== epoch) this.#refuted = 'it is of other batches'
+      if (known !== epoch) this.#refuted = 'the file does not match the batches'
     }
   }
 
   /** Returns the correct epochs. Call it once the end of the log is known. */
   settle(segments: SegmentList, end: number): LeaderEpochs {
     if (this.#refuted === undefined && this.#beginsLate(segments)) {
-      this.#refuted = 'it begins behind the log'
+      this.#refuted = 'the first epoch in the file starts after the start of the log'
     }
     if (this.#refuted !== undefined) this.#rebuild(segments, this.#refuted)
     this.epochs.truncateFromEnd(end)

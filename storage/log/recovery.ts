@@ -207,7 +207,11 @@ class Loader {
       end = this.#soundTail(active)
     } catch (error) {
       if (!(error instanceof LogDamage)) throw error
-      this.#report({ file: error.file, what: 'clean marker disproved', position: error.position })
+      this.#report({
+        file: error.file,
+        what: 'corruption after a clean shutdown',
+        position: error.position,
+      })
     }
     return end ?? this.recovery.recoverFrom(this.segments, this.segments.length - 1)
   }
@@ -232,7 +236,11 @@ class Loader {
       return true
     })
     if (reached < active.writtenSize || !sound) {
-      this.#report({ file: active.path, what: 'clean marker disproved', position: reached })
+      this.#report({
+        file: active.path,
+        what: 'corruption after a clean shutdown',
+        position: reached,
+      })
       return undefined
     }
     active.readMaxTimestamp()
@@ -252,7 +260,7 @@ class Loader {
       const path = segment.pathOf(names.TXN_INDEX_SUFFIX)
       const bytes = readFile(fs, path)
       if (bytes !== undefined && TxnIndex.decode(segment.baseOffset, bytes) === undefined) {
-        this.#report({ file: path, what: 'index rebuilt', cause: 'it is damaged' })
+        this.#report({ file: path, what: 'index rebuilt', cause: 'the file is corrupt' })
         return i
       }
     }
@@ -269,9 +277,9 @@ class Loader {
     // Records below logStartOffset were deleted.
     if (Math.max(end, logStartOffset) >= recoveryPoint) return
     const { path, writtenSize } = this.segments.active()
-    const cause = `the log ends at offset ${end} and was synced up to ${recoveryPoint}`
+    const cause = `the log was synced up to offset ${recoveryPoint} but ends at offset ${end}`
     if (cleanShutdown && !repair) throw new LogDamage(path, writtenSize, cause)
-    const what = 'end before the recovery point'
+    const what = 'log ends before the recovery point'
     this.#report({ file: path, what, position: writtenSize, cause })
   }
 
@@ -303,7 +311,7 @@ class Loader {
       const isActive = segment === this.segments.active()
       if (!missing || (isActive && segment.writtenSize === 0)) continue
       // The check of the last batches has already rebuilt the active segment's indexes.
-      if (!isActive) segment.rebuildIndexes('a file is missing')
+      if (!isActive) segment.rebuildIndexes('an index file is missing')
       this.unindexed.push(segment)
     }
   }

@@ -91,7 +91,7 @@ export class SegmentRecovery {
     segment.distrust()
     const window = this.#context.tail.scratch(Math.min(CHECK_WINDOW_BYTES, Math.max(1, bytes)))
     let end = start
-    let why = 'there is no record batch'
+    let why = 'no valid record batch found'
     segment.beginReplay()
     const reached = segment.scanWhole(0, window, (batch) => {
       const wrong = whatIsWrong(batch, segment.baseOffset, end)
@@ -123,7 +123,7 @@ export class SegmentRecovery {
     // Remove later segments first, so that an interrupted recovery finds the corruption again.
     if (verdict !== 'padding') this.#dropAfter(segments, index)
     const lostBytes = segment.writtenSize - position
-    const what = verdict === 'padding' ? 'zeros cut off' : 'tail truncated'
+    const what = verdict === 'padding' ? 'trailing zeros truncated' : 'tail truncated'
     this.#report({ file: segment.path, what, position, lostBytes, cause: why })
     segment.truncateTo(position, end)
   }
@@ -137,7 +137,9 @@ export class SegmentRecovery {
     const range = { from, to: segment.writtenSize }
     const { handle } = segment.file()
     if (isLegacyMessage(handle, range)) {
-      const cause = `${segment.path} holds messages of a format before Kafka 0.11 at byte ${from}`
+      const cause =
+        `${segment.path} contains messages in an unsupported format (from before Kafka 0.11) ` +
+        `at byte ${from}`
       throw new LogFailure(this.#context.directory, 'open', cause)
     }
     let next = index + 1
@@ -166,7 +168,7 @@ export class SegmentRecovery {
 function whatIsWrong(batch: BatchView, segmentBase: number, end: number): string | undefined {
   if (batch.baseOffset < end) return `the batch has offset ${batch.baseOffset} instead of ${end}`
   if (batch.lastOffset - segmentBase > MAX_RELATIVE_OFFSET) {
-    return `the batch has offset ${batch.baseOffset}, too far from its segment's`
+    return `the batch has offset ${batch.baseOffset}, which is too far from the segment's base offset`
   }
   return checkBatch(batch.buffer, batch.start, batch.end) && 'the checksum of the batch is wrong'
 }

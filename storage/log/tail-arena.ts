@@ -99,7 +99,7 @@ export class TailArena implements BlockOwner {
       ({ segmentBaseOffset: base }) => base >= firstBaseOffset && base <= lastBaseOffset,
     )
     for (const block of gone) {
-      assert(block.written === block.used, 'a block with bytes that are in no file stays')
+      assert(block.written === block.used, 'a block with unwritten bytes is never dropped')
       this.#tail.evict(block)
       this.blockEvicted(block)
     }

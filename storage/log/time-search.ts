@@ -125,7 +125,7 @@ function startFor(log: Log, segment: Segment, target: number): number {
   const entry = time.lookup(target)
   if (entry < 0) return segment.baseOffset
   if (segment.isTimeEntryTrue(time, entry)) return time.offsetAt(entry)
-  segment.rebuildIndexes('an entry of the time index is of no batch')
+  segment.rebuildIndexes('a time index entry does not match any batch')
   log.segments().times().forget()
   const made = segment.indexes().time
   const right = made.lookup(target)

@@ -250,5 +250,7 @@ export class LogFile implements FileOwner {
 
 function asError(thrown: unknown): Error | null {
   if (thrown === undefined) return null
-  return isError(thrown) ? thrown : new Error('it was not opened', { cause: thrown })
+  return isError(thrown)
+    ? thrown
+    : new Error('Failed to open or close the segment file', { cause: thrown })
 }

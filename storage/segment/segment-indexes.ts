@@ -103,12 +103,12 @@ export function loadIndexes(
 ): SegmentIndexes | string {
   const logBytes = segment.writtenSize
   const offsetBytes = readFile(fs, segment.pathOf(OFFSET_INDEX_SUFFIX))
-  if (offsetBytes === undefined) return 'there is no offset index'
+  if (offsetBytes === undefined) return 'the offset index is missing'
   const offset = OffsetIndex.decode(segment.baseOffset, offsetBytes, logBytes)
   if (offset === undefined) return 'the offset index is damaged'
   if (offset.count === 0 && logBytes > SUSPICIOUS_BYTES) return EMPTY_INDEX
   const timeBytes = readFile(fs, segment.pathOf(TIME_INDEX_SUFFIX))
-  if (timeBytes === undefined) return 'there is no time index'
+  if (timeBytes === undefined) return 'the time index is missing'
   const time = TimeIndex.decode(segment.baseOffset, timeBytes)
   if (time === undefined) return 'the time index is damaged'
   if (time.count === 0 && offset.count > 0) return EMPTY_TIME_INDEX

@@ -40,7 +40,7 @@ export class SegmentList {
 
   push(segment: Segment): void {
     const sealed = this.active()
-    assert(segment.baseOffset > sealed.baseOffset, 'base offsets of segments rise')
+    assert(segment.baseOffset > sealed.baseOffset, 'the base offsets of segments increase')
     if (this.#sealedBytes !== undefined) this.#sealedBytes += sealed.size
     this.#segments.push(segment)
   }
@@ -65,7 +65,7 @@ export class SegmentList {
 
   /** Removes and returns the first `count` segments. */
   removeFirst(count: number): Segment[] {
-    assert(count < this.#segments.length, 'the active segment stays')
+    assert(count < this.#segments.length, 'the active segment is never removed from the front')
     this.#forget()
     return this.#segments.splice(0, count)
   }
@@ -87,8 +87,11 @@ export class SegmentList {
   replace(old: readonly Segment[], by: readonly Segment[]): void {
     const at = this.#segments.indexOf(old[0]!)
     const isThere = at >= 0 && old.every((one, i) => this.#segments[at + i] === one)
-    assert(isThere && at + old.length < this.#segments.length, 'sealed segments are replaced')
-    assert(by[0]!.baseOffset === old[0]!.baseOffset, 'segments stay where they were')
+    assert(
+      isThere && at + old.length < this.#segments.length,
+      'only adjacent sealed segments are replaced',
+    )
+    assert(by[0]!.baseOffset === old[0]!.baseOffset, 'a replacement keeps the base offset')
     this.#forget()
     replaceRange(this.#segments, at, old.length, by)
   }

@@ -126,7 +126,7 @@ export class SegmentSwap {
   }
 
   #advance(): Rest | 'done' {
-    assert(this.#state === 'going', 'a swap that is over does not go on')
+    assert(this.#state === 'going', 'a finished swap takes no more steps')
     const error = this.#syncError
     this.#syncError = null
     try {
@@ -199,7 +199,7 @@ export class SegmentSwap {
         yield 'sync'
       }
     } catch {
-      throw new HalfSwapped(`a swap could not be undone after ${String(cause)}`)
+      throw new HalfSwapped(`Failed to roll back a segment swap after this error: ${String(cause)}`)
     }
   }
 

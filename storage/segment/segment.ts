@@ -258,7 +258,7 @@ export class Segment implements IndexOwner {
       })
       if (trusted && isInOrder && !damaged) return position
       if (trusted || isRebuilt) throw this.damageAt(position)
-      this.rebuildIndexes('an entry points at no batch')
+      this.rebuildIndexes('an offset index entry does not match any batch')
     }
   }
 
@@ -303,7 +303,7 @@ export class Segment implements IndexOwner {
   }
 
   damageAt(position: number): LogDamage {
-    return new LogDamage(this.path, position, 'there is no sound record batch')
+    return new LogDamage(this.path, position, 'no valid record batch found')
   }
 
   // Timestamps
@@ -400,7 +400,7 @@ export class Segment implements IndexOwner {
     } else {
       this.#setIndexes(loaded)
       if (!this.#isTimeIndexTrue(loaded.time)) {
-        this.rebuildIndexes('the time index is of other batches')
+        this.rebuildIndexes('the time index does not match the batches')
       }
     }
     const indexes = this.#indexes
@@ -443,7 +443,9 @@ export class Segment implements IndexOwner {
     txn.changed = true
     this.#setIndexes(new SegmentIndexes(this, { offset, time, txn }))
     this.indexesDiffer = true
-    const cause = this.hasTxnIndex ? 'it is of other transactions' : 'a file is missing'
+    const cause = this.hasTxnIndex
+      ? 'the file does not match the aborted transactions in the log'
+      : 'the file is missing'
     this.#reportRebuilt(names.TXN_INDEX_SUFFIX, cause)
   }
 
@@ -473,7 +475,7 @@ export class Segment implements IndexOwner {
     if (txn === undefined) {
       // Opening the log rebuilds a corrupt transaction index, so this one was damaged since then.
       const path = this.pathOf(names.TXN_INDEX_SUFFIX)
-      throw new LogDamage(path, 0, 'there is no transaction index')
+      throw new LogDamage(path, 0, 'the transaction index is missing or corrupt')
     }
     this.#restart(txn)
     this.indexesDiffer = true

@@ -21,7 +21,7 @@ test.each([
   [{ match: 'client_id' }, 'value', 'Illegal client matching pattern: client_id'],
   [{ match: 'client_id=a=b' }, 'value', 'Illegal client matching pattern: client_id=a=b'],
   [{ match: 'client_id=(' }, 'value', 'Illegal client matching pattern: client_id=('],
-  [{ match: 'client_id=(?x)a' }, 'value', 'client_id=(?x)a (the flag x is not known here)'],
+  [{ match: 'client_id=(?x)a' }, 'value', 'client_id=(?x)a (the flag x is not supported)'],
   [{ match: 'colour=red' }, 'value', 'Illegal client matching pattern: colour=red'],
 ])('%j may not be set', (values, kind, words) => {
   expect(faultOf(values)).toMatchObject({ kind, sentence: expect.stringContaining(words) })

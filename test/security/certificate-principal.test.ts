@@ -63,7 +63,7 @@ test.each([
 
 test.each([
   ['RULE:^CN=(.*$/$1/', 'a group is not closed'],
-  ['RULE:^CN=(\\p{InGreek}+)$/$1/', '\\p{InGreek} is not known here'],
+  ['RULE:^CN=(\\p{InGreek}+)$/$1/', '\\p{InGreek} is not supported'],
   ['RULE:^CN=.*$/$1/', '$1 in its replacement names no group'],
   ['RULE:^CN=(.*)$/$&/', '$ in its replacement names no group'],
 ])('%s ends the start with a sentence that names it', (rule, why) => {

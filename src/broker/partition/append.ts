@@ -231,7 +231,7 @@ export function checkForm({
   const magic = (bytes[MAGIC_AT]! << 24) >> 24
   if (length < SMALLEST_MESSAGE_BYTES) return refuse(errors.CORRUPT_MESSAGE)
   if (magic < 0 || magic > 2) {
-    const errorMessage = `There is no record format with magic ${magic}.`
+    const errorMessage = `Unknown record format: magic ${magic} is not supported.`
     return { ...refuse(errors.CORRUPT_MESSAGE), errorMessage }
   }
   if (length + LOG_OVERHEAD > bytes.length) return refuse(errors.INVALID_RECORD)
@@ -430,8 +430,8 @@ function accepted(log: Log, baseOffset: number, lastOffset: number, time: number
 }
 
 const FAULT_TEXTS = {
-  key: 'The topic is compacted, so a record needs a key.',
-  time: 'The timestamp of the record is outside the bounds of the topic.',
+  key: 'The record has no key, but the topic is compacted and requires one.',
+  time: "The record's timestamp is outside the range that the topic allows.",
   'time type': 'A producer may not set the timestamp type to LogAppendTime.',
 } as const
 
@@ -442,7 +442,7 @@ function refuseRecords(faults: readonly RecordFaultAt[], logStartOffset: number)
     errorCode: time ? errors.INVALID_TIMESTAMP : errors.INVALID_RECORD,
     errorMessage: time
       ? 'One or more records have an invalid timestamp.'
-      : `${faults.length} of the records cannot be accepted.`,
+      : `The batch was rejected because ${faults.length} of its records failed validation.`,
     recordErrors: faults.map(({ index, kind }) => ({
       batchIndex: index,
       batchIndexErrorMessage: FAULT_TEXTS[kind],

@@ -254,7 +254,7 @@ export class OffsetCheckpoints {
       if (removedIn < round) this.#stale.delete(topic)
     }
     if (!this.#isOpening) this.#forgetRead()
-    if (this.#isLate) this.#options.note('info', 'the offset checkpoints are written')
+    if (this.#isLate) this.#options.note('info', 'writing the offset checkpoints succeeded again')
     this.#isLate = false
   }
 
@@ -262,7 +262,7 @@ export class OffsetCheckpoints {
   #failed(error: unknown): void {
     if (this.#options.failed(error)) return
     if (!this.#isLate) {
-      const why = `the offset checkpoints were not written, which is tried again: ${String(error)}`
+      const why = `failed to write the offset checkpoints, will retry: ${String(error)}`
       this.#options.note('error', why)
     }
     this.#isLate = true

@@ -8,7 +8,7 @@ import { LOG_SUFFIX } from '../../../storage/segment/segment-file.ts'
 /** Describes a repair in one line. */
 export function reportLine({ file, what, position, lostBytes, cause }: LogReport): string {
   const where = position === undefined ? file : `${file} at byte ${position}`
-  const lost = lostBytes === undefined ? '' : `, ${lostBytes} bytes cut off`
+  const lost = lostBytes === undefined ? '' : `, ${lostBytes} bytes truncated`
   const reason = isError(cause) ? cause.message : cause
   const why = typeof reason === 'string' ? ` (${reason})` : ''
   return `${what}: ${where}${lost}${why}`
@@ -19,10 +19,10 @@ export function whatToDo(failure: unknown, fs: FileSystem): string {
   if (!(failure instanceof LogFailure) || failure.damage === undefined) return ''
   const { damage, directory } = failure
   const bytes = bytesBehind(damage, directory, fs)
-  const loss = bytes === 0 ? 'no more than is gone' : `the ${bytes} bytes from there on are lost`
+  const loss = bytes === 0 ? 'no further data will be lost' : `${bytes} bytes will be lost`
   return (
-    '; nothing was changed. Put the files back from a copy, or stop the broker and run ' +
-    `'samsa log repair ${directory}' to go on without: ${loss}`
+    '; no files were changed. Restore the files from a backup, or stop the broker and run ' +
+    `'samsa log repair ${directory}' to truncate the log at the damage (${loss})`
   )
 }
 

@@ -121,7 +121,10 @@ export class PartitionDirectories {
     }
     const owner = readPartitionMetadata(fs, path)
     if (owner !== topicId && there !== name && !this.#isDeleted(owner)) {
-      throw new Error(`${there} is the same directory: this file system ignores case`)
+      throw new Error(
+        `The name conflicts with the directory ${there}, because this file system is ` +
+          'case-insensitive',
+      )
     }
     seen.set(key, name)
     if (owner === topicId) return 'found'
@@ -142,7 +145,7 @@ export class PartitionDirectories {
       return 'missing'
     }
     const whose = owner === undefined || owner === null ? 'an unknown topic' : `topic id ${owner}`
-    this.#putAside(path, `it holds records of ${whose}, ${topic} is ${topicId}`)
+    this.#putAside(path, `it holds records of ${whose}, but the id of ${topic} is ${topicId}`)
     return 'missing'
   }
 
@@ -228,7 +231,8 @@ export class PartitionDirectories {
     const there = this.#names().get(this.#keyOf(name))
     if (there !== undefined && this.#leaving.has(there)) this.#freeName(there)
     const path = this.pathOf(topic, index)
-    if (fs.stat(path) !== undefined) this.#putAside(path, `${name} is moved here`)
+    if (fs.stat(path) !== undefined)
+      this.#putAside(path, `${name} is being moved to this log directory`)
     this.markWhole(future)
     fs.rename(future, path)
     this.#names().set(this.#keyOf(name), name)
@@ -284,8 +288,8 @@ export class PartitionDirectories {
       return
     }
     const why = isOfTopic
-      ? 'the partition is in another log directory by now'
-      : 'it belongs to no topic of this cluster'
+      ? 'the partition is now in another log directory'
+      : 'it does not belong to any topic of this cluster'
     try {
       this.#putAside(path, why)
       this.#names().delete(this.#keyOf(name))
@@ -314,7 +318,7 @@ export class PartitionDirectories {
   }
 
   #tellNamedAgain(path: string, topicId: Uuid): void {
-    const line = `${path} has lost its partition.metadata, which was written again: ${topicId}`
+    const line = `restored the missing or corrupt partition.metadata in ${path} with topic id ${topicId}`
     this.#options.note('warn', line)
   }
 

@@ -85,7 +85,8 @@ export class DirectoryMoves {
     const running = this.#moves.get(partition)
     if (running?.target === target) return
     // The source may already be removed, which makes the copy the only replica here.
-    if (running?.blocked !== undefined) throw new Error('its previous move is being completed')
+    if (running?.blocked !== undefined)
+      throw new Error('The previous move of this partition is still being completed')
     if (running !== undefined) this.#giveUp(running)
     const from = this.#options.directories.of(partition)!
     if (from === target) return
@@ -111,7 +112,10 @@ export class DirectoryMoves {
           if (isOurs === path) this.begin(partition!, target)
           target.names.removeFuture(path)
         } catch (error) {
-          note('warn', `the move of ${topic}-${index} to ${target.path} ends: ${String(error)}`)
+          note(
+            'warn',
+            `failed to resume the move of ${topic}-${index} to ${target.path}: ${String(error)}`,
+          )
           directories.failed(target, error)
         }
         yield
@@ -217,7 +221,11 @@ export class DirectoryMoves {
       return future.isWhole(source) ? this.#caughtUp(move) : bytes > 0
     } catch (error) {
       const why = String(error)
-      note('error', `${partition.name} is not moved to ${target.path}, and stays: ${why}`)
+      note(
+        'error',
+        `failed to move ${partition.name} to ${target.path}, it stays in its current log ` +
+          `directory: ${why}`,
+      )
       const isOfSource = error instanceof LogFailure && error.directory === source.directory
       directories.failed(isOfSource ? directories.of(partition)! : target, error)
       this.#options.settleSoon(partition)
@@ -257,7 +265,7 @@ export class DirectoryMoves {
     // If the source was compacted during the move, the copy must be compacted again.
     if (future.log.sizeInBytes() !== source.sizeInBytes()) ends.cleanedOffset = 0
     if (!target.checkpoints.expect(topic, index, ends)) {
-      throw new Error('its offset checkpoints cannot be written')
+      throw new Error('Cannot write the offset checkpoints of the target log directory')
     }
     target.names.markWhole(future.log.directory)
     source.abandon()
@@ -272,7 +280,7 @@ export class DirectoryMoves {
     const from = directories.of(partition)!
     let blamed = from
     try {
-      if (!target.isOnline) throw new Error('that log directory is offline')
+      if (!target.isOnline) throw new Error('The target log directory is offline')
       // Remove the source first. A startup that finds only the copy uses it, but one that found
       // both under the same name could not tell them apart.
       if (blocked?.isSourceRemoved !== true) from.names.removeNow(topic, index)
@@ -295,7 +303,7 @@ export class DirectoryMoves {
         return this.#retryLater(move, blamed === target, error)
       }
       this.#moves.delete(partition)
-      note('error', `${partition.name} was not opened in ${target.path}: ${String(error)}`)
+      note('error', `failed to open ${partition.name} in ${target.path}: ${String(error)}`)
       directories.failed(blamed, error)
       partition.fence()
       fencing.unpause(partition)

@@ -56,9 +56,11 @@ export class Fencing {
     if (this.#directories.failed(directory, failure)) return this.#options.fenced(partition)
     if (partition.isReplicated) this.#replicated.add(partition)
     const isStarved = shortageOf(failure) !== undefined
-    const why = String(failure ?? 'its log broke an invariant')
-    const opening = partition.isReplicated ? 'the next start' : 'it is reopened or the next start'
-    const until = isStarved ? 'there is room' : opening
+    const why = String(failure ?? 'an invariant of its log was violated')
+    const opening = partition.isReplicated
+      ? 'the broker restarts'
+      : 'it is reopened or the broker restarts'
+    const until = isStarved ? 'disk space or file descriptors are available' : opening
     const what = `${partition.name} is fenced until ${until}: ${why}`
     this.#options.note('error', `${what}${whatToDo(failure, this.#options.fs)}`)
     this.#options.fenced(partition)
@@ -88,7 +90,10 @@ export class Fencing {
     if (partition.isReplicated && shortageOf(log.failure) === undefined) {
       // The log may have lost records that it acknowledged to other brokers. A restart leaves the
       // ISR first.
-      throw new Error(`${partition.name} has other replicas: restart this broker instead`)
+      throw new Error(
+        `Cannot reopen ${partition.name} because it has other replicas. Restart this broker ` +
+          'instead.',
+      )
     }
     log.abandon()
     const { recoveryPoint, logStartOffset } = log

@@ -98,7 +98,8 @@ export class LogCleaner {
     if (this.#next !== undefined) this.#options.deadlines.cancel(this.#next)
     this.#job?.cleaning.abandon()
     this.#job = undefined
-    for (const { answer } of this.#orders.splice(0)) answer(new Error('The broker stops.'))
+    for (const { answer } of this.#orders.splice(0))
+      answer(new Error('Compaction was cancelled because the broker is stopping.'))
   }
 
   /**
@@ -287,7 +288,7 @@ export class LogCleaner {
       return
     }
     const at = this.#orders.indexOf(order)
-    assert(at >= 0, 'an order is there until it is answered')
+    assert(at >= 0, 'a compaction request stays queued until it is completed')
     this.#orders.splice(at, 1)
     order.answer(isError(fault) ? fault : new Error(String(fault)))
     this.#lookForOrders()
@@ -307,8 +308,10 @@ export class LogCleaner {
     const delayMs = Math.min(MOST_RETRY_MS, least * 2 ** (attempts - 1))
     this.#failures.set(partition, { attempts, retryAt: clock.monotonic() + delayMs })
     const reason = isError(fault) ? fault.message : String(fault)
-    const again = `it serves on, and is tried again in ${Math.round(delayMs / 1000)} s`
-    note('warn', `${partition.name} was not compacted: ${reason}; ${again}`)
+    const again =
+      'the partition stays available and compaction will be retried in ' +
+      `${Math.round(delayMs / 1000)} s`
+    note('warn', `failed to compact ${partition.name}: ${reason}; ${again}`)
   }
 }
 
@@ -324,10 +327,10 @@ function ioBytes({ bytesRead, bytesWritten }: CleaningCounts): number {
 
 function doneLine({ partition, part, cleaning }: Job): string {
   const { bytesRead, bytesWritten, recordsRead, recordsKept, keylessRecords } = cleaning.counts
-  const keyless = keylessRecords === 0 ? '' : `, ${keylessRecords} of them without a key`
+  const keyless = keylessRecords === 0 ? '' : ` (${keylessRecords} had no key)`
   return (
     `${partition.name} is compacted up to offset ${cleaning.endOffset} (from ` +
-    `${part.firstDirtyOffset}): ${recordsRead - recordsKept} of ${recordsRead} records went` +
-    `${keyless}; ${bytesRead} bytes read, ${bytesWritten} written`
+    `${part.firstDirtyOffset}): ${recordsRead - recordsKept} of ${recordsRead} records ` +
+    `removed${keyless}; ${bytesRead} bytes read, ${bytesWritten} written`
   )
 }

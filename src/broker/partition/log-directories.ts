@@ -175,8 +175,11 @@ export class LogDirectories {
     const isSpared = directory.path === this.#options.directory || this.online().length === 1
     if (isSpared || !isOfDisk(error)) return false
     directory.goOffline()
-    const what = `the log directory ${directory.path} is offline until the next start`
-    this.#options.note('error', `${what}, with ${directory.count} partitions: ${String(error)}`)
+    const what = `the log directory ${directory.path} is offline until the broker restarts`
+    this.#options.note(
+      'error',
+      `${what} (${directory.count} partitions affected): ${String(error)}`,
+    )
     this.#options.directoryFailed(directory)
     return true
   }
@@ -232,7 +235,11 @@ export class LogDirectories {
     if (assigned !== undefined && holders.includes(assigned)) return assigned
     if (holders.length > 1 && mayLead) {
       const paths = holders.map(({ path }) => path).join(' and ')
-      note('error', `${name} is offline: it is in ${paths}; remove one of them, and start again`)
+      note(
+        'error',
+        `${name} is offline because it exists in both ${paths}. Remove one copy and restart ` +
+          'the broker.',
+      )
       return undefined
     }
     if (holders.length > 0) return holders[0]
@@ -261,9 +268,10 @@ export class LogDirectories {
     this.#lost.set(name, sourceId)
     this.#options.note(
       'error',
-      `${name} is offline: it was moving from the log directory with the id ${sourceId}, which ` +
-        'is not among log.dirs, and its copy may lack records. Start with that directory, or ' +
-        `remove ${join(future, MOVING_FROM)}, start again and hold an unclean election`,
+      `${name} is offline: it was being moved from the log directory with id ${sourceId}, ` +
+        'which is not in log.dirs, so its copy may be missing records. Restart with that ' +
+        `directory, or remove ${join(future, MOVING_FROM)}, restart and run an unclean leader ` +
+        'election.',
     )
     return true
   }
@@ -276,9 +284,10 @@ export class LogDirectories {
     this.#missed.add(id)
     this.#options.note(
       'warn',
-      `the log directory with the id ${id}, which had ${example}, is not among log.dirs: its ` +
-        'partitions are fetched again, and those that no other broker has in sync have no leader ' +
-        'until it is back or an unclean election gives their records up',
+      `the log directory with id ${id}, which held ${example}, is not in log.dirs. Its ` +
+        'partitions will be replicated again. Those without another in-sync replica have no ' +
+        'leader until the directory is restored or an unclean leader election discards their ' +
+        'records.',
     )
   }
 

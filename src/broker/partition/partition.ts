@@ -276,7 +276,7 @@ export class Partition implements AppendTarget {
     batches: Uint8Array,
     leader: { readonly highWatermark: number; readonly logStartOffset: number },
   ): void {
-    assert(this.#state === 'follower', 'only a follower takes over batches')
+    assert(this.#state === 'follower', 'only a follower appends replicated batches')
     if (batches.length > 0) this.log.append(batches, 0, batches.length, this.#leaderEpoch)
     this.#leaderHighWatermark = leader.highWatermark
   }
@@ -317,7 +317,7 @@ export class Partition implements AppendTarget {
   /** Starts a new leader epoch with this broker as the leader. */
   becomeLeader(leaderEpoch: number): void {
     if (leaderEpoch === this.#leaderEpoch) return
-    assert(leaderEpoch > this.#leaderEpoch, 'a leader epoch never goes back')
+    assert(leaderEpoch > this.#leaderEpoch, 'a leader epoch never decreases')
     this.#leaderEpoch = leaderEpoch
     this.#epochStartOffset = this.log.logEndOffset
     this.log.acceptGaps()
@@ -359,7 +359,7 @@ export class Partition implements AppendTarget {
       const hasRecords = producer?.currentTxnFirstOffset !== undefined
       if (!hasRecords) return { ...NOT_APPENDED, errorCode: errors.NONE }
     }
-    const errorMessage = `${this.topic} takes no records while it is mirrored from another cluster.`
+    const errorMessage = `Cannot write to ${this.topic} while it is mirrored from another cluster.`
     return { ...NOT_APPENDED, errorCode: errors.POLICY_VIOLATION, errorMessage }
   }
 
@@ -519,7 +519,10 @@ export class Partition implements AppendTarget {
    * gets `offset`. The caller must write the offset checkpoints.
    */
   cut(offset: number, removed: Truncated): LogFailure | undefined {
-    assert(this.#state === 'leader' && this.#replicas === undefined, 'nobody follows')
+    assert(
+      this.#state === 'leader' && this.#replicas === undefined,
+      'only a leader without followers is truncated directly',
+    )
     const { log } = this
     const failure = removed === 'all' ? log.truncateFullyAndStartAt(offset) : log.truncateTo(offset)
     if (failure !== undefined) return failure
@@ -556,8 +559,8 @@ export class Partition implements AppendTarget {
    * waiting, because all were failed when the partition was fenced.
    */
   reopened(log: Log): void {
-    assert(this.#state === 'failed', 'only what failed is reopened')
-    assert(log.state === 'open', 'a partition serves over an open log')
+    assert(this.#state === 'failed', 'only a failed partition is reopened')
+    assert(log.state === 'open', 'a reopened partition has an open log')
     this.log = log
     this.#epochStartOffset = Math.min(this.#epochStartOffset, log.logEndOffset)
     if (this.#role === undefined) {
@@ -570,7 +573,7 @@ export class Partition implements AppendTarget {
 
   /** Switches to `log`, which has the same records in another log directory. */
   moved(log: Log): void {
-    assert(log.logEndOffset === this.log.logEndOffset, 'a moved log ends where it ended')
+    assert(log.logEndOffset === this.log.logEndOffset, 'a move preserves the log end offset')
     this.log = log
     log.producers.onHighWatermark(this.#highWatermark)
     if (this.#state === 'leader') log.leaderEpochs.assign(this.#leaderEpoch, log.logEndOffset)

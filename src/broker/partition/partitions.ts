@@ -289,7 +289,7 @@ export class Partitions {
       this.#moves?.begin(partition, target)
       return true
     } catch (error) {
-      this.#options.note('error', `${partition.name} is not moved: ${String(error)}`)
+      this.#options.note('error', `failed to start moving ${partition.name}: ${String(error)}`)
       this.directories.failed(target, error)
       return false
     }
@@ -402,7 +402,7 @@ export class Partitions {
       yield
       if (failure === undefined) continue
       clean = false
-      this.#options.note('error', `${partition.name} did not close: ${failure}`)
+      this.#options.note('error', `failed to close ${partition.name}: ${failure}`)
     }
     for (const { checkpoints } of this.directories.online()) clean = checkpoints.close() && clean
     return clean && !this.directories.hasOffline()
@@ -531,7 +531,7 @@ export class Partitions {
       const isDamage = error instanceof LogFailure && error.damage !== undefined
       if (isDamage && isOnlyInSyncReplica(role)) this.#damaged.add(name)
       if (this.directories.failed(directory, error)) return undefined
-      const what = `${name} is offline, it could not be opened: ${String(error)}`
+      const what = `${name} is offline because its log could not be opened: ${String(error)}`
       this.#options.note('error', `${what}${whatToDo(error, this.#options.fs)}`)
       return undefined
     }

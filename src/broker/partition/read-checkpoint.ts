@@ -14,9 +14,9 @@ import { join } from '../../../storage/fs/path.ts'
 /** These files are written together, so if one exists, the others should too. */
 const TOGETHER = [RECOVERY_POINT_CHECKPOINT, HIGH_WATERMARK_CHECKPOINT, LOG_START_OFFSET_CHECKPOINT]
 const WITHOUT: Readonly<Record<string, string>> = {
-  [RECOVERY_POINT_CHECKPOINT]: 'after a crash the logs are recovered from their start',
-  [LOG_START_OFFSET_CHECKPOINT]: 'logs begin where their first segment does',
-  [CLEANER_CHECKPOINT]: 'compaction looks at every log whole',
+  [RECOVERY_POINT_CHECKPOINT]: 'after a crash, logs will be recovered from the beginning',
+  [LOG_START_OFFSET_CHECKPOINT]: 'each log will start at its first segment',
+  [CLEANER_CHECKPOINT]: 'compaction will scan each log from the beginning',
 }
 
 /**
@@ -34,7 +34,7 @@ export function readCheckpoint(
   const has = (file: string): boolean => fs.stat(join(directory, file)) !== undefined
   const isLost = TOGETHER.includes(name) && !has(name) && TOGETHER.some(has)
   if (rows !== 'garbled' && !isLost) return byName(rows)
-  warn(`${name} is ${isLost ? 'missing' : 'garbled'}: ${WITHOUT[name] ?? ''}`)
+  warn(`${name} is ${isLost ? 'missing' : 'corrupt'}: ${WITHOUT[name] ?? ''}`)
   return undefined
 }
 

@@ -121,27 +121,30 @@ export class Reopening {
     const more = names.length - NAMES_IN_LINE
     const rest = more > 0 ? ` and ${more} more` : ''
     const shown = names.slice(0, NAMES_IN_LINE).join(', ')
-    this.#options.note('info', `there is room again: ${shown}${rest} can be written again`)
+    this.#options.note(
+      'info',
+      `resumed writing to ${shown}${rest}: disk space and file descriptors are available again`,
+    )
   }
 
   #sentence(shortage: Shortage): string {
     const { directory } = this.#options
-    const goesOn = 'what could not be written waits, and goes on by itself'
+    const goesOn = 'Writing will resume automatically.'
     if (shortage === 'descriptors') {
-      return `this process may open no more files for ${directory}: raise its limit (ulimit -n); ${goesOn}`
+      return `too many open files for ${directory}. Raise the process limit (ulimit -n). ${goesOn}`
     }
     return (
-      `the disk of ${directory} is full, ${this.#bytesLeft()}: free some space, delete topics or ` +
-      `lower their retention; ${goesOn}`
+      `the disk of ${directory} is full (${this.#bytesLeft()}). Free some space, delete ` +
+      `topics or lower their retention. ${goesOn}`
     )
   }
 
   #bytesLeft(): string {
     const { fs, directory } = this.#options
     try {
-      return `${fs.space(directory).usableBytes} bytes are left`
+      return `${fs.space(directory).usableBytes} bytes left`
     } catch (error) {
-      return `how much is left cannot be said (${String(error)})`
+      return `free space unknown: ${String(error)}`
     }
   }
 
@@ -176,5 +179,5 @@ export class Reopening {
 }
 
 function reasonOf(failure: unknown): string {
-  return isError(failure) ? failure.message : 'it does not say why'
+  return isError(failure) ? failure.message : 'unknown error'
 }

@@ -246,7 +246,7 @@ export class ReplicaFetcher {
     const bytes = answer.records ?? EMPTY
     const end = wholeBatches(bytes)
     if (end < 0) {
-      this.#options.note(`${partition.name}: the leader sent a damaged batch; it is fetched again`)
+      this.#options.note(`${partition.name}: the leader sent a corrupt batch; fetching it again`)
       return this.#delay(partition)
     }
     const isBehind = end > 0 && batch.at(bytes, 0).baseOffset < log.logEndOffset
@@ -314,7 +314,9 @@ export class ReplicaFetcher {
       errorCode === errors.FENCED_LEADER_EPOCH ||
       errorCode === errors.UNKNOWN_TOPIC_ID
     if (!isUsual) {
-      this.#options.note(`${partition.name}: its leader refuses fetches: ${errorName(errorCode)}`)
+      this.#options.note(
+        `${partition.name}: the leader rejected a fetch with ${errorName(errorCode)}`,
+      )
     }
     this.#delay(partition)
   }

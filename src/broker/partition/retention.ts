@@ -152,7 +152,7 @@ export class Retention {
         round.moved.add(partition)
         return 'done'
       }
-      this.#options.note('error', `retention of ${partition.name}: ${expired.message}`)
+      this.#options.note('error', `retention failed for ${partition.name}: ${expired.message}`)
       this.#options.touched(partition)
       return 'done'
     }
@@ -174,7 +174,7 @@ export class Retention {
     if (first !== undefined) {
       const count = heldByFuture.length
       const which = count === 1 ? first : `${first} and ${count - 1} other partitions`
-      const why = 'has records dated in the future, which retention.ms does not reach'
+      const why = 'retention.ms cannot expire records whose timestamps are in the future'
       this.#options.note('warn', `${which}: ${why}`)
     }
     const done = (): void => round.done({ segments, bytes, partitions: moved.size })
@@ -184,8 +184,8 @@ export class Retention {
 
   #tell({ segments, bytes, partitions }: RetentionRound): void {
     if (segments === 0) return
-    const what = `${segments} segments, ${bytes} bytes, of ${partitions} partitions`
-    this.#options.note('info', `retention let go of ${what}`)
+    const what = `${segments} segments (${bytes} bytes) from ${partitions} partitions`
+    this.#options.note('info', `retention deleted ${what}`)
   }
 
   #scheduleDrops(): void {

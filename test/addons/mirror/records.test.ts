@@ -169,7 +169,7 @@ test('local clients cannot write to a mirrored topic, not even a marker, but to 
   const here = bench.link()
   expect(send(here, 't', batchOf(['mine']))).toMatchObject({
     errorCode: errors.POLICY_VIOLATION,
-    errorMessage: 't takes no records while it is mirrored from another cluster.',
+    errorMessage: 'Cannot write to t while it is mirrored from another cluster.',
   })
   const producer = producerOn(here, 'local')
   producer.add('t')

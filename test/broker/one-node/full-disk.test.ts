@@ -201,7 +201,7 @@ describe('records', () => {
     bench.advance(2000)
     expect(readAll(link, 'letters')).toEqual([])
     expect(write('c')).toBe(errors.NONE)
-    expect(linesWith('can be written again')).toEqual([])
+    expect(linesWith('resumed writing to')).toEqual([])
   })
 })
 
@@ -212,13 +212,13 @@ test('the log says once that the disk is full, where and what to do, and once th
   bench.advance(30_000)
   const told = linesWith('the disk of')
   expect(told).toHaveLength(1)
-  expect(told[0]).toMatch(/^ERROR.*\/data is full, \d+ bytes are left: free some space, delete/)
+  expect(told[0]).toMatch(/^ERROR.*\/data is full \(\d+ bytes left\)\. Free some space, delete/)
   expect(linesWith('is fenced')).toHaveLength(2)
   expect(linesWith('checkpoints were not written').length).toBeLessThanOrEqual(1)
   makeRoom()
   bench.advance(6000)
-  expect(linesWith('there is room again')).toEqual([
-    'INFO  there is room again: letters-0, letters-1 can be written again',
+  expect(linesWith('resumed writing to')).toEqual([
+    'INFO  resumed writing to letters-0, letters-1: disk space and file descriptors are available again',
   ])
   const after = bench.lines.length
   bench.advance(120_000)

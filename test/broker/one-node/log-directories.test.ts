@@ -447,7 +447,7 @@ describe('a directory that fails', () => {
     })
     expect(bench.failures).toEqual([])
     expect(bench.lines.filter((line) => line.startsWith('ERROR'))).toEqual([
-      expect.stringContaining('/b is offline until the next start, with 2 partitions'),
+      expect.stringContaining('/b is offline until the broker restarts (2 partitions affected)'),
     ])
     await bench.stop()
 
@@ -494,7 +494,7 @@ describe('a directory that fails', () => {
     await bench.stop()
     await bench.start(['log.dirs=/data,/new,/c'])
     expect(leaders(bench)).toEqual([1, -1, 1])
-    expect(bench.lines.join()).toContain('which had t-1, is not among log.dirs')
+    expect(bench.lines.join()).toContain('which held t-1, is not in log.dirs')
     await bench.stop()
     await bench.start(['log.dirs=/data,/new,/b,/c'])
     expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])

@@ -195,13 +195,15 @@ describe('in the background', () => {
       clock.settle()
     }
     expect(told).toEqual([false, false])
-    expect(notes).toEqual([expect.stringContaining('were not written, which is tried again')])
+    expect(notes).toEqual([
+      expect.stringContaining('failed to write the offset checkpoints, will retry'),
+    ])
     expect(starts()).toEqual([])
     fs.decide(() => undefined)
     checkpoints.writeIfMoved()
     clock.settle()
     expect(starts()).toEqual(['t 0 5', 't 1 6'])
-    expect(notes.at(-1)).toBe('the offset checkpoints are written')
+    expect(notes.at(-1)).toBe('writing the offset checkpoints succeeded again')
   })
 
   test.each(['open', 'write', 'truncate', 'close', 'rename', 'syncDirectory'])(

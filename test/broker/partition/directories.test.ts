@@ -26,7 +26,7 @@ test('of two topics that one directory would hold, the one whose records it has 
     note: (_, line) => expect.fail(line),
   })
   expect(() => directories.claim('Orders', 0, other)).toThrow(
-    'orders-0 is the same directory: this file system ignores case',
+    'conflicts with the directory orders-0, because this file system is case-insensitive',
   )
   expect(directories.claim('orders', 0, orders)).toBe('found')
   directories.release('Orders', 0)

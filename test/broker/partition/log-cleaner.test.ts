@@ -99,7 +99,7 @@ describe('by itself', () => {
     expect(pairs('keys')).toEqual(['b=1', 'a=2', 'c=1'])
     expect(bench.lines.filter((line) => line.includes('compacted'))).toEqual([
       expect.stringMatching(
-        /^INFO +keys-0 is compacted up to offset 3 \(from 0\): 1 of 3 records went; \d+ bytes read, \d+ written$/,
+        /^INFO +keys-0 is compacted up to offset 3 \(from 0\): 1 of 3 records removed; \d+ bytes read, \d+ written$/,
       ),
     ])
     bench.advance(5000)
@@ -162,9 +162,9 @@ describe('by itself', () => {
     )
     bench.advance(14_000)
     put('keys', ['b=1'])
-    const said = () => bench.lines.filter((line) => line.includes('was not compacted'))
+    const said = () => bench.lines.filter((line) => line.includes('failed to compact'))
     expect(said()).toEqual([
-      expect.stringMatching(/^WARN +keys-0 was not compacted: .*ENOSPC.*tried again in 15 s$/),
+      expect.stringMatching(/^WARN +failed to compact keys-0: .*ENOSPC.*retried in 15 s$/),
     ])
     bench.advance(20_000)
     expect(said()).toHaveLength(2)
@@ -347,7 +347,9 @@ describe('on demand', () => {
     put('keys', ['a=1', 'a=2'])
     await roll('keys')
     const round = bench.broker().logs.compact('keys')
-    const refused = expect(round).rejects.toThrow('The broker stops.')
+    const refused = expect(round).rejects.toThrow(
+      'Compaction was cancelled because the broker is stopping.',
+    )
     await bench.stop()
     await refused
     await bench.start()

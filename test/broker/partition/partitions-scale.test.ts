@@ -186,7 +186,7 @@ test('a log that could not be synced ahead of a stop in slices is not taken for 
     const stopping = place.partitions.closeInSlices()
     await place.longestTurn()
     expect(await stopping).toBe(false)
-    expect(place.notes.filter((line) => line.startsWith('t-7 did not close'))).toHaveLength(1)
+    expect(place.notes.filter((line) => line.startsWith('failed to close t-7:'))).toHaveLength(1)
   }
 })
 

@@ -356,7 +356,7 @@ describe('a partition whose partition.metadata says nothing', () => {
       publish(after, [], [topicOf(OLD_ID)])
       expect(after.get('t', 0)!.log.logEndOffset).toBe(5)
       expect(notes).toHaveLength(1)
-      expect(notes[0]).toContain('/data/t-0 has lost its partition.metadata')
+      expect(notes[0]).toContain('restored the missing or corrupt partition.metadata in /data/t-0')
       expect(readPartitionMetadata(fs, '/data/t-0')).toBe(OLD_ID)
     },
   )
@@ -442,7 +442,7 @@ test('damage takes one partition away, and the line says what can be done', () =
   expect(after.get('t', 1)!.log.logEndOffset).toBe(8)
   expect(notes).toHaveLength(1)
   expect(notes[0]).toContain(`at byte 0 of ${file}`)
-  expect(notes[0]).toContain("run 'samsa log repair /data/t-0' to go on without: the ")
+  expect(notes[0]).toContain("run 'samsa log repair /data/t-0' to truncate the log at the damage (")
   expect(readFile(memory, file)).toEqual(bytes)
 })
 

@@ -50,9 +50,9 @@ test('nobody goes on before a megabyte can be written, all do then, and nothing 
   expect(resumed).toEqual(['a', 'b', 'c', 'd', 'e'])
   expect(memory.readdir('/data')).toEqual([])
   expect(lines).toEqual([
-    'error the disk of /data is full, 900000 bytes are left: free some space, delete topics or ' +
-      'lower their retention; what could not be written waits, and goes on by itself',
-    'info there is room again: a, b, c and 2 more can be written again',
+    'error the disk of /data is full (900000 bytes left). Free some space, delete topics or ' +
+      'lower their retention. Writing will resume automatically.',
+    'info resumed writing to a, b, c and 2 more: disk space and file descriptors are available again',
   ])
   const operations = fs.operations.length
   clock.advance(600_000)
@@ -81,7 +81,7 @@ test('who fails for another reason is told of and given up, who is gone is forgo
   expect(resumed).toEqual(['c'])
   expect(lines.slice(1)).toEqual([
     "error a stays fenced: EIO: open '/data/a'",
-    'info there is room again: c can be written again',
+    'info resumed writing to c: disk space and file descriptors are available again',
   ])
   clock.advance(60_000)
   expect(looks()).toBe(1)

@@ -48,7 +48,7 @@ describe('the first round', () => {
     bench.advance(200)
     expect(offsetAt(link, 'short', -2).offset).toBe(1)
     expect(bench.lines.filter((line) => line.includes('retention'))).toEqual([
-      expect.stringMatching(/^INFO +retention let go of 1 segments, \d+ bytes, of 1 partitions$/),
+      expect.stringMatching(/^INFO +retention deleted 1 segments \(\d+ bytes\) from 1 partitions$/),
     ])
     append(link, 'short', ['b'])
     bench.advance(5 * MINUTE - 1000)
@@ -251,7 +251,7 @@ test('what is dated in the future is told once a round, with the reason', async 
   await bench.settled(bench.broker().logs.roll('odd'))
   await bench.settled(bench.broker().logs.retain('odd', 1))
   await bench.settled(bench.broker().logs.retain('odd'))
-  const why = 'has records dated in the future, which retention.ms does not reach'
+  const why = 'retention.ms cannot expire records whose timestamps are in the future'
   expect(bench.lines.filter((line) => line.includes('future'))).toEqual([
     expect.stringContaining(`odd-1: ${why}`),
     expect.stringContaining(`odd-0 and 1 other partitions: ${why}`),

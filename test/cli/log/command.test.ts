@@ -77,7 +77,7 @@ describe('verify', () => {
     const [first, second] = out.split('\n')
     expect(first).toBe(`error    a-0/${FIRST}.log, byte 0`)
     expect(second).toMatch(/^ {9}the checksum of the batch \(offsets 0 to 2\) does not match; /)
-    expect(out).toContain(`error    a-0/${SECOND}.index, byte 0\n         entry 0 says offset 138`)
+    expect(out).toContain(`error    a-0/${SECOND}.index, byte 0\n         entry 0 has offset 138`)
     expect(out).toContain('2 errors, 0 warnings')
     expect(out).toContain('samsa log repair')
     expect(out).toContain('The next start makes it anew from the log.')
@@ -88,7 +88,9 @@ describe('verify', () => {
     const quiet = await run(`verify ${PARTITION}`, plant)
     expect(quiet.out).toMatch(/: all is sound \(1 note: --notes\)\n$/)
     const shown = await run(`verify ${PARTITION} --notes`, plant)
-    expect(shown.out).toContain(`note     ${FIRST}.log.deleted\n         waits for its removal\n`)
+    expect(shown.out).toContain(
+      `note     ${FIRST}.log.deleted\n         the file is scheduled for deletion\n`,
+    )
     expect([quiet.code, shown.code]).toEqual([0, 0])
   })
 

@@ -239,7 +239,7 @@ const HARMLESS = [
   /Attempting to close NetworkClient that has already been closed/,
   // It is preallocated: behind a kill the zeros that nothing was written over yet are cut off.
   /Found invalid messages in log segment \S+\/rolled-0\/\d+\.log at byte offset/,
-  /zeros cut off: \S+\/rolled-0\/\d+\.log at byte/,
+  /trailing zeros truncated: \S+\/rolled-0\/\d+\.log at byte/,
   // Of every partition that is added to a topic that it knows.
   /Expected partition grown-\d with topic id \S+ to exist, but it was missing\. Creating/,
 ]

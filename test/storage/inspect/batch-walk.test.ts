@@ -76,7 +76,7 @@ test('a file that is empty, or zeros all over, has no batch', () => {
   expect(offsets(walk)).toEqual([])
   expect(walk.fault).toEqual({
     kind: 'zeros',
-    what: `${2 * MEGABYTE + 17} zero bytes from here to the end`,
+    what: `the last ${2 * MEGABYTE + 17} bytes of the file are all zero`,
   })
   expect(walk.resume()).toBe(walk.size)
 })

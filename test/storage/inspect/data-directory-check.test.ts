@@ -43,12 +43,12 @@ test('of a sound directory nothing is said', () => {
 test.each([
   ['recovery-point-offset-checkpoint', 'error', 'was synced up to'],
   ['replication-offset-checkpoint', 'warning', 'was committed up to'],
-  ['log-start-offset-checkpoint', 'warning', 'begins at'],
+  ['log-start-offset-checkpoint', 'warning', 'starts at'],
   ['cleaner-offset-checkpoint', 'warning', 'was compacted up to'],
 ])('%s beyond the end of the log', (name, severity, what) => {
   const planted = sound()
   put(planted, name, '0\n1\na 0 400\n')
-  const line = `${severity} /logs/${name}:4 a-0 ${what} offset 400, its log ends at 366`
+  const line = `${severity} /logs/${name}:4 a-0 ${what} offset 400, but its log ends at 366`
   expect(shown(planted)).toContain(line)
 })
 
@@ -57,17 +57,17 @@ test('records that were synced and are gone are an error of the recovery point',
   const position = planted.batches(`${THIRD}.log`).at(-1)!
   planted.change(`${THIRD}.log`, (bytes) => bytes.subarray(0, position))
   const found = shown(planted)
-  const lost = 'a-0 was synced up to offset 366, its log ends at 365'
+  const lost = 'a-0 was synced up to offset 366, but its log ends at 365'
   expect(found).toContain(`error /logs/recovery-point-offset-checkpoint:4 ${lost}`)
 })
 
 test.each([
   ['', 0, 'the version is "", not 0'],
   ['\0\0\0\0', 0, 'the version is "\\u0000\\u0000\\u0000\\u0000", not 0'],
-  ['0\nmany\na 0 366\n', 2, 'the number of entries is "many"'],
-  ['0\n2\na 0 366\n', 2, '2 entries are announced, 1 follow'],
-  ['0\n1\na 0 -1\n', 4, '"a 0 -1" is no entry'],
-  ['0\n1\na 0\n', 4, '"a 0" is no entry'],
+  ['0\nmany\na 0 366\n', 2, 'invalid entry count "many"'],
+  ['0\n2\na 0 366\n', 2, 'the header declares 2 entries, but the file has 1'],
+  ['0\n1\na 0 -1\n', 4, 'invalid entry "a 0 -1"'],
+  ['0\n1\na 0\n', 4, 'invalid entry "a 0"'],
   ['0\n2\na 0 366\na 0 366\n', 12, 'a-0 is listed twice'],
 ])('a garbled checkpoint %j is wrong at byte %i', (text, position, what) => {
   const planted = sound()
@@ -80,7 +80,7 @@ test('a directory that is no partition is what Apache Kafka does not start on', 
   const planted = sound()
   planted.kit.memory.mkdir(`${LOGS}/lost+found`)
   expect(shown(planted)).toEqual([
-    'error /logs/lost+found:0 is no partition: Apache Kafka does not start while it is there',
+    'error /logs/lost+found:0 not a valid partition directory name; Apache Kafka will not start while it exists',
   ])
 })
 
@@ -89,22 +89,28 @@ test('directories put aside or waiting for their removal are notes', () => {
   const id = '0123456789abcdef0123456789abcdef'
   for (const mark of ['delete', 'stray']) planted.kit.memory.mkdir(`${LOGS}/b-1.${id}-${mark}`)
   expect(shown(planted)).toEqual([
-    `note /logs/b-1.${id}-delete:0 waits for its removal`,
-    `note /logs/b-1.${id}-stray:0 was put aside: it belonged to no topic`,
+    `note /logs/b-1.${id}-delete:0 the directory is scheduled for deletion`,
+    `note /logs/b-1.${id}-stray:0 a stray directory, renamed because it did not belong to any topic`,
   ])
 })
 
 test('a checkpoint may name a partition that is gone', () => {
   const planted = sound()
   put(planted, 'replication-offset-checkpoint', '0\n2\na 0 366\ngone 3 7\n')
-  const note = 'note /logs/replication-offset-checkpoint:12 names gone-3, which is not there'
+  const note =
+    'note /logs/replication-offset-checkpoint:12 has an entry for gone-3, which does not exist'
   expect(shown(planted)).toEqual([note])
 })
 
 test.each([
-  ['meta.properties', 'version=1\n', 'error', 'lacks version=1, cluster.id or node.id'],
-  ['.kafka_cleanshutdown', '{"version":0', 'warning', 'is no JSON object with brokerEpoch'],
-  ['bootstrap.checkpoint', 'x'.repeat(80), 'error', 'no batch begins here: its magic would be 120'],
+  ['meta.properties', 'version=1\n', 'error', 'version=1, cluster.id or node.id is missing'],
+  ['.kafka_cleanshutdown', '{"version":0', 'warning', 'expected a JSON object with brokerEpoch'],
+  [
+    'bootstrap.checkpoint',
+    'x'.repeat(80),
+    'error',
+    'no valid batch starts here (invalid magic 120)',
+  ],
 ])('a damaged %s is named', (name, text, severity, what) => {
   const planted = sound()
   put(planted, name, text)
@@ -116,9 +122,9 @@ test.each([
 test('a marker of a clean stop makes the newest segment complete', () => {
   const planted = sound()
   planted.remove(`${THIRD}.index`)
-  expect(shown(planted)).toEqual([`warning /logs/a-0/${THIRD}.index:0 is not there`])
+  expect(shown(planted)).toEqual([`warning /logs/a-0/${THIRD}.index:0 the file is missing`])
   planted.kit.memory.unlink(`${LOGS}/.kafka_cleanshutdown`)
-  expect(shown(planted)).toEqual([`note /logs/a-0/${THIRD}.index:0 is not there`])
+  expect(shown(planted)).toEqual([`note /logs/a-0/${THIRD}.index:0 the file is missing`])
 })
 
 test('one partition alone can be asked for', () => {

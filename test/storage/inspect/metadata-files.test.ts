@@ -68,11 +68,11 @@ test('a quorum-state that is no JSON is named', () => {
   const kit = sound()
   put(kit, 'quorum-state', Buffer.from('{"leaderId":1,'))
   expect(wrong(kit)).toEqual([
-    'error quorum-state:0 is no JSON object with leaderId and leaderEpoch',
+    'error quorum-state:0 expected a JSON object with leaderId and leaderEpoch',
   ])
 })
 
 test('offsets that neither a snapshot nor a segment has are missed', () => {
   const kit = sound(9)
-  expect(wrong(kit)).toEqual(['error :0 offsets 7 to 8 are in no snapshot and no segment'])
+  expect(wrong(kit)).toEqual(['error :0 offsets 7 to 8 are not in any snapshot or segment'])
 })

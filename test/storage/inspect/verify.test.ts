@@ -54,7 +54,9 @@ const inLog: Record<string, Plant> = {
   'a flipped bit in a record': (planted) => {
     const [, , position, next] = planted.batches(`${FIRST}.log`) as [number, number, number, number]
     planted.change(`${FIRST}.log`, (bytes) => void (bytes[position + 100]! ^= 4))
-    const what = new RegExp(`^the checksum .*offsets 6 to 8.*a sound batch is at byte ${next}$`)
+    const what = new RegExp(
+      `^the checksum .*offsets 6 to 8.*the next valid batch is at byte ${next}$`,
+    )
     return { file: `${FIRST}.log`, position, what }
   },
   'a flipped bit in a checksum': (planted) => {
@@ -65,50 +67,52 @@ const inLog: Record<string, Plant> = {
   'another magic': (planted) => {
     const [, , position, next] = planted.batches(`${FIRST}.log`) as [number, number, number, number]
     planted.change(`${FIRST}.log`, (bytes) => void (bytes[position + 16] = 3))
-    const what = new RegExp(`its magic would be 3; a sound batch is at byte ${next}$`)
+    const what = new RegExp(`invalid magic 3\\); the next valid batch is at byte ${next}$`)
     return { file: `${FIRST}.log`, position, what }
   },
   'a length beyond the file': (planted) => {
     const [, , position, next] = planted.batches(`${FIRST}.log`) as [number, number, number, number]
     planted.change(`${FIRST}.log`, (bytes) => void (bytes[position + 8] = 1))
-    const what = new RegExp(`^a batch of 1677\\d+ bytes, .*sound batch is at byte ${next}$`)
+    const what = new RegExp(
+      `^incomplete batch: .* 1677\\d+ bytes; .*valid batch is at byte ${next}$`,
+    )
     return { file: `${FIRST}.log`, position, what }
   },
   'a length that is too small': (planted) => {
     const position = planted.batches(`${FIRST}.log`)[2]!
     planted.change(`${FIRST}.log`, (bytes) => putInt32(bytes, position + 8, 20))
-    return { file: `${FIRST}.log`, position, what: /its length would be 32 bytes/ }
+    return { file: `${FIRST}.log`, position, what: /invalid length 32\)/ }
   },
   'a whole stretch of zeros': (planted) => {
     const positions = planted.batches(`${FIRST}.log`)
     const [from, to] = [positions[2]!, positions[5]!]
     planted.change(`${FIRST}.log`, (bytes) => void bytes.fill(0, from, to))
-    const what = new RegExp(`magic would be 0; a sound batch is at byte ${to}$`)
+    const what = new RegExp(`invalid magic 0\\); the next valid batch is at byte ${to}$`)
     return { file: `${FIRST}.log`, position: from, what }
   },
   'a sealed segment that lost its end': (planted) => {
     const position = planted.batches(`${FIRST}.log`).at(-1)!
     planted.change(`${FIRST}.log`, (bytes) => bytes.subarray(0, position + 50))
-    return { file: `${FIRST}.log`, position, what: /50 bytes at the end.*no sound batch follows/ }
+    return { file: `${FIRST}.log`, position, what: /header \(50 bytes\).*no valid batch follows/ }
   },
   'the newest segment cut in a batch': (planted) => {
     const position = planted.batches(`${THIRD}.log`).at(-1)!
     planted.change(`${THIRD}.log`, (bytes) => bytes.subarray(0, position + 70))
-    const what = /of which the file has 70$/
-    const also = [/^is of offset 366; the log ends at 365$/]
+    const what = /the file has only 70 of its \d+ bytes$/
+    const also = [/^the snapshot is for offset 366, but the log ends at 365$/]
     return { file: `${THIRD}.log`, position, severity: 'warning', what, also }
   },
   'zeros at the end of the newest segment': (planted) => {
     const position = planted.bytes(`${THIRD}.log`).length
     planted.change(`${THIRD}.log`, (bytes) => Buffer.concat([bytes, Buffer.alloc(3_000_000)]))
-    const what = /^3000000 zero bytes from here to the end$/
+    const what = /^the last 3000000 bytes of the file are all zero$/
     return { file: `${THIRD}.log`, position, severity: 'warning', what }
   },
   'garbage at the end of the newest segment': (planted) => {
     const position = planted.bytes(`${THIRD}.log`).length
     const garbage = Buffer.from('no batch at all '.repeat(20))
     planted.change(`${THIRD}.log`, (bytes) => Buffer.concat([bytes, garbage]))
-    const what = /its magic would be 110$/
+    const what = /invalid magic 110\)$/
     return { file: `${THIRD}.log`, position, severity: 'warning', what }
   },
   'a message of before Kafka 0.11': (planted) => {
@@ -116,18 +120,31 @@ const inLog: Record<string, Plant> = {
     const message = { offset: 366, timestamp: 1, key: null, value: Buffer.from('old') }
     const set = buildMessageSet([message], { magic: 1 })
     planted.change(`${THIRD}.log`, (bytes) => Buffer.concat([bytes, set]))
-    return { file: `${THIRD}.log`, position, what: /^a message of magic 1, from before Kafka 0.11/ }
+    return {
+      file: `${THIRD}.log`,
+      position,
+      what: /^a legacy message with magic 1, from before Kafka 0.11/,
+    }
   },
   'an offset that goes back': (planted) => {
     const position = planted.batches(`${FIRST}.log`)[3]!
     planted.change(`${FIRST}.log`, (bytes) => putInt64(bytes, position, 3))
-    return { file: `${FIRST}.log`, position, what: /^offset 3 is not above 8 before it$/ }
+    return {
+      file: `${FIRST}.log`,
+      position,
+      what: /^offset 3 is out of order: the previous batch ends at 8$/,
+    }
   },
   'an offset that runs ahead': (planted) => {
     const position = planted.batches(`${FIRST}.log`)[3]!
     planted.change(`${FIRST}.log`, (bytes) => putInt64(bytes, position, 25))
-    const also = [/^entry 0 names offset 17, which is in no batch$/]
-    return { file: `${FIRST}.log`, position, what: /^offset 25 is not below 12 behind it$/, also }
+    const also = [/^entry 0 has offset 17, which is not in any batch$/]
+    return {
+      file: `${FIRST}.log`,
+      position,
+      what: /^offset 25 is out of order: the next batch starts at 12$/,
+      also,
+    }
   },
   'an offset below the segment': (planted) => {
     planted.change(`${SECOND}.log`, (bytes) => putInt64(bytes, 0, 5))
@@ -145,22 +162,30 @@ const inLog: Record<string, Plant> = {
   'an offset too far from its base': (planted) => {
     const position = planted.batches(`${THIRD}.log`)[3]!
     planted.change(`${THIRD}.log`, (bytes) => void (bytes[position + 2] = 1))
-    return { file: `${THIRD}.log`, position, what: /is too far from 244$/ }
+    return { file: `${THIRD}.log`, position, what: /is too far from the segment's base 244$/ }
   },
   'a leader epoch that falls': (planted) => {
     const position = planted.batches(`${THIRD}.log`)[3]!
     planted.change(`${THIRD}.log`, (bytes) => putInt32(bytes, position + 12, 0))
-    return { file: `${THIRD}.log`, position, what: /^leader epoch 0 comes after 1$/ }
+    return {
+      file: `${THIRD}.log`,
+      position,
+      what: /^leader epoch 0 comes after the higher epoch 1$/,
+    }
   },
   'a leader epoch that runs ahead': (planted) => {
     const position = planted.batches(`${SECOND}.log`)[2]!
     planted.change(`${SECOND}.log`, (bytes) => putInt32(bytes, position + 12, 9))
-    return { file: `${SECOND}.log`, position, what: /^leader epoch 9 is followed by 0$/ }
+    return {
+      file: `${SECOND}.log`,
+      position,
+      what: /^leader epoch 9 is followed by the lower epoch 0$/,
+    }
   },
   'a negative leader epoch': (planted) => {
     const position = planted.batches(`${SECOND}.log`)[2]!
     planted.change(`${SECOND}.log`, (bytes) => void (bytes[position + 12] = 0x80))
-    return { file: `${SECOND}.log`, position, what: /^the leader epoch is -2147483648$/ }
+    return { file: `${SECOND}.log`, position, what: /^invalid leader epoch -2147483648$/ }
   },
   'more records than offsets': (planted) => {
     const position = planted.batches(`${SECOND}.log`)[2]!
@@ -172,7 +197,7 @@ const inLog: Record<string, Plant> = {
   'a compression type that does not exist': (planted) => {
     const position = planted.batches(`${SECOND}.log`)[2]!
     planted.batch(`${SECOND}.log`, 2, ({ buffer }) => putInt16(buffer, position + 21, 7))
-    return { file: `${SECOND}.log`, position, what: /^there is no compression type 7$/ }
+    return { file: `${SECOND}.log`, position, what: /^unknown compression type 7$/ }
   },
   'a transactional batch of nobody': (planted) => {
     const position = planted.batches(`${SECOND}.log`)[2]!
@@ -180,7 +205,7 @@ const inLog: Record<string, Plant> = {
       putInt16(buffer, position + 21, 0x10)
       putInt64(buffer, position + 43, -1)
     })
-    return { file: `${SECOND}.log`, position, what: /^a transactional batch names no producer$/ }
+    return { file: `${SECOND}.log`, position, what: /^a transactional batch has no producer id$/ }
   },
   'a control record that cannot be read': (planted) => {
     const position = planted.bytes(`${THIRD}.log`).length
@@ -206,7 +231,7 @@ const inLog: Record<string, Plant> = {
     for (const suffix of ['log', 'index', 'timeindex', 'txnindex', 'snapshot']) {
       planted.remove(`${SECOND}.${suffix}`)
     }
-    const what = /^offsets 122 to 243 before it are in no segment$/
+    const what = /^offsets 122 to 243 are missing before this segment$/
     return { file: `${THIRD}.log`, position: 0, severity: 'warning', what }
   },
 }
@@ -225,7 +250,7 @@ test('a batch that stands there twice is noticed by its sequence numbers', () =>
     return Buffer.concat([bytes, copy])
   })
   const file = `${DIRECTORY}/${THIRD}.log`
-  const what = 'sequence 120 of producer 1000 comes after 179'
+  const what = 'sequence 120 of producer 1000 is out of order after 179'
   const found = { file, position, severity: 'warning', what }
   expect(planted.verify()).toContainEqual(expect.objectContaining(found))
 })
@@ -264,7 +289,7 @@ describe('a first segment that is empty', () => {
       ({ file, position, severity, what }) => [nameOf(file), position, severity, what],
     )
   }
-  const what = 'is empty: offsets 0 to 0 are in no batch'
+  const what = 'the segment is empty: offsets 0 to 0 are not in any batch'
 
   test('is what compaction leaves, and a note', () => {
     const kit = compacted()
@@ -302,14 +327,14 @@ test('offsets that are missing inside a segment are a note, and holes with them'
     position,
     severity: 'note',
     remedy: 'none',
-    what: 'offsets 6 to 8 are in no batch: the log was compacted, or is a copy of one that was',
+    what: 'offsets 6 to 8 are not in any batch: the log was compacted, or is a copy of one that was',
   })
 })
 
 const inIndexes: Record<string, Plant> = {
   'an offset index with another offset': (planted) => {
     planted.change(`${FIRST}.index`, (bytes) => void (bytes[2 * 8 + 3]! ^= 1))
-    const what = /^entry 2 says offset 46, the batch at byte 14865 ends with 47$/
+    const what = /^entry 2 has offset 46, but the batch at byte 14865 ends with 47$/
     return { file: `${FIRST}.index`, position: 16, what }
   },
   'an offset index with another position': (planted) => {
@@ -319,7 +344,7 @@ const inIndexes: Record<string, Plant> = {
   },
   'an offset index that points behind the log': (planted) => {
     planted.change(`${FIRST}.index`, (bytes) => void (bytes[3 * 8 + 4] = 0x40))
-    const what = /^entry 3 points at byte \d+, the log ends at \d+$/
+    const what = /^entry 3 points at byte \d+, but the log ends at \d+$/
     return { file: `${FIRST}.index`, position: 24, what }
   },
   'an offset index with a negative position': (planted) => {
@@ -332,16 +357,20 @@ const inIndexes: Record<string, Plant> = {
       bytes.copyWithin(0, 8, 16)
       first.copy(bytes, 8)
     })
-    return { file: `${FIRST}.index`, position: 0, what: /^entry 0 stands before one of an earlier/ }
+    return { file: `${FIRST}.index`, position: 0, what: /^entry 0 is out of order/ }
   },
   'an offset index with a zero entry': (planted) => {
     planted.change(`${FIRST}.index`, (bytes) => void bytes.fill(0, 8, 16))
-    return { file: `${FIRST}.index`, position: 8, what: /^entry 1 is zero, and others follow$/ }
+    return {
+      file: `${FIRST}.index`,
+      position: 8,
+      what: /^entry 1 is all zeros but is not at the end of the file$/,
+    }
   },
   'an offset index with half an entry': (planted) => {
     const position = planted.bytes(`${FIRST}.index`).length - 8
     planted.change(`${FIRST}.index`, (bytes) => bytes.subarray(0, -3))
-    const what = /^5 bytes behind the last whole entry$/
+    const what = /^5 extra bytes after the last complete entry$/
     return { file: `${FIRST}.index`, position, severity: 'warning', what }
   },
   'an offset index without an entry': (planted) => {
@@ -374,11 +403,16 @@ const inIndexes: Record<string, Plant> = {
   },
   'an offset index that is not there': (planted) => {
     planted.remove(`${FIRST}.index`)
-    return { file: `${FIRST}.index`, position: 0, severity: 'warning', what: /^is not there$/ }
+    return {
+      file: `${FIRST}.index`,
+      position: 0,
+      severity: 'warning',
+      what: /^the file is missing$/,
+    }
   },
   'a time index with another timestamp': (planted) => {
     planted.change(`${FIRST}.timeindex`, (bytes) => void (bytes[12 + 7]! ^= 1))
-    const what = /^entry 1 says timestamp \d+ at offset 32, the batch there has \d+$/
+    const what = /^entry 1 has timestamp \d+ at offset 32, but the batch there has \d+$/
     return { file: `${FIRST}.timeindex`, position: 12, what }
   },
   'a time index with another offset': (planted) => {
@@ -386,50 +420,60 @@ const inIndexes: Record<string, Plant> = {
     return {
       file: `${FIRST}.timeindex`,
       position: 12,
-      what: /^entry 1 says timestamp \d+ at offset 48/,
+      what: /^entry 1 has timestamp \d+ at offset 48/,
     }
   },
   'a time index with an offset behind the segment': (planted) => {
     planted.change(`${FIRST}.timeindex`, (bytes) => void (bytes[12 + 8] = 0x40))
-    const what = /^entry 1 names offset \d+, the segment ends at 122$/
+    const what = /^entry 1 has offset \d+, but the segment ends at 122$/
     return { file: `${FIRST}.timeindex`, position: 12, what }
   },
   'a time index without its last entry': (planted) => {
     const position = planted.bytes(`${FIRST}.timeindex`).length - 12
     planted.change(`${FIRST}.timeindex`, (bytes) => bytes.subarray(0, -12))
-    const what = /^ends with timestamp \d+; the batch at byte \d+ of the log has \d+$/
+    const what =
+      /^the index ends with timestamp \d+, but the batch at byte \d+ of the log has timestamp \d+$/
     return { file: `${FIRST}.timeindex`, position, what }
   },
   'an empty time index': (planted) => {
     planted.write(`${SECOND}.timeindex`, '')
-    return { file: `${SECOND}.timeindex`, position: 0, what: /^is empty; the batch at byte/ }
+    return {
+      file: `${SECOND}.timeindex`,
+      position: 0,
+      what: /^the index is empty, but the batch at byte/,
+    }
   },
   'a time index that is not there': (planted) => {
     planted.remove(`${THIRD}.timeindex`)
-    return { file: `${THIRD}.timeindex`, position: 0, severity: 'warning', what: /^is not there$/ }
+    return {
+      file: `${THIRD}.timeindex`,
+      position: 0,
+      severity: 'warning',
+      what: /^the file is missing$/,
+    }
   },
   'a transaction index of another version': (planted) => {
     planted.change(`${FIRST}.txnindex`, (bytes) => void (bytes[1] = 1))
-    return { file: `${FIRST}.txnindex`, position: 0, what: /^entry 0 is of version 1$/ }
+    return { file: `${FIRST}.txnindex`, position: 0, what: /^entry 0 has unknown version 1$/ }
   },
   'a transaction index with another producer': (planted) => {
     planted.change(`${FIRST}.txnindex`, (bytes) => void (bytes[9]! ^= 1))
-    const what = /^entry 0 names producer 1000, the marker is of producer 1001$/
+    const what = /^entry 0 has producer 1000, but the marker belongs to producer 1001$/
     return { file: `${FIRST}.txnindex`, position: 0, what }
   },
   'a transaction index with another beginning': (planted) => {
     planted.change(`${SECOND}.txnindex`, (bytes) => void (bytes[17]! ^= 1))
-    const what = /^entry 0 begins at offset 124, the transaction begins at 125$/
+    const what = /^entry 0 begins at offset 124, but the transaction begins at 125$/
     return { file: `${SECOND}.txnindex`, position: 0, what }
   },
   'a transaction index with another stable offset': (planted) => {
     planted.change(`${FIRST}.txnindex`, (bytes) => void (bytes[33]! ^= 1))
-    const what = /^entry 0 says the last stable offset 60, it was 61$/
+    const what = /^entry 0 has last stable offset 60, expected 61$/
     return { file: `${FIRST}.txnindex`, position: 0, what }
   },
   'a transaction index with half an entry': (planted) => {
     planted.change(`${FIRST}.txnindex`, (bytes) => Buffer.concat([bytes, Buffer.alloc(5)]))
-    const what = /^5 bytes behind the last whole entry$/
+    const what = /^5 extra bytes after the last complete entry$/
     return { file: `${FIRST}.txnindex`, position: 34, severity: 'warning', what }
   },
   'a transaction index with an entry of no transaction': (planted) => {
@@ -438,7 +482,7 @@ const inIndexes: Record<string, Plant> = {
       putInt64(other, 18, 100)
       return Buffer.concat([bytes, other])
     })
-    const what = /^entry 1 names offset 100, where no abort marker is$/
+    const what = /^entry 1 points to offset 100, which is not an abort marker$/
     return { file: `${FIRST}.txnindex`, position: 34, what }
   },
   'a transaction index that is not there': (planted) => {
@@ -478,7 +522,7 @@ const inOthers: Record<string, Plant> = {
   },
   'an empty snapshot': (planted) => {
     planted.write(`${SECOND}.snapshot`, '')
-    const what = /^0 bytes are no producer snapshot$/
+    const what = /^the file is too short for a producer snapshot \(0 bytes\)$/
     return { file: `${SECOND}.snapshot`, position: 0, severity: 'warning', what }
   },
   'a snapshot with another sequence number': (planted) => {
@@ -488,17 +532,17 @@ const inOthers: Record<string, Plant> = {
   },
   'a snapshot with an open transaction that is none': (planted) => {
     forge(planted, `${THIRD}.snapshot`, (bytes) => putInt64(bytes, 10 + 46 + 38, 200))
-    const what = /^producer 1001 has open transaction 200, not none$/
+    const what = /^producer 1001 has open transaction start offset 200, not none$/
     return { file: `${THIRD}.snapshot`, position: 56, what }
   },
   'a snapshot of a producer that never was': (planted) => {
     forge(planted, `${THIRD}.snapshot`, (bytes) => putInt64(bytes, 10, 5))
-    const what = /^producer 5 has written nothing before$/
+    const what = /^producer 5 has no batch before this snapshot$/
     return { file: `${THIRD}.snapshot`, position: 10, what }
   },
   'a snapshot behind the end of the log': (planted) => {
     planted.write('00000000000000000400.snapshot', planted.bytes(`${THIRD}.snapshot`))
-    const what = /^is of offset 400; the log ends at 366$/
+    const what = /^the snapshot is for offset 400, but the log ends at 366$/
     return { file: '00000000000000000400.snapshot', position: 0, severity: 'warning', what }
   },
   'epochs of another version': (planted) => {
@@ -507,49 +551,57 @@ const inOthers: Record<string, Plant> = {
   },
   'epochs with a wrong count': (planted) => {
     planted.write('leader-epoch-checkpoint', '0\n4\n0 0\n1 152\n2 305\n')
-    const what = /^4 entries are announced, 3 follow$/
+    const what = /^the header declares 4 entries, but the file has 3$/
     return { file: 'leader-epoch-checkpoint', position: 2, what }
   },
   'epochs with a garbled line': (planted) => {
     planted.write('leader-epoch-checkpoint', '0\n3\n0 0\n1 x52\n2 305\n')
-    return { file: 'leader-epoch-checkpoint', position: 8, what: /^"1 x52" is no entry$/ }
+    return { file: 'leader-epoch-checkpoint', position: 8, what: /^invalid entry "1 x52"$/ }
   },
   'epochs that fall': (planted) => {
     planted.write('leader-epoch-checkpoint', '0\n3\n0 0\n2 152\n1 305\n')
-    return { file: 'leader-epoch-checkpoint', position: 14, what: /^epoch 1 at 305 is not above/ }
+    return {
+      file: 'leader-epoch-checkpoint',
+      position: 14,
+      what: /^epoch 1 at offset 305 is out of order/,
+    }
   },
   'an epoch at another offset': (planted) => {
     planted.write('leader-epoch-checkpoint', '0\n3\n0 0\n1 160\n2 305\n')
-    const what = /^says epoch 0 for offset 152, whose batch is of epoch 1$/
+    const what = /^lists epoch 0 for offset 152, but that batch has epoch 1$/
     return { file: 'leader-epoch-checkpoint', position: 4, what }
   },
   'an epoch behind the end': (planted) => {
     planted.write('leader-epoch-checkpoint', '0\n4\n0 0\n1 152\n2 305\n3 500\n')
-    const what = /^epoch 3 begins at 500, the log ends at 366$/
+    const what = /^epoch 3 starts at 500, but the log ends at 366$/
     return { file: 'leader-epoch-checkpoint', position: 20, severity: 'warning', what }
   },
   'no epochs at all': (planted) => {
     planted.remove('leader-epoch-checkpoint')
-    const what = /^is not there$/
+    const what = /^the file is missing$/
     return { file: 'leader-epoch-checkpoint', position: 0, severity: 'warning', what }
   },
   'a topic id that is none': (planted) => {
     planted.write('partition.metadata', 'version: 0\ntopic_id: short\n')
-    return { file: 'partition.metadata', position: 11, what: /"topic_id: short" names no topic id/ }
+    return {
+      file: 'partition.metadata',
+      position: 11,
+      what: /expected a topic id, found "topic_id: short"/,
+    }
   },
   'no topic id': (planted) => {
     planted.remove('partition.metadata')
-    const what = /^is not there: Apache Kafka puts such a directory aside$/
+    const what = /^the file is missing; Apache Kafka treats such a directory as a stray partition$/
     return { file: 'partition.metadata', position: 0, severity: 'warning', what }
   },
   'an index without a segment': (planted) => {
     planted.write('00000000000000000100.index', '')
-    const what = /^has no segment$/
+    const what = /^the index has no matching \.log file$/
     return { file: '00000000000000000100.index', position: 0, severity: 'warning', what }
   },
   'what a compaction left': (planted) => {
     planted.write(`${FIRST}.log.cleaned`, 'x')
-    const what = /^is left of a compaction that did not end$/
+    const what = /^left over from an unfinished compaction$/
     return { file: `${FIRST}.log.cleaned`, position: 0, severity: 'warning', what }
   },
   'a swap that was not finished': (planted) => {
@@ -558,7 +610,7 @@ const inOthers: Record<string, Plant> = {
       file: `${FIRST}.log.swap`,
       position: 0,
       severity: 'warning',
-      what: /^is of a compaction that ended/,
+      what: /^a compacted file that has not yet replaced/,
     }
   },
 }
@@ -650,7 +702,7 @@ test('a wholly damaged index is a bounded number of findings with a count', () =
   const found = planted.verify()
   expect(found).toHaveLength(21)
   expect(found.every(({ severity }) => severity === 'error')).toBe(true)
-  expect(found.map(({ what }) => what)).toContain('and 4980 more of this file')
+  expect(found.map(({ what }) => what)).toContain('and 4980 more findings in this file')
 })
 
 test('nothing is written, renamed, locked or created', () => {

@@ -229,7 +229,7 @@ test('a log in a format before Kafka 0.11 is refused, not cut', () => {
   const handle = kit.memory.open('/logs/t-0/00000000000000000000.log', 'read-write')
   const end = handle.size()
   handle.write(message, 0, message.length, end)
-  expect(() => kit.open({ cleanShutdown: false })).toThrow(`before Kafka 0.11 at byte ${end}`)
+  expect(() => kit.open({ cleanShutdown: false })).toThrow(`before Kafka 0.11) at byte ${end}`)
   handle.write(Buffer.from([0]), 0, 1, end + message.length - 1)
   expect(kit.open({ cleanShutdown: false }).logEndOffset).toBe(1)
 })
