@@ -1,5 +1,5 @@
-// The group coordinator of this broker: the shards that it leads, one per partition of
-// __consumer_offsets, and which of them a group belongs to.
+// This broker's group coordinator. It runs one shard for each partition of __consumer_offsets that
+// the broker leads, and routes each request to the shard that owns the group.
 import type { Caller, Exchange, GroupRequest } from './group/messages.ts'
 import { groupCodec } from './group/record-codec.ts'
 import type { GroupSettings } from './group/settings.ts'
@@ -12,11 +12,13 @@ import { type Outcome, type ShardSurroundings, Shards } from './shards.ts'
 export type { Outcome } from './shards.ts'
 
 export interface GroupCoordinatorOptions extends ShardSurroundings {
-  /** Read at every decision, so that a changed setting counts at once. */
+  /** Called for every decision, so that configuration changes take effect immediately. */
   settings(): GroupSettings
-  /** As `settings`. */
+  /** Called for every decision, so that metadata changes take effect immediately. */
   cluster(): ClusterView
-  /** Partitions of __consumer_offsets, or how many it would be created with. */
+  /**
+   * Returns the partition count of __consumer_offsets, or the count that it would be created with.
+   */
   partitionCount(): number
 }
 
@@ -65,7 +67,10 @@ export class GroupCoordinator {
     this.#shards.committed()
   }
 
-  /** Asks the shard of the group; `answered` is called once, possibly before this returns. */
+  /**
+   * Submits a request to the group's shard. The callback is called once, possibly before this
+   * method returns.
+   */
   ask<Kind extends keyof Exchange>(
     kind: Kind,
     groupId: string,
@@ -75,7 +80,10 @@ export class GroupCoordinator {
     this.askShard(kind, this.partitionOf(groupId), question, answered)
   }
 
-  /** As `ask`, of one partition of __consumer_offsets. */
+  /**
+   * Submits a request to the shard for the given partition of __consumer_offsets. The callback is
+   * called once, possibly before this method returns.
+   */
   askShard<Kind extends keyof Exchange>(
     kind: Kind,
     partition: number,
@@ -86,34 +94,42 @@ export class GroupCoordinator {
     this.#shards.ask(partition, input, answered)
   }
 
-  /** Groups of all shards; COORDINATOR_LOAD_IN_PROGRESS while any of them is loading. */
+  /**
+   * Lists the groups of all shards. Fails with COORDINATOR_LOAD_IN_PROGRESS while any shard is
+   * loading.
+   */
   list(question: Question<'list'>, answered: Answered<'list'>): void {
     this.#shards.list((token) => ({ kind: 'list', token, ...question }), answered)
   }
 
-  /** The partition of __consumer_offsets that holds the group. */
+  /** Returns the partition of __consumer_offsets that stores the group. */
   partitionOf(groupId: string): number {
     return partitionFor(groupId, this.#options.partitionCount())
   }
 
-  /** A client connection is gone: its members may be ghosts now. */
+  /**
+   * Notifies the shards that a client connection has closed, so that they can evict ghost members.
+   */
   connectionClosed(connection: number): void {
     this.#shards.tellAll({ kind: 'connection-closed', connection }, ({ soft }) =>
       soft.presence.byConnection.has(connection),
     )
   }
 
-  /** Removes committed offsets that are too old, and groups that have none left. */
+  /** Removes expired offsets, and empty groups that have no offsets left. */
   expire(): void {
     this.#shards.fire(timerKey('expiry'))
   }
 
-  /** Committed offsets of deleted topics become tombstones. */
+  /** Writes tombstones for the committed offsets of deleted topics. */
   topicsDeleted(topics: readonly DeletedTopic[]): void {
     this.#shards.tellAll({ kind: 'topics-deleted', topics })
   }
 
-  /** The same for topics that stay, without their records. */
+  /**
+   * Writes tombstones for the committed offsets of topics that still exist but were cleared of
+   * their records.
+   */
   topicsCleared(topics: readonly DeletedTopic[]): void {
     this.#shards.tellAll({ kind: 'topics-cleared', topics })
   }

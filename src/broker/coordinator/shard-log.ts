@@ -1,7 +1,7 @@
-// The log of a coordinator's shard: records to batches and back. Appends are one uncompressed batch
-// each; loading reads and decodes in slices of a few milliseconds, so that nothing else waits for
-// it. What holds the bytes (a partition of an internal topic) is behind ShardLog, what they mean
-// behind ShardCodec.
+// Connects a coordinator shard to its log. Each append is one uncompressed batch. Loading reads and
+// decodes in slices of a few milliseconds, so that it does not block the event loop. ShardLog
+// stores the bytes (in a partition of an internal topic), and ShardCodec converts between bytes and
+// records.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { BatchView, nextBatch } from '../../../protocol/records/batch.ts'
@@ -12,31 +12,39 @@ import { endTxnMarker } from '../../../storage/producers/producers.ts'
 import type { TxnMarker } from '../../../storage/producers/txn-marker.ts'
 import type { AppendFailure, Appended, MachineLog } from '../machine/host.ts'
 
-/** How the records of one machine lie in its log. */
+/** Encodes and decodes the records of one state machine. */
 export interface ShardCodec<Stored> {
-  /** One batch of all that a decision wrote. */
+  /** Encodes all records of one decision as a single batch. */
   encode(records: readonly Stored[], timestampMs: number): Buffer
-  /** null for what is of no concern to the machine. `producerId` is that of a transactional batch,
-   * else -1. Throws MalformedFrame. */
+  /**
+   * Decodes a record, or returns null if the state machine ignores it. `producerId` is the producer
+   * id of a transactional batch, and -1 otherwise. Throws MalformedFrame if the bytes are invalid.
+   */
   decode(key: Uint8Array, value: Uint8Array | null, producerId: number): Stored | null
-  /** The end of a transaction that wrote to this log; absent where none does. */
+  /**
+   * Converts a transaction marker to a record. Omitted for logs that transactions do not write to.
+   */
   marker?(marker: TxnMarker): Stored
 }
 
-/** One partition of an internal topic, led by this broker. Implemented by the partition layer. */
+/**
+ * A partition of an internal topic that this broker leads. The partition layer implements this
+ * interface.
+ */
 export interface ShardLog {
-  /** Appends one batch; stamps offsets and leader epoch in place, and copies the bytes. */
+  /** Appends one batch. Sets its offsets and leader epoch in place, and copies the bytes. */
   append(batch: Buffer): Appended | AppendFailure
-  /** Writes what was appended in this turn, so that it can be read. */
+  /** Writes the batches appended during this tick, so that they can be read. */
   flush(): void
   highWatermark(): number
   leaderEpoch(): number
   startOffset(): number
-  /** The end of what can be read. */
+  /** Returns the offset after the last readable record. */
   endOffset(): number
   /**
-   * Whole batches, contiguous, from the one that holds `offset` on: at least one unless the log
-   * ends there, and about `maxBytes`. The bytes may be borrowed until the next call.
+   * Reads about `maxBytes` of whole, consecutive batches, starting with the batch that contains
+   * `offset`. Returns at least one batch unless the log ends there. The bytes may only be valid
+   * until the next call.
    */
   read(offset: number, maxBytes: number): Uint8Array
 }
@@ -46,9 +54,9 @@ export interface ShardLogOptions<Stored> {
   readonly codec: ShardCodec<Stored>
   readonly clock: Clock
   readonly codecs: Codecs
-  /** Most bytes that a batch may decompress to. */
+  /** The maximum decompressed size of a batch, in bytes. */
   readonly decompressedMaxBytes: number
-  /** The log cannot be read: the shard stays unavailable. */
+  /** Called if the log cannot be read. The shard then stays unavailable. */
   failed(error: Error): void
 }
 
@@ -62,7 +70,8 @@ export function machineLog<Stored>(options: ShardLogOptions<Stored>): MachineLog
     highWatermark: () => log.highWatermark(),
     leaderEpoch: () => log.leaderEpoch(),
     replay(visit, done) {
-      // A replay in the middle of a turn finds that turn's records too.
+      // Flush first, so that a replay that starts in the middle of a tick also sees that tick's
+      // records.
       log.flush()
       replaySlice(options, { visit, done, epoch: log.leaderEpoch() }, log.startOffset())
     },
@@ -85,7 +94,7 @@ function replaySlice<Stored>(
   let offset = from
   try {
     while (offset < log.endOffset()) {
-      // A new epoch starts its own replay.
+      // A new leader epoch starts its own replay, so this one can stop.
       if (log.leaderEpoch() !== replay.epoch) return
       if (clock.monotonic() >= until) {
         const next = offset
@@ -105,7 +114,10 @@ function replaySlice<Stored>(
   replay.done(log.endOffset())
 }
 
-/** The offset after the last whole batch in `bytes`, -1 without one. */
+/**
+ * Replays the whole batches in `bytes`. Returns the offset after the last one, or -1 if there is
+ * none.
+ */
 function replayBatches<Stored>(
   options: ShardLogOptions<Stored>,
   replay: Replay<Stored>,
@@ -142,7 +154,8 @@ function replayBatch<Stored>(
   const records = decodeRecords(bytes, codecs, decompressedMaxBytes)
   if (!Array.isArray(records)) throw new MalformedFrame(records.reason)
   for (const { key, value, offset } of records) {
-    // Apache Kafka refuses records without a key there; nobody else writes them.
+    // Apache Kafka rejects records without a key in these topics, and nothing else writes such
+    // records.
     if (key === null) continue
     const record = codec.decode(key, value, producerId)
     if (record !== null) replay.visit(record, offset)

@@ -1,6 +1,6 @@
-// The shards of a coordinator on this broker: one machine for each partition of its internal topic
-// that is led here. Turns "not here", "still loading" and "too busy" into Kafka's error codes, and
-// knows nothing of what a machine decides.
+// Runs the shards of a coordinator: one state machine for each partition of its internal topic that
+// this broker leads. If a shard is on another broker, still loading or overloaded, the request
+// fails with the matching Kafka error code. This file is independent of what the state machines do.
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
@@ -16,33 +16,39 @@ export interface ShardTypes extends MachineTypes {
   token: number
 }
 
-/** What every coordinator needs, whatever it coordinates. */
+/** The dependencies and limits that the group, transaction and share coordinators all need. */
 export interface ShardSurroundings {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly random: Random
   readonly codecs: Codecs
   readonly decompressedMaxBytes: number
-  /** Requests that a shard holds at the same time, parked ones included. */
+  /** The maximum number of requests in progress on one shard, including those that are waiting. */
   readonly maxOpenRequestsPerShard: number
-  /** A reply waits so long for the replicas in sync to have its records. */
+  /** How long a reply waits for its records to reach the in-sync replicas. */
   readonly commitTimeoutMs: number
-  /** A shard stopped and resigned: its log is damaged or it broke an invariant. */
+  /**
+   * Called when a shard has stopped and resigned, because its log is damaged or it violated an
+   * invariant.
+   */
   failed(partition: number, error: unknown): void
-  /** Whoever waited for a reply could not take it. */
+  /** Called when a reply callback throws. */
   unexpected(error: unknown): void
 }
 
 export interface ShardsOptions<T extends ShardTypes> extends ShardSurroundings {
   readonly machine: Machine<T>
   readonly codec: ShardCodec<T['record']>
-  /** Read at every decision, so that a changed setting counts at once. */
+  /** Called for every decision, so that configuration changes take effect immediately. */
   image(): T['image']
-  /** `leaderEpoch` is that of the shard's partition. */
+  /**
+   * Delivers a message that a shard emits. `leaderEpoch` is the leader epoch of the shard's
+   * partition.
+   */
   send?(message: T['message'], from: { readonly partition: number; leaderEpoch: number }): void
 }
 
-/** What becomes of a question: the shard's reply, or why there is none. */
+/** The result of a request: the shard's reply, or an error code if there is no reply. */
 export type Outcome<Reply> =
   | { readonly errorCode: typeof errors.NONE; readonly reply: Reply }
   | { readonly errorCode: number; readonly reply: null }
@@ -64,7 +70,9 @@ export class Shards<T extends ShardTypes> {
     this.#options = options
   }
 
-  /** This broker leads the partition from now on: the shard loads its log. */
+  /**
+   * Called when this broker becomes the partition's leader. Creates the shard and loads its log.
+   */
   elect(partition: number, log: ShardLog): void {
     this.resign(partition)
     const shard = this.#create(partition, log)
@@ -72,36 +80,46 @@ export class Shards<T extends ShardTypes> {
     shard.host.lead()
   }
 
-  /** This broker leads the partition on in a new epoch. */
+  /** Called when this broker remains the partition's leader in a new leader epoch. */
   goOn(partition: number): void {
     this.#shards.get(partition)?.host.goOn()
   }
 
-  /** This broker leads the partition no more: whoever waits is answered NOT_COORDINATOR. */
+  /**
+   * Called when this broker stops leading the partition. Waiting requests fail with
+   * NOT_COORDINATOR.
+   */
   resign(partition: number): void {
     const shard = this.#shards.get(partition)
     this.#shards.delete(partition)
     shard?.host.resign()
   }
 
-  /** Answers everybody who waits; nothing is served after that. */
+  /**
+   * Resigns from all shards, which fails the waiting requests. No requests are served afterwards.
+   */
   stop(): void {
     for (const partition of this.#shards.keys()) this.resign(partition)
   }
 
-  /** A step of every turn, after the writes: what is committed may leave. */
+  /**
+   * Releases the replies and messages whose records are now committed. Called on every tick, after
+   * the log writes.
+   */
   committed(): void {
     for (const { host, log } of this.#shards.values()) {
       if (host.isHolding()) host.committed(log.highWatermark())
     }
   }
 
-  /** The partitions that are led here. */
+  /** Returns the partitions that this broker leads. */
   partitions(): number[] {
     return [...this.#shards.keys()]
   }
 
-  /** `answered` is called once, possibly before this returns. */
+  /**
+   * Submits a request to a shard. The callback is called once, possibly before this method returns.
+   */
   ask(partition: number, input: (token: number) => T['input'], answered: Settle<T['reply']>): void {
     const shard = this.#shards.get(partition)
     if (shard === undefined) return answered(nothing(errors.NOT_COORDINATOR))
@@ -110,8 +128,10 @@ export class Shards<T extends ShardTypes> {
     shard.host.submit(input(token), token)
   }
 
-  /** A question that each shard answers with a list: all lists in one, or the error of a shard that
-   * is still loading. */
+  /**
+   * Submits a request to every shard and concatenates the lists that they return. Fails if a shard
+   * is unavailable, for example because it is still loading.
+   */
   list<Item>(input: (token: number) => T['input'], answered: Settle<Item[]>): void {
     gather<Outcome<T['reply']>>(
       this.partitions().map((partition) => (done) => this.ask(partition, input, done)),
@@ -126,22 +146,22 @@ export class Shards<T extends ShardTypes> {
     )
   }
 
-  /** An input without an answer. */
+  /** Submits an input that has no reply. */
   tell(partition: number, input: T['input']): void {
     this.#shards.get(partition)?.host.submit(input)
   }
 
-  /** For those who only read it. */
+  /** Returns a shard's state, which the caller must not modify. */
   stateOf(partition: number): T['state'] | undefined {
     return this.#shards.get(partition)?.host.state()
   }
 
-  /** An input without an answer, for the shards whose state it concerns. */
+  /** Submits an input that has no reply to every shard whose state passes the filter. */
   tellAll(input: T['input'], concerns: (state: T['state']) => boolean = () => true): void {
     for (const { host } of this.#shards.values()) if (concerns(host.state())) host.submit(input)
   }
 
-  /** Runs a timer of all shards now. */
+  /** Fires the named timer on all shards immediately. */
   fire(timer: string): void {
     for (const { host } of this.#shards.values()) host.fire(timer)
   }
@@ -157,7 +177,8 @@ export class Shards<T extends ShardTypes> {
       waiter(outcome)
     }
     const failed = (error: unknown): void => {
-      // A load goes on for a while after its shard has resigned, and its log may be closed by then.
+      // A load continues briefly after its shard has resigned, and can fail because the log is
+      // already closed. Ignore such failures.
       if (this.#shards.get(partition)?.host !== host) return
       this.resign(partition)
       options.failed(partition, error)

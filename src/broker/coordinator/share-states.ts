@@ -1,5 +1,5 @@
-// The share coordinator of this broker: the shards that it leads, one per partition of
-// __share_group_state, and which of them a share partition belongs to.
+// This broker's share coordinator. It runs one shard for each partition of __share_group_state that
+// the broker leads, and routes each request to the shard that owns the share partition.
 import type { Uuid } from '../../../base/uuid.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { partitionFor } from './partition-for.ts'
@@ -17,11 +17,13 @@ import type { ShardLog } from './shard-log.ts'
 import { type ShardSurroundings, Shards } from './shards.ts'
 
 export interface ShareCoordinatorOptions extends ShardSurroundings {
-  /** Read at every decision, so that a changed setting counts at once. */
+  /** Called for every decision, so that configuration changes take effect immediately. */
   image(): ShareImage
-  /** Partitions of __share_group_state, or how many it would be created with. */
+  /**
+   * Returns the partition count of __share_group_state, or the count that it would be created with.
+   */
   partitionCount(): number
-  /** Lets the log of that partition begin later. */
+  /** Advances the log start offset of a partition of __share_group_state. */
   prune(partition: number, to: Prune): void
 }
 
@@ -60,12 +62,15 @@ export class ShareCoordinator {
     this.#shards.committed()
   }
 
-  /** The partition of __share_group_state that holds the state. */
+  /** Returns the partition of __share_group_state that stores the share partition's state. */
   partitionOf(of: SharePartition): number {
     return partitionFor(coordinatorKey(of), this.#options.partitionCount())
   }
 
-  /** `answered` is called once, possibly before this returns. */
+  /**
+   * Submits a request to the share partition's shard. The callback is called once, possibly before
+   * this method returns.
+   */
   ask<Kind extends ShareCallKind>(
     kind: Kind,
     of: SharePartition,
@@ -80,7 +85,10 @@ export class ShareCoordinator {
     })
   }
 
-  /** Superseded records go now, not at their time. */
+  /**
+   * Writes cold snapshots and prunes superseded records immediately, instead of waiting for the
+   * timers.
+   */
   prune(): void {
     this.#shards.fire('snapshots')
     this.#shards.fire('prune')
@@ -92,7 +100,10 @@ export class ShareCoordinator {
     })
   }
 
-  /** The records of these topics are gone: groups begin there anew. */
+  /**
+   * Resets the share state of topics that were cleared of their records, so that groups start from
+   * the beginning.
+   */
   topicsCleared(topicIds: readonly Uuid[]): void {
     this.#shards.tellAll({ kind: 'topics-cleared', topicIds }, ({ hard }) => {
       return hard.partitions.size > 0

@@ -1,6 +1,7 @@
-// The transaction coordinator of this broker: the shards that it leads, one per partition of
-// __transaction_state, and what they cannot do themselves: wait for a producer id, for the markers
-// of a transaction, and for its end.
+// This broker's transaction coordinator. It runs one shard for each partition of
+// __transaction_state that the broker leads. Shards cannot wait, so this class waits on their
+// behalf: for a new producer id, for markers to be written, and for a previous transaction to
+// complete.
 import type { Deadline } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { partitionFor } from './partition-for.ts'
@@ -26,20 +27,27 @@ import { type TxnInput, txnMachine, type TxnTypes } from './txn/shard.ts'
 import { isEnding, type Transaction } from './txn/transaction.ts'
 
 export interface TransactionCoordinatorOptions extends ShardSurroundings {
-  /** Read at every decision, so that a changed setting counts at once. */
+  /** Called for every decision, so that configuration changes take effect immediately. */
   image(): TxnImage
-  /** Partitions of __transaction_state, or how many it would be created with. */
+  /**
+   * Returns the partition count of __transaction_state, or the count that it would be created with.
+   */
   partitionCount(): number
   readonly markers: Pick<MarkerSender, 'send' | 'resigned'>
   newProducerId(give: (id: number | { readonly errorCode: number }) => void): void
-  /** A request that comes while the last transaction is still ending waits so long for it. */
+  /**
+   * How long a request waits for the previous transaction to complete before it fails with
+   * CONCURRENT_TRANSACTIONS.
+   */
   readonly maxWaitMs: number
 }
 
 export class TransactionCoordinator {
   readonly #options: TransactionCoordinatorOptions
   readonly #shards: Shards<TxnTypes>
-  /** By transactional id: who waits until its markers are written. */
+  /**
+   * The callbacks that are waiting for a transaction's markers to be written, by transactional id.
+   */
   readonly #waiting = new Map<string, Set<() => void>>()
 
   constructor(options: TransactionCoordinatorOptions) {
@@ -76,18 +84,21 @@ export class TransactionCoordinator {
     this.#shards.committed()
   }
 
-  /** Aborts transactions whose time is over, and forgets transactional ids that nobody uses. */
+  /** Aborts transactions that have timed out, and removes expired transactional ids. */
   expire(): void {
     this.#shards.fire('timeouts')
     this.#shards.fire('expiry')
   }
 
-  /** The partition of __transaction_state that holds the transactional id. */
+  /** Returns the partition of __transaction_state that stores the transactional id. */
   partitionOf(transactionalId: string): number {
     return partitionFor(transactionalId, this.#options.partitionCount())
   }
 
-  /** Every `answered` is called once, possibly before the call returns. */
+  /**
+   * Handles InitProducerId. In this method and the following ones, the callback is called once,
+   * possibly before the method returns.
+   */
   initProducerId(request: InitRequest, answered: (reply: ProducerReply) => void): void {
     const ask = (done: (reply: ProducerReply) => void): void =>
       this.#withProducerId('init', request, done)
@@ -100,14 +111,17 @@ export class TransactionCoordinator {
     this.#patiently(request.transactionalId, ask, answered)
   }
 
-  /** An error code for all partitions. */
+  /** Adds partitions to a transaction. The result is one error code for all of them. */
   addPartitions(request: PartitionsRequest, answered: (errorCode: number) => void): void {
     const ask = (done: (reply: { readonly errorCode: number }) => void): void =>
       this.#ask('add', request, ({ errorCode, reply }) => done({ errorCode: reply ?? errorCode }))
     this.#patiently(request.transactionalId, ask, ({ errorCode }) => answered(errorCode))
   }
 
-  /** An error code for each partition. */
+  /**
+   * Checks that partitions belong to the transaction. The result is an error code for each
+   * partition.
+   */
   verifyPartitions(
     request: PartitionsRequest,
     answered: (outcome: (topic: string, partition: number) => number) => void,
@@ -119,7 +133,10 @@ export class TransactionCoordinator {
     this.#ask('describe', { transactionalId }, answered)
   }
 
-  /** Those of all shards; COORDINATOR_LOAD_IN_PROGRESS while any of them is loading. */
+  /**
+   * Lists the transactions of all shards. Fails with COORDINATOR_LOAD_IN_PROGRESS while any shard
+   * is loading.
+   */
   list(request: ListRequest, answered: (outcome: Outcome<ListedTransaction[]>) => void): void {
     this.#shards.list((token) => ({ kind: 'list', token, request }), answered)
   }
@@ -151,8 +168,10 @@ export class TransactionCoordinator {
     else this.#ask(kind, { ...request, freshProducerId }, settle)
   }
 
-  /** Asks again when the transaction that is in the way has ended. Clients know the error, and
-   * would ask again after a pause. */
+  /**
+   * Retries a request that failed with CONCURRENT_TRANSACTIONS as soon as the previous transaction
+   * completes. Clients would also retry, but only after a backoff.
+   */
   #patiently<Reply extends { readonly errorCode: number }>(
     transactionalId: string,
     ask: (done: (reply: Reply) => void) => void,
@@ -164,7 +183,7 @@ export class TransactionCoordinator {
       ask((reply) => {
         const isInTheWay = reply.errorCode === errors.CONCURRENT_TRANSACTIONS
         if (!isInTheWay || clock.monotonic() >= end) return answered(reply)
-        // It may have ended while the answer waited to be committed.
+        // The transaction may have completed while the reply was waiting to be committed.
         if (!this.#isEnding(transactionalId)) return attempt()
         const waiting = this.#waiting.get(transactionalId) ?? new Set()
         this.#waiting.set(transactionalId, waiting)

@@ -1,6 +1,6 @@
-// Which quotas hold for a client, and how much of them it has used (KIP-13, KIP-55, KIP-546). A
-// connection is looked up when its client or the quotas change, not for each request. Knows nothing
-// of requests: `request-meter.ts` says what counts.
+// Finds the quotas that apply to a client and tracks its usage (KIP-13, KIP-55, KIP-546). The
+// lookup is cached per connection until the client or the quotas change. `request-meter.ts` decides
+// what a request is charged.
 import type { Clock } from '../../../base/clock.ts'
 import { quotaKey } from '../controller/access.ts'
 import type { ClientQuotaImage, MetadataImage } from '../controller/image.ts'
@@ -17,22 +17,28 @@ import {
 import { TokenBucket } from './token-bucket.ts'
 import { type RateWindow, WindowedRate } from './windowed-rate.ts'
 
-/** Clients whose use is remembered by name; of more, the one that came first starts anew. */
+/**
+ * The maximum number of tracked usage entries. Beyond that, the oldest entry is dropped and its
+ * usage starts again from zero.
+ */
 const MOST_CLIENTS = 10_000
 
 export interface QuotaWindows {
-  /** quota.window.num and .size.seconds */
+  /** The window set by quota.window.num and quota.window.size.seconds. */
   readonly clients: RateWindow
-  /** controller.quota.window.num and .size.seconds */
+  /** The window set by controller.quota.window.num and controller.quota.window.size.seconds. */
   readonly controller: RateWindow
 }
 
 export interface ClientQuotasOptions {
   readonly clock: Clock
   readonly windows: QuotaWindows
-  /** Of the newest image. */
+  /** Returns the quotas in the latest metadata image. */
   quotas(): MetadataImage['quotas']
-  /** Nodes speak with each other there. */
+  /**
+   * Returns whether this is a controller listener. Such listeners carry traffic between nodes,
+   * which has no quotas.
+   */
   isControllerListener(name: string): boolean
 }
 
@@ -50,7 +56,7 @@ export interface Client {
   readonly clientId: string
 }
 
-/** Whose use counts together. */
+/** Whether usage is pooled per client id, per user, or per pair of both. */
 type Shared = 'client' | 'user' | 'both'
 
 export class ClientQuotas {
@@ -63,11 +69,14 @@ export class ClientQuotas {
     this.#options = options
   }
 
-  /** For a request that starts on that connection; null when no quota is about its client. */
+  /**
+   * Returns a meter for a request that is starting on the connection, or null if no quota applies
+   * to the client.
+   */
   meter(connection: Connection, request: MeteredRequest): RequestMeter | null {
-    // Before the login nobody knows whose request it is.
+    // The user is unknown until authentication completes.
     if (connection.session?.isOpen === false) return null
-    // It asks for others, whose quotas it counts itself.
+    // This principal sends requests on behalf of other clients and meters their quotas itself.
     if (connection.principal === HOST_PROGRAM) return null
     const limits = this.#of(connection)
     if (limits === null || this.#options.isControllerListener(connection.listenerName)) return null
@@ -75,7 +84,10 @@ export class ClientQuotas {
     return new RequestMeter(clock, limits, { window: windows.clients, request })
   }
 
-  /** For a request that a broker passes on: here only what the controller decides counts. */
+  /**
+   * Returns a meter for a request that a broker forwarded to the controller. Only the controller
+   * mutation quota applies.
+   */
   meterPassedOn(client: Client, apiKey: number): RequestMeter | null {
     if (this.#options.quotas().size === 0) return null
     const limits = this.limits(client)
@@ -87,7 +99,10 @@ export class ClientQuotas {
     return meter
   }
 
-  /** For as long as such a client is connected. */
+  /**
+   * Returns a meter for a client that uses a protocol other than Kafka's. Keep it for as long as
+   * the client is connected.
+   */
   meterMessages(client: Client): MessageMeter {
     const { clock, windows } = this.#options
     let known: Quotas | undefined
@@ -112,7 +127,7 @@ export class ClientQuotas {
     return limits
   }
 
-  /** null when no quota is about that client. */
+  /** Returns the client's limits, or null if no quota applies to it. */
   limits(client: Client): ClientLimits | null {
     const { windows } = this.#options
     const candidates = candidatesFor(this.#options.quotas(), client)
@@ -145,8 +160,10 @@ interface Candidate {
   readonly shared: Shared
 }
 
-/** Strongest first, in Apache Kafka's order: what is about the user counts before what is about the
- * client id, and the exact name before the default. */
+/**
+ * Returns the matching quotas in Apache Kafka's order of precedence. User quotas come before client
+ * id quotas, and an exact name comes before the default.
+ */
 function candidatesFor(quotas: Quotas, { user, clientId }: Client): Candidate[] {
   const found: Candidate[] = []
   const look = (shared: Shared, ...parts: ClientQuotaImage['entity']): void => {
@@ -157,7 +174,7 @@ function candidatesFor(quotas: Quotas, { user, clientId }: Client): Candidate[] 
   const anyUser = { entityType: 'user', entityName: null }
   const ownClient = { entityType: 'client-id', entityName: clientId }
   const anyClient = { entityType: 'client-id', entityName: null }
-  // A client without an id has the quotas of its user only.
+  // A client without a client id only has user quotas.
   const hasId = clientId !== ''
   for (const users of [usersOf, anyUser]) {
     if (hasId) {
@@ -184,7 +201,10 @@ function strongest(
   return undefined
 }
 
-/** A default is what each user or client has for itself, not what all of them share. */
+/**
+ * Returns the key under which usage is tracked. A default quota applies to each user or client id
+ * separately, and is not shared among them.
+ */
 function nameOf(key: string, shared: Shared, { user, clientId }: Client): string {
   return JSON.stringify([
     key,

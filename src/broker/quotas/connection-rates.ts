@@ -1,29 +1,36 @@
-// How many connections may come in a second (KIP-612): to the broker, to one listener, from one
-// address. A connection too many to a listener is served later; one too many from an address is
-// closed without an answer, after as long a time.
+// Limits the rate of new connections per broker, per listener and per IP address (KIP-612). A
+// connection over the broker or listener limit is served after a delay. A connection over the IP
+// limit is also delayed, but is then closed without a response.
 import type { Clock } from '../../../base/clock.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { Admission } from '../../net/gate.ts'
 import type { HostLimits, HostNames } from '../../net/host-names.ts'
 import { type RateWindow, WindowedRate } from './windowed-rate.ts'
 
-/** Addresses whose connections are counted; of more, the one that came first starts anew. */
+/**
+ * The maximum number of tracked addresses. Beyond that, the oldest address is dropped and its count
+ * starts again from zero.
+ */
 const MOST_ADDRESSES = 10_000
-/** A connection that would wait longer is refused: clients give up by then, and the turns of those
- * that have left would pile up without end. */
+/**
+ * A connection that would wait longer than this is rejected. Clients give up by then, and the slots
+ * of clients that have left would otherwise pile up without limit.
+ */
 const LONGEST_WAIT_MS = 30_000
 
 export interface ConnectionRatesOptions {
   readonly clock: Clock
   readonly window: RateWindow
-  /** max.connection.creation.rate for all listeners, and `listener.name.<listener>.` for one;
-   * Infinity: no limit. */
+  /**
+   * Returns max.connection.creation.rate for the whole broker, and for this listener (prefix
+   * `listener.name.<listener>.`). Infinity means no limit.
+   */
   limits(listener: string): { readonly ofBroker: number; readonly ofListener: number }
   quotas(): MetadataImage['quotas']
   readonly names: HostNames
 }
 
-/** The connection_creation_rate in the quotas of one image. */
+/** The connection_creation_rate quotas of one metadata image. */
 interface AddressQuotas {
   readonly of: MetadataImage['quotas']
   readonly ofHosts: HostLimits
@@ -34,7 +41,7 @@ const AT_ONCE: Admission = { waitMs: 0 }
 
 export class ConnectionRates {
   readonly #options: ConnectionRatesOptions
-  /** By listener; that of the broker has no name. */
+  /** The queue of each listener. The broker-wide queue has the empty string as its key. */
   readonly #paces = new Map<string, Pace>()
   readonly #addresses = new Map<string, WindowedRate>()
   #quotas: AddressQuotas | undefined
@@ -43,7 +50,10 @@ export class ConnectionRates {
     this.#options = options
   }
 
-  /** A connection from `host` was accepted. Quotas of addresses do not hold up controllers. */
+  /**
+   * Counts a newly accepted connection from `host`, and returns whether to delay or reject it. IP
+   * quotas do not apply to controllers.
+   */
   arrived(host: string, listener: string, isController = false): Admission {
     const { ofHosts, usual } = this.#addressQuotas()
     const { names } = this.#options
@@ -65,7 +75,7 @@ export class ConnectionRates {
     return { waitMs: 0, refusal }
   }
 
-  /** Settles when the names among the quotas are resolved. */
+  /** Resolves the host names that appear in IP quotas. */
   prepare(): Promise<void> {
     return this.#options.names.prepare(this.#addressQuotas().ofHosts)
   }
@@ -76,7 +86,10 @@ export class ConnectionRates {
     return this.#quotas
   }
 
-  /** Milliseconds too early; a connection that is refused does not count. */
+  /**
+   * Counts a connection and returns by how many milliseconds it is too early. A connection that is
+   * too early is rejected, so it is not counted.
+   */
   #countAddress(host: string, perSecond: number): number {
     const { clock, window } = this.#options
     let rate = this.#addresses.get(host)
@@ -93,7 +106,9 @@ export class ConnectionRates {
     return ms
   }
 
-  /** None where there is no limit. */
+  /**
+   * Returns the queue for the scope as a one-element list, or an empty list if there is no limit.
+   */
   #pace(scope: string, perSecond: number): { pace: Pace; perSecond: number }[] {
     if (perSecond === Infinity) return []
     let pace = this.#paces.get(scope)
@@ -105,11 +120,11 @@ export class ConnectionRates {
   }
 }
 
-/** Connections one behind the other. */
+/** Spaces out connections so that they are served in order, at the allowed rate. */
 class Pace {
   readonly #window: RateWindow
   readonly #rate: WindowedRate
-  /** When the last one is served. */
+  /** The time at which the last queued connection is served. */
   #lastAt = 0
 
   constructor(window: RateWindow) {
@@ -117,12 +132,12 @@ class Pace {
     this.#rate = new WindowedRate(window)
   }
 
-  /** Milliseconds until all that wait are served. */
+  /** Returns the milliseconds until all queued connections have been served. */
   queuedMs(now: number): number {
     return this.#lastAt - now
   }
 
-  /** Milliseconds until one more may be served. */
+  /** Queues a connection and returns how many milliseconds it must wait. */
   next(perSecond: number, now: number): number {
     const at = Math.max(now, this.#lastAt)
     this.#rate.record(1, at)

@@ -1,12 +1,15 @@
-// The quotas of a client that sends and gets single messages by another protocol than Kafka's. It
-// uses up the same rates as the requests of its user and client id. Each method counts something
-// and returns the milliseconds for which the client has to wait then.
+// Applies quotas to a client that sends and receives single messages over a protocol other than
+// Kafka's. It shares its usage with the Kafka requests of the same user and client id. Each method
+// records usage and returns the throttle time in milliseconds.
 import type { Clock } from '../../../base/clock.ts'
 import { MutationMeter } from './mutation-meter.ts'
 import { type ClientLimits, exceeded, percentSeconds } from './request-meter.ts'
 import type { RateWindow } from './windowed-rate.ts'
 
-/** A client that cannot be told THROTTLING_QUOTA_EXCEEDED: it gets its topic, and waits. */
+/**
+ * Such a client cannot receive THROTTLING_QUOTA_EXCEEDED. It is treated like CreateTopics version
+ * 0, so its topic is created and it is throttled afterwards.
+ */
 const ONLY_WAITS = { kind: 'createTopics', version: 0 }
 
 export class MessageMeter {
@@ -14,26 +17,29 @@ export class MessageMeter {
   readonly #window: RateWindow
   readonly #limits: () => ClientLimits | null
 
-  /** `limits` tells those of the moment. */
+  /** `limits` returns the client's current limits. */
   constructor(clock: Clock, window: RateWindow, limits: () => ClientLimits | null) {
     this.#clock = clock
     this.#window = window
     this.#limits = limits
   }
 
-  /** producer_byte_rate */
+  /** Records usage against producer_byte_rate. */
   produced(bytes: number): number {
     const limit = this.#limits()?.produce ?? null
     return limit === null ? 0 : exceeded(limit, bytes, this.#clock.monotonic())
   }
 
-  /** consumer_byte_rate */
+  /** Records usage against consumer_byte_rate. */
   fetched(bytes: number): number {
     const limit = this.#limits()?.fetch ?? null
     return limit === null ? 0 : exceeded(limit, bytes, this.#clock.monotonic())
   }
 
-  /** request_percentage: `elapsedMs` tells the time of the event loop that the client has taken. */
+  /**
+   * Records usage against request_percentage. `elapsedMs` returns the event loop time that the
+   * client used.
+   */
   served(elapsedMs: () => number): number {
     const limit = this.#limits()?.request ?? null
     if (limit === null) return 0
@@ -41,7 +47,7 @@ export class MessageMeter {
     return Math.min(ms, this.#window.sampleMs)
   }
 
-  /** controller_mutation_rate */
+  /** Records usage against controller_mutation_rate. */
   created(partitions: number): number {
     const limit = this.#limits()?.mutation ?? null
     if (limit === null) return 0

@@ -1,15 +1,18 @@
-// One request to create or delete partitions, of a client with a quota for that (KIP-599). Counted
-// by the active controller, once for the whole cluster.
+// Applies controller_mutation_rate (KIP-599) to one request that creates or deletes partitions. The
+// active controller tracks this quota for the whole cluster.
 import type { Clock } from '../../../base/clock.ts'
 import type { TokenBucket } from './token-bucket.ts'
 
-/** Partitions that are created or deleted in a second. */
+/** A limit on the number of partitions created or deleted per second. */
 export interface MutationLimit {
   readonly perSecond: number
   readonly used: TokenBucket
 }
 
-/** Versions from which on a client knows the error THROTTLING_QUOTA_EXCEEDED. Others only wait. */
+/**
+ * The first version of each request in which clients understand THROTTLING_QUOTA_EXCEEDED. Older
+ * clients are throttled but not rejected.
+ */
 const STRICT_SINCE: ReadonlyMap<string, number> = new Map([
   ['createTopics', 6],
   ['deleteTopics', 5],
@@ -22,14 +25,19 @@ export class MutationMeter {
   readonly #isStrict: boolean
   #freeAt = 0
 
-  /** `kind` is what the controller is asked for, in that version of the client's request. */
+  /**
+   * `kind` is the controller operation, and `version` is the API version of the client's request.
+   */
   constructor(clock: Clock, limit: MutationLimit, asked: { kind: string; version: number }) {
     this.#clock = clock
     this.#limit = limit
     this.#isStrict = asked.version >= (STRICT_SINCE.get(asked.kind) ?? 0)
   }
 
-  /** False: the quota is exhausted, and the partitions have to stay as they are. */
+  /**
+   * Charges the partitions to the quota. Returns false if the quota is exhausted, in which case
+   * they must not be created or deleted.
+   */
   take(partitions: number): boolean {
     const { perSecond, used } = this.#limit
     const now = this.#clock.monotonic()
@@ -43,7 +51,10 @@ export class MutationMeter {
     return true
   }
 
-  /** Milliseconds for which the client has to wait; those until the answer are gone by then. */
+  /**
+   * Returns the remaining throttle time in milliseconds. Time spent processing the request is
+   * already subtracted.
+   */
   throttleMs(): number {
     return Math.max(0, Math.round(this.#freeAt - this.#clock.monotonic()))
   }

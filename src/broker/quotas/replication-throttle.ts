@@ -1,6 +1,6 @@
-// Bytes per second for replicas that are moved (KIP-73): one limit for what this broker sends as a
-// leader, one for what it fetches as a follower. Only replicas that the topic names are held back,
-// and only while they are not in sync.
+// Throttles the replication traffic of partition reassignments (KIP-73). One limit applies to what
+// this broker sends as a leader, and one to what it fetches as a follower. Only replicas listed in
+// the topic's configuration are throttled, and only while they are out of sync.
 import type { Clock } from '../../../base/clock.ts'
 import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
@@ -32,7 +32,10 @@ interface Replica {
   readonly index: number
 }
 
-/** Partitions of a topic whose replica here is throttled, and the text that says so. */
+/**
+ * The partitions of a topic that are throttled on this broker, and the configuration value that
+ * they were parsed from.
+ */
 interface Named {
   readonly text: string
   readonly partitions: ReadonlySet<number> | 'all'
@@ -52,12 +55,15 @@ export class ReplicationThrottle {
     this.#used = new WindowedRate(options.window, 'short')
   }
 
-  /** Asked once for each fetch; `names` costs something for each partition. */
+  /**
+   * Returns whether a rate is configured. Check this once per fetch, to avoid the cost of checking
+   * each partition.
+   */
   isSet(): boolean {
     return this.#perSecond() < Infinity
   }
 
-  /** More was sent than may be: replicas that it names have to wait. */
+  /** Returns whether the rate is exceeded, in which case the throttled replicas must wait. */
   isExceeded(): boolean {
     return this.#used.rate(this.#options.clock.monotonic()) > this.#perSecond()
   }
@@ -77,7 +83,7 @@ export class ReplicationThrottle {
     return named.partitions === 'all' || named.partitions.has(index)
   }
 
-  /** Of replicas that it names. */
+  /** Records bytes transferred for throttled replicas. */
   record(bytes: number): void {
     this.#used.record(bytes, this.#options.clock.monotonic())
   }
@@ -87,7 +93,7 @@ export class ReplicationThrottle {
   }
 }
 
-/** PARTITION:BROKER pairs, or a star for every replica. */
+/** Returns this broker's partitions from a list of PARTITION:BROKER pairs, or 'all' for `*`. */
 function partitionsIn(text: string, nodeId: number): ReadonlySet<number> | 'all' {
   if (text.trim() === '*') return 'all'
   const own = text.split(',').flatMap((pair) => {

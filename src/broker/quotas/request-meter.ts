@@ -1,21 +1,28 @@
-// One request of a client that has quotas: its bytes, the time it takes on the event loop, and so
-// for how long the client is held up after the answer (KIP-219). Clients without quotas have none.
+// Measures one request's bytes and event loop time against the client's quotas, and computes how
+// long the client is throttled after the response (KIP-219). Requests from clients without quotas
+// have no meter.
 import type { Clock } from '../../../base/clock.ts'
 import { WriteTxnMarkers } from '../../../protocol/api/27-write-txn-markers.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { type MutationLimit, MutationMeter } from './mutation-meter.ts'
 import type { RateWindow, WindowedRate } from './windowed-rate.ts'
 
-/** Brokers ask for it, and a transaction stays open until it is answered. */
+/**
+ * WriteTxnMarkers is exempt, because brokers send it and a transaction stays open until it
+ * completes.
+ */
 const EXEMPT = WriteTxnMarkers.key
 
-/** A quota in bytes or per cent: an average that may be exceeded, and is waited off then. */
+/**
+ * A quota in bytes per second or in percent. It limits an average, so a client may exceed it
+ * briefly and is then throttled.
+ */
 export interface RateLimit {
   readonly perSecond: number
   readonly used: WindowedRate
 }
 
-/** What one client may do; null: as much as it likes. */
+/** The quotas of one client. Null means unlimited. */
 export interface ClientLimits {
   readonly produce: RateLimit | null
   readonly fetch: RateLimit | null
@@ -25,7 +32,7 @@ export interface ClientLimits {
 
 export interface MeteredRequest {
   readonly apiKey: number
-  /** Of its frame. */
+  /** The size of the request frame. */
   readonly bytes: number
 }
 
@@ -35,7 +42,7 @@ export class RequestMeter {
   readonly #window: RateWindow
   readonly #request: MeteredRequest
   readonly #startedAt: number
-  /** Of the event loop, up to its answer or until it had to wait for it. */
+  /** The event loop time that the request used, until it responded or started to wait. */
   #busyMs: number | undefined
   #isExempt: boolean
   #throttleMs: number | undefined
@@ -55,17 +62,20 @@ export class RequestMeter {
     this.#startedAt = clock.monotonic()
   }
 
-  /** Its answer comes later: waiting costs nothing. */
+  /** Stops the clock because the response is delayed. Waiting time is not charged to the client. */
   waits(): void {
     this.#busyMs ??= this.#clock.monotonic() - this.#startedAt
   }
 
-  /** It comes from another broker, which the clients' quotas must not hold up. */
+  /** Exempts a request from another broker, which client quotas must not delay. */
   exempt(): void {
     this.#isExempt = true
   }
 
-  /** The most records that an answer may hold: more would always exceed the quota. */
+  /**
+   * Returns the maximum bytes of records in a fetch response. A larger response would always exceed
+   * the quota.
+   */
   mostFetched(): number {
     const { fetch } = this.#limits
     if (fetch === null || this.#isExempt) return Infinity
@@ -73,8 +83,10 @@ export class RequestMeter {
     return Math.floor((fetch.perSecond * (samples - 1) * sampleMs) / 1000)
   }
 
-  /** Milliseconds for which the client has to wait before it gets an answer with so many bytes of
-   * records. They count when that is 0; else the client asks for them again. */
+  /**
+   * Returns the throttle time in milliseconds for a fetch response with this many bytes of records.
+   * The bytes are only charged if the result is 0. Otherwise the client has to fetch them again.
+   */
   fetched(bytes: number): number {
     const now = this.#clock.monotonic()
     const requestMs = this.#requestThrottle(now)
@@ -85,14 +97,17 @@ export class RequestMeter {
     return this.#throttleMs
   }
 
-  /** For a request that the controller decides; undefined where no quota is about it. */
+  /**
+   * Returns the mutation meter for a request to the controller, or undefined if the client has no
+   * mutation quota.
+   */
   mutations(asked: { kind: string; version: number }): MutationMeter | undefined {
     const { mutation } = this.#limits
     if (mutation !== null) this.#mutations = new MutationMeter(this.#clock, mutation, asked)
     return this.#mutations
   }
 
-  /** Milliseconds for which the connection rests behind the answer. */
+  /** Returns how many milliseconds the connection is muted after the response. */
   throttleMs(hasReply = true): number {
     if (this.#throttleMs !== undefined) return this.#throttleMs
     const now = this.#clock.monotonic()
@@ -104,14 +119,17 @@ export class RequestMeter {
     return this.#throttleMs
   }
 
-  /** The reply with how long the client has to wait, which a controller may have said before. */
+  /**
+   * Sets `throttleTimeMs` in the response. If the controller already set a longer time, that time
+   * is kept.
+   */
   tell<Reply>(reply: Reply): Reply {
     const { throttleTimeMs: byController = 0 } = reply as { readonly throttleTimeMs?: number }
     const throttleTimeMs = Math.max(byController, this.throttleMs())
     return throttleTimeMs === 0 ? reply : { ...reply, throttleTimeMs }
   }
 
-  /** The answer is written: that time counts for the next request. */
+  /** Charges the time spent writing the response. It affects the throttling of the next request. */
   written(): void {
     const { request } = this.#limits
     if (request === null || this.#isExempt) return
@@ -119,7 +137,10 @@ export class RequestMeter {
     request.used.record(percentSeconds(now - this.#countedAt), now)
   }
 
-  /** Of one sample at most: a request that took long is no reason to stand still for longer. */
+  /**
+   * Returns the throttle time for request_percentage. It is capped at one sample, so that a single
+   * slow request cannot stall the client for longer.
+   */
   #requestThrottle(now: number): number {
     const { request } = this.#limits
     if (request === null || this.#isExempt) return 0
@@ -130,12 +151,15 @@ export class RequestMeter {
   }
 }
 
-/** 100 per cent are the whole event loop, as in Apache Kafka they are one whole thread. */
+/**
+ * Converts event loop time to request_percentage units. 100 percent is the whole event loop, just
+ * as it is one whole thread in Apache Kafka.
+ */
 export function percentSeconds(ms: number): number {
   return (ms / 1000) * 100
 }
 
-/** Counts `value`, and returns the milliseconds to wait. */
+/** Records `value` and returns the throttle time in milliseconds. */
 export function exceeded({ perSecond, used }: RateLimit, value: number, now: number): number {
   used.record(value, now)
   return used.excessMs(perSecond, now)

@@ -1,19 +1,22 @@
-// Tokens that come back at a steady rate: a burst is paid for afterwards, and no longer than it has
-// to be, whereas an average over samples stays high until the burst has left them.
+// A token bucket that refills at a steady rate. After a burst, the client waits only until the
+// deficit is refilled. A windowed average would instead stay high until the burst left the window.
 import type { RateWindow } from './windowed-rate.ts'
 
 export class TokenBucket {
   readonly #windowSeconds: number
-  /** Below 0: more was taken than there was. */
+  /** Negative if more tokens were taken than were available. */
   #tokens = Infinity
   #filledAtMs = 0
 
-  /** A full bucket holds what comes back within the window. */
+  /** The bucket's capacity is the number of tokens that refill during one window. */
   constructor({ samples, sampleMs }: RateWindow) {
     this.#windowSeconds = (samples * sampleMs) / 1000
   }
 
-  /** Milliseconds until no token is owed any more, when `rate` of them come back each second. */
+  /**
+   * Refills the bucket at `rate` tokens per second, and returns the milliseconds until any deficit
+   * is refilled.
+   */
   owedMs(rate: number, now: number): number {
     const seconds = (now - this.#filledAtMs) / 1000
     this.#tokens = Math.min(rate * this.#windowSeconds, this.#tokens + rate * seconds)
@@ -21,7 +24,10 @@ export class TokenBucket {
     return this.#tokens < 0 ? Math.round((-this.#tokens / rate) * 1000) : 0
   }
 
-  /** After owedMs at the same time. */
+  /**
+   * Takes tokens from the bucket. Call `owedMs` first, so that the bucket is refilled up to the
+   * current time.
+   */
   take(tokens: number): void {
     this.#tokens -= tokens
   }

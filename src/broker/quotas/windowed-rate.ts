@@ -1,17 +1,23 @@
-// The average of something per second over the last samples, and how long it takes to sink back to
-// a bound. Apache Kafka's figures: a client is told the same throttle time for the same load.
+// Measures a rate per second over a window of samples, and computes how long it takes to fall back
+// to a limit. It uses Apache Kafka's formulas, so that the same load gives the same throttle time.
 
-/** quota.window.num, quota.window.size.seconds and their like. */
+/**
+ * The number and length of the samples, as set by keys such as quota.window.num and
+ * quota.window.size.seconds.
+ */
 export interface RateWindow {
   readonly samples: number
   readonly sampleMs: number
 }
 
-/** How long the window counts while it is not full yet. */
+/** How the length of the window is computed until all its samples exist. */
 export type YoungWindow =
-  /** As if nothing had come in the samples before the first: a burst may pass. */
+  /** Missing samples count as empty, which allows an initial burst. */
   | 'whole'
-  /** As long as there are samples, at least one: replication, which may have to wait at once. */
+  /**
+   * Only the elapsed time counts, but at least one sample. Replication uses this, so that it can be
+   * throttled from the start.
+   */
   | 'short'
 
 interface Sample {
@@ -23,7 +29,10 @@ interface Sample {
 export class WindowedRate {
   readonly #window: RateWindow
   readonly #young: YoungWindow
-  /** A ring that grows to one sample more than the window has: the oldest one may overlap it. */
+  /**
+   * A ring buffer that grows to one more sample than the window has, because the oldest sample may
+   * partly overlap the window.
+   */
   readonly #ring: Sample[] = []
   #newest = 0
 
@@ -32,7 +41,10 @@ export class WindowedRate {
     this.#young = young
   }
 
-  /** `now` is monotonic time in milliseconds and never goes back. */
+  /**
+   * Adds a value to the current sample. `now` is monotonic time in milliseconds and must never
+   * decrease.
+   */
   record(value: number, now: number): void {
     const { sampleMs } = this.#window
     let sample = this.#ring[this.#newest]
@@ -41,7 +53,7 @@ export class WindowedRate {
     sample.lastMs = now
   }
 
-  /** Per second. */
+  /** Returns the average rate per second. */
   rate(now: number): number {
     const windowMs = this.#windowMs(now)
     let sum = 0
@@ -49,8 +61,10 @@ export class WindowedRate {
     return (sum * 1000) / windowMs
   }
 
-  /** Milliseconds without anything new until the average is `bound` again; 0 while it is not above
-   * it. */
+  /**
+   * Returns how many idle milliseconds it takes for the rate to fall to `bound`, or 0 if it is not
+   * above `bound`.
+   */
   excessMs(bound: number, now: number): number {
     const rate = this.rate(now)
     if (rate <= bound) return 0
@@ -67,8 +81,10 @@ export class WindowedRate {
     return sample
   }
 
-  /** Clears samples that saw nothing within the window, and returns the time that the others
-   * cover. */
+  /**
+   * Clears the samples that have no activity within the window, and returns the time span to
+   * average over.
+   */
   #windowMs(now: number): number {
     const { samples, sampleMs } = this.#window
     let startMs = now

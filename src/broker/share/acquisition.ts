@@ -1,25 +1,25 @@
-// Which of the records that were read from the log a member gets (KIP-932): new ones, and those
-// that others gave back. Whole batches of the log as a rule, so that clients can acknowledge them
-// together; single records where the client asks for a number of them (KIP-1206). Records that
-// failed often are given out in ever smaller groups, the last time alone, so that one bad record
-// does not use up the deliveries of its neighbours.
+// Decides which records a share group member acquires from a read of the log (KIP-932). It can get
+// new records, and records that were released. It normally gets whole log batches, so that it can
+// acknowledge them together, but it gets single records if it asks for an exact limit (KIP-1206).
+// Records that have failed many times are delivered in ever smaller groups, and alone on the last
+// attempt, so that one bad record does not use up the delivery attempts of its neighbours.
 import type { InFlight, Lot, Run } from './in-flight.ts'
 
-/** A batch of the log. */
+/** The offset range of a record batch in the log. */
 export interface LoggedBatch {
   readonly baseOffset: number
   readonly lastOffset: number
-  /** Its transaction was aborted, and the group reads committed records only. */
+  /** Whether the batch belongs to an aborted transaction and the group uses read_committed. */
   readonly isAborted: boolean
 }
 
 export interface AcquisitionRequest {
   readonly memberId: string
   readonly mode: 'batch_optimized' | 'record_limit'
-  /** Records that the client acknowledges together. */
+  /** The number of records that the client wants to acknowledge together. */
   readonly batchSize: number
   readonly maxRecords: number
-  /** From here the batches were read. */
+  /** The offset from which `batches` were read. */
   readonly fetchOffset: number
   readonly batches: readonly LoggedBatch[]
   readonly lockedUntil: number
@@ -65,7 +65,10 @@ export function acquire(
   )
 }
 
-/** With all locks in use, records that were given back can still be taken again. */
+/**
+ * Returns how many records can be acquired, and up to which offset. If all record locks are in use,
+ * released records can still be acquired again.
+ */
 function roomFor(
   { endOffset, size }: InFlight,
   { maxRecords, fetchOffset }: AcquisitionRequest,
@@ -76,7 +79,10 @@ function roomFor(
   return { records: Math.min(maxRecords, endOffset - fetchOffset), lastOffset: endOffset - 1 }
 }
 
-/** The log has nothing between the two offsets any more: compaction took it. */
+/**
+ * Archives the offsets between the fetch offset and the first batch, which compaction has removed
+ * from the log.
+ */
 function skipGap(records: InFlight, fetchOffset: number, baseOffset: number): void {
   if (fetchOffset >= baseOffset) return
   records.change(fetchOffset, baseOffset - 1, (run) =>
@@ -93,13 +99,13 @@ export function isFree({ state, write }: Run): boolean {
   return state === 'available' && write === 0
 }
 
-/** One acquisition. */
+/** The state of one acquisition while it collects records. */
 class Taking {
   readonly taken: AcquiredRecords[] = []
   readonly #records: InFlight
   readonly #request: AcquisitionRequest
   readonly #deliveryCountLimit: number
-  /** Deliveries from which on records are given out in smaller groups. */
+  /** The delivery count from which records are delivered in smaller groups. */
   readonly #throttledFrom: number
   #count = 0
 
@@ -111,7 +117,10 @@ class Taking {
     this.#throttledFrom = Math.max(FEWEST_BEFORE_THROTTLING, half)
   }
 
-  /** About `most` records: the last batch is taken whole, unless the client wants a number. */
+  /**
+   * Acquires about `max` records. The last batch is acquired whole, unless the mode is
+   * record_limit.
+   */
   take({ firstOffset, lastOffset }: Lot, most: number): void {
     const { endOffset } = this.#records
     const known = this.#records.within(firstOffset, Math.min(lastOffset, endOffset - 1))
@@ -143,7 +152,8 @@ class Taking {
       this.taken.push({ firstOffset, lastOffset, deliveryCount: 1 })
       this.#count += lastOffset - firstOffset + 1
     }
-    // The rest of a batch, where the client wanted a number of records, is for the next member.
+    // In record_limit mode, the rest of a partly acquired batch is made available to the next
+    // member.
     const rest = Math.min(
       batchEnd(this.#request.batches, this.#records.endOffset - 1),
       span.lastOffset,
@@ -152,7 +162,7 @@ class Taking {
     this.#records.append(rest, { state: 'available', deliveryCount: 0, ...HELD_BY_NOBODY })
   }
 
-  /** Of one lot. */
+  /** Acquires records for redelivery. All runs must come from the same original delivery. */
   #takeAgain(runs: readonly Run[], remaining: number): void {
     let most = this.#request.mode === 'record_limit' ? remaining : Infinity
     let got = 0
@@ -211,7 +221,10 @@ function byLot(runs: readonly Run[]): Run[][] {
   return lots
 }
 
-/** Parts of `span` for about `most` records, which begin and end where batches of the log do. */
+/**
+ * Splits `span` into ranges that hold about `max` records in total. They end at log batch
+ * boundaries, unless the mode is record_limit.
+ */
 function lotsOf(span: Lot, most: number, { batches, mode, batchSize }: AcquisitionRequest): Lot[] {
   const wanted = span.firstOffset + most - 1
   if (mode === 'record_limit') {
@@ -231,7 +244,9 @@ function lotsOf(span: Lot, most: number, { batches, mode, batchSize }: Acquisiti
   return lots
 }
 
-/** The end of the batch that holds `offset`, or `offset` where there is none. */
+/**
+ * Returns the last offset of the batch that contains `offset`, or `offset` itself if no batch does.
+ */
 function batchEnd(batches: readonly LoggedBatch[], offset: number): number {
   const found = batches.findLast(({ baseOffset }) => baseOffset <= offset)
   return Math.max(offset, found?.lastOffset ?? offset)

@@ -1,6 +1,6 @@
-// Records of the dead letter topic of a share group (KIP-1191): one for each record that was given
-// up, with headers that say where it came from and why. Key and value are copied from the original
-// if the group's settings ask for it.
+// Builds the records for a share group's dead letter topic (KIP-1191). Each rejected or
+// undeliverable record produces one, with headers that give its origin and the cause. The original
+// key and value are copied if the group's configuration asks for that.
 import { buildBatch, type NewRecord } from '../../../protocol/records/builder.ts'
 import { BatchView, nextBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { decodeRecords } from '../../../protocol/records/decode.ts'
@@ -14,17 +14,22 @@ export interface LetterSource extends DeadLetters {
   readonly partition: number
 }
 
-/** What the keys of broker, group and topic say of a dead letter topic. */
+/**
+ * The broker, group and topic configuration that determines whether a dead letter topic can be
+ * used.
+ */
 export interface DeadLetterTopic {
   readonly name: string
   readonly prefix: string
   readonly exists: boolean
-  /** `errors.deadletterqueue.group.enable` of the topic. */
+  /** The topic's `errors.deadletterqueue.group.enable` setting. */
   readonly isEnabled: boolean
   readonly isCreated: boolean
 }
 
-/** Why it cannot be used, as a sentence; undefined when it can. */
+/**
+ * Returns an error message if the topic cannot be used for dead letters, and undefined otherwise.
+ */
 export function topicFault(groupId: string, topic: DeadLetterTopic): string | undefined {
   const { name, prefix } = topic
   const of = `the dead letter topic '${name}' of share group '${groupId}'`
@@ -52,10 +57,13 @@ const CAUSES: { readonly [Cause in GivenUpFor]: string } = {
   'delivered too often': 'Offset delivery count exceeded the threshold.',
 }
 
-/** Of a record beside key, value and headers, at most. */
+/** An upper bound on the size of a record without its key, value and headers. */
 const RECORD_FRAME_BYTES = 64
 
-/** One batch of at most `maxBytes`, for offsets from `from` on; `next` is the first behind it. */
+/**
+ * Builds one batch of at most `maxBytes`, starting at source offset `from`. `next` is the first
+ * offset that is not included.
+ */
 export function letterBatch(
   source: LetterSource,
   from: number,
@@ -70,7 +78,8 @@ export function letterBatch(
     const bare = RECORD_FRAME_BYTES + headers.reduce((sum, one) => sum + one.bytes, 0)
     const original = originals.get(next) ?? NOTHING
     const copied = (original.key?.length ?? 0) + (original.value?.length ?? 0)
-    // With its headers it may be larger than the topic allows.
+    // With the added headers, the record may exceed the topic's size limit. Its key and value are
+    // then left out.
     const fits = RECORD_BATCH_OVERHEAD + bare + copied <= limits.maxBytes
     const bytes = fits ? bare + copied : bare
     if (records.length > 0 && size + bytes > limits.maxBytes) break
@@ -100,7 +109,10 @@ function headersOf(
   })
 }
 
-/** Key and value of the records of one batch, that of `offset`, as far as they can be read. */
+/**
+ * Reads the keys and values of the batch that contains `offset`, keyed by offset. The result is
+ * empty if the batch cannot be read.
+ */
 export function originalsAt(partition: Partition, offset: number): ReadonlyMap<number, Original> {
   const found = new Map<number, Original>()
   const { codecs, settings } = partition

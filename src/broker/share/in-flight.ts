@@ -1,10 +1,11 @@
-// The records of a share partition that are not settled yet, as runs of neighbours in the same
-// state. Owns how runs are split and joined; `share-partition.ts` says what may become of them.
+// Stores the in-flight records of a share partition as runs of consecutive offsets in the same
+// state. This file splits and merges the runs. `share-partition.ts` decides which state changes are
+// allowed.
 import { replaceRange } from '../../../base/arrays.ts'
 
 export type DeliveryState = 'available' | 'acquired' | 'acknowledged' | 'archiving' | 'archived'
 
-/** Records that were first given out together. */
+/** A range of records that were first delivered together. */
 export interface Lot {
   readonly firstOffset: number
   readonly lastOffset: number
@@ -14,22 +15,28 @@ export interface Run {
   readonly firstOffset: number
   readonly lastOffset: number
   readonly state: DeliveryState
-  /** 0: never given to a member. */
+  /** The number of deliveries, which is 0 if no member has received the records yet. */
   readonly deliveryCount: number
-  /** Who holds them; '' for nobody. Kept while a write is on its way, in case it fails. */
+  /**
+   * The member that holds the lock, or '' if none does. It is kept during a state write, in case
+   * the write fails.
+   */
   readonly memberId: string
-  /** Monotonic milliseconds; Infinity without a lock. */
+  /** The monotonic time at which the lock expires, or Infinity if there is no lock. */
   readonly lockedUntil: number
-  /** The write that has to succeed for this state to hold; 0 when nothing is awaited. */
+  /**
+   * The id of the state write that must succeed for this state to take effect, or 0 if no write is
+   * pending.
+   */
   readonly write: number
   readonly lot: Lot
 }
 
-/** Runs that follow each other without a gap. */
+/** The in-flight records, as a sequence of runs without gaps. */
 export class InFlight {
   #runs: Run[] = []
   #startOffset: number
-  /** Exclusive. */
+  /** The end offset, which is exclusive. */
   #endOffset: number
   #deliveryCompleteCount = 0
 
@@ -42,12 +49,12 @@ export class InFlight {
     return this.#startOffset
   }
 
-  /** The first offset that was never in flight. */
+  /** The first offset that has never been in flight. */
   get endOffset(): number {
     return this.#endOffset
   }
 
-  /** Delivered records that are accepted or given up. */
+  /** The number of delivered in-flight records that are acknowledged or archived. */
   get deliveryCompleteCount(): number {
     return this.#deliveryCompleteCount
   }
@@ -64,7 +71,7 @@ export class InFlight {
     return this.#runs[0]
   }
 
-  /** Begins at `endOffset`, and is a lot of its own. */
+  /** Appends a run that starts at `endOffset` and forms its own delivery range. */
   append(lastOffset: number, state: Omit<Run, 'firstOffset' | 'lastOffset' | 'lot'>): void {
     const span = { firstOffset: this.#endOffset, lastOffset }
     const run = { ...span, ...state, lot: span }
@@ -73,7 +80,7 @@ export class InFlight {
     this.#deliveryCompleteCount += completeIn(run)
   }
 
-  /** Runs with records in [firstOffset, lastOffset], cut to it. */
+  /** Returns the runs that overlap [firstOffset, lastOffset], trimmed to that range. */
   within(firstOffset: number, lastOffset: number): Run[] {
     const found: Run[] = []
     for (let i = this.#indexOf(firstOffset); i < this.#runs.length; i++) {
@@ -84,7 +91,10 @@ export class InFlight {
     return found
   }
 
-  /** Replaces what stands in [firstOffset, lastOffset]. `changed` gets each run, cut to it. */
+  /**
+   * Replaces each run in [firstOffset, lastOffset] with the result of `changed`, which receives the
+   * run trimmed to that range.
+   */
   change(firstOffset: number, lastOffset: number, changed: (run: Run) => Run): void {
     const from = this.#indexOf(firstOffset)
     const next: Run[] = []
@@ -107,7 +117,7 @@ export class InFlight {
     replaceRange(this.#runs, first, to - first + (after === undefined ? 0 : 1), joined)
   }
 
-  /** Forgets everything below `offset`. */
+  /** Drops all records below `offset`. */
   dropBelow(offset: number): void {
     if (offset <= this.#startOffset) return
     for (const gone of this.within(this.#startOffset, offset - 1)) {
@@ -120,7 +130,7 @@ export class InFlight {
     this.#endOffset = Math.max(this.#endOffset, offset)
   }
 
-  /** Forgets everything from `offset` on. */
+  /** Drops all records at or after `offset`. */
   dropFrom(offset: number): void {
     if (offset >= this.#endOffset) return
     const gone = this.within(offset, this.#endOffset)
@@ -130,7 +140,7 @@ export class InFlight {
     this.#startOffset = Math.min(this.#startOffset, offset)
   }
 
-  /** Of the first run that ends at or behind `offset`. */
+  /** Returns the index of the first run that ends at or after `offset`. */
   #indexOf(offset: number): number {
     let low = 0
     let high = this.#runs.length
@@ -147,7 +157,10 @@ export function isSettled({ state }: Run): boolean {
   return state === 'acknowledged' || state === 'archived'
 }
 
-/** Where the log has a gap nothing was delivered. */
+/**
+ * Counts the run's records if they were delivered and are now settled. Gaps in the log were never
+ * delivered, so they do not count.
+ */
 function completeIn(run: Run): number {
   return run.deliveryCount > 0 && isSettled(run) ? run.lastOffset - run.firstOffset + 1 : 0
 }

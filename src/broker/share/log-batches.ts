@@ -1,5 +1,5 @@
-// The batches of a read of a log, by their headers alone: the leader of a share partition has to
-// know where batches begin and end, and sends them without looking at their records.
+// Finds the batches in a log read by looking only at their headers. A share partition's leader
+// needs the batch boundaries, but sends the batches without decoding their records.
 import { isBytes } from '../../../base/built-in-types.ts'
 import {
   BatchView,
@@ -17,13 +17,16 @@ import type { LoggedBatch } from './acquisition.ts'
 
 export interface SentBatch extends LoggedBatch {
   readonly part: number
-  /** In that part. */
+  /** The byte position of the batch within its part. */
   readonly position: number
   readonly bytes: number
 }
 
-/** Whole batches from the start of `records`, as far as the one that holds `lastOffset`. Ends before
- * a damaged header, because a share group archives the offsets that it finds in no batch. */
+/**
+ * Returns the whole batches from the start of `records` up to the one that contains `lastOffset`.
+ * Stops before a damaged header, because a share group archives any offsets that it finds in no
+ * batch.
+ */
 export function batchesIn(
   records: LogSlice,
   lastOffset: number,
@@ -54,7 +57,7 @@ function* allBatches(
   }
 }
 
-/** The bytes from batch `first` to batch `last`. */
+/** Returns the bytes from batch `first` through batch `last`. */
 export function partsBetween(records: LogSlice, first: SentBatch, last: SentBatch): RecordParts {
   const parts: Part[] = []
   let byteLength = 0
@@ -86,7 +89,9 @@ function isAborted(batch: BatchView, aborted: readonly AbortedTxn[]): boolean {
 
 const WINDOW_BYTES = 8 * 1024
 
-/** Headers of one part, read from its file in windows where it is not in memory. */
+/**
+ * Reads the batch headers of one part. If the part is a file region, it is read in small windows.
+ */
 class Headers {
   readonly #part: Part
   readonly #view = new BatchView(new Uint8Array(0))
@@ -97,7 +102,7 @@ class Headers {
     this.#part = part
   }
 
-  /** undefined where no whole batch begins at `position`. */
+  /** Returns the batch at `position`, or undefined if no complete batch starts there. */
   at(position: number): BatchView | undefined {
     const { byteLength } = this.#part
     if (byteLength - position < RECORD_BATCH_OVERHEAD) return undefined

@@ -1,17 +1,20 @@
-// Where the state of a share partition outlives its leader: the seam between the leader of a
-// partition and the share coordinator, which keeps it in __share_group_state (KIP-932).
+// The interface through which a partition's leader persists share partition state, like Apache
+// Kafka's Persister. The share coordinator stores the state in __share_group_state, so that it
+// survives a leader change (KIP-932).
 import type { Uuid } from '../../../base/uuid.ts'
 
-/** The state of one partition belongs to one group. */
+/** Identifies a share partition, which is one topic partition as consumed by one group. */
 export interface SharePartitionKey {
   readonly groupId: string
   readonly topicId: Uuid
   readonly partition: number
 }
 
-/** Neighbouring records in the same state. `deliveryState`: 0 available, 2 acknowledged,
- * 3 archiving (on its way to the dead letter topic), 4 archived. That a member holds a record is
- * never written. */
+/**
+ * A range of consecutive records in the same state. `deliveryState` is 0 (available), 2
+ * (acknowledged), 3 (archiving, meaning on the way to the dead letter topic) or 4 (archived). The
+ * acquired state is never persisted.
+ */
 export interface StateBatch {
   readonly firstOffset: number
   readonly lastOffset: number
@@ -20,33 +23,42 @@ export interface StateBatch {
 }
 
 export interface ReadShareState extends SharePartitionKey {
-  /** Of the partition of the topic. The coordinator refuses an older one from now on. */
+  /**
+   * The leader epoch of the topic partition. After this request, the coordinator rejects older
+   * epochs.
+   */
   readonly leaderEpoch: number
 }
 
 export interface ShareState {
   readonly stateEpoch: number
-  /** -1 where nobody has decided it: the leader asks `share.auto.offset.reset`. */
+  /**
+   * The start offset, or -1 if it is not set yet. The leader then derives it from
+   * `share.auto.offset.reset`.
+   */
   readonly startOffset: number
   readonly batches: readonly StateBatch[]
 }
 
-/** The batches that changed since the last write. */
+/** A state write. `batches` holds only the batches that changed since the last write. */
 export interface WriteShareState extends ReadShareState, ShareState {
-  /** Acknowledged and archived records from `startOffset` on, for the lag of the group. */
+  /**
+   * The number of acknowledged and archived records from `startOffset` on. It is used to compute
+   * the group's lag.
+   */
   readonly deliveryCompleteCount: number
 }
 
 export interface PersisterError {
-  /** Never NONE. */
+  /** The error code, which is never NONE. */
   readonly errorCode: number
   readonly errorMessage: string | null
 }
 
 /**
- * Finds the coordinator and tries again where Apache Kafka does, so that an error is final. `done`
- * is called once, possibly before the call returns. Writes of one partition arrive at the
- * coordinator in the order of the calls.
+ * An implementation finds the coordinator and retries in the same cases as Apache Kafka, so any
+ * error that it reports is final. `done` is called once, possibly before the call returns. Writes
+ * for one partition reach the coordinator in the order of the calls.
  */
 export interface SharePersister {
   read(request: ReadShareState, done: (result: ShareState | PersisterError) => void): void

@@ -1,6 +1,6 @@
-// The leader's work for one share partition: reads its state, has each change written, ends locks
-// that run out, and sends records that are given up to the dead letter topic. `share-partition.ts`
-// decides which states a record may take. Reads no log.
+// Runs one share partition on its leader. It reads the stored state, persists each change, expires
+// record locks, and sends rejected or undeliverable records to the dead letter topic. It does not
+// read the log. `share-partition.ts` decides which state changes are allowed.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -14,9 +14,9 @@ import {
   type StateChange,
 } from './share-partition.ts'
 
-/** Brings records that were given up to a topic, as far as that can be done. */
+/** Writes rejected or undeliverable records to the dead letter topic, on a best-effort basis. */
 export interface DeadLetterQueue {
-  /** `done` is called once, possibly before this returns. */
+  /** `done` is called once, possibly before this method returns. */
   bring(from: SharePartitionKey, letters: DeadLetters, done: () => void): void
 }
 
@@ -25,43 +25,51 @@ export interface ShareSurroundings {
   readonly deadlines: Deadlines
   readonly persister: SharePersister
   readonly deadLetters: DeadLetterQueue
-  /** As they are now. */
+  /** Returns the group's current configuration. */
   rulesOf(groupId: string): ShareRules
 }
 
 export interface LedPartition extends SharePartitionKey {
   readonly leaderEpoch: number
-  /** Of its log. */
+  /** Returns the log end offset. */
   endOffset(): number
-  /** Where the group begins, when its state does not say so. */
+  /** Finds the group's start offset, for when the stored state has none. */
   findStart(found: (offset: number | PersisterError) => void): void
-  /** The next leader would find a later start, as with `latest`. */
+  /** Returns whether a later leader would find a higher start offset, as it would with `latest`. */
   startMoves(): boolean
-  /** Its state belongs to a later leader, or is gone: this one is of no use any more. */
+  /**
+   * Called when this share leader can no longer be used, for example because a newer leader owns
+   * the state or the state was deleted.
+   */
   lost(): void
 }
 
-/** Told when there may be records that could not be acquired before, or never will. */
+/**
+ * Notified when new records may be available to acquire, or when the share partition has stopped.
+ */
 export interface ShareWaiter {
   readable(): void
 }
 
 export type Acknowledged = (refused: PersisterError | null) => void
 
-/** Before a change that holds in any case is written again. */
+/** The delay before retrying a failed write of a change that cannot be rolled back. */
 const RESTATE_MS = 1000
 
 export class ShareLeader {
   readonly #partition: LedPartition
   readonly #around: ShareSurroundings
-  /** undefined while its state is read. */
+  /** Undefined until the stored state has been read. */
   #records: SharePartition | undefined
   #stateEpoch = 0
-  /** A start that moves is written before the first record leaves: else the next leader would begin
-   * behind records that no member has acknowledged. */
+  /**
+   * Whether the start offset has been persisted. A start offset that depends on timing, as with
+   * `latest`, must be written before the first record is delivered. Otherwise the next leader could
+   * start after records that no member has acknowledged.
+   */
   #start: 'kept' | 'unwritten' | 'on its way' = 'kept'
   #isStopped = false
-  /** Why its state could not be read. */
+  /** The error with which reading or writing the state failed, if any. */
   #failure: PersisterError | null = null
   #alarm: Deadline | null = null
   #alarmAt = Infinity
@@ -80,14 +88,14 @@ export class ShareLeader {
     })
   }
 
-  /** The records, when they can be acquired and acknowledged. */
+  /** The share partition's records, or undefined while they cannot be acquired. */
   get records():
     | Pick<SharePartition, 'nextFetchOffset' | 'canAcquire' | 'startOffset' | 'endOffset'>
     | undefined {
     return this.#isStopped || this.#start === 'on its way' ? undefined : this.#records
   }
 
-  /** Why it gives out no records any more. */
+  /** The reason why this leader no longer delivers records, or null while it does. */
   get failure(): PersisterError | null {
     return this.#failure ?? (this.#isStopped ? ENDED : null)
   }
@@ -104,26 +112,33 @@ export class ShareLeader {
     if (this.#records === undefined || this.#isStopped) return []
     const { doneCount } = this.#records
     const acquired = this.#records.acquire({ ...request, now: this.#now() })
-    // Aborted records were passed over. No acknowledgement follows to take them from the lag.
+    // Aborted records were skipped. No acknowledgement will follow to remove them from the lag, so
+    // write the state now.
     const hasPassed = this.#records.doneCount > doneCount
     if (hasPassed && acquired.length === 0) this.#write(this.#records.restate())
     this.#armLock()
     return acquired
   }
 
-  /** They never left: the member may have them again, and this delivery does not count. */
+  /**
+   * Undoes an acquisition whose records were never sent. They become available again, and the
+   * delivery is not counted.
+   */
   takeBack(memberId: string, acquired: readonly AcquiredRecords[]): void {
     this.#records?.takeBack(memberId, acquired)
     this.wake()
   }
 
-  /** `done` is called once, when the outcome is written. */
+  /**
+   * Applies a member's acknowledgements. `done` is called once, after any resulting state write has
+   * finished.
+   */
   acknowledge(memberId: string, asked: readonly Acknowledgement[], done: Acknowledged): void {
     if (this.#records === undefined || this.#isStopped) {
       return done({ errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: null })
     }
     const change = this.#records.acknowledge(memberId, asked, this.#now())
-    // It may have renewed locks.
+    // The acknowledgements may have renewed locks.
     this.#armLock()
     if (change === null) done(null)
     else if ('errorCode' in change) done(change)
@@ -135,13 +150,13 @@ export class ShareLeader {
     if (change !== null) this.#write(change)
   }
 
-  /** Records below `offset` are gone. */
+  /** Called when the records below `offset` have been deleted. */
   logStartMoved(offset: number): void {
     this.#records?.logStartMoved(offset)
     this.wake()
   }
 
-  /** The log has changed: more records, or less after it was cleared. */
+  /** Called when the log has grown, or has shrunk because it was cleared. */
   logChanged(): void {
     this.#records?.logWasCut(this.#partition.endOffset())
     this.#keepStart()
@@ -169,8 +184,10 @@ export class ShareLeader {
     })
   }
 
-  /** Not before there is a record: until then another `share.auto.offset.reset` still counts, as in
-   * Apache Kafka. */
+  /**
+   * Persists the start offset once there is a record to deliver. Until then, a change of
+   * `share.auto.offset.reset` can still take effect, as in Apache Kafka.
+   */
   #keepStart(): void {
     if (this.#start !== 'unwritten' || this.#records === undefined || this.#isStopped) return
     if (this.#partition.endOffset() <= this.#records.startOffset) return
@@ -183,7 +200,7 @@ export class ShareLeader {
     this.#stateEpoch = stateEpoch
     const rules = (): ShareRules => this.#around.rulesOf(this.#partition.groupId)
     this.#records = new SharePartition({ startOffset, batches }, rules)
-    // An unclean election may have taken records that an earlier leader had given out.
+    // An unclean leader election may have lost records that an earlier leader delivered.
     this.#records.logWasCut(this.#partition.endOffset())
     this.#bring(this.#records.unfinished())
     this.#keepStart()
@@ -209,14 +226,18 @@ export class ShareLeader {
       if (this.#isStopped) return
       if (refused === null) this.#start = 'kept'
       else if (change.isFinal) this.#restateLater()
-      // The alarm does not count locks whose records are being written.
+      // The failed write restored the locks, and the expiry timer ignored them while the write was
+      // pending.
       else this.#arm(this.#records!.nextExpiry())
       this.#bring(letters)
       this.wake()
     })
   }
 
-  /** On a quiet partition no other write would tell the coordinator. */
+  /**
+   * Schedules another state write, because on an idle partition no other write would bring the
+   * coordinator up to date.
+   */
   #restateLater(): void {
     this.#restating ??= this.#around.deadlines.set(this.#now() + RESTATE_MS, () => {
       this.#restating = null
@@ -233,7 +254,10 @@ export class ShareLeader {
     }
   }
 
-  /** A lock that begins now runs out behind those before, unless the settings have changed. */
+  /**
+   * Schedules the expiry of a lock that starts now. It expires after all earlier locks, unless the
+   * lock duration was changed.
+   */
   #armLock(): void {
     this.#arm(this.#now() + this.#around.rulesOf(this.#partition.groupId).lockDurationMs)
   }
@@ -260,7 +284,7 @@ export class ShareLeader {
 
 const ENDED: PersisterError = { errorCode: errors.NOT_LEADER_OR_FOLLOWER, errorMessage: null }
 
-/** After these the state is another leader's, or nobody's. */
+/** These errors mean that another leader owns the state, or that the state no longer exists. */
 const LOST: ReadonlySet<number> = new Set([
   errors.NOT_LEADER_OR_FOLLOWER,
   errors.GROUP_ID_NOT_FOUND,
@@ -278,7 +302,10 @@ const TOLD: Readonly<Record<number, number>> = {
   [errors.KAFKA_STORAGE_ERROR]: errors.KAFKA_STORAGE_ERROR,
 }
 
-/** The client asks a partition's leader, and knows nothing of its coordinator. */
+/**
+ * Translates a coordinator error for the client, which talks to the partition's leader and knows
+ * nothing about the share coordinator.
+ */
 function toldToClients({ errorCode, errorMessage }: PersisterError): PersisterError {
   return { errorCode: TOLD[errorCode] ?? errors.UNKNOWN_SERVER_ERROR, errorMessage }
 }

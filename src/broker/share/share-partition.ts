@@ -1,7 +1,7 @@
-// What the members of one share group do with the records of one partition (KIP-932): which are
-// acquired by whom and until when, how often each was delivered, which are accepted or given up.
-// Decides and remembers; it reads no log, knows no clock, and writes nothing: the caller writes
-// each StateChange and says how that went (`share-partitions.ts`).
+// Tracks the delivery state of one partition's records for one share group (KIP-932). It knows
+// which member has acquired each record and until when, how often the record was delivered, and
+// whether it is acknowledged or archived. It has no I/O and no clock. The caller
+// (`share-leader.ts`) persists each StateChange and reports the result.
 import { assert } from '../../../base/assert.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {
@@ -18,11 +18,17 @@ import type { PersisterError, ShareState, StateBatch } from './persister.ts'
 export interface ShareRules extends AcquisitionLimits {
   readonly lockDurationMs: number
   readonly isRenewEnabled: boolean
-  /** Records that are given up go to a topic first (KIP-1191). */
+  /**
+   * Whether rejected or undeliverable records go to a dead letter topic before they are archived
+   * (KIP-1191).
+   */
   readonly hasDeadLetters: boolean
 }
 
-/** Kafka's numbers, of which the client sends one for the whole batch or one for each offset. */
+/**
+ * `acknowledgeTypes` holds Kafka's acknowledge type codes, either one for the whole range or one
+ * per offset.
+ */
 export interface Acknowledgement {
   readonly firstOffset: number
   readonly lastOffset: number
@@ -33,7 +39,10 @@ export const ACKNOWLEDGE = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 
 
 export type GivenUpFor = 'rejected' | 'delivered too often'
 
-/** Given up, and not yet in the dead letter topic. */
+/**
+ * A range of rejected or undeliverable records that have not been written to the dead letter topic
+ * yet.
+ */
 export interface DeadLetters {
   readonly firstOffset: number
   readonly lastOffset: number
@@ -41,14 +50,17 @@ export interface DeadLetters {
   readonly cause: GivenUpFor
 }
 
-/** To be written by the caller, who then calls `settled`. */
+/** A change that the caller must persist, and then report by calling `settled`. */
 export interface StateChange {
   readonly id: number
   readonly startOffset: number
   readonly deliveryCompleteCount: number
   readonly batches: readonly StateBatch[]
   readonly deadLetters: readonly DeadLetters[]
-  /** Holds also where the write fails: a lock that ran out cannot be had back. */
+  /**
+   * Whether the change stays in effect even if the write fails. For example, an expired lock cannot
+   * be restored.
+   */
   readonly isFinal: boolean
 }
 
@@ -64,7 +76,10 @@ export class SharePartition {
   readonly #rules: () => ShareRules
   #changes = 0
 
-  /** `state.startOffset` is known. Throws where no leader can have written such a state. */
+  /**
+   * Restores the stored state, whose start offset must be set. Throws if the batches overlap or are
+   * out of order, which no leader would write.
+   */
   constructor(state: Pick<ShareState, 'startOffset' | 'batches'>, rules: () => ShareRules) {
     this.#rules = rules
     this.#records = new InFlight(state.startOffset)
@@ -73,7 +88,8 @@ export class SharePartition {
       const { firstOffset, lastOffset, deliveryCount } = batch
       const { endOffset } = this.#records
       assert(firstOffset >= endOffset && lastOffset >= firstOffset, 'state batches rise')
-      // Records without a state were acquired by somebody who never said what became of them.
+      // A gap between batches holds records that were acquired but never acknowledged, so they are
+      // available again.
       if (firstOffset > endOffset) this.#records.append(firstOffset - 1, free)
       const found = { ...free, state: stateOf(batch), deliveryCount }
       this.#records.append(lastOffset, found)
@@ -81,7 +97,7 @@ export class SharePartition {
     this.#advance()
   }
 
-  /** Everything below it is accepted or given up. */
+  /** The start offset. All records below it are acknowledged or archived. */
   get startOffset(): number {
     return this.#records.startOffset
   }
@@ -90,12 +106,18 @@ export class SharePartition {
     return this.#records.endOffset
   }
 
-  /** Offsets that the group's lag does not count: below the start, and settled behind it. */
+  /**
+   * The number of offsets that do not count towards the group's lag: those below the start offset,
+   * and the settled records after it.
+   */
   get doneCount(): number {
     return this.#records.startOffset + this.#records.deliveryCompleteCount
   }
 
-  /** Where the next records for members are: given back by somebody, or new. */
+  /**
+   * Returns the offset of the next available record, which is either a released record or a new
+   * one.
+   */
   nextFetchOffset(): number {
     return this.#records.runs().find(isFree)?.firstOffset ?? this.#records.endOffset
   }
@@ -115,7 +137,10 @@ export class SharePartition {
     return acquired
   }
 
-  /** What was acquired in this turn did not leave: that delivery does not count. */
+  /**
+   * Undoes an acquisition from this tick whose records were never sent. The delivery is not
+   * counted.
+   */
   takeBack(memberId: string, acquired: readonly AcquiredRecords[]): void {
     for (const { firstOffset, lastOffset } of acquired) {
       this.#records.change(firstOffset, lastOffset, (run) => {
@@ -126,7 +151,10 @@ export class SharePartition {
     }
   }
 
-  /** All of it, or nothing. null: there is nothing to write. */
+  /**
+   * Applies all of the acknowledgements, or none of them if one is invalid. Returns null if there
+   * is nothing to write.
+   */
   acknowledge(
     memberId: string,
     acknowledgements: readonly Acknowledgement[],
@@ -148,7 +176,7 @@ export class SharePartition {
     return this.#finish(change)
   }
 
-  /** The member is gone, and with it all that it had acquired. */
+  /** Releases all records that a departed member had acquired. */
   release(memberId: string): StateChange | null {
     const change = this.#begin(false)
     for (const held of this.#heldRuns()) {
@@ -158,7 +186,7 @@ export class SharePartition {
     return this.#finish(change)
   }
 
-  /** Locks that have run out by `now`. */
+  /** Releases the records whose locks have expired by `now`. */
   expire(now: number): StateChange | null {
     const change = this.#begin(true)
     for (const held of this.#heldRuns()) {
@@ -168,13 +196,16 @@ export class SharePartition {
     return this.#finish(change)
   }
 
-  /** When the next lock runs out; Infinity without one. */
+  /** Returns the time at which the next lock expires, or Infinity if there are no locks. */
   nextExpiry(): number {
     return this.#heldRuns().reduce((next, { lockedUntil }) => Math.min(next, lockedUntil), Infinity)
   }
 
-  /** The write of `change` has ended. Returns what belongs into the dead letter topic now. Where it
-   * failed, members hold their records as before: the caller has to `expire` those locks too. */
+  /**
+   * Records the result of writing `change`, and returns the records that must now go to the dead
+   * letter topic. If the write failed and the change is not final, members hold their locks as
+   * before, so the caller must `expire` those locks too.
+   */
   settled(change: StateChange, isWritten: boolean): readonly DeadLetters[] {
     const { id, isFinal, deadLetters, batches } = change
     if (!isFinal) {
@@ -189,8 +220,10 @@ export class SharePartition {
     return isWritten || isFinal ? deadLetters.filter((one) => this.#isOpen(one)) : []
   }
 
-  /** The start, and the records behind it that were given up: all that a failed write of a final
-   * change may have left unwritten. */
+  /**
+   * Returns a change that repeats the start offset and the archived or archiving records after it.
+   * This covers everything that a failed write of a final change may have left unwritten.
+   */
   restate(): StateChange {
     const batches = this.#records
       .runs()
@@ -203,7 +236,7 @@ export class SharePartition {
     return { ...this.#begin(true), batches, deliveryCompleteCount }
   }
 
-  /** What an earlier leader had begun to bring to the dead letter topic. */
+  /** Returns the records that an earlier leader had started to send to the dead letter topic. */
   unfinished(): readonly DeadLetters[] {
     const limit = this.#rules().deliveryCountLimit
     return this.#records
@@ -217,7 +250,10 @@ export class SharePartition {
       }))
   }
 
-  /** They are in the dead letter topic, or cannot be brought there. */
+  /**
+   * Archives records after they were written to the dead letter topic, or could not be written
+   * there.
+   */
   archive({ firstOffset, lastOffset }: DeadLetters): StateChange | null {
     const change = this.#begin(true)
     for (const run of this.#records.within(firstOffset, lastOffset)) {
@@ -227,13 +263,19 @@ export class SharePartition {
     return this.#finish(change)
   }
 
-  /** Records below `offset` were deleted. Nobody has to say any more what became of them. */
+  /**
+   * Called when the records below `offset` have been deleted. They no longer need to be
+   * acknowledged.
+   */
   logStartMoved(offset: number): void {
     this.#records.dropBelow(offset)
     this.#advance()
   }
 
-  /** The log lost its records from `offset` on: those that come there now are new. */
+  /**
+   * Called when the log was truncated to `offset`. Records that are appended at those offsets later
+   * count as new.
+   */
   logWasCut(offset: number): void {
     this.#records.dropFrom(offset)
   }
@@ -246,7 +288,10 @@ export class SharePartition {
     return lastOffset >= this.startOffset
   }
 
-  /** Why `memberId` may not say this; `behind`: offsets below it were settled before. */
+  /**
+   * Returns an error if the member may not make this acknowledgement. Offsets below `minOffset` are
+   * already settled, or covered earlier in the same request.
+   */
   #refusal(memberId: string, asked: Acknowledgement, behind: number): PersisterError | undefined {
     const { firstOffset, lastOffset } = asked
     if (lastOffset < this.startOffset) return undefined
@@ -277,7 +322,7 @@ export class SharePartition {
     this.#records.change(firstOffset, lastOffset, (run) => ({ ...run, lockedUntil }))
   }
 
-  /** What an acquired record becomes. */
+  /** Returns the state of an acquired record after an acknowledgement of the given type. */
   #after(type: number, { deliveryCount }: Run): DeliveryState {
     const { deliveryCountLimit, hasDeadLetters } = this.#rules()
     const givenUp = hasDeadLetters ? 'archiving' : 'archived'
@@ -289,7 +334,7 @@ export class SharePartition {
       case ACKNOWLEDGE.reject:
         return givenUp
       default:
-        // The client found no record there.
+        // A gap: the client found no record at this offset.
         return 'archived'
     }
   }
@@ -305,7 +350,7 @@ export class SharePartition {
     return { ...change, deliveryCompleteCount: this.#records.deliveryCompleteCount }
   }
 
-  /** Notes in `change` what the records of `span` become. */
+  /** Moves the records in the range to their next state, and adds the transition to `change`. */
   #move(
     { firstOffset, lastOffset }: Lot,
     change: Draft,
@@ -331,7 +376,10 @@ export class SharePartition {
     })
   }
 
-  /** The start moves behind what is accepted or given up, and written so. */
+  /**
+   * Advances the start offset past the acknowledged and archived records that have no pending
+   * write.
+   */
   #advance(): void {
     let start = this.startOffset
     for (const run of this.#records.runs()) {
@@ -348,7 +396,7 @@ function stateOf({ deliveryState }: StateBatch): DeliveryState {
   return deliveryState === PERSISTED.archived ? 'archived' : 'available'
 }
 
-/** Adds a span to those of a change, or to the last one where it continues that. */
+/** Appends a span to a change's list, or extends the last span if the new one continues it. */
 function add<Span extends Omit<StateBatch, 'deliveryState'>>(
   spans: Span[],
   next: Span,
@@ -367,7 +415,7 @@ function invalidState(errorMessage: string): PersisterError {
   return { errorCode: errors.INVALID_RECORD_STATE, errorMessage }
 }
 
-/** One type for each run of offsets. */
+/** Splits an acknowledgement into ranges that each have a single acknowledge type. */
 function sameTypes({ firstOffset, lastOffset, acknowledgeTypes }: Acknowledgement): {
   readonly firstOffset: number
   readonly lastOffset: number

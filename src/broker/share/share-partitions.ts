@@ -1,6 +1,6 @@
-// The share partitions of this broker: one for each group that reads a partition led here, from its
-// first ShareFetch on. They end with the leadership of their partition, and with the last session
-// of their group.
+// Manages this broker's share partitions, one for each share group and partition that the broker
+// leads. A share partition is created by the first ShareFetch. It is closed when the broker loses
+// leadership of the partition, or when the group's last share session on this broker ends.
 import { errors } from '../../../protocol/errors.ts'
 import type { SliceQueue } from '../../../base/slices.ts'
 import type { Uuid } from '../../../base/uuid.ts'
@@ -13,9 +13,9 @@ import { partitionKey } from './share-sessions.ts'
 import { startOffsetFor } from './start-offset.ts'
 
 export interface SharePartitionsOptions extends ShareSurroundings {
-  /** `share.auto.offset.reset` of the group. */
+  /** Returns the group's `share.auto.offset.reset` setting. */
   resetOf(groupId: string): string
-  /** Where long searches take their steps. */
+  /** The queue that runs long offset searches in slices. */
   readonly searches: Pick<SliceQueue, 'add'>
 }
 
@@ -27,14 +27,17 @@ interface Led extends ReadWaiter {
 
 export class SharePartitions {
   readonly #options: SharePartitionsOptions
-  /** By group, then by topic id and index. */
+  /** The share partitions, by group id and then by topic id and partition index. */
   readonly #groups = new Map<string, Map<string, Led>>()
 
   constructor(options: SharePartitionsOptions) {
     this.#options = options
   }
 
-  /** `partition` is led by this broker. */
+  /**
+   * Returns the group's share leader for a partition that this broker leads, creating it if
+   * necessary.
+   */
   open(groupId: string, partition: Partition): ShareLeader {
     const key = partitionKey(partition.topicId, partition.index)
     const led = this.#groups.get(groupId)?.get(key)
@@ -47,12 +50,14 @@ export class SharePartitions {
     return this.#groups.get(groupId)?.get(partitionKey(topicId, index))?.leader
   }
 
-  /** The member is gone: others get what it had acquired. */
+  /**
+   * Releases the records that a departed member had acquired, so that other members can get them.
+   */
   release(groupId: string, memberId: string): void {
     for (const { leader } of this.#groups.get(groupId)?.values() ?? []) leader.release(memberId)
   }
 
-  /** Nobody of the group is left here. */
+  /** Closes the group's share partitions, after its last session on this broker has ended. */
   close(groupId: string): void {
     for (const [key] of this.#groups.get(groupId) ?? []) this.#end(groupId, key)
   }
@@ -72,7 +77,8 @@ export class SharePartitions {
         startMoves: () => this.#options.resetOf(groupId) !== 'earliest',
         lost: () => {
           isLost = true
-          // The answer to a write may come when a successor has its place.
+          // A write can fail after a new share leader has replaced this one. Do not close the
+          // replacement.
           if (this.find(groupId, topicId, index)?.failure !== null) this.#end(groupId, key)
         },
       },
@@ -115,7 +121,7 @@ export class SharePartitions {
       }
     }
     const steady = search()
-    // Most need one step.
+    // Most searches finish in one step and need not be queued.
     if (steady.next().done !== true) this.#options.searches.add(steady)
   }
 
@@ -130,7 +136,10 @@ export class SharePartitions {
   }
 }
 
-/** For want of room: its log will go on with all that it has, and members keep their records. */
+/**
+ * Returns whether the log failed only because a resource, such as disk space, ran out. It will
+ * resume with all its data, so members keep their acquired records.
+ */
 function isStarved({ log }: Partition, errorCode: number): boolean {
   return errorCode === errors.KAFKA_STORAGE_ERROR && shortageOf(log.failure) !== undefined
 }

@@ -1,6 +1,6 @@
-// Share sessions: which partitions a member of a share group fetches from this broker, so that it
-// names them once (KIP-932). A session ends with its connection; the records that the member had
-// acquired go to others then.
+// A share session remembers which partitions a share group member fetches from this broker, so that
+// the member only has to list them once (KIP-932). A session ends when its connection closes, and
+// the member's acquired records are then released.
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 
@@ -10,7 +10,7 @@ export const FINAL_EPOCH = -1
 export interface SessionPartition {
   readonly topicId: Uuid
   readonly index: number
-  /** The next answer has to name it, also without records. */
+  /** Whether the next response must include the partition even if it has no records. */
   isDue: boolean
 }
 
@@ -18,7 +18,7 @@ export interface ShareSession {
   readonly groupId: string
   readonly memberId: string
   epoch: number
-  /** In the order in which they are read. */
+  /** The session's partitions, in the order in which they are read. */
   readonly partitions: Map<string, SessionPartition>
 }
 
@@ -34,7 +34,7 @@ export interface ShareSessionRequest {
   readonly forgotten: readonly Pick<SessionPartition, 'topicId' | 'index'>[]
 }
 
-/** The connection of a session. */
+/** The connection that a session belongs to. */
 export interface SessionConnection {
   readonly id: number
   whenClosed(run: () => void): void
@@ -42,13 +42,13 @@ export interface SessionConnection {
 
 export interface ShareSessionLimits {
   readonly sessions: number
-  /** Of all sessions together. */
+  /** The maximum number of partitions in all sessions together. */
   readonly partitions: number
 }
 
 export interface SessionEvents {
   memberLeft(groupId: string, memberId: string): void
-  /** No session of the group is left on this broker. */
+  /** Called when the group's last session on this broker has ended. */
   groupLeft(groupId: string): void
 }
 
@@ -59,7 +59,7 @@ export class ShareSessions {
   readonly #byConnection = new Map<number, Set<ShareSession>>()
   readonly #membersOf = new Map<string, number>()
   readonly #endListeners = new Set<() => void>()
-  /** Listed by all sessions. */
+  /** The total number of partitions in all sessions. */
   #partitions = 0
 
   constructor(limits: () => ShareSessionLimits, events: SessionEvents) {
@@ -71,7 +71,10 @@ export class ShareSessions {
     return this.#sessions.size
   }
 
-  /** The session, or why there is none. Not for the final epoch. */
+  /**
+   * Opens or continues the session for a ShareFetch request. Returns the session or an error code.
+   * Must not be called with the final epoch.
+   */
   begin(request: ShareSessionRequest, connection: SessionConnection): ShareSession | number {
     const known = this.#sessions.get(keyOf(request))
     if (request.epoch === FIRST_EPOCH) {
@@ -94,7 +97,10 @@ export class ShareSessions {
     return errors.SHARE_SESSION_LIMIT_REACHED
   }
 
-  /** For a request that acknowledges, and fetches nothing. */
+  /**
+   * Checks and advances the session epoch for a request that only acknowledges. Returns an error
+   * code.
+   */
   acknowledge(request: Pick<ShareSessionRequest, 'groupId' | 'memberId' | 'epoch'>): number {
     if (request.epoch === FIRST_EPOCH) return errors.INVALID_SHARE_SESSION_EPOCH
     const known = this.#sessions.get(keyOf(request))
@@ -102,7 +108,7 @@ export class ShareSessions {
     return known === undefined ? errors.SHARE_SESSION_NOT_FOUND : errors.NONE
   }
 
-  /** The member says good-bye. */
+  /** Ends a member's session. */
   end(of: Pick<ShareSessionRequest, 'groupId' | 'memberId'>): void {
     const session = this.#sessions.get(keyOf(of))
     if (session === undefined) return
@@ -112,7 +118,7 @@ export class ShareSessions {
     for (const listener of this.#endListeners) listener()
   }
 
-  /** Calls `listener` whenever a session has ended, until the returned function is called. */
+  /** Calls `listener` whenever a session ends. Returns a function that removes the listener. */
   onSessionEnd(listener: () => void): () => void {
     this.#endListeners.add(listener)
     return () => void this.#endListeners.delete(listener)
@@ -181,7 +187,8 @@ export function partitionKey(topicId: Uuid, index: number): string {
 }
 
 function keyOf({ groupId, memberId }: Pick<ShareSessionRequest, 'groupId' | 'memberId'>): string {
-  // A member id has at most 36 characters, and no group's name can be taken for a part of it.
+  // The length prefix keeps the member id apart from the group id, so that different pairs cannot
+  // produce the same key.
   return `${memberId.length}:${memberId}${groupId}`
 }
 

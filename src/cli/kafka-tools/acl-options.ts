@@ -1,4 +1,4 @@
-// What the options of kafka-acls mean: resources, and who may do what with them.
+// Translates the options of kafka-acls into resources and ACL entries.
 import {
   OPERATIONS,
   OPERATIONS_ON,
@@ -27,13 +27,13 @@ export interface Entry {
 
 export interface AclsOf {
   readonly resource: Resource
-  /** None where only resources were named. */
+  /** Empty if the command line names resources but no principals. */
   readonly entries: readonly Entry[]
 }
 
 const CLUSTER: Resource = { type: 'CLUSTER', name: 'kafka-cluster', pattern: 'LITERAL' }
 
-/** Throws ToolFailure. */
+/** Returns the value of --resource-pattern-type. Throws ToolFailure if it is invalid. */
 export function patternTypeOf(options: ToolOptions): PatternType {
   const text = options.one('resource-pattern-type') ?? 'literal'
   const type = PATTERN_TYPES.find((name) => name === text.toUpperCase())
@@ -44,7 +44,10 @@ export function patternTypeOf(options: ToolOptions): PatternType {
   )
 }
 
-/** Each resource once, in the order of Apache's tool. */
+/**
+ * Returns the resources on the command line without duplicates, in the same order as Apache Kafka's
+ * tool.
+ */
 export function resourcesOf(options: ToolOptions): Resource[] {
   const pattern = patternTypeOf(options)
   const named = (type: ResourceType, option: string): Resource[] =>
@@ -61,7 +64,10 @@ export function resourcesOf(options: ToolOptions): Resource[] {
   return [...new Map(all.map((one) => [`${one.type}/${one.name}`, one])).values()]
 }
 
-/** Throws ToolFailure where they do not fit together. */
+/**
+ * Returns the ACL entries for each resource on the command line. Throws ToolFailure if there is no
+ * resource, or if a resource does not support an operation.
+ */
 export function aclsOf(options: ToolOptions): AclsOf[] {
   const resources = resourcesOf(options)
   if (resources.length === 0) {
@@ -82,14 +88,14 @@ export function aclsOf(options: ToolOptions): AclsOf[] {
 function namedOperations(options: ToolOptions): Operation[] {
   if (!options.has('operation')) return ['ALL']
   const names = options.all('operation').map((text) => {
-    // DescribeConfigs, in any case of its letters.
+    // Operations are written like DescribeConfigs, and are case-insensitive.
     const name = text.trim().toUpperCase()
     return OPERATIONS.find((operation) => operation.replaceAll('_', '') === name) ?? 'UNKNOWN'
   })
   return [...new Set(names)]
 }
 
-/** What producers and consumers need. */
+/** Returns the operations that --producer and --consumer grant on a resource. */
 function operationsOfRoles(options: ToolOptions, { type }: Resource): Operation[] {
   const producer: Partial<Record<ResourceType, readonly Operation[]>> = {
     TOPIC: ['WRITE', 'DESCRIBE', 'CREATE'],

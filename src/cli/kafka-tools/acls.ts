@@ -1,5 +1,5 @@
-// kafka-acls: who may do what with topics, groups and the cluster, in Apache Kafka's options and
-// text.
+// Implements kafka-acls, which lists, adds and removes ACLs. Its options and output match Apache
+// Kafka's tool.
 import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
 import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
@@ -189,10 +189,13 @@ async function list(client: Client, options: ToolOptions, { out }: CommandContex
 }
 
 type Described = ResponseOf<typeof DescribeAcls>['resources'][number]
-/** By their text. */
+/** ACL entries, keyed by their printed form. */
 type Acls = ReadonlyMap<string, Described['acls'][number]>
 
-/** By the text of their resource; those of all where none is named. */
+/**
+ * Fetches the ACLs of a resource, or of all resources if it is undefined. The result is keyed by
+ * each resource's printed form.
+ */
 async function describedAcls(
   client: Client,
   resource: Resource | undefined,
@@ -263,7 +266,7 @@ function describedEntry(acl: Described['acls'][number]): string {
   return `(principal=${acl.principal}, host=${acl.host}, operation=${operation}, permissionType=${permission})`
 }
 
-/** One by one, as they are typed. */
+/** Yields each line of the input as soon as it has been typed. */
 async function* linesOf(input: AsyncIterable<Uint8Array>): AsyncGenerator<string, undefined> {
   let rest = ''
   for await (const chunk of input) {

@@ -1,4 +1,5 @@
-// kafka-broker-api-versions: which versions of each API the brokers speak. Health checks call it.
+// Implements kafka-broker-api-versions, which prints the API versions that each broker supports. It
+// is often used as a health check.
 import { apis } from '../../../protocol/api/index.ts'
 import type { Link } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
@@ -13,7 +14,10 @@ export const brokerApiVersionsTool = {
   },
 } as const satisfies ToolDeclaration
 
-/** Short, because health checks call this tool and Apache's does not retry at all. */
+/**
+ * The timeout is short because health checks call this tool, and Apache Kafka's tool does not retry
+ * at all.
+ */
 const TIMEOUT_MS = 5000
 
 export async function brokerApiVersions(

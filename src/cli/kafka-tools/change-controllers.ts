@@ -1,5 +1,5 @@
-// kafka-metadata-quorum add-controller and remove-controller: who votes in the metadata quorum.
-// What a new controller is called and where it listens stands in its own server.properties.
+// Implements kafka-metadata-quorum add-controller and remove-controller, which change the voters of
+// the metadata quorum. A new controller's id and listeners are read from its own server.properties.
 import { parseUuid } from '../../../base/uuid.ts'
 import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
 import { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'

@@ -1,5 +1,4 @@
-// kafka-share-groups --delete, --delete-offsets and --reset-offsets: forgets share groups, or where
-// they are in some topics, or lets them start elsewhere.
+// Implements kafka-share-groups --delete, --delete-offsets and --reset-offsets.
 import { maxOf } from '../../../base/arrays.ts'
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -19,7 +18,7 @@ import { partitionsIn, rowsOf, tableOf } from './reset-offsets.ts'
 import { newOffsets, partitionsOf, targetIn } from './reset-targets.ts'
 
 interface Deletion {
-  /** All share groups. */
+  /** All share groups in the cluster. */
   readonly listed: readonly ListedGroup[]
   readonly ids: readonly string[]
 }
@@ -58,7 +57,10 @@ async function failureToDelete(client: Client, id: string): Promise<string | und
   return errorCode === errors.NONE ? undefined : javaError(errorCode, errorMessage)
 }
 
-/** Errors that Apache's tool prints in their own words. */
+/**
+ * Group-level errors, for which Apache Kafka's tool prints only the message, without the exception
+ * name.
+ */
 const OF_GROUP: ReadonlySet<number> = new Set([
   errors.INVALID_GROUP_ID,
   errors.GROUP_ID_NOT_FOUND,
@@ -123,7 +125,9 @@ export async function resetShareOffsets(
   context.out(tableOf([groupId], rowsOf(groupId, offsets)))
 }
 
-/** A group that nobody knows may get offsets. */
+/**
+ * Returns the group's state. An unknown group counts as Empty, so that offsets can be set for it.
+ */
 async function stateOf(client: Client, groupId: string): Promise<string> {
   try {
     return (await describeShareGroup(client, groupId)).state

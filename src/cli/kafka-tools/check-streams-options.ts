@@ -1,5 +1,5 @@
-// What kafka-streams-groups says of options that do not belong together. Sentences and their order
-// are Apache Kafka's.
+// Validates the option combinations of kafka-streams-groups. The messages, and the order of the
+// checks, match Apache Kafka's tool.
 import { ToolFailure, type ToolOptions } from './options.ts'
 import { refuseTwoTargets } from './reset-targets.ts'
 import { refuseBeside } from './tool-client.ts'
@@ -8,7 +8,10 @@ const SCOPES = ['all-groups', 'group']
 const INPUTS = ['all-input-topics', 'input-topic']
 const VIEWS = ['members', 'offsets', 'state']
 
-/** Options that others have to come with. Throws ToolFailure. */
+/**
+ * Throws ToolFailure if an option is given without the action that it belongs to, or if --timeout
+ * is not an integer.
+ */
 export function refuseUnavailable(options: ToolOptions): void {
   const isShown = options.has('describe')
   const wrong = [...VIEWS, 'verbose'].filter((name) => {
@@ -21,7 +24,7 @@ export function refuseUnavailable(options: ToolOptions): void {
   options.number('timeout')
 }
 
-/** Throws ToolFailure. */
+/** Throws ToolFailure if the options are missing or invalid for the chosen action. */
 export function checkStreamsOptions(options: ToolOptions): void {
   const has = (name: string): boolean => options.has(name)
   if (has('describe')) checkDescribe(options)

@@ -1,5 +1,6 @@
-// kafka-client-metrics: the subscriptions that say which clients push which metrics (KIP-714), with
-// Apache Kafka's options and text. A subscription is a resource of the configuration.
+// Implements kafka-client-metrics, which manages the subscriptions that tell clients which metrics
+// to push (KIP-714). Each subscription is a config resource. The options and output match Apache
+// Kafka's tool.
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { randomUuid } from '../../../base/uuid.ts'
 import { ListConfigResources } from '../../../protocol/api/74-list-config-resources.ts'
@@ -37,7 +38,7 @@ const ACTIONS = ['alter', 'delete', 'describe', 'list'] as const
 type Action = (typeof ACTIONS)[number]
 
 const TYPE = 'client-metrics'
-/** The setting behind each option. */
+/** Maps each option to its configuration key. */
 const SETTINGS = { interval: 'interval.ms', match: 'match', metrics: 'metrics' } as const
 
 export async function clientMetrics(

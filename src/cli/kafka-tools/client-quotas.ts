@@ -1,5 +1,5 @@
-// What kafka-configs says and changes of users, client ids and addresses: quotas, and the SCRAM
-// credentials of users.
+// The part of kafka-configs that describes and alters the quotas of users, client ids and IP
+// addresses, and the SCRAM credentials of users.
 import { DescribeClientQuotas } from '../../../protocol/api/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
 import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-user-scram-credentials.ts'
@@ -12,7 +12,7 @@ import type { Changes, Entity, EntityType } from './config-entities.ts'
 import { BrokerRefusal, javaDouble } from './java-error.ts'
 import { ToolFailure, ToolRefusal } from './options.ts'
 
-/** As requests name them, and as people read them. */
+/** The name of each entity type in requests, and in the printed output. */
 const KINDS: Readonly<Partial<Record<EntityType, readonly [string, string]>>> = {
   users: ['user', 'user-principal'],
   clients: ['client-id', 'client-id'],
@@ -28,7 +28,7 @@ const OF_CLIENTS = [
   'controller_mutation_rate',
 ]
 
-/** How a request names the wanted entities. */
+/** The match types of a DescribeClientQuotas request. */
 const EXACT = 0
 const DEFAULT = 1
 const ANY = 2
@@ -70,7 +70,7 @@ export async function describeQuotas(
   }
 }
 
-/** The defaults first. */
+/** Fetches the matching quotas, sorted by entity name with the defaults first. */
 async function quotasOf(client: Client, entities: readonly Entity[]) {
   const components = entities.map(({ type, name }) => {
     const matchType = name === undefined ? ANY : name === '' ? DEFAULT : EXACT
@@ -87,7 +87,7 @@ async function quotasOf(client: Client, entities: readonly Entity[]) {
   )
 }
 
-/** Throws ToolFailure for what no quota is called. */
+/** Alters quotas and SCRAM credentials. Throws ToolFailure for an unknown configuration key. */
 export async function alterQuotas(
   context: CommandContext,
   client: Client,
@@ -161,7 +161,9 @@ async function alterRates(
   if (errorCode !== errors.NONE) throw new BrokerRefusal(errorCode, errorMessage)
 }
 
-/** RFC 5802: only a salted hash of the password leaves this process. */
+/**
+ * Parses a SCRAM credential. Only the salted hash of the password is sent to the broker (RFC 5802).
+ */
 function credentialOf(key: ScramMechanism, text: string, salt: Buffer) {
   const match = /^(?:iterations=(-?\d*),)?password=(.*)$/.exec(text)
   if (match === null)

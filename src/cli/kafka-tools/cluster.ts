@@ -1,4 +1,5 @@
-// kafka-cluster: the id of a cluster, where its brokers are, and how one that is gone is forgotten.
+// Implements kafka-cluster, which prints the cluster id, lists the broker endpoints and unregisters
+// brokers.
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
 import { errors } from '../../../protocol/errors.ts'

@@ -1,5 +1,6 @@
-// What a command of kafka-configs is about: topics, brokers, users ..., by the general options
-// (--entity-type topics --entity-name orders) or the short ones (--topic orders).
+// Determines the entities (topics, brokers, users and so on) that a kafka-configs command applies
+// to. They are given either in the general form (--entity-type topics --entity-name orders) or as a
+// shorthand (--topic orders).
 import { ToolFailure, type ToolOptions } from './options.ts'
 
 export const ENTITY_TYPES = [
@@ -17,17 +18,23 @@ export type EntityType = (typeof ENTITY_TYPES)[number]
 
 export interface Entity {
   readonly type: EntityType
-  /** '': the default of all; undefined: every one that has settings. */
+  /**
+   * The entity's name. '' selects the default entity, and undefined selects all entities of the
+   * type.
+   */
   readonly name: string | undefined
 }
 
-/** What --add-config and --delete-config say. */
+/** The changes given by --add-config and --delete-config. */
 export interface Changes {
   readonly added: ReadonlyMap<string, string>
   readonly deleted: readonly string[]
 }
 
-/** In the order in which Apache's tool looks for them, which decides whom it names. */
+/**
+ * The shorthand options, in the order in which Apache Kafka's tool checks them. The order decides
+ * which entity the output names.
+ */
 const SHORT: Readonly<Record<string, EntityType>> = {
   topic: 'topics',
   client: 'clients',
@@ -45,7 +52,10 @@ const SHORT_DEFAULTS: Readonly<Record<string, EntityType>> = {
   'ip-defaults': 'ips',
 }
 
-/** At least one. Throws ToolFailure. */
+/**
+ * Returns the selected entities. Throws ToolFailure if there are none, or if they cannot be
+ * combined.
+ */
 export function entitiesOf(options: ToolOptions): Entity[] {
   const names = options.typed.inOrder.flatMap(([option, value]) => {
     if (option === 'entity-name') return [value ?? '']

@@ -1,5 +1,5 @@
-// kafka-configs: describes and alters what topics, brokers, groups, users and clients have set. The
-// quotas and credentials of users and clients are client-quotas.ts.
+// Implements kafka-configs, which describes and alters the configuration of topics, brokers,
+// groups, users and clients. Quotas and credentials are handled in client-quotas.ts.
 import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
@@ -70,7 +70,10 @@ export async function configs(context: CommandContext, options: ToolOptions): Pr
   }
 }
 
-/** What is to be done, once the words are known to make sense. Throws ToolFailure. */
+/**
+ * Validates the options and returns the function that runs the action. Throws ToolFailure if they
+ * are invalid.
+ */
 function actionOf(
   context: CommandContext,
   options: ToolOptions,
@@ -106,7 +109,7 @@ function actionOf(
   }
 }
 
-/** A comma outside of square brackets. */
+/** Matches a comma that is not inside square brackets. */
 const BETWEEN = /,(?=[^\]]*(?:\[|$))/
 const EQUALS = /\s*=\s*(?=[^\]]*(?:\[|$))/
 
@@ -138,7 +141,10 @@ function changesOf(context: CommandContext, options: ToolOptions): Changes {
 
 type ResourceType = Exclude<EntityType, 'users' | 'clients' | 'ips'>
 
-/** Kafka's numbers of the resources, and the source of what was set for one of them. */
+/**
+ * For each entity type, Kafka's resource type code and the config source of values set directly on
+ * the entity.
+ */
 export const RESOURCES: Readonly<Record<ResourceType, readonly [type: number, source: number]>> = {
   topics: [2, CONFIG_SOURCE.topic],
   brokers: [4, CONFIG_SOURCE.broker],
@@ -195,7 +201,10 @@ async function describe(
 
 type Settings = ResponseOf<typeof DescribeConfigs>['results'][number]['configs']
 
-/** All of them, also defaults. Throws BrokerRefusal. */
+/**
+ * Fetches all configuration values of a resource, including defaults. Throws if the broker returns
+ * an error.
+ */
 export async function settingsOf(
   client: Client,
   type: ResourceType,
@@ -209,7 +218,7 @@ export async function settingsOf(
   return found
 }
 
-/** A broker alone knows its settings. */
+/** Returns the node to send the request to. Only a broker itself knows its own configuration. */
 function nodeFor(type: ResourceType, name: string): number | 'any' {
   if (type !== 'brokers' && type !== 'broker-loggers') return 'any'
   if (name === '') return 'any'
@@ -250,7 +259,10 @@ async function namesOf(client: Client, type: ResourceType): Promise<string[]> {
 const SET = 0
 const DELETE = 1
 
-/** Throws BrokerRefusal. */
+/**
+ * Sets and deletes configuration values with IncrementalAlterConfigs. Throws if the broker returns
+ * an error.
+ */
 export async function alterSettings(
   client: Client,
   { type, name }: { readonly type: EntityType; readonly name: string },
@@ -263,7 +275,7 @@ export async function alterSettings(
   ]
   const resources = [{ resourceType, resourceName: name, configs: changes }]
   const node = nodeFor(type as ResourceType, name)
-  // Brokers pass a change on; of the controllers only the active one takes it.
+  // Any broker forwards the change, but among controllers only the active one accepts it.
   const to = (await client.isAtControllers()) ? 'controller' : node
   const reply = await client.send(
     IncrementalAlterConfigs,

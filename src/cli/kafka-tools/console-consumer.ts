@@ -1,5 +1,6 @@
-// kafka-console-consumer: records as lines, with Apache Kafka's options. As there it is a member of
-// a group, of its own where none is named; only with --partition it reads without one.
+// Implements kafka-console-consumer, which prints records as lines. Like Apache Kafka's tool, it
+// joins a consumer group, and generates a group id if none is given. With --partition it reads
+// without a group.
 import type { ConsumedRecord } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { formatterOf } from './formatters.ts'
@@ -106,8 +107,10 @@ function checkPlaces(context: CommandContext, options: ToolOptions): void {
   }
 }
 
-/** Apache Kafka's tool refuses such a command line. Released versions of Samsa took it, so scripts
- * that have one go on working. */
+/**
+ * Warns about an option that has no effect. Apache Kafka's tool rejects such a command line, but
+ * released versions of Samsa accepted it, so existing scripts must keep working.
+ */
 function passOver(context: CommandContext, what: string, why: string): void {
   context.error(`Warning: ${what} has no effect ${why}; Apache Kafka refuses that.\n`)
 }
@@ -129,7 +132,8 @@ function settingsOf(
   options: ToolOptions,
   { properties, isNamed }: { properties: ReadonlyMap<string, string>; isNamed: boolean },
 ): ConsumerSettings {
-  // Nobody is to go on where a group without a name has been.
+  // Auto-commit is off by default for a generated group id, because no consumer will resume from
+  // its offsets.
   const all = new Map([['enable.auto.commit', String(isNamed)], ...properties])
   if (options.has('from-beginning')) {
     const reset = properties.get('auto.offset.reset') ?? 'earliest'
@@ -180,7 +184,7 @@ function topicTest(
   return (name, isInternal) => (takesInternal || !isInternal) && matches(name)
 }
 
-/** Prints records, and knows when it is enough. */
+/** Prints records and decides when to stop. */
 class Printing {
   readonly #context: CommandContext
   readonly #print: RecordPrinter
@@ -190,7 +194,7 @@ class Printing {
   readonly #end = new AbortController()
   #count = 0
   #lastAt: number
-  /** Of the record that could not be printed. */
+  /** The error for the record that could not be printed, if any. */
   #failure: ToolRefusal | undefined
 
   constructor(context: CommandContext, options: ToolOptions, print: RecordPrinter) {
@@ -209,7 +213,10 @@ class Printing {
     if (this.#timeoutMs < Infinity) this.#watch()
   }
 
-  /** Aborted after enough records, none in time, one that cannot be printed, or a signal. */
+  /**
+   * Aborts when --max-messages or --timeout-ms is reached, when a record cannot be printed, or when
+   * the process receives a stop signal.
+   */
   get signal(): AbortSignal {
     return this.#end.signal
   }
@@ -226,7 +233,7 @@ class Printing {
     this.#end.abort()
   }
 
-  /** Resolves with how many count as processed, when their text has left. */
+  /** Prints records. Resolves with the number processed, once their output has been flushed. */
   async take(records: readonly ConsumedRecord[]): Promise<number> {
     const texts: Buffer[] = []
     for (const record of records) {
@@ -240,7 +247,10 @@ class Printing {
     return texts.length
   }
 
-  /** A record that cannot be printed counts as processed, as in Apache's tool. */
+  /**
+   * Formats a record. As in Apache Kafka's tool, a record that cannot be printed still counts as
+   * processed.
+   */
   #textOf(record: ConsumedRecord): Buffer {
     try {
       return this.#print(record)
@@ -258,7 +268,7 @@ class Printing {
     }
   }
 
-  /** Rejects with ToolRefusal if a record has ended the printing. */
+  /** Prints the final count. Rejects if printing stopped because a record could not be printed. */
   async finish(): Promise<void> {
     this.#end.abort()
     await this.#context.flushed()

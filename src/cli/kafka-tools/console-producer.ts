@@ -1,4 +1,5 @@
-// kafka-console-producer: lines of standard input as records, with Apache Kafka's options.
+// Implements kafka-console-producer, which sends each line of standard input as a record. Its
+// options match Apache Kafka's tool.
 import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
 import { type OutgoingRecord, produce } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
@@ -50,7 +51,7 @@ export const consoleProducerTool = {
   },
 } as const satisfies ToolDeclaration
 
-/** Options of old and their successors. */
+/** Maps each deprecated option to its replacement. */
 const DEPRECATED = {
   'producer-property': 'command-property',
   'producer.config': 'command-config',
@@ -90,7 +91,7 @@ export async function consoleProducer(
     let count = 0
     const send = async (texts: readonly Uint8Array[]): Promise<void> => {
       const records: OutgoingRecord[] = []
-      // What stands before a line that cannot be read is sent, as by Apache's.
+      // As in Apache Kafka's tool, the lines before an unparsable line are still sent.
       let failure: unknown
       for (const text of texts.flatMap(splitAtReturns)) {
         try {

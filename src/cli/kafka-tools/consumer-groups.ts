@@ -1,5 +1,5 @@
-// kafka-consumer-groups: lists, describes, resets and deletes consumer groups, with Apache Kafka's
-// options and text.
+// Implements kafka-consumer-groups, which lists, describes, resets and deletes consumer groups. Its
+// options and output match Apache Kafka's tool.
 import { createRequire } from 'node:module'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
@@ -155,7 +155,7 @@ const STATES = [
   'Reconciling',
 ]
 
-/** By the rules of the brokers. */
+/** Validates a pattern with RE2 syntax, which the brokers use, and returns the line to print. */
 function regexText(pattern: string): string {
   const library = createRequire(import.meta.url)('re2js') as typeof import('re2js')
   const { RE2JS, RE2JSSyntaxException } = library

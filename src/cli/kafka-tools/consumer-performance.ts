@@ -1,5 +1,5 @@
-// kafka-consumer-perf-test: reads so many records and says how long it took. It is in a group
-// only where one is named.
+// Implements kafka-consumer-perf-test, which reads a given number of records and reports the
+// throughput. It joins a group only if one is given.
 import { isoTime } from '../../../base/clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { consume, type ConsumedRecord } from '../../client/index.ts'

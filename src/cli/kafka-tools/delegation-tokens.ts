@@ -1,5 +1,5 @@
-// kafka-delegation-tokens: secrets with which others log in for a while as somebody who has logged
-// in otherwise.
+// Implements kafka-delegation-tokens. A delegation token is a temporary secret that lets a client
+// authenticate as a user who has already authenticated in another way.
 import { CreateDelegationToken } from '../../../protocol/api/38-create-delegation-token.ts'
 import { RenewDelegationToken } from '../../../protocol/api/39-renew-delegation-token.ts'
 import { ExpireDelegationToken } from '../../../protocol/api/40-expire-delegation-token.ts'
@@ -135,12 +135,15 @@ async function describe(client: Client, options: ToolOptions, print: Print): Pro
   print(`Total number of tokens : ${tokens.length}${table(rows)}`)
 }
 
-/** Throws ToolRefusal. */
+/** Throws unless the error code is NONE. */
 function refuse(errorCode: number): void {
   if (errorCode !== errors.NONE) throw new ToolRefusal(javaError(errorCode, null))
 }
 
-/** Throws ToolRefusal: what is no base64 would be another secret. */
+/**
+ * Decodes the HMAC. Throws if it is not valid base64, because lenient decoding would silently
+ * produce a different secret.
+ */
 function decoded(hmac: string): Buffer {
   if (/^[A-Za-z0-9+/]*={0,2}$/.test(hmac)) return Buffer.from(hmac, 'base64')
   throw new ToolRefusal('--hmac is no base64: copy the whole text of the column HMAC.')
@@ -170,7 +173,7 @@ function rowOf(
     readonly hmac: Buffer
     readonly requester: NamedPrincipal
     readonly renewers: readonly NamedPrincipal[]
-    /** Of its beginning, its end and its latest end. */
+    /** The issue time, the expiry time and the maximum expiry time. */
     readonly times: readonly number[]
   },
 ): string[] {
@@ -189,7 +192,7 @@ function listed(principals: readonly NamedPrincipal[]): string {
   return `[${principals.map(principalText).join(', ')}]`
 }
 
-/** Local time. */
+/** Formats a timestamp in local time, to the minute. */
 function minute(timestampMs: number): string {
   const at = new Date(timestampMs)
   const two = (part: number): string => String(part).padStart(2, '0')

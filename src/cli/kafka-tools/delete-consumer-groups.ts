@@ -1,5 +1,5 @@
-// kafka-consumer-groups --delete and --delete-offsets: forgets groups, or what they committed in
-// some topics, and prints what each broker said.
+// Implements kafka-consumer-groups --delete and --delete-offsets, and prints the result for each
+// group or partition.
 import { maxOf, pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
@@ -35,7 +35,7 @@ export async function deleteGroups(
 
 interface Outcome {
   readonly topic: string
-  /** -1: the topic was not found. */
+  /** The partition, or -1 if the topic was not found. */
   readonly partition: number
   readonly errorCode: number
 }
@@ -43,7 +43,7 @@ interface Outcome {
 export async function deleteOffsets(
   client: Client,
   groupId: string,
-  /** `orders` or `orders:0,1`. */
+  /** The --topic values, each in the form `orders` or `orders:0,1`. */
   words: readonly string[],
   print: (text: string) => void,
 ): Promise<void> {
@@ -76,7 +76,7 @@ export async function deleteOffsets(
   print(outcomesText(outcomes))
 }
 
-/** Or the error, where there is no such topic. */
+/** Returns the topic's partitions, or an error code if the topic cannot be found. */
 async function partitionsOf(client: Client, topic: string): Promise<readonly number[] | number> {
   try {
     return (await client.topic(topic)).partitions.map(({ partitionIndex }) => partitionIndex)

@@ -1,4 +1,5 @@
-// kafka-delete-records: deletes what stands before an offset of a partition.
+// Implements kafka-delete-records, which deletes the records before a given offset in each
+// partition.
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { CommandContext } from '../context.ts'

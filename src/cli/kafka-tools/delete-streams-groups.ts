@@ -1,5 +1,5 @@
-// kafka-streams-groups --delete: forgets groups without members, with their internal topics where
-// that is asked for.
+// Implements kafka-streams-groups --delete, which deletes empty groups and, on request, their
+// internal topics.
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { deleteGroup, deleteTopics, findGroup } from '../../client/admin.ts'
@@ -46,7 +46,10 @@ export async function deleteStreamsGroups(
   if (topics.size > 0) print(topicsText([...topics.keys()], problems))
 }
 
-/** Java's tool looks at the groups before it asks for anything. */
+/**
+ * Returns why the group cannot be deleted, if there is a reason. Apache Kafka's tool also checks
+ * this before it sends the delete request.
+ */
 async function refusalOf(client: Client, id: string): Promise<string | undefined> {
   const group = await findGroup(client, id)
   if (group?.groupType.toLowerCase() !== 'streams') {
@@ -57,7 +60,10 @@ async function refusalOf(client: Client, id: string): Promise<string | undefined
   return javaError(errors.NON_EMPTY_GROUP, `Streams group '${id}' is not EMPTY.`)
 }
 
-/** Returns a line for each group of which a topic is left. */
+/**
+ * Deletes the internal topics of each group. Returns an error line for each group with a topic that
+ * could not be deleted.
+ */
 async function deleteAllTopics(
   client: Client,
   topics: ReadonlyMap<string, readonly string[]>,
@@ -89,7 +95,7 @@ interface TopicFailure {
   readonly why: string
 }
 
-/** Returns those that are still there, or never were. */
+/** Deletes topics and returns the failures, which include topics that did not exist. */
 export async function failuresToDelete(
   client: Client,
   names: readonly string[],
@@ -105,11 +111,14 @@ export async function failuresToDelete(
 
 interface InternalTopics {
   readonly names: readonly string[]
-  /** Of topics that are not called as Kafka Streams calls its own: they stay. */
+  /**
+   * Warnings about topics that do not follow the Kafka Streams naming scheme, and so are not
+   * deleted.
+   */
   readonly warning: string
 }
 
-/** Those that Kafka Streams has made for this application. */
+/** Returns the internal topics that Kafka Streams created for the application. */
 export function internalTopicsOf({ groupId, topology }: DescribedStreams): InternalTopics {
   const subtopologies = topology?.subtopologies ?? []
   const inputs = new Set(subtopologies.flatMap(({ sourceTopics }) => sourceTopics))

@@ -1,5 +1,5 @@
-// kafka-consumer-groups --describe: offsets, members or state of groups in the classic and the
-// consumer protocol, in Apache Kafka's tables.
+// Implements kafka-consumer-groups --describe. It prints the offsets, members or state of classic
+// and consumer groups, in the same tables as Apache Kafka's tool.
 import { maxOf } from '../../../base/arrays.ts'
 import {
   type Client,
@@ -18,7 +18,10 @@ type Group = Awaited<ReturnType<typeof describeConsumerGroup>>
 
 const NOTHING = '-'
 
-/** Prints nothing about any group when one cannot be described. Rejects with GroupRefusal. */
+/**
+ * Prints the selected view of each group. If any group cannot be described, it prints nothing and
+ * rejects with that group's error.
+ */
 export async function describeGroupsText(
   { out, error }: Pick<CommandContext, 'out' | 'error'>,
   client: Client,
@@ -53,11 +56,11 @@ const REBALANCING: ReadonlySet<string> = new Set([
 interface Column {
   readonly name: string
   readonly width: number
-  /** With its longest cell. */
+  /** Whether the column widens to fit its longest cell. */
   readonly grows?: boolean
 }
 
-/** Each row after a line end; every column is filled. */
+/** Formats a table with a line break before each row. Every column is padded to its width. */
 function tableText(columns: readonly Column[], rows: readonly (readonly string[])[]): string {
   const widths = columns.map(({ width, grows }, i) => {
     return grows === true
@@ -133,7 +136,7 @@ interface Place {
   readonly partition: number
 }
 
-/** By topic and partition. */
+/** Lists the assigned partitions, sorted by topic and partition. */
 function placesIn(assigned: readonly TopicPartitions[]): Place[] {
   return assigned
     .toSorted((one, other) => (one.topic < other.topic ? -1 : 1))
@@ -193,7 +196,7 @@ function verboseOf(
   ]
 }
 
-/** orders:0,1;payments:2 */
+/** Formats an assignment like `orders:0,1;payments:2`. */
 function assignmentText(assigned: readonly TopicPartitions[]): string {
   const topics = assigned
     .filter(({ partitions }) => partitions.length > 0)

@@ -1,5 +1,5 @@
-// kafka-share-groups --describe: offsets, members or state of share groups in Apache Kafka's
-// tables.
+// Implements kafka-share-groups --describe. It prints the offsets, members or state of share
+// groups, in the same tables as Apache Kafka's tool.
 import { maxOf } from '../../../base/arrays.ts'
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -14,7 +14,10 @@ import {
 import type { CommandContext } from '../context.ts'
 import type { ToolOptions } from './options.ts'
 
-/** Prints nothing about any group when one cannot be described. Rejects with GroupRefusal. */
+/**
+ * Prints the selected view of each group. If any group cannot be described, it prints nothing and
+ * rejects with that group's error.
+ */
 export async function describeShareGroupsText(
   { out, error }: Pick<CommandContext, 'out' | 'error'>,
   client: Client,
@@ -38,7 +41,7 @@ export async function describeShareGroupsText(
   }
 }
 
-/** Rejects with GroupRefusal. */
+/** Describes one share group. Rejects if the coordinator returns an error. */
 export async function describeShareGroup(client: Client, groupId: string): Promise<DescribedGroup> {
   const [group] = await askGroupCoordinator(client, groupId, {
     send: (to) => describeGroups(client, 'share', [groupId], to),
@@ -52,14 +55,17 @@ export async function describeShareGroup(client: Client, groupId: string): Promi
 export interface ShareOffset {
   readonly topic: string
   readonly partition: number
-  /** -1 where the group has not begun. */
+  /** The start offset, or -1 if the group has not started consuming the partition. */
   readonly startOffset: number
   readonly leaderEpoch: number
-  /** -1 when nobody knows. */
+  /** The lag, or -1 if it is unknown. */
   readonly lag: number
 }
 
-/** Sorted. Rejects with GroupRefusal. */
+/**
+ * Fetches a share group's offsets, sorted by topic and partition. Rejects if the coordinator
+ * returns an error for the group.
+ */
 export async function shareOffsets(client: Client, groupId: string): Promise<ShareOffset[]> {
   const draft = { groups: [{ groupId, topics: null }] }
   const { groups } = await askGroupCoordinator(client, groupId, {
@@ -126,8 +132,10 @@ function membersText({ groupId, members }: DescribedGroup, isVerbose: boolean): 
   return tableText([head, ...rows], isVerbose ? [15, 15, 15, 15, 12, 13] : [15, 15, 15, 15, 12], 4)
 }
 
-/** Each row after a line end. The first `growing` columns are as wide as their longest cell, and
- * the last column is not filled. */
+/**
+ * Formats a table with a line break before each row. The first `growing` columns widen to fit their
+ * longest cell, and the last column is not padded.
+ */
 function tableText(
   rows: readonly (readonly string[])[],
   least: readonly number[],

@@ -1,5 +1,5 @@
-// kafka-streams-groups --describe: lag, members with their tasks or state, in Apache Kafka's
-// tables.
+// Implements kafka-streams-groups --describe. It prints the lag, the members and their tasks, or
+// the group state, in the same tables as Apache Kafka's tool.
 import { maxOf } from '../../../base/arrays.ts'
 import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
 import { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-describe.ts'
@@ -18,7 +18,7 @@ import { BrokerRefusal } from './java-error.ts'
 
 export type DescribedStreams = ResponseOf<typeof StreamsGroupDescribe>['groups'][number]
 
-/** Rejects with BrokerRefusal. */
+/** Describes one streams group. Rejects if the coordinator returns an error. */
 export async function describeStreams(client: Client, groupId: string): Promise<DescribedStreams> {
   const asked = { groupIds: [groupId], includeAuthorizedOperations: false }
   const [group] = await askGroupCoordinator(client, groupId, {
@@ -50,7 +50,7 @@ export async function describeStreamsText(
   return what === 'members' ? membersText(group, isVerbose) : offsetsText(client, group, isVerbose)
 }
 
-/** Columns with their smallest width; the last one is not filled. */
+/** Formats a table. Each column has a minimum width, and a width of 0 leaves it unpadded. */
 function tableText(
   columns: readonly (readonly [name: string, width: number])[],
   rows: readonly (readonly (string | number)[])[],
@@ -119,7 +119,8 @@ function membersText(group: DescribedStreams, isVerbose: boolean): string {
       ]),
     )
   }
-  // Apache Kafka leaves no space between the epoch of the topology and the member.
+  // Apache Kafka's tool prints no separator between the topology epoch column and the member
+  // column.
   const epochAndMember = (epoch: string, member: string): string =>
     epoch.padEnd(MIN_WIDTH) + member.padEnd(who)
   return tableText(
@@ -146,7 +147,7 @@ function membersText(group: DescribedStreams, isVerbose: boolean): string {
   )
 }
 
-/** ACTIVE: 0:[0,1]; 1:[0]; */
+/** Formats tasks like `ACTIVE: 0:[0,1]; 1:[0];`. */
 function tasksText(tasks: Member['assignment'], prefix: string): string {
   const roles = [
     ['ACTIVE', tasks.activeTasks],
@@ -162,7 +163,7 @@ function tasksText(tasks: Member['assignment'], prefix: string): string {
     .join('')
 }
 
-/** Of what the active tasks read. */
+/** Formats the offsets and lag of the partitions that the group's active tasks read. */
 async function offsetsText(
   client: Client,
   group: DescribedStreams,

@@ -1,5 +1,5 @@
-// kafka-features: the feature levels of a cluster, shown, raised and lowered; and which levels
-// belong to a release.
+// Implements kafka-features, which shows, upgrades and downgrades the feature levels of a cluster,
+// and maps releases to feature levels.
 import { CLIENT_SOFTWARE } from '../../../base/version.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
@@ -204,7 +204,7 @@ async function update(context: CommandContext, client: Client, asked: Update): P
   throw new ToolRefusal(`${levels.size} out of ${levels.size} operation(s) failed.`)
 }
 
-/** The level that each feature is to have. */
+/** Returns the requested level of each feature. */
 function levelsOf(context: CommandContext, { action, options }: Update): Map<string, number> {
   const levels = new Map<string, number>()
   const add = (feature: string, level: number): void => {
@@ -238,7 +238,7 @@ function levelsOf(context: CommandContext, { action, options }: Update): Map<str
   return levels
 }
 
-/** What Java's client refuses before it asks a broker. */
+/** Rejects the levels that the Java admin client rejects before it contacts a broker. */
 function refuseLevel(action: Update['action'], level: number): void {
   if (level < 0) throw new ToolRefusal('Cannot specify a negative version level.')
   if (level > 0 || action !== 'upgrade') return

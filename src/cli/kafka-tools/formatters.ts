@@ -1,5 +1,6 @@
-// The classes that `kafka-console-consumer --formatter` may name. Those for internal topics print a
-// coordinator's record as the JSON of Apache Kafka's generated converters.
+// The formatter classes that `kafka-console-consumer --formatter` accepts. The formatters for
+// internal topics print coordinator records in the same JSON as Apache Kafka's generated
+// converters.
 import { ownValue } from '../../../base/own-value.ts'
 import { bodyPlace, type Message } from '../../../protocol/schema/message.ts'
 import { isPresent, isTagged, type Kind, type Member } from '../../../protocol/schema/kind.ts'
@@ -12,7 +13,10 @@ import { MalformedFrame, Reader } from '../../../protocol/wire/reader.ts'
 import { ToolFailure, ToolRefusal } from './options.ts'
 import { type RecordPrinter, recordPrinter } from './record-text.ts'
 
-/** The log of each, and the names of the record types that it prints. */
+/**
+ * For each formatter, the record schemas of its topic and a pattern for the record types that it
+ * prints.
+ */
 const OF_COORDINATORS: Readonly<Record<string, readonly [CoordinatorRecords, RegExp]>> = {
   OffsetsMessageFormatter: [groupRecords, /OffsetCommit$/],
   GroupMetadataMessageFormatter: [groupRecords, /^GroupMetadata$/],
@@ -28,12 +32,18 @@ const NOTHING = Buffer.alloc(0)
 
 interface FormatterOptions {
   readonly properties: ReadonlyMap<string, string>
-  /** Apache's formatters put nothing between two objects of JSON, which no person can read. */
+  /**
+   * Whether to end each JSON object with a line break. Apache Kafka's formatters print no
+   * separator, which is unreadable in a terminal.
+   */
   readonly isForPerson: boolean
 }
 
-/** Only the last part of the name counts: the classes have moved between releases, and were inner
- * classes once. Throws ToolFailure. */
+/**
+ * Returns the printer for a formatter class. Only the simple class name is compared, because the
+ * classes have moved between packages and used to be inner classes. Throws ToolFailure for an
+ * unknown class.
+ */
 export function formatterOf(
   className: string | undefined,
   { properties, isForPerson }: FormatterOptions,
@@ -75,7 +85,10 @@ function versionedJson(message: Message, bytes: Uint8Array | null): string {
   return `{"version":${version},"data":${messageJson(message, version, reader)}}`
 }
 
-/** Hashes use all 64 bits, and the usual reader saturates beyond 2^53. */
+/**
+ * Reads an int64 without losing precision. Hashes use all 64 bits, and the normal reader saturates
+ * beyond 2^53.
+ */
 const EXACT_INT64: Kind = {
   ...int64Kind,
   reads:
@@ -94,7 +107,10 @@ function messageJson(message: Message, version: number, reader: Reader): string 
   return jsonOf(structReads(members, bodyPlace(message, version))(reader), members, version)
 }
 
-/** `members` are those of a struct, or of the structs in an array. */
+/**
+ * Converts a value to JSON. `members` describes the fields of a struct, or of the structs in an
+ * array.
+ */
 function jsonOf(value: unknown, members: readonly Member[] | undefined, version: number): string {
   if (typeof value === 'string') return stringJson(value)
   if (Buffer.isBuffer(value)) return `"${value.toString('base64')}"`
@@ -108,7 +124,7 @@ function jsonOf(value: unknown, members: readonly Member[] | undefined, version:
   return `{${fields.join()}}`
 }
 
-/** Java writes the digits of an escape in capitals. */
+/** Quotes a string as JSON, with uppercase hexadecimal digits in escapes, as Java writes them. */
 function stringJson(text: string): string {
   return JSON.stringify(text).replace(/\\(?:u(\w{4})|.)/g, (escape, digits?: string) =>
     digits === undefined ? escape : `\\u${digits.toUpperCase()}`,

@@ -1,4 +1,5 @@
-// kafka-get-offsets: the first, last or any offset of partitions.
+// Implements kafka-get-offsets, which prints the earliest or latest offset of partitions, or their
+// offset at a given time.
 import { ownValue } from '../../../base/own-value.ts'
 import { listOffsets, type TopicMetadata } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
@@ -55,13 +56,16 @@ export async function getOffsets(context: CommandContext, options: ToolOptions):
   })
 }
 
-/** In the order of their texts, as Apache's tool prints them: 1, 10, 2. */
+/**
+ * Returns the partitions sorted as strings (1, 10, 2), which is how Apache Kafka's tool prints
+ * them.
+ */
 function partitionsOf({ partitions }: TopicMetadata): number[] {
   const names = partitions.map(({ partitionIndex }) => String(partitionIndex))
   return names.sort().map(Number)
 }
 
-/** Kafka's numbers for places that are no time. */
+/** The special timestamp values of ListOffsets. */
 const PLACES: Readonly<Record<string, number>> = {
   latest: -1,
   earliest: -2,
@@ -101,7 +105,7 @@ function filterOf(options: ToolOptions): Filter {
   return (topic, partition) => matches(topic) && (partitions?.includes(partition) ?? true)
 }
 
-/** `orders`, `orders:1`, `orders:1-3`, `orders:-3` or `:1`. */
+/** Parses one --topic-partitions rule: `orders`, `orders:1`, `orders:1-3`, `orders:-3` or `:1`. */
 function ruleOf(text: string): Filter {
   const match = /^([^:]*)(?::(?:(\d+)|(\d*)-(\d*))?)?$/.exec(text.trim())
   if (match === null) throw new ToolFailure(`Invalid topic-partitions rule: ${text}`)

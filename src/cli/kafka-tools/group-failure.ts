@@ -1,8 +1,11 @@
-// Why a tool for groups could not do what it was asked for, as Apache's prints it.
+// Formats the errors of the group tools in the same way as Apache Kafka's tools.
 import { GroupRefusal } from '../../client/index.ts'
 import { javaError, JavaFailure } from './java-error.ts'
 
-/** undefined: another failure, such as that of the connection. */
+/**
+ * Returns the text to print for an error, or undefined for other kinds of error, such as a
+ * connection failure.
+ */
 export function failureOf(error: unknown): string | undefined {
   if (error instanceof GroupRefusal) return javaError(error.errorCode, error.reason)
   return error instanceof JavaFailure ? error.message : undefined

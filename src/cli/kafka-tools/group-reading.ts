@@ -1,4 +1,5 @@
-// What the properties of Java's consumer mean to the tools that read records.
+// Consumes records for the console consumer and the consumer performance test, configured by the
+// Java consumer's properties.
 import { randomUuid } from '../../../base/uuid.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import {
@@ -20,21 +21,24 @@ import type { CommandContext } from '../context.ts'
 import { ToolFailure, ToolRefusal } from './options.ts'
 
 const COMMIT_MS = 3000
-/** New topics and partitions are looked for so often. */
+/** The interval at which metadata is refreshed to find new topics and partitions. */
 const LOOK_MS = 15_000
 
 export interface ConsumerSettings {
-  /** auto.offset.reset; undefined is `none`. */
+  /** Returns the starting point from auto.offset.reset, or undefined for `none`. */
   readonly reset: () => StartingPoint | undefined
-  /** enable.auto.commit. */
+  /** The value of enable.auto.commit. */
   readonly commits: boolean
   readonly onlyCommitted: boolean
   readonly protocol: 'classic' | 'consumer'
-  /** Who shares out the partitions in the consumer protocol: `uniform` or `range`. */
+  /** The server-side assignor for the consumer protocol: `uniform` or `range`. */
   readonly assignor: string | undefined
 }
 
-/** With Java's defaults. Throws ToolFailure. */
+/**
+ * Parses consumer properties, with the same defaults as the Java client. Throws ToolFailure for an
+ * invalid value.
+ */
 export function consumerSettings(
   { clock }: CommandContext,
   properties: ReadonlyMap<string, string>,
@@ -73,14 +77,19 @@ function invalid(name: string, text: string, rule: string): ToolFailure {
 }
 
 export interface Reading {
-  /** Ends the reading. */
+  /** Stops the reading when it is aborted. */
   readonly signal: AbortSignal
-  /** Resolves with how many of the records were taken. Fewer than all only with `signal` aborted. */
+  /**
+   * Processes records and resolves with the number processed. That number may be less than all of
+   * them only if `signal` is aborted.
+   */
   readonly take: (records: readonly ConsumedRecord[]) => Promise<number>
 }
 
-/** Reads until the signal is aborted. `topics` is one topic, which is created if the brokers allow
- * it, or a test for all topics. */
+/**
+ * Reads as a group member until the signal is aborted. `topics` is either one topic, which is
+ * created automatically if the brokers allow that, or a predicate that selects topics.
+ */
 export async function readInGroup(
   context: CommandContext,
   client: Client,
@@ -94,7 +103,8 @@ export async function readInGroup(
   const consumer = new Consumer({
     ...options,
     trouble: (error) => {
-      // Before the first assignment that is a wrong advertised.listeners, and no outage.
+      // An unreachable broker before the first assignment indicates a wrong advertised.listeners
+      // rather than an outage, so stop instead of retrying.
       const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
       if (isUnreachable && consumer.committer().generationId <= 0) misled.abort(error)
       else options.trouble?.(error)
@@ -122,7 +132,7 @@ export async function readPartition(
   reading: Reading & TopicPartition & { readonly from: number | StartingPoint },
 ): Promise<void> {
   const { topic, partition, from } = reading
-  // A consumer would wait for a partition that does not exist.
+  // Fail early if the partition does not exist, because a consumer would wait for it.
   await listOffsets(client, topic, [partition], LATEST)
   const consumer = new Consumer(optionsOf(context, client, settings))
   consumer.assign([{ topic, partition }])
@@ -152,7 +162,7 @@ async function read(consumer: Consumer, { signal, take }: Reading): Promise<void
       try {
         await takeAll(left, take)
       } finally {
-        // Records that were not taken must not be committed.
+        // Rewind to the first unprocessed record, so that unprocessed records are not committed.
         for (const one of left) consumer.seek(one, one.fromOffset)
       }
     }
@@ -167,7 +177,7 @@ async function read(consumer: Consumer, { signal, take }: Reading): Promise<void
   }
 }
 
-/** Removes from `left` what was taken. */
+/** Passes the polled records to `take`, and leaves only the unprocessed ones in `left`. */
 async function takeAll(left: Polled[], take: Reading['take']): Promise<void> {
   for (let first = left[0]; first !== undefined; first = left[0]) {
     const { records } = first

@@ -1,4 +1,5 @@
-// kafka-groups: lists groups of all kinds, with Apache Kafka's options and text.
+// Implements kafka-groups, which lists groups of all types. Its options and output match Apache
+// Kafka's tool.
 import { maxOf } from '../../../base/arrays.ts'
 import type { ListedGroup } from '../../client/admin.ts'
 import type { CommandContext } from '../context.ts'

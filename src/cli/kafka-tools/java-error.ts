@@ -1,8 +1,8 @@
-// Errors and numbers as Apache's tools print them: by the name of Java's exception, and in Java's
-// digits.
+// Formats errors and numbers as Apache Kafka's tools print them, with Java's exception names and
+// number formats.
 import { errorName } from '../../../protocol/errors.ts'
 
-/** Exceptions that are not called as their error. */
+/** The exception names that cannot be derived from the name of the error code. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
   CORRUPT_MESSAGE: 'CorruptRecord',
   DELEGATION_TOKEN_AUTH_DISABLED: 'DelegationTokenDisabled',
@@ -13,7 +13,7 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   NON_EMPTY_GROUP: 'GroupNotEmpty',
 }
 
-/** Of errors that brokers send without words of their own. */
+/** Apache Kafka's default messages, for errors that brokers send without a message. */
 const MESSAGES: Readonly<Record<string, string>> = {
   DELEGATION_TOKEN_AUTH_DISABLED: 'Delegation Token feature is not enabled.',
   DELEGATION_TOKEN_NOT_FOUND: 'Delegation Token is not found on server.',
@@ -34,13 +34,16 @@ const MESSAGES: Readonly<Record<string, string>> = {
   UNKNOWN_TOPIC_OR_PARTITION: 'This server does not host this topic-partition.',
 }
 
-/** What Java says of an error about which a broker says nothing. */
+/** Returns the default message for an error code, or the code's name if there is none. */
 export function defaultMessage(errorCode: number): string {
   const code = errorName(errorCode)
   return MESSAGES[code] ?? code
 }
 
-/** UNKNOWN_TOPIC_OR_PARTITION is ...errors.UnknownTopicOrPartitionException. */
+/**
+ * Formats an error as a Java exception. For example, UNKNOWN_TOPIC_OR_PARTITION becomes
+ * org.apache.kafka.common.errors.UnknownTopicOrPartitionException.
+ */
 export function javaError(errorCode: number, message: string | null): string {
   const code = errorName(errorCode)
   const words = code.toLowerCase().split('_')
@@ -48,17 +51,19 @@ export function javaError(errorCode: number, message: string | null): string {
   return `org.apache.kafka.common.errors.${OTHER_NAMES[code] ?? name}Exception: ${message ?? defaultMessage(errorCode)}`
 }
 
-/** What stops a tool of Apache's while it works, in the words of Java's exception: it prints them
- * in its ordinary output. */
+/**
+ * An error that stops a running tool. Its message is the text of the Java exception, which Apache
+ * Kafka's tools print on standard output.
+ */
 export class JavaFailure extends Error {
   override readonly name: string = 'JavaFailure'
 }
 
-/** A broker refused what a tool asked for, which says so in its own words. */
+/** An error response from a broker. Each tool catches it and adds its own prefix to the message. */
 export class BrokerRefusal extends JavaFailure {
   override readonly name = 'BrokerRefusal'
   readonly errorCode: number
-  /** Without the name of Java's exception. */
+  /** The error message without the name of the Java exception. */
   readonly reason: string
 
   constructor(errorCode: number, message: string | null) {
@@ -68,7 +73,7 @@ export class BrokerRefusal extends JavaFailure {
   }
 }
 
-/** Double.toString. */
+/** Formats a number like Java's Double.toString. */
 export function javaDouble(value: number): string {
   const size = Math.abs(value)
   if (size === 0 || (size >= 1e-3 && size < 1e7)) {

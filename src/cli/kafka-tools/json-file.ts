@@ -1,4 +1,4 @@
-// The JSON files that some of Apache's tools read: partitions with something to each.
+// Reads the JSON files in which several tools take a list of topics or partitions.
 import { isError } from '../../../base/built-in-types.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import { type CommandContext, readText } from '../context.ts'
@@ -9,7 +9,10 @@ export interface NamedPartition {
   readonly partition: number
 }
 
-/** The list `name` of a file, whose entries all have a topic. Throws ToolRefusal. */
+/**
+ * Returns the array called `name` in a JSON file. Throws if the file cannot be read or parsed, or
+ * if an entry has no topic.
+ */
 export function entriesOf(
   context: CommandContext,
   file: string,
@@ -30,7 +33,7 @@ export function entriesOf(
   return entries as Readonly<Record<string, unknown>>[]
 }
 
-/** `partitions` of a file. Throws ToolRefusal. */
+/** Returns the `partitions` array of a JSON file. Throws if an entry has no topic or partition. */
 export function partitionsOf(
   context: CommandContext,
   file: string,
@@ -42,7 +45,7 @@ export function partitionsOf(
   })
 }
 
-/** By topic, as requests want them. */
+/** Groups entries by topic, which is how requests list them. */
 export function byTopic<Entry extends NamedPartition>(
   entries: readonly Entry[],
 ): Map<string, Entry[]> {

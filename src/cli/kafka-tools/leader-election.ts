@@ -1,4 +1,4 @@
-// kafka-leader-election: lets the preferred replicas lead again, or one that lacks records.
+// Implements kafka-leader-election, which triggers a preferred or unclean leader election.
 import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { CommandContext } from '../context.ts'
@@ -76,7 +76,10 @@ export async function leaderElection(
   })
 }
 
-/** null: all. Throws ToolFailure. */
+/**
+ * Returns the selected partitions, or null for all partitions. Throws ToolFailure unless they are
+ * selected in exactly one way.
+ */
 function wantedOf(context: CommandContext, options: ToolOptions): readonly NamedPartition[] | null {
   const places = ['topic', 'all-topic-partitions', 'path-to-json-file'] as const
   if (places.filter((name) => options.has(name)).length !== 1) {

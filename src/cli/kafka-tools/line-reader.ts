@@ -1,10 +1,11 @@
-// How kafka-console-producer makes a record of a line, by the rules of Apache Kafka's
-// LineMessageReader: HEADERS, KEY and VALUE with separators between them. Bytes stay as they are.
+// Parses a line of kafka-console-producer input into a record, like Apache Kafka's
+// LineMessageReader. A line consists of headers, key and value, with separators between them. Keys
+// and values are passed on as raw bytes.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
 import type { OutgoingRecord } from '../../client/index.ts'
 import { ToolRefusal } from './options.ts'
 
-/** `number` counts from 1. Throws ToolRefusal. */
+/** Parses one line. `number` is the line number, starting at 1. Throws if the line is malformed. */
 export type LineReader = (line: Buffer, number: number) => OutgoingRecord
 
 type Header = NonNullable<OutgoingRecord['headers']>[number]
@@ -19,7 +20,7 @@ const DEFAULTS = {
 
 type Mark = keyof typeof DEFAULTS
 
-/** Pairs that could not be told apart in a line. */
+/** Pairs of properties that must differ, because a line would otherwise be ambiguous. */
 const DISTINCT: readonly (readonly [Mark, Mark])[] = [
   ['headers.delimiter', 'headers.separator'],
   ['headers.delimiter', 'headers.key.separator'],
@@ -30,7 +31,7 @@ const DISTINCT: readonly (readonly [Mark, Mark])[] = [
   ['null.marker', 'headers.key.separator'],
 ]
 
-/** Throws ToolRefusal. */
+/** Creates a line reader from the reader properties. Throws if two separators conflict. */
 export function lineReader(properties: ReadonlyMap<string, string>): LineReader {
   const isOn = (name: string): boolean => properties.get(name)?.trim().toLowerCase() === 'true'
   const mark = <Name extends Mark>(name: Name): string | (typeof DEFAULTS)[Name] =>
@@ -83,7 +84,10 @@ function refusal(sentence: string): ToolRefusal {
   return new ToolRefusal(`org.apache.kafka.common.KafkaException: ${sentence}`)
 }
 
-/** As Java's Pattern.split: empty parts at the end are dropped, but an empty text is one part. */
+/**
+ * Returns a function that splits like Java's Pattern.split. Trailing empty parts are dropped, but
+ * an empty string gives one part.
+ */
 function splitter(separator: string): (text: string) => string[] {
   const pattern = patternOf(separator)
   return (text) => {
@@ -93,14 +97,17 @@ function splitter(separator: string): (text: string) => string[] {
   }
 }
 
-/** undefined: the separator stands for itself. As a pattern `|` or `.` would split nothing useful. */
+/**
+ * Compiles the separator as a regular expression, or returns undefined to use it literally. A
+ * single character is always literal, because `|` or `.` would be useless as a pattern.
+ */
 function patternOf(separator: string): JavaPattern | undefined {
   if (separator.length < 2 || !/[\\^$.|?*+()[{]/.test(separator)) return undefined
   try {
     const pattern = new JavaPattern(separator)
     return pattern.matches('') ? undefined : pattern
   } catch (error) {
-    // Such as `++`, which is no pattern.
+    // The separator is not a usable pattern (`++`, for example), so use it literally.
     if (error instanceof PatternError || error instanceof MatchTooCostly) return undefined
     throw error
   }
@@ -117,7 +124,7 @@ function partsBetween(text: string, pattern: JavaPattern): string[] {
 
 const RETURN = 0x0d
 
-/** For Java a carriage return alone ends a line too. */
+/** Splits at carriage returns, because Java treats a lone carriage return as a line ending too. */
 export function splitAtReturns(bytes: Uint8Array): Buffer[] {
   const line = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const lines: Buffer[] = []

@@ -1,15 +1,21 @@
-// Groups as Apache's tools list them: in Java's order, and by type and state where that is asked.
+// Lists groups in the same order as Apache Kafka's tools, optionally filtered by type and state.
 import { maxOf } from '../../../base/arrays.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { type ListedGroup, listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 
-/** What a consumer may be in. Others share a protocol, such as the workers of Kafka Connect. */
+/**
+ * The group types that a consumer can belong to. Classic groups are also used by other protocols,
+ * such as that of Kafka Connect workers.
+ */
 export const CONSUMER_TYPES: readonly string[] = ['Classic', 'Consumer']
 const CONSUMERS = new Set(['', 'consumer'])
 
-/** Of other protocols than that of consumers only with `protocols` 'all'. */
+/**
+ * Lists the groups of the given types. Classic groups of non-consumer protocols are included only
+ * if `protocols` is 'all'.
+ */
 export async function listedGroups(
   client: Client,
   types: readonly string[],
@@ -23,7 +29,10 @@ export async function listedGroups(
   return inHashMapOrder(found, ({ groupId }) => stringHash(groupId))
 }
 
-/** As Java writes it. A broker that is older than the types has only classic groups. */
+/**
+ * Returns the group type capitalized as in Java. A broker that is too old to report types only has
+ * classic groups.
+ */
 export function typeOf(groupType: string): string {
   const word = groupType || 'classic'
   return `${word.slice(0, 1).toUpperCase()}${word.slice(1)}`
@@ -33,8 +42,10 @@ export async function groupNames(client: Client, types: readonly string[]): Prom
   return (await listedGroups(client, types)).map(({ groupId }) => groupId)
 }
 
-/** The values of an option such as `--state stable,empty` as Kafka writes them; undefined
- * without one. Throws ToolFailure for another one. */
+/**
+ * Returns the values of an option such as `--state stable,empty` in Kafka's spelling, or undefined
+ * if it has no value. Throws ToolFailure for an unknown value.
+ */
 export function wantedOnes(
   options: ToolOptions,
   name: 'state' | 'type',

@@ -1,5 +1,5 @@
-// The part of kafka-reassign-partitions that obeys "log_dirs": moves of replicas between the log
-// directories of their brokers, and where they stand.
+// The part of kafka-reassign-partitions that handles "log_dirs". It moves replicas between the log
+// directories of a broker and reports their progress.
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -18,12 +18,18 @@ export interface DirectoryMove extends Replica {
   readonly path: string
 }
 
-/** `future`: where a copy of the replica is growing. */
+/**
+ * Looks up a replica's log directories. `future` is the directory to which the replica is being
+ * copied.
+ */
 type Places = (replica: Replica) => { readonly current?: string; readonly future?: string }
 
 const RETRY_MS = 100
 
-/** A broker that is down has nothing: it does not keep others from their moves. */
+/**
+ * Fetches the log directories of the replicas on these brokers. An unreachable broker is treated as
+ * having no replicas, so that it does not block moves on other brokers.
+ */
 export async function placesOn(client: Client, brokers: Iterable<number>): Promise<Places> {
   const places = new Map<string, ReturnType<Places>>()
   for (const broker of new Set(brokers)) {
@@ -42,7 +48,10 @@ export async function placesOn(client: Client, brokers: Iterable<number>): Promi
   return (replica) => places.get(nameOf(replica)) ?? {}
 }
 
-/** Asks again for replicas that a reassignment has still to bring. Throws ToolRefusal. */
+/**
+ * Starts the moves. Retries for replicas that a reassignment has not created yet, and throws if the
+ * timeout passes or a move fails.
+ */
 export async function beginMoves(
   { client, context }: { readonly client: Client; readonly context: CommandContext },
   moves: readonly DirectoryMove[],
@@ -71,7 +80,7 @@ export async function beginMoves(
   }
 }
 
-/** False where the broker has no such replica yet. */
+/** Starts one move. Returns false if the broker does not have the replica yet. */
 async function begin(client: Client, move: DirectoryMove): Promise<boolean> {
   const dirs = [{ path: move.path, topics: [{ name: move.topic, partitions: [move.partition] }] }]
   const { results } = await client.send(AlterReplicaLogDirs, { dirs }, { to: move.broker })
@@ -82,7 +91,9 @@ async function begin(client: Client, move: DirectoryMove): Promise<boolean> {
   throw new ToolRefusal(`Error: Failed to alter dir for ${nameOf(move)}: ${why}`)
 }
 
-/** A line for each move, and those that take back the ones that go on. */
+/**
+ * Returns a status line for each move, and the reverse moves that would cancel those in progress.
+ */
 export async function statesOf(
   client: Client,
   moves: readonly DirectoryMove[],
@@ -105,7 +116,10 @@ export async function statesOf(
   }
 }
 
-/** In the words of Apache Kafka's tool, which scripts look for. */
+/**
+ * Returns a move's status line. It must match Apache Kafka's tool, because scripts search for this
+ * text.
+ */
 function lineOf(move: DirectoryMove, current?: string, future?: string): string {
   const { topic, partition, broker, path } = move
   const which = `Partition ${topic}-${partition}`
@@ -134,7 +148,10 @@ function inOrder(moves: readonly DirectoryMove[]): DirectoryMove[] {
   )
 }
 
-/** Brokers describe absolute paths; Samsa also moves partitions to a relative one. */
+/**
+ * Returns whether `path` names the directory that a broker reported. Brokers report absolute paths,
+ * but Samsa also accepts a relative path as the target of a move.
+ */
 function isNamedBy(described: string, path: string): boolean {
   const platform = platformOfPath(described)
   return isSamePath(described, path, platform) || endsWithPath(described, path, platform)

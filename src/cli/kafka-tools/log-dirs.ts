@@ -1,4 +1,4 @@
-// kafka-log-dirs: how large each replica is, and in which directory, as JSON.
+// Implements kafka-log-dirs, which prints the size and log directory of each replica as JSON.
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'

@@ -1,4 +1,5 @@
-// kafka-metadata-quorum: who leads the controllers, how far the others are, and who votes.
+// Implements kafka-metadata-quorum, which shows the leader, voters and replication lag of the
+// controller quorum, and adds or removes voters.
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
@@ -115,7 +116,7 @@ function statusText(clusterId: string, { nodes }: Quorum, state: State): string 
     .join('')
 }
 
-/** `now`: times are told as so long ago. */
+/** Formats the replication table. If `now` is given, timestamps are shown relative to it. */
 function replicationText(state: State, now: number | undefined): string {
   const { leaderId, currentVoters, observers } = state
   const end = currentVoters.find(({ replicaId }) => replicaId === leaderId)?.logEndOffset ?? 0

@@ -1,30 +1,41 @@
-// The options of Apache Kafka's command line tools, parsed by the rules of the library those use:
-// long names only, `--name value` or `--name=value`, words that belong to no option are ignored.
+// Parses the options of Apache Kafka's command line tools, following the rules of the library that
+// they use. Options have only long names, and are written as `--name value` or `--name=value`.
+// Arguments that belong to no option are ignored.
 import { ownValue } from '../../../base/own-value.ts'
 import { columns, wrapped } from '../arguments.ts'
 
-/** `optional`: the value may be left out. */
+/** An `optional` option can be given with or without a value. */
 type OptionKind = 'flag' | 'value' | 'optional'
 
 export interface ToolDeclaration {
-  /** As Apache's script is called, without `.sh`. */
+  /** The name of Apache Kafka's script, without `.sh`. */
   readonly name: string
   readonly summary: string
-  /** What the first word may be, and the options that belong to it. Apache's tools with actions
-   * have another parser, with its own sentences for what is wrong. */
+  /**
+   * The subcommands, each with the options that belong to it. Apache Kafka's tools with subcommands
+   * use a different parser, which has its own error messages.
+   */
   readonly actions?: Readonly<Record<string, readonly string[]>>
-  /** Options that do what they say, beside those that all tools have. */
+  /**
+   * The supported options with their help texts, in addition to the options that all tools have.
+   */
   readonly options: Readonly<Record<string, readonly [OptionKind, string]>>
-  /** Options that configure Java or its buffers: accepted, without effect. */
+  /**
+   * Options that are accepted but need no help entry, mostly because they only tune the Java client
+   * and have no effect here.
+   */
   readonly ignored?: Readonly<Record<string, OptionKind>>
 }
 
-/** Every tool has them. */
+/** The options that every tool has. */
 const COMMON: ToolDeclaration['options'] = {
   help: ['flag', 'Prints this.'],
   version: ['flag', 'Prints the version.'],
 }
-/** How to log in: every tool takes it, and the help of some says so. */
+/**
+ * The option that names the client properties file. Every tool accepts it, even if its help does
+ * not list it.
+ */
 const LOGIN = 'command-config'
 
 function kindOf({ options, ignored }: ToolDeclaration, name: string): OptionKind | undefined {
@@ -32,10 +43,12 @@ function kindOf({ options, ignored }: ToolDeclaration, name: string): OptionKind
   return declared?.[0] ?? ignored?.[name] ?? (name === LOGIN ? 'value' : undefined)
 }
 
-/** The tool ends with exit code 1 after these lines. */
+/** An error, usually in the command line. The tool prints the message and exits with code 1. */
 export class ToolFailure extends Error {
   override readonly name = 'ToolFailure'
-  /** Whether the text stands in the ordinary output, where Apache's tools print some errors. */
+  /**
+   * Whether to print the message on standard output, as Apache Kafka's tools do for some errors.
+   */
   readonly isOutput: boolean
 
   constructor(text: string, isOutput = false) {
@@ -44,23 +57,26 @@ export class ToolFailure extends Error {
   }
 }
 
-/** The tool was called rightly and could not do it: it ends with exit code 1 after these lines. */
+/**
+ * An error that is printed on standard error without a pointer to --help, usually because a valid
+ * command could not be carried out. The tool exits with code 1.
+ */
 export class ToolRefusal extends Error {
   override readonly name = 'ToolRefusal'
 }
 
-/** What the parser of the tools with actions says. */
+/** Builds a command line error in the format of the tools that have subcommands. */
 export function commandLineError(sentence: string): ToolRefusal {
   return new ToolRefusal(`Command line error: ${sentence}. Type --help for help.`)
 }
 
-/** An option as it was given, in the order of the command line; a flag has no value. */
+/** One option as it appears on the command line. A flag has no value. */
 type GivenOption = readonly [name: string, value: string | undefined]
 
 interface GivenWords {
-  /** All words, as they were typed. */
+  /** All arguments, exactly as they were typed. */
   readonly words: readonly string[]
-  /** Words that are neither options nor their values. */
+  /** The arguments that are neither options nor option values. */
   readonly operands: readonly string[]
   readonly inOrder: readonly GivenOption[]
 }
@@ -78,12 +94,12 @@ export class ToolOptions {
     return this.#given.has(name)
   }
 
-  /** Values of an option that may be given several times. */
+  /** Returns all values of a repeatable option. */
   all(name: string): readonly string[] {
     return this.#given.get(name) ?? []
   }
 
-  /** Throws ToolFailure when it was given twice. */
+  /** Returns an option's value. Throws ToolFailure if it was given more than once. */
   one(name: string): string | undefined {
     const values = this.all(name)
     if (values.length > 1) {
@@ -94,7 +110,7 @@ export class ToolOptions {
     return values[0]
   }
 
-  /** Throws ToolFailure for what is no whole number. */
+  /** Returns an option's value as an integer. Throws ToolFailure if it is not one. */
   number(name: string): number | undefined {
     const text = this.one(name)
     if (text === undefined) return undefined
@@ -102,7 +118,10 @@ export class ToolOptions {
     throw new ToolFailure(`Cannot parse argument '${text}' of option ${name}`)
   }
 
-  /** Pairs of options such as `--property name=value`, the last of a name wins. */
+  /**
+   * Collects the pairs from options such as `--property name=value`. If a name is repeated, the
+   * last value wins.
+   */
   pairs(...names: readonly string[]): Map<string, string> {
     const pairs = new Map<string, string>()
     for (const text of names.flatMap((name) => this.all(name))) {
@@ -113,7 +132,7 @@ export class ToolOptions {
   }
 }
 
-/** Throws ToolFailure. */
+/** Parses a tool's arguments. Throws for an unknown option or a missing value. */
 export function parseToolOptions(tool: ToolDeclaration, words: readonly string[]): ToolOptions {
   const given = new Map<string, string[]>()
   const operands: string[] = []
@@ -152,7 +171,10 @@ export function parseToolOptions(tool: ToolDeclaration, words: readonly string[]
   return new ToolOptions(given, { words, operands, inOrder })
 }
 
-/** The action that was asked for. Throws ToolRefusal, also for an option of another one. */
+/**
+ * Returns the subcommand. Throws if it is missing or unknown, or if an option belongs to a
+ * different subcommand.
+ */
 export function actionOf<Tool extends ToolDeclaration & Required<Pick<ToolDeclaration, 'actions'>>>(
   { actions }: Tool,
   { typed }: ToolOptions,
@@ -175,7 +197,10 @@ function unrecognized(word: string): ToolRefusal {
   return commandLineError(`unrecognized arguments: '${word}'`)
 }
 
-/** A value may begin with a dash, such as `--shift-by -1`, if no option is called so. */
+/**
+ * Returns whether an argument is an option. A value may start with a single dash, as in `--shift-by
+ * -1`, unless an option has that name.
+ */
 function isOption(tool: ToolDeclaration, word: string): boolean {
   const name = /^--?([^=]+)/.exec(word)?.[1]
   if (name === undefined) return false

@@ -1,4 +1,4 @@
-// Principals as Apache's tools take them: `User:alice`.
+// Parses and formats principals in the form that Apache Kafka's tools use, such as `User:alice`.
 import { type ToolOptions, ToolRefusal } from './options.ts'
 
 export interface NamedPrincipal {
@@ -6,7 +6,10 @@ export interface NamedPrincipal {
   readonly principalName: string
 }
 
-/** Names may hold colons. Throws ToolRefusal. */
+/**
+ * Parses the principals that an option names. The name part may contain colons. Throws if a value
+ * has no colon.
+ */
 export function principalsOf(options: ToolOptions, name: string): NamedPrincipal[] {
   return options.all(name).map((value) => {
     const text = value.trim()

@@ -1,5 +1,5 @@
-// kafka-producer-perf-test: sends as many records as it may, and says how long each took. A load to
-// watch a cluster under; bench/ compares brokers.
+// Implements kafka-producer-perf-test, which sends records at a given rate and reports throughput
+// and latency. It is meant for putting a cluster under load. Use bench/ to compare brokers.
 import { ownValue } from '../../../base/own-value.ts'
 import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
 import { type Client, Producer } from '../../client/index.ts'
@@ -29,7 +29,7 @@ export const producerPerformanceTool = {
   },
 } as const satisfies ToolDeclaration
 
-/** Bytes that wait for an answer: buffer.memory of the Java client. */
+/** The maximum number of unacknowledged bytes, equal to the Java client's default buffer.memory. */
 const WAITING_BYTES = 32 * 1024 * 1024
 const MOST_WAITING = 20_000
 const PAUSE_MS = 1
@@ -88,8 +88,10 @@ export async function producerPerformance(
   })
 }
 
-/** Several may follow one option: --command-property acks=1 compression.type=lz4. Throws
- * ToolFailure. */
+/**
+ * Returns the producer properties on the command line. Several can follow one option, as in
+ * `--command-property acks=1 compression.type=lz4`. Throws ToolFailure for a malformed property.
+ */
 export function loadProperties(options: ToolOptions): Map<string, string> {
   const words = [options.all('producer-props'), options.all('command-property')].flat()
   return new Map(
@@ -132,11 +134,11 @@ interface Test {
   readonly topic: string
   readonly count: number
   readonly payload: Payload
-  /** Records a second; below 1: no limit. */
+  /** The target rate in records per second. A value below 1 means no limit. */
   readonly rate: number
 }
 
-/** What is on its way. */
+/** The records that have been sent but not yet acknowledged. */
 interface Sending {
   waiting: number
   bytes: number
@@ -174,14 +176,14 @@ async function sendAll(
   if (state.failure !== undefined) throw state.failure
 }
 
-/** Longer ones count as this. */
+/** Latencies above this limit are counted as the limit in the percentiles. */
 const LONGEST_MS = 600_000
 
 class Latencies {
   readonly #context: CommandContext
   readonly #client: Client
   readonly #intervalMs: number
-  /** How many records took so many milliseconds. */
+  /** A histogram that maps each latency in milliseconds to its number of records. */
   readonly #byMs = new Map<number, number>()
   readonly #all: Span
   #span: Span
@@ -205,7 +207,7 @@ class Latencies {
     }
   }
 
-  /** A line where one is due. */
+  /** Prints a progress line if the reporting interval has passed. */
   report(): void {
     const now = this.#client.clock.monotonic()
     if (now - this.#span.start < this.#intervalMs) return

@@ -1,5 +1,5 @@
-// kafka-reassign-partitions: moves replicas to other brokers or log directories, at a limited speed
-// where that is wanted, and says how far that is.
+// Implements kafka-reassign-partitions, which moves replicas to other brokers or log directories,
+// optionally with a throttle, and reports their progress.
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import { ListPartitionReassignments } from '../../../protocol/api/46-list-partition-reassignments.ts'
@@ -95,7 +95,10 @@ function movesOf({ context, options }: Call): Move[] {
   throw new ToolRefusal('Partition reassignment list cannot be empty')
 }
 
-/** What the entries name in "log_dirs", a path or "any" for each replica. */
+/**
+ * Returns the log directory moves from each entry's "log_dirs", which lists a path or "any" for
+ * each replica.
+ */
 function directoryMovesOf({ context, options }: Call, moves: readonly Move[]): DirectoryMove[] {
   const entries = partitionsOf(context, options.one('reassignment-json-file')!)
   return moves.flatMap(({ topic, partition, replicas }, i) => {
@@ -137,7 +140,7 @@ async function replicasNow(client: Client, wanted: readonly string[]): Promise<M
   return new Map(all.map((move) => [nameOf(move), move]))
 }
 
-/** The file that takes the moves back. */
+/** Returns the current assignment as JSON, which can be used to roll the reassignment back. */
 async function assignmentText(client: Client, all: readonly Move[]): Promise<string> {
   const places = await placesOn(
     client,
@@ -217,7 +220,10 @@ async function execute(call: Call): Promise<void> {
   await beginMoves(call, within, timeoutOf(call))
 }
 
-/** `replicas` null takes a move back. Throws ToolRefusal. */
+/**
+ * Submits reassignments. A null `replicas` cancels the partition's reassignment. Throws if any of
+ * them fails.
+ */
 async function alter(
   client: Client,
   moves: readonly (NamedPartition & { readonly replicas: readonly number[] | null })[],
@@ -324,7 +330,9 @@ const BROKER_THROTTLES = [
   'replica.alter.log.dirs.io.max.bytes.per.second',
 ] as const
 
-/** Limits what the brokers of these moves send and fetch for them. */
+/**
+ * Throttles the replication traffic for these moves, on both the sending and the receiving brokers.
+ */
 async function throttle(
   { client, context }: Call,
   wanted: {
@@ -334,7 +342,8 @@ async function throttle(
   },
 ): Promise<void> {
   const { moves, before, bytesPerSecond } = wanted
-  // Of a move that goes on the new replicas are among the present ones.
+  // During a reassignment, the replica list already includes the new replicas. They are not
+  // sources, so exclude them.
   const adding = new Map(
     (await running(client)).map(({ name, addingReplicas }) => [name, addingReplicas]),
   )
@@ -363,7 +372,7 @@ async function throttle(
   context.out(`The inter-broker throttle limit was set to ${bytesPerSecond} B/s\n`)
 }
 
-/** null: the value is removed. */
+/** Sets configuration values. A null value deletes the key. */
 async function alterConfigs(
   client: Client,
   [resourceType, resourceName]: readonly [type: number, name: string],

@@ -1,15 +1,18 @@
-// How kafka-console-consumer prints a record: its formatter's properties and Java's deserializers.
+// Formats records for kafka-console-consumer, according to the formatter properties and the
+// equivalents of Java's deserializers.
 import { ownValue } from '../../../base/own-value.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
 import { javaDouble } from './java-error.ts'
 import { ToolFailure, ToolRefusal } from './options.ts'
 
-/** Throws ToolRefusal for a record that it cannot read. */
+/** Formats one record. Throws if the record cannot be deserialized. */
 export type RecordPrinter = (record: ConsumedRecord) => Buffer
 
 type Deserializer = (bytes: Buffer) => Buffer | string
 
-/** By the last part of the Java class. A string's bytes pass through as they are. */
+/**
+ * The deserializers, by simple Java class name. The bytes of a string are passed through unchanged.
+ */
 const DESERIALIZERS: Readonly<Record<string, Deserializer>> = {
   StringDeserializer: (bytes) => bytes,
   ByteArrayDeserializer: (bytes) => bytes,
@@ -43,7 +46,7 @@ function javaNumber(value: number): string {
 
 const FLOAT_DIGITS = 9
 
-/** The number with the fewest digits that is the same float. */
+/** Returns the decimal number with the fewest digits that rounds to the same 32-bit float. */
 function shortest(float: number): number {
   for (let digits = 1; digits <= FLOAT_DIGITS; digits++) {
     const near = Number(float.toPrecision(digits))
@@ -52,7 +55,7 @@ function shortest(float: number): number {
   return float
 }
 
-/** Throws ToolFailure for a class that is not known here. */
+/** Creates the default record printer. Throws ToolFailure for an unsupported deserializer class. */
 export function recordPrinter(properties: ReadonlyMap<string, string>): RecordPrinter {
   const bytesOf = (name: string, usual: string): Buffer =>
     Buffer.from(properties.get(name) ?? usual)
@@ -73,7 +76,8 @@ export function recordPrinter(properties: ReadonlyMap<string, string>): RecordPr
       `${isLogAppendTime === true ? 'LogAppendTime' : 'CreateTime'}:${timestamp}`,
     partition: ({ partition }) => `Partition:${partition}`,
     offset: ({ offset }) => `Offset:${offset}`,
-    // Apache's console consumer passes neither of these two on to its formatter.
+    // Apache Kafka's console consumer does not pass these two values to its formatter, so they are
+    // never present.
     delivery: () => 'Delivery:NOT_PRESENT',
     epoch: () => 'Epoch:NOT_PRESENT',
     headers: ({ headers }) => {

@@ -1,4 +1,5 @@
-// kafka-consumer-groups --reset-offsets: where a group without members goes on reading.
+// Implements kafka-consumer-groups --reset-offsets, which sets the offsets from which an empty
+// group resumes.
 import { maxOf, pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, partitionHash, stringHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -15,7 +16,7 @@ import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.t
 import { planText, readPlan, type ResetRow } from './reset-plan.ts'
 import { newOffsets, partitionsOf, type Scope, targetIn, type TargetName } from './reset-targets.ts'
 
-/** Of every tool that resets groups. */
+/** The reset options that kafka-consumer-groups and kafka-streams-groups share. */
 export const RESET_OPTIONS = {
   'to-earliest': ['flag', 'To the oldest record.'],
   'to-latest': ['flag', 'Behind the newest record.'],
@@ -53,19 +54,22 @@ export async function resetOffsets(
   context.out(options.has('export') ? planText(rows, isSingle) : tableOf(ids, rows))
 }
 
-/** What differs between groups of consumers and those of Kafka Streams. */
+/** The parts of a reset that differ between consumer groups and streams groups. */
 export interface GroupsToReset {
   readonly ids: readonly string[]
   readonly target: TargetName
-  /** 'Dead' where nobody knows the group: it may get offsets. */
+  /** Returns the group's state. An unknown group is 'Dead', and offsets can be set for it. */
   stateOf(id: string): Promise<string>
-  /** The partitions to reset, without a file that names them. */
+  /** Returns the partitions to reset when they are not given by --from-file. */
   scopeOf(id: string, committed: GroupOffsets): Promise<Scope>
-  /** A group that was there before goes on elsewhere now. */
+  /** Called after the offsets of an existing group have been reset. */
   moved?(id: string): Promise<void>
 }
 
-/** Says which groups cannot be reset. Returns where the others go on; with --execute they do. */
+/**
+ * Computes and returns the new offsets, and commits them with --execute. Prints an error for each
+ * group that cannot be reset.
+ */
 export async function resetGroups(
   context: CommandContext,
   client: Client,
@@ -136,7 +140,9 @@ export function tableOf(ids: readonly string[], rows: readonly ResetRow[]): stri
   return `${lines.join('')}\n`
 }
 
-/** A group that nobody knows may get offsets. */
+/**
+ * Returns the group's state. An unknown group counts as Dead, so that offsets can be set for it.
+ */
 async function stateOf(client: Client, id: string): Promise<string> {
   try {
     return (await describeConsumerGroup(client, id)).state

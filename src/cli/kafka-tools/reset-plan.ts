@@ -1,5 +1,5 @@
-// Offsets of groups as lines of CSV, which kafka-consumer-groups writes with --export and reads
-// with --from-file: topic, partition and offset, after the group's name where there are several
+// The CSV format that kafka-consumer-groups writes with --export and reads with --from-file. Each
+// line has a topic, a partition and an offset, preceded by the group id if there are several
 // groups.
 import type { GroupOffsets } from '../../client/index.ts'
 import { type CommandContext, readText } from '../context.ts'
@@ -22,13 +22,19 @@ export function planText(rows: readonly ResetRow[], isSingle: boolean): string {
 
 const LONGEST_BARE_CELL = 24
 
-/** Java's writer quotes what is long, or has a character up to the comma. */
+/**
+ * Quotes a cell like Java's CSV writer, which quotes long values and values with any character up
+ * to and including the comma in ASCII order.
+ */
 function cellOf(text: string): string {
   const isQuoted = text.length > LONGEST_BARE_CELL || /[^\--\uffff]/.test(text)
   return isQuoted ? `"${text.replaceAll('"', '""')}"` : text
 }
 
-/** By group. `only` is the group of lines that name none. Throws ToolFailure. */
+/**
+ * Reads the offsets by group. Lines without a group id belong to the group `only`. Throws
+ * ToolFailure for a malformed line.
+ */
 export function readPlan(
   context: CommandContext,
   file: string,

@@ -1,5 +1,5 @@
-// kafka-streams-groups --reset-offsets: where an application of Kafka Streams goes on reading its
-// input, and which internal topics it makes anew.
+// Implements kafka-streams-groups --reset-offsets. It sets the input offsets from which a Kafka
+// Streams application resumes, and can delete internal topics so that they are recreated.
 import { errors } from '../../../protocol/errors.ts'
 import { type Client, committedOffsets, type GroupOffsets } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
@@ -37,7 +37,7 @@ export async function resetStreamsGroups(
   context.out(options.has('export') ? planText(rows, isSingle) : tableOf(ids, rows))
 }
 
-/** What the group has committed of the topics that its application reads from outside. */
+/** Returns the group's committed offsets for its input topics, which excludes internal topics. */
 export async function inputOffsets(client: Client, groupId: string): Promise<GroupOffsets> {
   const { topology } = await describeStreams(client, groupId)
   const inputs = new Set(topology?.subtopologies?.flatMap(({ sourceTopics }) => sourceTopics))

@@ -1,5 +1,5 @@
-// The offsets to which --reset-offsets leads, for groups of all kinds, with the warnings of Apache
-// Kafka's tools where they are not those that were asked for. Changes nothing.
+// Computes the new offsets for --reset-offsets, for all group types, without committing them. If an
+// offset differs from the requested one, it prints the same warning as Apache Kafka's tools.
 import { pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -17,7 +17,7 @@ import { ToolFailure, type ToolOptions } from './options.ts'
 import { refuseBeside } from './tool-client.ts'
 import { partitionsNamed } from './topic-partitions.ts'
 
-/** In the order in which Apache's tools check them. */
+/** The reset options, in the order in which Apache Kafka's tools check them. */
 export const TARGETS = [
   'to-offset',
   'to-datetime',
@@ -31,15 +31,15 @@ export const TARGETS = [
 
 export type TargetName = (typeof TARGETS)[number]
 
-/** Partitions by topic. */
+/** The partitions to reset, by topic. */
 export type Scope = ReadonlyMap<string, readonly number[]>
 
-/** Throws ToolFailure for two of them. */
+/** Throws ToolFailure if more than one reset option is given. */
 export function refuseTwoTargets(options: ToolOptions): void {
   for (const [i, target] of TARGETS.entries()) refuseBeside(options, target, TARGETS.slice(i + 1))
 }
 
-/** Throws ToolFailure unless exactly one is given. */
+/** Returns the reset option. Throws ToolFailure unless exactly one is given. */
 export function targetIn(options: ToolOptions): TargetName {
   refuseTwoTargets(options)
   const target = TARGETS.find((name) => options.has(name))
@@ -49,7 +49,10 @@ export function targetIn(options: ToolOptions): TargetName {
   throw new ToolFailure(`Option '[reset-offsets]' ${why}`)
 }
 
-/** `orders` or `orders:0,1`. Throws JavaFailure for what cannot be reset. */
+/**
+ * Resolves arguments such as `orders` or `orders:0,1` to partitions. Throws JavaFailure if a
+ * partition does not exist or has no leader.
+ */
 export async function partitionsOf(client: Client, words: readonly string[]): Promise<Scope> {
   const scope = new Map<string, number[]>()
   for (const { topic, partitions } of words.map(partitionsNamed)) {
@@ -60,14 +63,20 @@ export async function partitionsOf(client: Client, words: readonly string[]): Pr
   return scope
 }
 
-/** By partition; -1 where there is none. Throws JavaFailure. */
+/**
+ * Returns the leader of each partition, with -1 for no leader. Throws JavaFailure if the topic's
+ * metadata has an error.
+ */
 async function leadersOf(client: Client, topic: string): Promise<Map<number, number>> {
   const { errorCode, partitions } = (await client.metadata([topic])).topics[0]!
   if (errorCode !== errors.NONE) throw new JavaFailure(defaultMessage(errorCode))
   return new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]))
 }
 
-/** Other partitions of their topics may be without a leader. Throws JavaFailure. */
+/**
+ * Throws JavaFailure if a selected partition does not exist or has no leader. Other partitions of
+ * the same topics are not checked.
+ */
 async function checkPartitions(client: Client, scope: Scope): Promise<void> {
   const missing: string[] = []
   const offline: string[] = []
@@ -86,11 +95,14 @@ async function checkPartitions(client: Client, scope: Scope): Promise<void> {
 interface Wanted {
   readonly target: TargetName
   readonly scope: Scope
-  /** Where the group is, or what a file wants. */
+  /** The group's current offsets, or the offsets from --from-file. */
   readonly places: GroupOffsets
 }
 
-/** Throws JavaFailure, ToolFailure. */
+/**
+ * Computes the new offset of each selected partition. Throws JavaFailure or ToolFailure if a
+ * partition or the reset option is invalid.
+ */
 export async function newOffsets(
   context: CommandContext,
   client: Client,
@@ -111,7 +123,8 @@ export async function newOffsets(
   for (const one of inHashMapOrder(found, (each) => partitionHash(each.topic, each.partition))) {
     const { topic, partition } = one
     const place = places.get(topic)?.get(partition)
-    // A record of that time or later stands before the end.
+    // A record at or after that time would have an offset below the log end, so there is no such
+    // record.
     if (inLog.target.to === 'time' && one.offset === one.end) {
       context.out(
         `\nWarn: Partition ${partition} from topic ${topic} is empty. ` +
@@ -120,7 +133,7 @@ export async function newOffsets(
     }
     const name = `${topic}-${partition}`
     const asked = askedOffset(options, target, { name, place })
-    // --to-current leaves a group where it is, also before the oldest record.
+    // --to-current keeps the current offset, even if it is below the log start offset.
     const known = target === 'to-current' ? (place ?? one.offset) : one.offset
     const offset = asked === undefined ? known : withinLog(context, name, asked, one)
     offsets.get(topic)!.set(partition, offset)
@@ -128,17 +141,23 @@ export async function newOffsets(
   return offsets
 }
 
-/** The end for targets that are a number. */
+/**
+ * Returns the position to look up in the log. Options that give a numeric offset look up the log
+ * end.
+ */
 function placeInLog(options: ToolOptions, name: TargetName, now: number): ResetTarget {
   if (name === 'to-earliest') return { to: 'earliest' }
   if (name !== 'to-datetime' && name !== 'by-duration') return { to: 'latest' }
   const text = options.one(name)!
   const time = name === 'to-datetime' ? timeOf(text) : Math.floor(now - durationOf(text))
-  // Times before 1970 have other meanings in ListOffsets.
+  // Clamp to 0, because negative timestamps have special meanings in ListOffsets.
   return { to: 'time', time: Math.max(0, time) }
 }
 
-/** undefined: the target is no number. */
+/**
+ * Returns the numeric offset that the option asks for, or undefined if the option does not give
+ * one.
+ */
 function askedOffset(
   options: ToolOptions,
   target: TargetName,
@@ -152,7 +171,9 @@ function askedOffset(
   throw new ToolFailure(`Cannot shift offset for partition ${name} ${why}`)
 }
 
-/** Scripts say "the end" with the largest number that Java has. */
+/**
+ * Parses a Java long as a bigint, because scripts pass Long.MAX_VALUE to mean the end of the log.
+ */
 function longOf(options: ToolOptions, name: string): bigint {
   const text = options.one(name)!
   if (/^[-+]?\d{1,19}$/.test(text)) return BigInt(text)
@@ -174,7 +195,7 @@ function withinLog(
   return offset
 }
 
-/** Without a zone it is UTC. */
+/** Parses an ISO 8601 timestamp. Without a time zone, it is taken as UTC. */
 function timeOf(text: string): number {
   const [day, clock] = text.split('T')
   if (clock === undefined) {
@@ -183,14 +204,14 @@ function timeOf(text: string): number {
   }
   const whole = /[-+Z]/.test(clock) ? text : `${text}Z`
   const time = Date.parse(whole.replace(/[-+]\d\d$/, '$&:00'))
-  // Date.parse takes the 30th of February for a day in March.
+  // Check the day, because Date.parse accepts February 30 and rolls it over into March.
   const isDay = new Date(`${day}T00:00Z`).getUTCDate() === Number(day!.slice(-2))
   if (isDay && !Number.isNaN(time)) return time
   throw new JavaFailure(`java.text.ParseException: Unparseable date: "${whole}"`)
 }
 
 function durationOf(text: string): number {
-  // `P` and `PT` alone would be now, and skip every record.
+  // Reject a bare `P` or `PT`, which would mean now and skip every record.
   const duration = /[PT]$/i.test(text) ? undefined : durationMs(text)
   if (duration === undefined) throw new JavaFailure('Text cannot be parsed to a Duration')
   return duration

@@ -1,5 +1,5 @@
-// kafka-share-groups: lists, describes, resets and deletes share groups, with Apache Kafka's
-// options and text.
+// Implements kafka-share-groups, which lists, describes, resets and deletes share groups. Its
+// options and output match Apache Kafka's tool.
 import { maxOf } from '../../../base/arrays.ts'
 import type { ListedGroup } from '../../client/admin.ts'
 import type { CommandContext } from '../context.ts'
@@ -77,7 +77,7 @@ export async function shareGroups(context: CommandContext, options: ToolOptions)
 
 const TARGETS = ['to-datetime', 'to-earliest', 'to-latest']
 
-/** Throws ToolFailure. The sentences are Apache Kafka's. */
+/** Throws ToolFailure, with Apache Kafka's message, if the options are invalid for the action. */
 function checkOptions(action: Action, options: ToolOptions): void {
   const has = (name: string): boolean => options.has(name)
   const fail = (rest: string): never => {

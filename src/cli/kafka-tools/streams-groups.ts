@@ -1,5 +1,5 @@
-// kafka-streams-groups: lists, describes, resets and deletes streams groups, with Apache Kafka's
-// options and text.
+// Implements kafka-streams-groups, which lists, describes, resets and deletes streams groups. Its
+// options and output match Apache Kafka's tool.
 import { maxOf } from '../../../base/arrays.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
@@ -104,7 +104,7 @@ async function describe(
   for (const id of ids) context.out(await describeStreamsText(client, id, shown))
 }
 
-/** Each as a topic or as `TOPIC:PARTITIONS`. */
+/** Returns the selected input topics, each as `TOPIC` or `TOPIC:PARTITIONS`. */
 async function inputTopics(
   client: Client,
   options: ToolOptions,

@@ -1,18 +1,25 @@
-// What Apache's tools have in common: the broker to ask, one action, and how failures are told.
+// Helpers shared by the Kafka tools: connecting to a broker, reading client properties and
+// validating options.
 import type { Client } from '../../client/index.ts'
 import { parseProperties } from '../../config/properties.ts'
 import { withClient } from '../shared/connection.ts'
 import { type CommandContext, readText } from '../context.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 
-/** Throws ToolFailure with `sentence` when none is named. `--broker-list` is the name of old. */
+/**
+ * Returns --bootstrap-server, or its old name --broker-list. Throws ToolFailure with `message` if
+ * neither is given.
+ */
 export function serversOf(options: ToolOptions, sentence: string): string {
   const servers = options.one('bootstrap-server') ?? options.one('broker-list')
   if (servers === undefined) throw new ToolFailure(sentence)
   return servers
 }
 
-/** Throws ToolFailure with `sentence` unless exactly one is given. */
+/**
+ * Returns the one action option that is given. Throws ToolFailure with `message` unless there is
+ * exactly one.
+ */
 export function onlyAction<Name extends string>(
   options: ToolOptions,
   names: readonly Name[],
@@ -25,11 +32,11 @@ export function onlyAction<Name extends string>(
 
 interface ToolConnection {
   readonly servers: string
-  /** By which quotas and lists of members know the tool. */
+  /** The client id, which identifies the tool in quotas and group member lists. */
   readonly clientId?: string
   /** How long to wait for the first broker. Default: default.api.timeout.ms. */
   readonly timeoutMs?: number
-  /** Ends that wait early. */
+  /** Cancels the wait for the first broker. */
   readonly signal?: AbortSignal
 }
 
@@ -78,7 +85,9 @@ function millisecondsOf(
   throw new ToolFailure(`Invalid value ${text} for configuration ${key}: expected milliseconds`)
 }
 
-/** The properties in the files that these options name. Throws StartFailure. */
+/**
+ * Reads the properties files that these options name. Throws StartFailure if a file cannot be read.
+ */
 export function propertiesIn(
   context: CommandContext,
   options: ToolOptions,
@@ -88,8 +97,10 @@ export function propertiesIn(
   return new Map(texts.flatMap(parseProperties).map(({ name, value }) => [name, value]))
 }
 
-/** The settings of a console tool's or a load's client: those of its file, and over them those of
- * its command line. Throws StartFailure. */
+/**
+ * Returns the client properties of a console tool or performance test. Properties on the command
+ * line override those in the file. Throws StartFailure if the file cannot be read.
+ */
 export function clientProperties(
   context: CommandContext,
   options: ToolOptions,
@@ -101,13 +112,13 @@ export function clientProperties(
   ])
 }
 
-/** Throws ToolFailure for the first one that is missing. */
+/** Throws ToolFailure for the first of these options that is missing. */
 export function requireOptions(options: ToolOptions, names: readonly string[]): void {
   const missing = names.find((name) => !options.has(name))
   if (missing !== undefined) throw new ToolFailure(`Missing required argument "[${missing}]"`)
 }
 
-/** Throws ToolFailure when `used` is given together with one of the others. */
+/** Throws ToolFailure if the option `used` is given together with any of the others. */
 export function refuseBeside(options: ToolOptions, used: string, others: readonly string[]): void {
   if (!options.has(used)) return
   const wrong = others.find((name) => options.has(name))

@@ -1,5 +1,5 @@
-// `samsa kafka TOOL`: behind bin/kafka-topics.sh and its like, for scripts and health checks
-// written for Apache Kafka.
+// Implements `samsa kafka TOOL`, which bin/kafka-topics.sh and the other scripts call. It lets
+// scripts and health checks written for Apache Kafka work with Samsa.
 import { ownValue } from '../../../base/own-value.ts'
 import { nameAndVersion } from '../version.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
@@ -17,7 +17,10 @@ import {
 interface Tool {
   readonly declaration: ToolDeclaration
   readonly run: (context: CommandContext, options: ToolOptions) => Promise<number>
-  /** The client's properties on the command line, where they are not given one by one. */
+  /**
+   * Returns the client properties on the command line, for a tool that does not take them as one
+   * option each.
+   */
   readonly propertiesOf?: (options: ToolOptions) => ReadonlyMap<string, string>
 }
 
@@ -113,7 +116,7 @@ const TOOLS: Readonly<Record<string, () => Promise<Tool>>> = {
   },
 }
 
-/** How the scripts are told to log in; which of them a script has differs. */
+/** The options that can name the client properties file. Which of them a tool accepts varies. */
 const CONFIG_OPTIONS = [
   'command-config',
   'producer.config',
@@ -127,12 +130,12 @@ const PROPERTY_OPTIONS = ['consumer-property', 'producer-property', 'command-pro
 const INSTEAD_OF_ZOOKEEPER =
   'ZooKeeper is gone since Apache Kafka 4: name a broker, --bootstrap-server localhost:9092.\n'
 
-/** Settles with the exit code. */
+/** Runs the named tool and resolves with its exit code. */
 export async function apacheTool(
   context: CommandContext,
   [typed = '', ...words]: readonly string[],
 ): Promise<number> {
-  // Commands are pasted with the name of the script.
+  // Accept the script's full name too, because users paste commands that contain it.
   const name = typed.replace(/^kafka-/, '').replace(/\.sh$/, '')
   const load = ownValue(TOOLS, name)
   if (load === undefined) {
@@ -162,7 +165,8 @@ export async function apacheTool(
       context.error(toolHelp(declaration))
       return 1
     }
-    // --config has another meaning where it is a setting of a topic.
+    // In kafka-topics, --config sets a topic configuration. These options only name a properties
+    // file in tools that declare them under `ignored`.
     const config = CONFIG_OPTIONS.filter(
       (option) => option === 'command-config' || option in (declaration.ignored ?? {}),
     )

@@ -1,13 +1,14 @@
-// A topic, or some partitions of it, as the tools for groups are told: `orders` or `orders:0,1`.
+// Parses the topic arguments of the group tools, which name a whole topic (`orders`) or some of its
+// partitions (`orders:0,1`).
 import { ToolFailure } from './options.ts'
 
 export interface TopicWord {
   readonly topic: string
-  /** undefined: all of them. */
+  /** The partitions, or undefined for all of them. */
   readonly partitions: readonly number[] | undefined
 }
 
-/** Throws ToolFailure. */
+/** Parses one topic argument. Throws ToolFailure if it is malformed. */
 export function partitionsNamed(word: string): TopicWord {
   if (!word.includes(':')) return { topic: word, partitions: undefined }
   const [topic, list, ...others] = word.split(':')

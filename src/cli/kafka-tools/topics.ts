@@ -1,4 +1,5 @@
-// kafka-topics: Apache Kafka's options and text over this client.
+// Implements kafka-topics on top of Samsa's client. Its options and output match Apache Kafka's
+// tool.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
@@ -68,7 +69,7 @@ async function list(client: Client, options: ToolOptions, print: Print): Promise
   if (found.length > 0) print(`${found.map(({ name }) => name).join('\n')}\n`)
 }
 
-/** Topics that --topic names, by name. */
+/** Returns the topics that match --topic, sorted by name. */
 async function wanted(client: Client, options: ToolOptions): Promise<TopicMetadata[]> {
   const { topics: all } = await client.metadata(null)
   const pattern = options.one('topic')
@@ -80,7 +81,10 @@ async function wanted(client: Client, options: ToolOptions): Promise<TopicMetada
     .sort((one, other) => ((one.name ?? '') < (other.name ?? '') ? -1 : 1))
 }
 
-/** Names with commas between them, each a regular expression for the whole name. */
+/**
+ * Compiles a comma-separated list of regular expressions, each of which must match a whole topic
+ * name.
+ */
 export function includeList(text: string): (name: string) => boolean {
   const pattern = text
     .trim()
@@ -210,10 +214,13 @@ function partitionsOf({ partitions }: TopicMetadata): TopicMetadata['partitions'
   return [...partitions].sort((one, other) => one.partitionIndex - other.partitionIndex)
 }
 
-/** What an older broker does not tell. */
+/** Printed for an older broker that does not report eligible leader replicas. */
 const UNTOLD = '\tElr: N/A\tLastKnownElr: N/A'
 
-/** Who may lead without being in sync (KIP-966), as a piece of each partition's line. */
+/**
+ * Returns the eligible leader replicas (KIP-966) of each partition, formatted as the end of its
+ * line. These replicas may become leader even though they are not in the ISR.
+ */
 async function eligibleLeaders(
   client: Client,
   found: readonly TopicMetadata[],

@@ -1,5 +1,6 @@
-// What administrators ask of groups: DescribeGroups (API 15, versions 0-6), ListGroups (16, 0-5),
-// DeleteGroups (42, 0-3), and the periodic removal of groups whose offsets have all expired.
+// Handles the admin requests for groups: DescribeGroups (API 15, versions 0-6), ListGroups (16,
+// 0-5) and DeleteGroups (42, 0-3). Also contains the periodic cleanup of groups whose offsets have
+// all expired.
 import { NO_AUTHORIZED_OPERATIONS } from './modern/description.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { agingOf, commitTime, deleteAllOffsets, expireOffsets } from '../offsets/delete.ts'
@@ -23,7 +24,10 @@ import {
   timerKey,
 } from './shard-state.ts'
 
-/** "Not asked for", as DescribeGroups says it. */
+/**
+ * Describes classic groups. An unknown group is reported as Dead, with GROUP_ID_NOT_FOUND from
+ * version 6 on.
+ */
 export function describeGroups(
   turn: Turn,
   caller: Caller,
@@ -68,7 +72,8 @@ export function deleteGroups(turn: Turn, groupIds: readonly string[]): Deletable
     const before = records.length
     deleteAllOffsets(turn, groupId)
     if (!fits(turn, [])) {
-      // More tombstones than one batch can take: Kafka gives up on it as well.
+      // The tombstones do not fit into one batch. Apache Kafka also fails the deletion in this
+      // case.
       records.length = before
       turn.bytes = bytes
       return { groupId, errorCode: errors.UNKNOWN_SERVER_ERROR, errorMessage: null }
@@ -84,7 +89,10 @@ function admitDelete(group: ClassicGroup | undefined): number {
   return group.state === 'Empty' ? errors.NONE : errors.NON_EMPTY_GROUP
 }
 
-/** Expires offsets and removes empty groups that keep none; false when more is left to do. */
+/**
+ * Expires offsets and deletes empty groups that have no offsets left. Returns false if the batch
+ * filled up, so that another pass is needed.
+ */
 export function cleanUp(turn: Turn): boolean {
   for (const group of allGroups(turn)) {
     if (isFull(turn)) return false

@@ -1,4 +1,4 @@
-// Times of the group coordinator that no key changes.
+// Timeouts of the group coordinator that are not configurable.
 
 /** How long a member that joins for the first time may wait for the rebalance to complete. */
 export const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60 * 1000
@@ -6,5 +6,5 @@ export const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60 * 1000
 /** A timer that fires this much later than asked means that the process was suspended. */
 export const SUSPENSION_MS = 1000
 
-/** A dynamic member without an open connection is a ghost after this long without a request. */
+/** How long a dynamic member can be without an open connection before it is evicted as a ghost. */
 export const GHOST_GRACE_MS = 1000

@@ -1,6 +1,6 @@
-// What the shard is asked and what it answers: the decoded bodies of the protocol, one name each,
-// and who asks. Framing, authorization and topic look-up have happened before; versions decide
-// only where Kafka's own coordinator looks at them.
+// The request and response types of a group shard. Most are the decoded bodies of Kafka requests.
+// Framing, authorization and topic lookup happen before a request reaches the shard. The shard
+// looks at the API version only where Apache Kafka's coordinator does.
 
 import type { OffsetCommit } from '../../../../protocol/api/08-offset-commit.ts'
 import type { OffsetFetch } from '../../../../protocol/api/09-offset-fetch.ts'
@@ -29,19 +29,25 @@ export type SyncGroupRequest = RequestOf<typeof SyncGroup>
 export type SyncGroupResponse = ResponseOf<typeof SyncGroup>
 export type HeartbeatRequest = RequestOf<typeof Heartbeat>
 export type HeartbeatResponse = ResponseOf<typeof Heartbeat>
-/** Versions below 3 name one member: the caller puts it into `members`. */
+/** Versions below 3 name a single member, which the caller puts into `members`. */
 export type LeaveGroupRequest = Omit<RequestOf<typeof LeaveGroup>, 'memberId'>
 export type LeaveGroupResponse = ResponseOf<typeof LeaveGroup>
 export type DescribedGroup = ResponseOf<typeof DescribeGroups>['groups'][number]
 export type ListGroupsRequest = RequestOf<typeof ListGroups>
 export type ListedGroup = ResponseOf<typeof ListGroups>['groups'][number]
 export type DeletableGroupResult = ResponseOf<typeof DeleteGroups>['results'][number]
-/** Topics and partitions that exist, each with name and id; the caller answered for the others. */
+/**
+ * Contains only topics and partitions that exist, with both topic name and id. The caller responds
+ * for the others.
+ */
 export type OffsetCommitRequest = RequestOf<typeof OffsetCommit>
 export type OffsetCommitResponseTopic = ResponseOf<typeof OffsetCommit>['topics'][number]
-/** As OffsetCommitRequest; that the producer may write was checked as well. */
+/** Filtered like OffsetCommitRequest. The caller has also verified that the producer may write. */
 export type TxnOffsetCommitRequest = RequestOf<typeof TxnOffsetCommit>
-/** One group of OffsetFetch; below version 8 the caller makes it of the request's own fields. */
+/**
+ * One group of an OffsetFetch request. Below version 8, the caller builds it from the request's
+ * top-level fields.
+ */
 export type OffsetFetchGroup = RequestOf<typeof OffsetFetch>['groups'][number] & {
   readonly requireStable: boolean
 }
@@ -51,7 +57,10 @@ export type OffsetDeleteRequest = RequestOf<typeof OffsetDelete>
 export type OffsetDeleteResponse = ResponseOf<typeof OffsetDelete>
 
 export type ConsumerHeartbeatRequest = RequestOf<typeof ConsumerGroupHeartbeat> & {
-  /** Whether the client may see a topic that its pattern matches. */
+  /**
+   * Returns whether the client is authorized to describe a topic that its regular expression
+   * matches.
+   */
   readonly mayDescribe: (topic: string) => boolean
 }
 export type ConsumerHeartbeatResponse = ResponseOf<typeof ConsumerGroupHeartbeat>
@@ -60,14 +69,17 @@ export type DescribedConsumerGroup = ResponseOf<typeof ConsumerGroupDescribe>['g
 export type StreamsHeartbeatRequest = RequestOf<typeof StreamsGroupHeartbeat>
 export type StreamsHeartbeatResponse = ResponseOf<typeof StreamsGroupHeartbeat>
 export interface StreamsHeartbeatReply {
-  /** Fields that are not here have the value of an answer without news. */
+  /** Omitted fields take their default values, which mean that nothing has changed. */
   readonly response: Partial<StreamsHeartbeatResponse>
-  /** Internal topics that the group needs: whoever may has them created. */
+  /**
+   * The internal topics that the group needs but that do not exist. The caller creates them if the
+   * client is authorized.
+   */
   readonly missingTopics: readonly NewTopic[]
 }
 export type DescribedStreamsGroup = ResponseOf<typeof StreamsGroupDescribe>['groups'][number]
 
-/** Every question that a shard answers, with its answer. */
+/** Maps each kind of request that a shard handles to its request and reply types. */
 export interface Exchange extends ShareGroupExchange {
   join: { request: JoinGroupRequest; reply: JoinGroupResponse }
   sync: { request: SyncGroupRequest; reply: SyncGroupResponse }
@@ -78,7 +90,10 @@ export interface Exchange extends ShareGroupExchange {
   delete: { request: { readonly groups: readonly string[] }; reply: DeletableGroupResult[] }
   'offset-commit': { request: OffsetCommitRequest; reply: OffsetCommitResponseTopic[] }
   'txn-offset-commit': { request: TxnOffsetCommitRequest; reply: OffsetCommitResponseTopic[] }
-  /** Asked of a shard: the offsets that the producer committed there count now, or never. */
+  /**
+   * Writes a transaction marker, which commits or discards the producer's pending offsets in this
+   * shard.
+   */
   'end-transaction': { request: TxnMarker; reply: typeof errors.NONE }
   'offset-fetch': { request: OffsetFetchGroup; reply: OffsetFetchResponseGroup }
   'offset-delete': { request: OffsetDeleteRequest; reply: OffsetDeleteResponse }
@@ -98,11 +113,11 @@ export interface Caller {
   readonly apiVersion: number
   readonly clientId: string
   readonly clientHost: string
-  /** Identifies the connection while it lives. */
+  /** Identifies the connection for as long as it is open. */
   readonly connection: number
 }
 
-/** Names one outstanding request; whoever sends it chooses the number. */
+/** Identifies an outstanding request. The sender chooses the number. */
 export type Token = number
 
 export type GroupRequest = {

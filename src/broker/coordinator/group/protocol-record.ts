@@ -1,5 +1,5 @@
-// Records of the newer group protocols (KIP-848, KIP-932, KIP-1071). They have no second form in
-// memory: key and value are what protocol/state/ says.
+// The record types of the consumer, share and streams protocols (KIP-848, KIP-932, KIP-1071). In
+// memory, their keys and values have exactly the shapes defined in protocol/state/.
 import { encodeKey, encodeValue } from '../../../../protocol/state/coordinator-record.ts'
 import type { groupRecords as allRecords } from '../../../../protocol/state/index.ts'
 import { groupRecords } from '../../../../protocol/state/index.ts'
@@ -11,23 +11,26 @@ export type ProtocolRecordName = keyof Table
 export type KeyOf<Name extends ProtocolRecordName> = Value<Table[Name]['key']>
 export type ValueOf<Name extends ProtocolRecordName> = Value<Table[Name]['value']>
 
-/** Byte fields of a record that was read lie in a buffer of many batches: copy what is kept. */
+/**
+ * In a record read from the log, byte fields point into a buffer that holds many batches. Copy them
+ * before keeping them.
+ */
 export type ProtocolRecord = {
   [Name in ProtocolRecordName]: {
     readonly kind: 'protocol'
     readonly name: Name
     readonly key: KeyOf<Name>
-    /** null: a tombstone. */
+    /** Null for a tombstone. */
     readonly value: ValueOf<Name> | null
-    /** What is written; null for what was read. */
+    /** The encoded key and value to write, or null for a record that was read from the log. */
     readonly bytes: RecordPair | null
   }
 }[ProtocolRecordName]
 
-/** Every value has one version so far. */
+/** All of these record values have only one version so far. */
 const VERSION = 0
 
-/** A record to append. */
+/** Creates and encodes a record that can be appended. */
 export function protocolRecord<Name extends ProtocolRecordName>(
   name: Name,
   key: KeyOf<Name>,

@@ -1,5 +1,5 @@
-// Groups of the newer protocols beside the classic one: what the shard asks of each protocol, and
-// which one a group has. Each protocol has a folder of its own.
+// Looks up the implementation of the consumer, share or streams protocol for a group or a record.
+// Each protocol has its own folder.
 import type { OtherProtocol } from './other-protocol.ts'
 import { consumerProtocol } from './consumer/protocol.ts'
 import type { ProtocolRecordName } from './protocol-record.ts'
@@ -16,7 +16,7 @@ const protocols: { readonly [Type in ProtocolType]: OtherProtocol } = {
 
 export const otherProtocols: readonly OtherProtocol[] = Object.values(protocols)
 
-/** undefined for a classic group, and for one that does not exist. */
+/** Returns the group's protocol, or undefined if the group is a classic group or does not exist. */
 export function otherProtocolOf(state: ShardState, groupId: string): OtherProtocol | undefined {
   const group = state.hard.groups.get(groupId)
   return group === undefined || group.type === 'classic' ? undefined : protocols[group.type]

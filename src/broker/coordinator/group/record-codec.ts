@@ -1,5 +1,6 @@
-// The bytes of a group shard's records: what Apache Kafka 4.4 writes (offsets in value version 4,
-// or 1 with a retention of their own; groups in version 3), and all that any version wrote before.
+// Encodes and decodes the records of __consumer_offsets. It writes the same versions as Apache
+// Kafka 4.4: version 4 for offsets (version 1 if the commit has its own retention time) and version
+// 3 for groups. It reads all earlier versions too.
 import { assert } from '../../../../base/assert.ts'
 import { ZERO_UUID } from '../../../../base/uuid.ts'
 import { buildBatch } from '../../../../protocol/records/builder.ts'
@@ -16,11 +17,11 @@ import type { CommittedOffset, GroupMetadata, GroupRecord } from './records.ts'
 
 export interface RecordPair {
   readonly key: Buffer
-  /** null: a tombstone. */
+  /** Null for a tombstone. */
   readonly value: Buffer | null
 }
 
-/** Records of data batches. */
+/** The records that are stored in data batches, which excludes transaction markers. */
 export type WrittenRecord = Exclude<GroupRecord, { kind: 'marker' }>
 
 const { OffsetCommit, GroupMetadata: Group } = groupRecords
@@ -34,7 +35,10 @@ export const groupCodec: ShardCodec<GroupRecord> = {
   marker: (marker) => ({ kind: 'marker', marker }),
 }
 
-/** A transaction's offsets and its marker are each written by a decision of their own. */
+/**
+ * Encodes the records of one decision as a batch. Transactional offsets and transaction markers
+ * never share a decision with other records.
+ */
 function encodeDecision(records: readonly GroupRecord[], timestamp: number): Buffer {
   const [first] = records
   if (first?.kind === 'marker') {
@@ -71,8 +75,9 @@ export function encodeGroupRecord(record: WrittenRecord): RecordPair {
 }
 
 /**
- * The record, or null for a type that only a newer release knows. Throws MalformedFrame.
- * `producerId` is that of a transactional batch, else -1.
+ * Decodes a record, or returns null for a record type that only a newer release knows. `producerId`
+ * is the producer id of a transactional batch, and -1 otherwise. Throws MalformedFrame if the bytes
+ * are invalid.
  */
 export function decodeGroupRecord(
   key: Uint8Array,
@@ -143,11 +148,11 @@ function metadataIn(value: NonNullable<GroupValue>): GroupMetadata {
     groupInstanceId: member.groupInstanceId,
     clientId: member.clientId,
     clientHost: member.clientHost,
-    // Version 0 has one timeout for both.
+    // Version 0 has no rebalance timeout and uses the session timeout instead.
     rebalanceTimeoutMs:
       member.rebalanceTimeout === -1 ? member.sessionTimeout : member.rebalanceTimeout,
     sessionTimeoutMs: member.sessionTimeout,
-    // The bytes read from the log are a buffer of many batches.
+    // Copy the bytes, because they point into a buffer that holds many batches.
     subscription: ownBytes(member.subscription),
     assignment: ownBytes(member.assignment),
   }))

@@ -1,16 +1,19 @@
-// What the log of a group shard holds, in memory: one value per record of __consumer_offsets that
-// we understand. Bytes are the matter of record-codec.ts.
+// The in-memory form of the records in __consumer_offsets. record-codec.ts converts them to and
+// from bytes.
 
 import type { TxnMarker } from '../../../../storage/producers/txn-marker.ts'
 import type { ProtocolRecord } from './protocol-record.ts'
 
 export interface CommittedOffset {
   readonly offset: number
-  /** -1 when the client named none. */
+  /** The leader epoch, or -1 if the client did not send one. */
   readonly leaderEpoch: number
   readonly metadata: string
   readonly commitTimestamp: number
-  /** -1 unless the commit carried its own retention (OffsetCommit 2-4). */
+  /**
+   * The expiry time if the commit set its own retention time (OffsetCommit versions 2-4), and -1
+   * otherwise.
+   */
   readonly expireTimestamp: number
   readonly topicId: string
 }
@@ -27,7 +30,7 @@ export interface PersistedMember {
 }
 
 export interface GroupMetadata {
-  /** '' for a group that only stores offsets. */
+  /** Empty for a group that only stores offsets. */
   readonly protocolType: string
   readonly generation: number
   readonly protocol: string | null
@@ -36,10 +39,10 @@ export interface GroupMetadata {
   readonly members: readonly PersistedMember[]
 }
 
-/** Group protocols beside the classic one, as ListGroups spells them. */
+/** The group types other than classic, spelled as in ListGroups responses. */
 export type ProtocolType = 'consumer' | 'share' | 'streams'
 
-/** At least the bytes that the record takes in a batch. */
+/** Returns an upper bound on the record's size in a batch, in bytes. */
 export function sizeBound(record: GroupRecord): number {
   if (record.kind === 'protocol') {
     const { bytes } = record
@@ -64,7 +67,7 @@ function memberSizeBound(member: PersistedMember): number {
 }
 
 export type GroupRecord =
-  /** `value` null is a tombstone; `producerId` is -1 outside transactions. */
+  /** A null `value` is a tombstone. `producerId` is -1 outside transactions. */
   | {
       readonly kind: 'offset'
       readonly group: string
@@ -72,10 +75,10 @@ export type GroupRecord =
       readonly partition: number
       readonly value: CommittedOffset | null
       readonly producerId: number
-      /** Of the batch that is written; what is read has none. */
+      /** The producer epoch for the batch to write. It is absent in records read from the log. */
       readonly producerEpoch?: number
     }
   | { readonly kind: 'group'; readonly group: string; readonly value: GroupMetadata | null }
-  /** The end of a transaction: a control batch. */
+  /** A commit or abort marker, which is written as a control batch. */
   | { readonly kind: 'marker'; readonly marker: TxnMarker }
   | ProtocolRecord

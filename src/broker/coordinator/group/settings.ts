@@ -1,20 +1,31 @@
-// The settings that groups obey, as they are under one metadata image. Keys have Kafka's names; a
-// field of its own is for what has to be worked out from several sources, or once.
+// The group coordinator's configuration for one metadata image, like Apache Kafka's
+// GroupCoordinatorConfig and GroupConfigManager. Plain settings are looked up by their Kafka keys.
+// Derived values have their own fields.
 import type { BrokerGroupConfig, GroupConfig } from '../../../config/group.ts'
 
 export interface GroupSettings {
   readonly broker: BrokerGroupConfig
-  /** The keys of a group, with the broker's values where it has none. */
+  /** Returns a group's configuration, with the broker's values as defaults. */
   of(groupId: string): GroupConfig
-  /** Most bytes of one decision's records: max.message.bytes of __consumer_offsets. */
+  /**
+   * The maximum size of one decision's records, which is max.message.bytes of __consumer_offsets.
+   */
   readonly maxBatchBytes: number
-  /** samsa.group.ghost.eviction: false with more than one broker, or by the profile. */
+  /**
+   * Whether samsa.group.ghost.eviction is in effect. It is false with more than one broker, or if
+   * the profile turns it off.
+   */
   readonly ghostEviction: boolean
-  /** Those of group.consumer.assignors that exist here, the default one first. */
+  /**
+   * The entries of group.consumer.assignors that Samsa implements. The first one is the default.
+   */
   readonly consumerAssignors: readonly string[]
 }
 
-/** Asked before the shard is even looked for, as Kafka does. */
+/**
+ * Returns whether the session timeout is in the allowed range. As in Apache Kafka, this is checked
+ * before the shard is looked up.
+ */
 export function allowsSessionTimeout({ broker }: GroupSettings, sessionTimeoutMs: number): boolean {
   return (
     sessionTimeoutMs >= broker['group.min.session.timeout.ms'] &&
@@ -22,7 +33,10 @@ export function allowsSessionTimeout({ broker }: GroupSettings, sessionTimeoutMs
   )
 }
 
-/** Whether a running classic group may become a consumer group (UPGRADE), or the way back. */
+/**
+ * Returns whether group.consumer.migration.policy allows a non-empty group to change from classic
+ * to consumer (UPGRADE) or back (DOWNGRADE).
+ */
 export function mayMigrate({ broker }: GroupSettings, way: 'UPGRADE' | 'DOWNGRADE'): boolean {
   const policy = broker['group.consumer.migration.policy'].toUpperCase()
   return policy === way || policy === 'BIDIRECTIONAL'

@@ -1,5 +1,6 @@
-// The state of one group shard (a partition of __consumer_offsets) and the surroundings of one
-// decision about it. Hard state is what the log gives back; soft state is rebuilt on load.
+// The state of one group shard (a partition of __consumer_offsets), and the context in which it
+// makes a decision. Hard state is restored by replaying the log. Soft state exists only in memory
+// and is rebuilt after a load.
 import type { MetadataImage } from '../../controller/image.ts'
 import type { Effect, Surroundings } from '../../machine/machine.ts'
 import { createOffsets } from '../offsets/committed-offsets.ts'
@@ -14,19 +15,24 @@ import type { Activity } from './streams/activity.ts'
 export interface ShardState {
   readonly hard: HardState
   readonly soft: {
-    /** Classic groups touched since the load; the others are restored from the hard state when
-     * asked for. */
+    /**
+     * The classic groups that have been accessed since the load. Other groups are restored from the
+     * hard state on demand.
+     */
     readonly groups: Map<string, ClassicGroup>
     readonly presence: Presence
-    /** Monotonic times at which timers of the newer protocols are due, by timer key. */
+    /** The monotonic deadlines of the consumer, share and streams member timers, by timer key. */
     readonly deadlines: Map<string, number>
-    /** Patterns of consumer groups that are being looked up, by group id. */
+    /** The regular expression searches in progress for consumer groups, by group id. */
     readonly patternSearches: Map<string, PatternSearch>
-    /** Of streams groups, by group id. */
+    /** The soft state of streams groups, by group id. */
     readonly streams: Map<string, Activity>
-    /** Topics as last seen, and the metadata's offset when there were new ones. */
+    /**
+     * The topics of the last image that was checked, and the metadata offset at which new topics
+     * were last found.
+     */
     topics: { readonly image: ClusterView['topicsByName'] | null; readonly grownAt: number }
-    /** Topics whose offsets are not all removed yet. */
+    /** Deleted topics whose committed offsets have not all been removed yet. */
     readonly deletedTopics: DeletedTopic[]
   }
 }
@@ -36,7 +42,7 @@ export interface DeletedTopic {
   readonly id: string
 }
 
-/** Which connections carried requests that named a member (see classic/ghosts.ts). */
+/** Tracks which connections have carried requests for which members (see classic/ghosts.ts). */
 export interface Presence {
   readonly members: Map<string, MemberPresence>
   readonly byConnection: Map<number, Set<string>>
@@ -48,10 +54,10 @@ export interface MemberPresence {
   readonly connections: Set<number>
 }
 
-/** What decisions look at besides the state. */
+/** The configuration and cluster metadata that decisions can read. */
 export interface ShardImage {
   readonly settings: GroupSettings
-  /** Topics, brokers and feature levels as they were published last. */
+  /** The most recently published topics, brokers and feature levels. */
   readonly cluster: ClusterView
 }
 
@@ -60,12 +66,15 @@ export type ClusterView = Pick<
   'brokers' | 'features' | 'offset' | 'topicsById' | 'topicsByName'
 >
 
-/** One decision in the making. */
+/**
+ * The context of one decision. It holds the shard's state and collects the records and effects that
+ * the decision produces.
+ */
 export interface Turn {
   readonly state: ShardState
   readonly around: Surroundings<ShardImage>
   readonly records: GroupRecord[]
-  /** At least what the records take in the log. */
+  /** An upper bound on the size of `records` in the log. */
   bytes: number
   readonly effects: Effect<Token, GroupReply>[]
 }
@@ -85,12 +94,12 @@ export function createShardState(): ShardState {
   }
 }
 
-/** Whether a group of any protocol has that name. */
+/** Returns whether a group of any type has this id. */
 export function hasGroup({ state }: Turn, groupId: string): boolean {
   return state.hard.groups.has(groupId) || state.soft.groups.has(groupId)
 }
 
-/** The classic group of that name, or undefined. */
+/** Returns the classic group with this id, or undefined. */
 export function findGroup(turn: Turn, groupId: string): ClassicGroup | undefined {
   const { hard, soft } = turn.state
   const live = soft.groups.get(groupId)
@@ -110,7 +119,7 @@ export function findOrCreateGroup(turn: Turn, groupId: string): ClassicGroup {
   return created
 }
 
-/** Every classic group, known from the log or from this life alone. */
+/** Returns all classic groups, including those that exist only in memory. */
 export function allGroups(turn: Turn): ClassicGroup[] {
   const { hard, soft } = turn.state
   const ids = new Set([...hard.groups.keys(), ...soft.groups.keys()])
@@ -127,15 +136,20 @@ export function append(turn: Turn, record: GroupRecord): void {
   turn.bytes += sizeBound(record)
 }
 
-/** False: the log would refuse the records, so they are not to be written. */
+/**
+ * Returns whether the records still fit into this decision's batch. If not, the log would reject
+ * them, so they must not be written.
+ */
 export function fits(turn: Turn, records: readonly GroupRecord[]): boolean {
   let bytes = turn.bytes
   for (const record of records) bytes += sizeBound(record)
   return bytes + BATCH_HEADER_BYTES <= turn.around.image.settings.maxBatchBytes
 }
 
-/** What could write far more (expiry, deleted topics) stops here and goes on in a later
- * decision. */
+/**
+ * Returns whether the batch is more than half full. Bulk work, such as offset expiry and cleanup
+ * after topic deletion, then stops and resumes in a later decision.
+ */
 export function isFull(turn: Turn): boolean {
   return turn.bytes > turn.around.image.settings.maxBatchBytes / 2
 }
@@ -153,10 +167,10 @@ export type TimerKind =
   | 'ghost'
   | 'expiry'
   | 'topics'
-  /** Of another protocol, such as consumer-session. */
+  /** A timer of the consumer, share or streams protocol, such as consumer-session. */
   | `${ProtocolType}-${string}`
 
-/** (Re)arms a timer; returns the monotonic time at which it is due. */
+/** Starts or restarts a timer, and returns the monotonic time at which it is due. */
 export function arm(turn: Turn, key: string, delayMs: number): number {
   const at = turn.around.monotonic + delayMs
   turn.effects.push({ kind: 'timer', key, at })
@@ -167,7 +181,10 @@ export function cancel(turn: Turn, key: string): void {
   turn.effects.push({ kind: 'cancel', key })
 }
 
-/** The length of the group id stands before it, so that no id can imitate another key. */
+/**
+ * Builds a timer key. The group id is prefixed with its length, so that different ids cannot
+ * produce the same key.
+ */
 export function timerKey(kind: TimerKind, groupId = '', memberId = ''): string {
   return `${kind}:${groupId.length}:${groupId}${memberId}`
 }

@@ -1,5 +1,6 @@
-// One group shard: the machine over one partition of __consumer_offsets. It routes inputs to the
-// group's protocol, the offsets and the administrator's questions, and applies what the log says.
+// A group shard is the state machine for one partition of __consumer_offsets, like Apache Kafka's
+// GroupCoordinatorShard. It routes each input to the code for the group protocol, offsets or admin
+// requests, and applies records from the log.
 import { errors } from '../../../../protocol/errors.ts'
 import type { Fired, Machine } from '../../machine/machine.ts'
 import { applyMarker, applyOffset } from '../offsets/committed-offsets.ts'
@@ -101,8 +102,10 @@ function route(turn: Turn, input: GroupInput | Fired): void {
 
 type Input<Kind> = Extract<GroupInput, { readonly kind: Kind }>
 
-/** An empty group of another protocol makes room for a classic one; a consumer group takes members
- * of both protocols. */
+/**
+ * Routes a JoinGroup request. An empty consumer or streams group is replaced by a classic group. A
+ * non-empty consumer group accepts the classic member.
+ */
 function join(turn: Turn, input: Input<'join'>): void {
   const { caller, request, token } = input
   const { groupId, memberId } = request
@@ -129,7 +132,7 @@ function isConsumerGroup(turn: Turn, { groupId }: { readonly groupId: string }):
   return turn.state.hard.groups.get(groupId)?.type === 'consumer'
 }
 
-/** Requests that are answered by the decision that sees them. */
+/** The requests that get their response in the same decision, without waiting for other members. */
 type PromptRequest = Exclude<GroupRequest, { kind: 'join' | 'sync' }>
 
 function replyAtOnce(turn: Turn, input: PromptRequest): GroupReply {
@@ -193,11 +196,15 @@ function timerFired(turn: Turn, key: string): void {
   else syncTimerFired(turn, group)
 }
 
-/** Sessions count from now: nobody could send a heartbeat while the shard was loading. */
+/**
+ * Starts all session timeouts afresh, because members could not send heartbeats while the shard was
+ * loading.
+ */
 function loaded(turn: Turn): void {
   for (const group of allGroups(turn)) {
     for (const member of group.members.values()) renewSession(turn, group, member)
-    // A smaller group.max.size than the group was made with: those who rejoin in time stay.
+    // If group.max.size was lowered below the group's size, a rebalance keeps only the members that
+    // rejoin first.
     const isTooLarge = group.members.size > turn.around.image.settings.broker['group.max.size']
     if (isTooLarge || isJustDowngraded(turn.state, group.groupId)) prepareRebalance(turn, group)
   }

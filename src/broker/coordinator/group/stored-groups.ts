@@ -1,9 +1,10 @@
-// The groups that the log of a shard holds: one for each name, whatever its protocol. This file
-// alone says when a record begins or ends a group.
+// The groups stored in a shard's log, one per group id, of any type. Only this file decides when a
+// record creates or deletes a group.
 //
-// Compaction may have taken any record that has a later one of its key. So offsets can come before
-// the records of their group, and a group can be followed by one of another protocol without its
-// tombstones. A value therefore decides the protocol, and a tombstone counts for its own only.
+// Compaction may have removed any record that has a later record with the same key. Offsets can
+// therefore come before the records of their group, and a group can be followed by a group of
+// another type with no tombstones in between. For this reason, a record with a value determines the
+// group's type, and a tombstone only affects a group of its own type.
 import { type CommittedOffsets, hasPending } from '../offsets/committed-offsets.ts'
 import type { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { ProtocolRecord, ProtocolRecordName } from './protocol-record.ts'
@@ -12,14 +13,16 @@ import type { ShareGroup } from './share/share-group.ts'
 import type { StreamsGroup } from './streams/streams-group.ts'
 
 export interface HardState {
-  /** By group id. */
+  /** The groups, by group id. */
   readonly groups: Map<string, StoredGroup>
   readonly offsets: CommittedOffsets
 }
 
 export type StoredGroup = StoredClassicGroup | ConsumerGroup | ShareGroup | StreamsGroup
 
-/** The last record of a classic group. What happened since is in the soft state. */
+/**
+ * The latest metadata record of a classic group. Changes since that record are in the soft state.
+ */
 interface StoredClassicGroup {
   readonly type: 'classic'
   readonly metadata: GroupMetadata
@@ -28,7 +31,7 @@ interface StoredClassicGroup {
 type GroupType = StoredGroup['type']
 type GroupOfType<Type extends GroupType> = Extract<StoredGroup, { readonly type: Type }>
 
-/** undefined also when the name belongs to a group of another type. */
+/** Returns the group, or undefined if it does not exist or has a different type. */
 export function storedGroup<Type extends GroupType>(
   { groups }: HardState,
   type: Type,
@@ -52,7 +55,7 @@ function hasType<Type extends GroupType>(
   return group.type === type
 }
 
-/** A group that the log names only by its offsets. */
+/** Stands in for a group that has committed offsets in the log but no group record. */
 const SIMPLE: StoredClassicGroup = {
   type: 'classic',
   metadata: {
@@ -65,7 +68,10 @@ const SIMPLE: StoredClassicGroup = {
   },
 }
 
-/** Every offset has a group, which lists it and lets it expire. */
+/**
+ * Creates a simple group if the id is unknown. Offsets need a group in order to be listed and to
+ * expire.
+ */
 export function ensureGroup({ groups }: HardState, groupId: string): void {
   if (!groups.has(groupId)) groups.set(groupId, SIMPLE)
 }
@@ -79,10 +85,10 @@ export function applyClassicRecord(
   else if (groups.get(groupId)?.type === 'classic') groups.delete(groupId)
 }
 
-/** How the records of one of the newer protocols make a group. */
+/** Describes how to rebuild a consumer, share or streams group from its records. */
 export interface Replay<Type extends ProtocolType> {
   readonly type: Type
-  /** The record whose tombstone ends the group. */
+  /** The record type whose tombstone deletes the group. */
   readonly endsWith: ProtocolRecordName
   create(groupId: string): GroupOfType<Type>
   change(group: GroupOfType<Type>, record: ProtocolRecord): void
@@ -106,7 +112,10 @@ export function applyProtocolRecord<Type extends ProtocolType>(
   }
 }
 
-/** The log had only offsets left of a group of the newer protocols, and they are deleted too. */
+/**
+ * Returns whether the group is only a stand-in with no offsets left. This happens when the log held
+ * nothing of a consumer, share or streams group but its offsets, which were then deleted.
+ */
 function isLeftOver({ groups, offsets }: HardState, groupId: string): boolean {
   if (groups.get(groupId) !== SIMPLE) return false
   return !offsets.byGroup.has(groupId) && !hasPending(offsets, groupId)

@@ -1,6 +1,7 @@
-// OffsetCommit (API 8, versions 2-10) and TxnOffsetCommit (28, 0-6): who may commit to a group, and
-// the records it becomes. That the partitions exist was checked before. KIP-211 (retention),
-// KIP-345, KIP-447 (members in transactions), KIP-848 (v9 errors).
+// Handles OffsetCommit (API 8, versions 2-10) and TxnOffsetCommit (API 28, versions 0-6): validates
+// the committer and writes the offset records. The caller has already checked that the partitions
+// exist. See KIP-211 (retention), KIP-345 (static members), KIP-447 (members in transactions) and
+// KIP-848 (errors in v9).
 import { errors } from '../../../../protocol/errors.ts'
 import { type ClassicGroup, memberOf } from '../group/classic/classic-group.ts'
 import { sighted } from '../group/classic/ghosts.ts'
@@ -28,14 +29,17 @@ export function commitOffsets(
   return write(turn, request, { producerId: -1, expireTimestamp })
 }
 
-/** The offsets count when the transaction is committed. No sign of life of the member. */
+/**
+ * Writes offsets that take effect when the transaction commits. This does not renew the member's
+ * session.
+ */
 export function commitTxnOffsets(
   turn: Turn,
   { apiVersion }: Caller,
   request: TxnOffsetCommitRequest,
 ): OffsetCommitResponseTopic[] {
   const found = admitTxnCommit(turn, request)
-  // Clients know these two error codes from version 6 on.
+  // Clients only understand these two error codes from version 6 on.
   const isNewCode = found === errors.STALE_MEMBER_EPOCH || found === errors.GROUP_ID_NOT_FOUND
   const refusal = isNewCode && apiVersion < 6 ? errors.ILLEGAL_GENERATION : found
   if (refusal !== errors.NONE) return answerAll(request, () => refusal)
@@ -47,7 +51,7 @@ type Commit = OffsetCommitRequest | TxnOffsetCommitRequest
 type Topic = Commit['topics'][number]
 type Partition = Topic['partitions'][number]
 
-/** What all offsets of one commit share. */
+/** The fields that are the same for all offsets of one commit. */
 interface Common {
   readonly producerId: number
   readonly producerEpoch?: number
@@ -55,7 +59,7 @@ interface Common {
 }
 
 function write(turn: Turn, request: Commit, common: Common): OffsetCommitResponseTopic[] {
-  // Kafka counts UTF-16 code units, whatever the name of the key says.
+  // Despite the name of the key, Apache Kafka counts UTF-16 code units rather than bytes.
   const maxLength = turn.around.image.settings.broker['offset.metadata.max.bytes']
   const isTooLong = ({ committedMetadata }: Partition): boolean =>
     (committedMetadata ?? '').length > maxLength
@@ -108,8 +112,8 @@ function recordOf(
 }
 
 /**
- * A commit by a member is a sign of life. One without a generation makes a simple group where there
- * is none, by its record alone.
+ * Validates a commit and renews the session of a classic member. A commit without a generation is
+ * also accepted for an unknown group, and its offset records then create a simple group.
  */
 function admitCommit(turn: Turn, caller: Caller, request: OffsetCommitRequest): number {
   sighted(turn, caller, request, request.memberId)
@@ -139,7 +143,10 @@ function validateCommit(group: ClassicGroup, request: OffsetCommitRequest): numb
   return group.state === 'CompletingRebalance' ? errors.REBALANCE_IN_PROGRESS : errors.NONE
 }
 
-/** A producer without a group's metadata may commit to any group (KIP-447). */
+/**
+ * Validates a transactional commit. A producer that sends no group metadata may commit to any group
+ * (KIP-447).
+ */
 function admitTxnCommit(turn: Turn, request: TxnOffsetCommitRequest): number {
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: generationId } = request
   const other = otherProtocolOf(turn.state, groupId)

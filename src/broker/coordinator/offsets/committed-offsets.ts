@@ -1,9 +1,13 @@
-// Committed offsets by group, topic and partition, and those of open transactions by producer id:
-// the part of a shard's hard state that OffsetCommit writes. Only `apply` changes it.
+// Stores committed offsets by group, topic and partition, and the pending offsets of open
+// transactions by producer id. They are part of a shard's hard state, so they only change when a
+// record is applied.
 import type { CommittedOffset } from '../group/records.ts'
 
 export interface StoredOffset extends CommittedOffset {
-  /** Offset of the record in the log: the later of two commits wins when a transaction ends. */
+  /**
+   * The log offset of the commit record. When a transaction commits, the record with the higher
+   * offset wins.
+   */
   readonly recordOffset: number
 }
 
@@ -12,7 +16,10 @@ export type OffsetsByGroup = Map<string, OffsetsByTopic>
 
 export interface CommittedOffsets {
   readonly byGroup: OffsetsByGroup
-  /** By producer id; becomes part of byGroup, or is dropped, when the transaction ends. */
+  /**
+   * The offsets of open transactions, by producer id. They move to `byGroup` on commit and are
+   * dropped on abort.
+   */
   readonly pending: Map<number, OffsetsByGroup>
 }
 
@@ -48,7 +55,10 @@ export function removeOffset(offsets: OffsetsByGroup, place: Place): void {
   if (topics.size === 0) offsets.delete(place.group)
 }
 
-/** Applies one offset record; a tombstone also removes what open transactions hold there. */
+/**
+ * Applies one offset record. A tombstone also removes the partition's pending offsets from all open
+ * transactions.
+ */
 export function applyOffset(
   offsets: CommittedOffsets,
   place: Place,
@@ -69,7 +79,10 @@ export function applyOffset(
   putOffset(pending, place, value)
 }
 
-/** Ends a transaction: its offsets count now, except where a later commit already stands. */
+/**
+ * Applies a transaction marker. On commit, the pending offsets take effect, except for partitions
+ * that already have a later commit.
+ */
 export function applyMarker(offsets: CommittedOffsets, producerId: number, commit: boolean): void {
   const pending = offsets.pending.get(producerId)
   if (pending === undefined) return
@@ -100,7 +113,7 @@ export function forEachGroupOffset(
   }
 }
 
-/** True when an open transaction has committed an offset there. */
+/** Returns whether an open transaction has a pending offset for the group and partition. */
 export function isPending(offsets: CommittedOffsets, place: Place): boolean {
   for (const pending of offsets.pending.values()) {
     if (getOffset(pending, place) !== undefined) return true

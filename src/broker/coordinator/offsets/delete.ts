@@ -1,5 +1,6 @@
-// What removes committed offsets: OffsetDelete (API 47), the deletion of a group or of a topic, and
-// age (KIP-211). Always as tombstones, never those of groups that another protocol owns.
+// Deletes committed offsets by writing tombstones. Offsets are deleted by OffsetDelete (API 47),
+// together with their group or topic, or when they expire (KIP-211). For consumer, share and
+// streams groups, the group's protocol decides which offsets OffsetDelete and expiry may remove.
 import { pushAll } from '../../../../base/arrays.ts'
 import { ZERO_UUID } from '../../../../base/uuid.ts'
 import { errors } from '../../../../protocol/errors.ts'
@@ -46,7 +47,7 @@ export function deleteOffsets(turn: Turn, request: OffsetDeleteRequest): OffsetD
   return { errorCode: errors.NONE, throttleTimeMs: 0, topics }
 }
 
-/** Tombstones for everything the group has committed, in open transactions too. */
+/** Writes tombstones for all offsets of the group, including those in open transactions. */
 export function deleteAllOffsets(turn: Turn, groupId: string): void {
   const { offsets } = turn.state.hard
   forEachGroupOffset(offsets.byGroup, groupId, (place) => pushTombstone(turn, place))
@@ -57,7 +58,9 @@ export function deleteAllOffsets(turn: Turn, groupId: string): void {
   }
 }
 
-/** Offsets of deleted topics go at once, so that a topic made anew starts without them. */
+/**
+ * Deletes the offsets of deleted topics immediately, so that a recreated topic starts without them.
+ */
 export function forgetTopics(turn: Turn, deleted: readonly DeletedTopic[]): void {
   const ids = new Map(deleted.map(({ name, id }) => [name, id]))
   const { byGroup, pending } = turn.state.hard.offsets
@@ -77,11 +80,14 @@ export function forgetTopics(turn: Turn, deleted: readonly DeletedTopic[]): void
 
 const MINUTE_MS = 60_000
 
-/** When the offsets of a group expire. */
+/** The rules for when a group's offsets expire. */
 export interface Aging {
   readonly groupId: string
   isSubscribedTo(topic: string): boolean
-  /** null: never. */
+  /**
+   * Returns the time from which an offset's retention is counted. Null if the group's offsets do
+   * not expire.
+   */
   readonly agesFrom: ((stored: StoredOffset) => number) | null
 }
 
@@ -98,8 +104,8 @@ export function commitTime(stored: StoredOffset): number {
 }
 
 /**
- * Tombstones for the group's aged offsets, as long as the decision is not full; true when it has no
- * offset left after that.
+ * Writes tombstones for the group's expired offsets until the batch is full. Returns true if the
+ * group has no offsets left afterwards.
  */
 export function expireOffsets(turn: Turn, group: Aging): boolean {
   const { offsets } = turn.state.hard
@@ -119,7 +125,11 @@ export function expireOffsets(turn: Turn, group: Aging): boolean {
   return allExpired && !hasPending(offsets, groupId)
 }
 
-/** From when an offset ages: from the commit, or from when the group became empty; null = never. */
+/**
+ * Returns the function that gives the start of an offset's retention, which is either the commit
+ * time or the time when the group became empty. Returns null if offsets do not expire in the
+ * group's current state.
+ */
 function expiryBase(group: ClassicGroup): ((stored: StoredOffset) => number) | null {
   if (group.protocolType === null) return commitTime
   if (group.state === 'Empty') {
@@ -132,7 +142,8 @@ function expiryBase(group: ClassicGroup): ((stored: StoredOffset) => number) | n
 
 function validateDelete(group: ClassicGroup | undefined): number {
   if (group === undefined) return errors.GROUP_ID_NOT_FOUND
-  // A live group may lose offsets only where its subscription is known: consumers.
+  // Offsets of a non-empty group can only be deleted if its members are consumers, because only
+  // then is the subscription known.
   return group.state === 'Empty' || group.protocolType === 'consumer'
     ? errors.NONE
     : errors.NON_EMPTY_GROUP

@@ -1,6 +1,6 @@
-// OffsetFetch for one group (API 9, versions 1-10): named partitions, or everything the group has.
-// A group that does not exist has no offsets; that is not an error. KIP-447 (requireStable, v7),
-// KIP-709 (several groups, v8), KIP-848 (member epoch, v9).
+// Handles OffsetFetch for one group (API 9, versions 1-10), for either the named partitions or all
+// of the group's offsets. An unknown group is not an error, and simply has no offsets. See KIP-447
+// (requireStable, v7), KIP-709 (multiple groups, v8) and KIP-848 (member epoch, v9).
 import { ZERO_UUID } from '../../../../base/uuid.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { sighted } from '../group/classic/ghosts.ts'
@@ -64,7 +64,7 @@ function isUnstable(turn: Turn, request: OffsetFetchGroup, place: Place): boolea
   return request.requireStable && isPending(turn.state.hard.offsets, place)
 }
 
-/** A topic of the same name was deleted and made anew since the commit. */
+/** Returns whether the topic was deleted and recreated after the commit. */
 function isOfAnotherTopic(stored: StoredOffset, topicId: string): boolean {
   return stored.topicId !== ZERO_UUID && topicId !== ZERO_UUID && stored.topicId !== topicId
 }

@@ -1,5 +1,5 @@
-// What a share shard decides about one share partition: its state is made, read, written and
-// deleted. Errors and their order are Apache Kafka's.
+// Handles the requests that initialize, read, write, summarize and delete the state of one share
+// partition. The errors, and the order of the checks, match Apache Kafka.
 import { errors } from '../../../../protocol/errors.ts'
 import {
   refusal,
@@ -88,14 +88,18 @@ const TOO_LARGE: Fault = {
   errorMessage: 'The state is larger than max.message.bytes of __share_group_state allows.',
 }
 
-/** A fresh start: nothing of an earlier state stays, but for one that just begins. */
+/**
+ * Replaces any earlier state with a fresh one, unless the request only repeats the initialization
+ * of the current state.
+ */
 function initialize(
   turn: ShareTurn,
   { of, request }: { readonly of: SharePartition; readonly request: Requests['initialize'] },
   known: PartitionState | undefined,
 ): ShareReply {
   const { stateEpoch, startOffset } = request
-  // A group coordinator that is gone may still repeat its first request while members read.
+  // A former group coordinator may repeat its initial request after members have started consuming.
+  // That must not reset the state.
   const isRepeated = startOffset === -1 && stateEpoch === known?.stateEpoch
   if (isRepeated) return { partition: of.partition, ...WELL }
   const { now } = turn.around
@@ -104,7 +108,7 @@ function initialize(
     stateEpoch,
     leaderEpoch: 0,
     startOffset,
-    // Without a start there is no lag to count.
+    // Without a start offset, the lag cannot be computed.
     deliveryCompleteCount: startOffset === -1 ? -1 : 0,
     createTimestamp: now,
     writeTimestamp: now,
@@ -114,8 +118,11 @@ function initialize(
   return { partition: of.partition, ...WELL }
 }
 
-/** The leader of the partition asks when it begins: from then on older leaders are refused, also
- * when the log no longer holds what was before the last reset. */
+/**
+ * Returns the state to a new leader of the partition. The leader's epoch is written to the log, so
+ * that older leaders are fenced from now on, even if the log no longer holds the records from
+ * before the last reset.
+ */
 function read(
   turn: ShareTurn,
   { of, request }: { readonly of: SharePartition; readonly request: Requests['read'] },
@@ -134,14 +141,15 @@ function write(
   { of, request }: { readonly of: SharePartition; readonly request: Requests['write'] },
   { snapshot }: PartitionState,
 ): ShareReply {
-  // A snapshot has to hold them together; each new one can cut an old one in two.
+  // The old and new batches must fit into one snapshot, and each new batch can split an old one in
+  // two.
   const batches = snapshot.stateBatches.length + 2 * request.stateBatches.length
   if (!fits(turn, of, batches)) return refusal('write', of.partition, TOO_LARGE)
   change(turn, of, { ...request, leaderEpoch: snapshot.leaderEpoch })
   return { partition: of.partition, ...WELL }
 }
 
-/** An update, or a snapshot when there were enough of them. */
+/** Writes an update record, or a full snapshot once enough updates have accumulated. */
 function change(turn: ShareTurn, of: SharePartition, to: Requests['write']): void {
   const { around, state } = turn
   const { snapshot: old, updates } = state.hard.partitions.get(coordinatorKey(of))!
@@ -165,7 +173,10 @@ function change(turn: ShareTurn, of: SharePartition, to: Requests['write']): voi
   append(turn, { kind: 'snapshot', of, value })
 }
 
-/** The count belongs to the start offset with which it came. */
+/**
+ * Picks the delivery complete count that belongs to the higher start offset. If the start offsets
+ * are equal, the higher count wins.
+ */
 function completeCount(old: Snapshot, to: Requests['write']): number {
   if (to.startOffset > old.startOffset) return to.deliveryCompleteCount
   if (to.startOffset < old.startOffset) return old.deliveryCompleteCount

@@ -1,5 +1,5 @@
-// What a share shard is asked about one share partition, and what it answers: the parts of the
-// requests and answers between brokers (KIP-932).
+// The request and reply types of a share coordinator shard. Each is the per-partition part of an
+// inter-broker request or response (KIP-932).
 import type { InitializeShareGroupState } from '../../../../protocol/api/83-initialize-share-group-state.ts'
 import type { ReadShareGroupState } from '../../../../protocol/api/84-read-share-group-state.ts'
 import type { WriteShareGroupState } from '../../../../protocol/api/85-write-share-group-state.ts'
@@ -16,7 +16,7 @@ interface Call<
   reply: Response['results'][number]['partitions'][number]
 }
 
-/** Every question that a shard answers, with its answer. */
+/** Maps each kind of request that a shard handles to its request and reply types. */
 export interface ShareExchange {
   initialize: Call<
     RequestOf<typeof InitializeShareGroupState>,
@@ -44,7 +44,7 @@ export type ShareRequest = {
 
 export type ShareReply = ShareExchange[ShareCallKind]['reply']
 
-/** An answer of that kind that says why there is no other. */
+/** Builds an error reply for the given kind of request. */
 export function refusal<Kind extends ShareCallKind>(
   kind: Kind,
   partition: number,

@@ -1,5 +1,6 @@
-// The records of __share_group_state: a snapshot holds the whole state of a share partition, an
-// update what changed since the snapshot. A tombstone in the place of a snapshot deletes it.
+// Encodes and decodes the records of __share_group_state. A snapshot holds the full state of a
+// share partition, and an update holds a change since the snapshot. A tombstone for the snapshot
+// deletes the state.
 import { buildBatch } from '../../../../protocol/records/builder.ts'
 import type { Value } from '../../../../protocol/schema/message.ts'
 import {
@@ -48,7 +49,7 @@ export function decodeShareRecord(key: Uint8Array, value: Uint8Array | null): Sh
   return record.value === null ? null : { kind: 'update', of, value: record.value }
 }
 
-/** At least the bytes that a record with so many batches takes in the log. */
+/** Returns an upper bound on the size in the log of a record with this many state batches. */
 export function sizeBound({ groupId }: SharePartition, batches: number): number {
   return 150 + 3 * groupId.length + 20 * batches
 }

@@ -1,5 +1,5 @@
-// The state of one share shard (a partition of __share_group_state) and the surroundings of one
-// decision about it.
+// The state of one share coordinator shard (a partition of __share_group_state), and the context in
+// which it makes a decision.
 import type { Uuid } from '../../../../base/uuid.ts'
 import type { MetadataImage } from '../../controller/image.ts'
 import type { Effect, Surroundings } from '../../machine/machine.ts'
@@ -8,47 +8,51 @@ import { type ShareRecord, type Snapshot, sizeBound, type Update } from './recor
 import type { SharePartition } from './share-partition.ts'
 import { combineBatches, type StateBatch } from './state-batches.ts'
 
-/** One share partition: its last snapshot with the updates since. */
+/** The state of one share partition: its last snapshot, with the later updates applied. */
 export interface PartitionState extends SharePartition {
   readonly snapshot: Snapshot
-  /** Updates since the snapshot. */
+  /** The number of updates since the last snapshot. */
   readonly updates: number
-  /** Of the snapshot's record. */
+  /** The log offset of the last snapshot record. */
   readonly snapshotOffset: number
-  /** The highest that any record had. Requests with lower ones come from a leader of the past, or
-   * from one that has not heard of a reset. */
+  /**
+   * The highest leader epoch and state epoch of any record. A request with a lower epoch comes from
+   * a former leader, or from a leader that has missed a reset.
+   */
   readonly leaderEpoch: number
   readonly stateEpoch: number
 }
 
 export interface ShareState {
   readonly hard: {
-    /** By coordinatorKey. */
+    /** The share partitions, keyed by `coordinatorKey`. */
     readonly partitions: Map<string, PartitionState>
-    /** Of the last snapshot or tombstone in the log; -1 without one. */
+    /** The log offset of the last snapshot or tombstone, or -1 if there is none. */
     lastSnapshot: number
   }
   readonly soft: {
-    /** Topics whose state is not all removed yet. */
+    /** Deleted topics whose state has not been completely removed yet. */
     readonly deletedTopics: Set<Uuid>
-    /** Topics without records, in which not all groups begin anew yet. */
+    /** Cleared topics whose state has not been reset for all groups yet. */
     readonly clearedTopics: Set<Uuid>
-    /** The log was asked to begin there. */
+    /** The offset up to which pruning of the log was last requested. */
     prunedTo: number
   }
 }
 
-/** What decisions look at besides the state. */
+/** The configuration and topic metadata that decisions can read. */
 export interface ShareImage {
   readonly topicsById: MetadataImage['topicsById']
   readonly updatesPerSnapshot: number
   readonly coldSnapshotIntervalMs: number
   readonly pruneIntervalMs: number
-  /** Most bytes of one decision's records: max.message.bytes of __share_group_state. */
+  /**
+   * The maximum size of one decision's records, which is max.message.bytes of __share_group_state.
+   */
   readonly maxBatchBytes: number
 }
 
-/** For the log: nobody needs the records before that offset any more. */
+/** A request to delete the log's records before an offset, because they are no longer needed. */
 export interface Prune {
   readonly beforeOffset: number
 }
@@ -57,7 +61,7 @@ export interface ShareTurn {
   readonly state: ShareState
   readonly around: Surroundings<ShareImage>
   readonly records: ShareRecord[]
-  /** At least what the records take in the log. */
+  /** An upper bound on the size of `records` in the log. */
   bytes: number
   readonly effects: Effect<number, ShareReply, Prune>[]
 }
@@ -69,7 +73,10 @@ export function createShareState(): ShareState {
   }
 }
 
-/** False where the log would refuse a batch with one more record of so many state batches. */
+/**
+ * Returns whether another record with this many state batches fits into the decision's record
+ * batch.
+ */
 export function fits(turn: ShareTurn, of: SharePartition, batches: number): boolean {
   return turn.bytes + sizeBound(of, batches) <= turn.around.image.maxBatchBytes
 }
@@ -95,7 +102,9 @@ export function afterSnapshot(
   return { groupId, topicId, partition, snapshot, ...facts }
 }
 
-/** `offset` is that of the update. */
+/**
+ * Returns the partition's state after an update. `offset` is the log offset of the update record.
+ */
 export function afterUpdate(
   before: PartitionState | undefined,
   { groupId, topicId, partition }: SharePartition,
@@ -124,7 +133,10 @@ export function combined(
   return combineBatches(batches, added, startOffset)
 }
 
-/** A log may begin with updates of a partition whose tombstone follows. */
+/**
+ * The state to which an update is applied if there is no snapshot. A pruned log can start with
+ * updates for a partition whose tombstone comes later.
+ */
 const NOTHING = {
   snapshot: {
     snapshotEpoch: 0,

@@ -1,5 +1,6 @@
-// One share shard: the machine over one partition of __share_group_state. It routes inputs, keeps
-// the log short and forgets the state of deleted topics.
+// A share coordinator shard is the state machine for one partition of __share_group_state, like
+// Apache Kafka's ShareCoordinatorShard. It routes inputs, prunes the log and removes the state of
+// deleted topics.
 import type { Uuid } from '../../../../base/uuid.ts'
 import type { Fired, Machine } from '../../machine/machine.ts'
 import { replyTo } from './answers.ts'
@@ -78,7 +79,10 @@ function route(turn: ShareTurn, input: ShareInput | Fired): void {
   }
 }
 
-/** Everything before the oldest snapshot that still counts is superseded. */
+/**
+ * Prunes the log up to the oldest snapshot that is still in use. All earlier records are
+ * superseded.
+ */
 function prune(turn: ShareTurn): void {
   const { hard, soft } = turn.state
   let beforeOffset = hard.lastSnapshot
@@ -92,8 +96,10 @@ function prune(turn: ShareTurn): void {
   arm(turn, 'prune', turn.around.image.pruneIntervalMs)
 }
 
-/** A quiet partition would hold the log back: its snapshot is written anew. If all are quiet, the
- * log does not grow either. */
+/**
+ * Rewrites the snapshots of idle share partitions, which would otherwise prevent pruning. This is
+ * skipped if all partitions are idle, because the log is then not growing.
+ */
 function writeColdSnapshots(turn: ShareTurn): void {
   const { around, state } = turn
   const { coldSnapshotIntervalMs } = around.image
@@ -121,7 +127,10 @@ function forgetTopics(turn: ShareTurn): void {
   else arm(turn, 'topics', 0)
 }
 
-/** Their leaders keep their epochs, and go on. */
+/**
+ * Resets the share partitions of cleared topics to offset 0. The epochs stay the same, so their
+ * leaders can continue.
+ */
 function beginAnew(turn: ShareTurn): void {
   const { around, state } = turn
   const { clearedTopics } = state.soft
@@ -145,8 +154,10 @@ function beginAnew(turn: ShareTurn): void {
   else arm(turn, 'cleared', 0)
 }
 
-/** False when the batch is full and the next decision has to go on. What is too large for any batch
- * is left out. */
+/**
+ * Appends as many records as fit. Returns false if the batch is full, so that the next decision
+ * must continue. A record that is too large for any batch is skipped.
+ */
 function appendAll(turn: ShareTurn, records: readonly ShareRecord[]): boolean {
   for (const record of records) {
     if (fits(turn, record.of, record.value?.stateBatches.length ?? 0)) append(turn, record)

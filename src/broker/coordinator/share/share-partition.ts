@@ -1,5 +1,5 @@
-// One partition as a share group sees it, and the text that names it to FindCoordinator. Its Java
-// hash chooses the partition of __share_group_state.
+// Identifies a share partition (one topic partition as consumed by one share group) and builds its
+// FindCoordinator key. The Java hash of that key selects the partition of __share_group_state.
 import { parseUuid, type Uuid } from '../../../../base/uuid.ts'
 
 export interface SharePartition {
@@ -8,15 +8,17 @@ export interface SharePartition {
   readonly partition: number
 }
 
-/** `groupId:topicId:partition`. A group's id may have colons, the rest has none. */
+/** Returns `groupId:topicId:partition`. Only the group id can contain colons. */
 export function coordinatorKey({ groupId, topicId, partition }: SharePartition): string {
   return `${groupId}:${topicId}:${partition}`
 }
 
-/** undefined where Apache Kafka refuses the key. It takes some texts that it does not write itself,
- * such as a partition `+1`. */
+/**
+ * Parses a key, or returns undefined if Apache Kafka would reject it. Like Apache Kafka, this
+ * accepts some forms that it never writes, such as the partition `+1`.
+ */
 export function parseCoordinatorKey(key: string): SharePartition | undefined {
-  // Java drops what is empty at the end.
+  // Java's String.split drops trailing empty strings.
   const parts = key.replace(/:+$/, '').split(':')
   const partition = parts.pop() ?? ''
   const topicId = parseUuid(parts.pop() ?? '')

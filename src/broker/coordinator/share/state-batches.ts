@@ -1,5 +1,6 @@
-// What the members of a share group did with ranges of records. Where two ranges overlap, the
-// higher delivery count is the later one, and with equal counts the higher state.
+// Merges state batches, which record the delivery state of offset ranges in a share partition. If
+// two batches overlap, the one with the higher delivery count wins. With equal counts, the higher
+// state wins.
 import { replaceRange } from '../../../../base/arrays.ts'
 export interface StateBatch {
   readonly firstOffset: number
@@ -9,9 +10,9 @@ export interface StateBatch {
 }
 
 /**
- * `batches` with `added` laid over them, from `startOffset` on. `batches` are in order and do not
- * overlap, as this function returns them; `added` may lie in any order. Neighbours in the same state
- * become one.
+ * Merges `added` into `batches` and drops the offsets below `startOffset`. `batches` must be sorted
+ * and must not overlap, like the result of this function. `added` may be in any order. Adjacent
+ * batches with the same state and delivery count are joined.
  */
 export function combineBatches(
   batches: readonly StateBatch[],
@@ -28,7 +29,7 @@ export function combineBatches(
 }
 
 function layOver(batches: StateBatch[], added: StateBatch): void {
-  // Neighbours that only touch take part too: they may become one with it.
+  // Include batches that are only adjacent to the added one, because they may be joined with it.
   const from = firstWith(batches, ({ lastOffset }) => lastOffset >= added.firstOffset - 1)
   const to = firstWith(batches, ({ firstOffset }) => firstOffset > added.lastOffset + 1)
   const pieces: StateBatch[] = []
@@ -46,7 +47,10 @@ function layOver(batches: StateBatch[], added: StateBatch): void {
   replaceRange(batches, from, to - from, pieces)
 }
 
-/** The index of the first batch that passes; all behind it pass too. */
+/**
+ * Returns the index of the first batch that passes the test, by binary search. All later batches
+ * must pass too.
+ */
 function firstWith(batches: readonly StateBatch[], passes: (batch: StateBatch) => boolean): number {
   let low = 0
   let high = batches.length

@@ -1,7 +1,6 @@
-// The end of a transaction: EndTxn by its producer, an abort because of a new producer or the
-// timeout, and the last step once every partition has its marker. KIP-98; KIP-890, by which each
-// end gives the producer a new epoch (`clientVersion` 2), so that no late marker meets a later
-// transaction.
+// Ends transactions (KIP-98). Handles EndTxn, aborts caused by a new producer or a timeout, and the
+// final step after every partition has its marker. With KIP-890 (`clientVersion` 2), ending a
+// transaction bumps the producer epoch, so that a late marker cannot affect a later transaction.
 import { errors } from '../../../../protocol/errors.ts'
 import {
   type EndedTransaction,
@@ -22,7 +21,10 @@ import {
 
 type Request = EndRequest & { readonly freshProducerId: number | undefined }
 
-/** What a request is to the state that it meets. */
+/**
+ * The result of validating an EndTxn request: it ends the transaction, repeats an earlier request,
+ * or fails with an error code.
+ */
 type Verdict = 'ends' | 'is repeated' | number
 
 export function endTransaction(turn: TxnTurn, request: Request): OrProducerId<ProducerReply> {
@@ -45,7 +47,10 @@ function judge(known: Transaction, { producerId, producerEpoch, isCommit }: Requ
   return isDone ? 'is repeated' : errors.INVALID_TXN_STATE
 }
 
-/** The epoch tells a repeated request from the next one. */
+/**
+ * Validates an EndTxn request under transaction version 2, in which the epoch distinguishes a retry
+ * from the next transaction.
+ */
 function judge2(turn: TxnTurn, known: Transaction, request: Request): Verdict {
   const { transactionalId, producerId, producerEpoch, isCommit } = request
   if (isEnding(known)) return errors.CONCURRENT_TRANSACTIONS
@@ -61,7 +66,7 @@ function judge2(turn: TxnTurn, known: Transaction, request: Request): Verdict {
     case 'Ongoing':
     case 'Empty':
       if (!isNext) return errors.PRODUCER_FENCED
-      // A transaction without partitions can be aborted: its epoch changes all the same.
+      // A transaction without partitions can be aborted, which still bumps the epoch.
       return known.state === 'Ongoing' || !isCommit ? 'ends' : errors.INVALID_TXN_STATE
     case 'CompleteCommit':
     case 'CompleteAbort':
@@ -113,7 +118,10 @@ function epochAfter(producerEpoch: number): number {
   return Math.min(producerEpoch + 1, LAST_EPOCH)
 }
 
-/** Ends an open transaction in place of its producer, which is fenced: nobody gets this epoch. */
+/**
+ * Aborts an open transaction on behalf of its producer, and fences that producer with an epoch that
+ * is never handed out.
+ */
 export function abortAndFence(turn: TxnTurn, transactionalId: string, known: Transaction): void {
   const { transactionVersion } = turn.around.image
   const raisesEpochs = transactionVersion >= 2
@@ -130,7 +138,7 @@ export function abortAndFence(turn: TxnTurn, transactionalId: string, known: Tra
   sendMarkers(turn, transactionalId, prepared)
 }
 
-/** Every partition has its marker. */
+/** Completes a transaction after its marker has been written to every partition. */
 export function complete(turn: TxnTurn, ended: EndedTransaction): void {
   const { transactionalId, producerId, producerEpoch } = ended
   const known = turn.state.hard.transactions.get(transactionalId)

@@ -1,6 +1,6 @@
-// InitProducerId with a transactional id: gives the producer an epoch of its own, which fences
-// every earlier one. A transaction that the earlier one left open is aborted first. KIP-98,
-// KIP-360.
+// Handles InitProducerId for a transactional id (KIP-98, KIP-360). The producer gets a new epoch,
+// which fences all earlier producers. If an earlier producer left a transaction open, it is aborted
+// first.
 import { errors } from '../../../../protocol/errors.ts'
 import { abortAndFence } from './end.ts'
 import {
@@ -28,7 +28,7 @@ export function initProducerId(turn: TxnTurn, request: Request): OrProducerId<Pr
     return refused(errors.PRODUCER_FENCED)
   }
   if (known.state === 'Ongoing') {
-    // The epoch that fences is given to nobody: whoever asks again gets the next one.
+    // The fencing epoch is never handed out. When the request is retried, it gets the next epoch.
     abortAndFence(turn, transactionalId, known)
     return refused(errors.CONCURRENT_TRANSACTIONS)
   }
@@ -41,7 +41,7 @@ function goOn(turn: TxnTurn, request: Request, known: Transaction): OrProducerId
   if (expected !== null && expected.producerEpoch !== producerEpoch) {
     const before = producerBefore(turn, transactionalId).epoch
     if (expected.producerEpoch !== before) return refused(errors.PRODUCER_FENCED)
-    // It was given this epoch before, and did not hear of it.
+    // This is a retry. The producer was already given the current epoch, but missed the response.
     return begin(turn, request, { from: known, producerId, producerEpoch })
   }
   const epochBefore = expected === null ? NO_EPOCH : producerEpoch
@@ -54,7 +54,10 @@ function goOn(turn: TxnTurn, request: Request, known: Transaction): OrProducerId
   return begin(turn, request, { from: known, ...next, epochBefore })
 }
 
-/** The producer id is the current one, or the one before it, whose epochs are used up. */
+/**
+ * Returns whether the producer id is the current one, or the previous one with its epochs
+ * exhausted.
+ */
 function mayGoOn(
   turn: TxnTurn,
   transactionalId: string,

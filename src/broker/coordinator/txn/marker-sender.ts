@@ -1,5 +1,6 @@
-// Brings the markers of ended transactions to the leaders of their partitions, and tries again
-// until every partition has its own. Knows neither requests nor connections.
+// Sends the commit or abort markers of a transaction to the leaders of its partitions, and retries
+// until all are written. It is the counterpart of Apache Kafka's TransactionMarkerChannelManager,
+// but leaves requests and connections to the `write` option.
 import { pushAll } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import type { Deadlines } from '../../../../base/deadlines.ts'
@@ -12,16 +13,21 @@ export interface SentMarker extends TxnMarker {
   readonly transactionVersion: number
 }
 
-/** The error code of each partition. */
+/** Returns the error code for a partition. */
 export type MarkerOutcome = (topic: string, partition: number) => number
 
 export interface MarkerSenderOptions {
   readonly clock: Clock
   readonly deadlines: Deadlines
-  /** The broker that leads the partition, -1 while there is none; undefined where the partition is
-   * gone. */
+  /**
+   * Returns the partition's leader, -1 if it has no leader, or undefined if the partition no longer
+   * exists.
+   */
   leaderOf(topic: string, partition: number): number | undefined
-  /** `done` is called once, possibly before this returns. */
+  /**
+   * Writes a marker to partitions on one broker. `done` is called once, possibly before this method
+   * returns.
+   */
   write(
     request: {
       readonly brokerId: number
@@ -33,7 +39,9 @@ export interface MarkerSenderOptions {
   note(line: string): void
 }
 
-/** Where the end of a transaction was decided. */
+/**
+ * The partition of __transaction_state, and its leader epoch, in which the transaction was ended.
+ */
 export interface Coordinator {
   readonly partition: number
   readonly leaderEpoch: number
@@ -50,14 +58,17 @@ interface Task {
 
 export class MarkerSender {
   readonly #options: MarkerSenderOptions
-  /** By partition of the coordinator. */
+  /** The unfinished tasks, by partition of __transaction_state. */
   readonly #tasks = new Map<number, Set<Task>>()
 
   constructor(options: MarkerSenderOptions) {
     this.#options = options
   }
 
-  /** `marked` is called when every partition has its marker, unless the coordinator resigns. */
+  /**
+   * Sends a transaction's markers. The callback is called when every partition has its marker,
+   * unless the coordinator resigns or is fenced first.
+   */
   send(ended: EndedTransaction, coordinator: Coordinator, marked: () => void): void {
     const task: Task = { ended, coordinator, marked, isCancelled: false }
     const tasks = this.#tasks.get(coordinator.partition) ?? new Set()
@@ -66,7 +77,10 @@ export class MarkerSender {
     this.#write(task, ended.partitions)
   }
 
-  /** Whoever coordinates these transactions now sends their markers anew. */
+  /**
+   * Cancels the markers of a partition of __transaction_state. Its next coordinator sends them
+   * again.
+   */
   resigned(partition: number): void {
     for (const task of this.#tasks.get(partition) ?? []) task.isCancelled = true
     this.#tasks.delete(partition)
@@ -111,7 +125,10 @@ export class MarkerSender {
     return { byLeader, waiting }
   }
 
-  /** Partitions to be tried again. */
+  /**
+   * Returns the partitions that need a retry. Cancels the task if a partition reports that the
+   * marker is fenced.
+   */
   #unwritten(
     task: Task,
     partitions: readonly TopicPartitions[],

@@ -1,4 +1,5 @@
-// What a transaction shard is asked, what it answers, and what it has written elsewhere.
+// The requests and replies of a transaction coordinator shard, and the message with which it
+// requests markers.
 import type { ListTransactions } from '../../../../protocol/api/66-list-transactions.ts'
 import type { RequestOf, ResponseOf } from '../../../../protocol/schema/message.ts'
 import { NO_EPOCH, NO_PRODUCER_ID, type TopicPartitions, type Transaction } from './transaction.ts'
@@ -11,14 +12,17 @@ export interface ProducerIdAndEpoch {
 export interface InitRequest {
   readonly transactionalId: string
   readonly timeoutMs: number
-  /** What the producer had before an error; null for a new one. */
+  /** The producer's id and epoch if it is recovering from an error, or null for a new producer. */
   readonly expected: ProducerIdAndEpoch | null
 }
 
 export interface PartitionsRequest extends ProducerIdAndEpoch {
   readonly transactionalId: string
   readonly partitions: readonly TopicPartitions[]
-  /** Of the producer: 2 where its partitions are added by producing (KIP-890). */
+  /**
+   * The producer's transaction version. With version 2, Produce requests add partitions implicitly
+   * (KIP-890).
+   */
   readonly clientVersion: number
 }
 
@@ -28,7 +32,7 @@ export interface EndRequest extends ProducerIdAndEpoch {
   readonly clientVersion: number
 }
 
-/** An error, or the id and epoch with which the producer goes on. */
+/** An error code, or the producer id and epoch that the producer must use next. */
 export interface ProducerReply extends ProducerIdAndEpoch {
   readonly errorCode: number
 }
@@ -37,13 +41,16 @@ export function refused(errorCode: number): ProducerReply {
   return { errorCode, producerId: NO_PRODUCER_ID, producerEpoch: NO_EPOCH }
 }
 
-/** Machines cannot wait: the same question comes again with a fresh producer id. */
+/**
+ * A state machine cannot wait for a new producer id. It returns this string instead, and the caller
+ * repeats the request with a fresh id.
+ */
 export type OrProducerId<Reply> = Reply | 'needs a producer id'
 
 export type ListRequest = RequestOf<typeof ListTransactions>
 export type ListedTransaction = ResponseOf<typeof ListTransactions>['transactionStates'][number]
 
-/** Every question that a shard answers, with its answer. */
+/** Maps each kind of request that a shard handles to its request and reply types. */
 export interface TxnExchange {
   init: {
     request: InitRequest & { readonly freshProducerId: number | undefined }
@@ -53,9 +60,9 @@ export interface TxnExchange {
     request: EndRequest & { readonly freshProducerId: number | undefined }
     reply: OrProducerId<ProducerReply>
   }
-  /** An error code for all of them. */
+  /** The reply is one error code for all partitions. */
   add: { request: PartitionsRequest; reply: number }
-  /** An error code for each partition. */
+  /** The reply gives an error code for each partition. */
   verify: { request: PartitionsRequest; reply: (topic: string, partition: number) => number }
   describe: { request: { readonly transactionalId: string }; reply: Transaction | null }
   list: { request: ListRequest; reply: ListedTransaction[] }
@@ -71,7 +78,7 @@ export type TxnRequest = {
 
 export type TxnReply = TxnExchange[keyof TxnExchange]['reply']
 
-/** The outcome of a transaction, for the partitions that it wrote to. */
+/** The outcome of a transaction, which must be written as a marker to each of its partitions. */
 export interface EndedTransaction extends ProducerIdAndEpoch {
   readonly transactionalId: string
   readonly isCommit: boolean

@@ -1,11 +1,12 @@
-// The partitions of a transaction: added before the producer writes to them, or with its first
-// write (KIP-890), and asked for by their leaders before they take that write.
+// Adds partitions to a transaction, and verifies them. A partition is added before the producer
+// writes to it, or with the first write (KIP-890). Its leader verifies that it is in the
+// transaction before accepting that write.
 import { errors } from '../../../../protocol/errors.ts'
 import type { PartitionsRequest } from './messages.ts'
 import { arm, change, fits, type TxnTurn } from './shard-state.ts'
 import { hasPartition, isEnding, type Transaction, union } from './transaction.ts'
 
-/** An error code for all partitions. */
+/** Adds partitions to the transaction, and returns one error code for all of them. */
 export function addPartitions(turn: TxnTurn, request: PartitionsRequest): number {
   const { transactionalId, partitions, clientVersion } = request
   const known = turn.state.hard.transactions.get(transactionalId)
@@ -26,7 +27,7 @@ export function addPartitions(turn: TxnTurn, request: PartitionsRequest): number
   return errors.NONE
 }
 
-/** Arms the search for transactions that take too long, unless it is. */
+/** Schedules the next check for timed-out transactions, unless one is already scheduled. */
 export function searchLater(turn: TxnTurn): void {
   const { soft } = turn.state
   if (soft.searches) return
@@ -34,7 +35,7 @@ export function searchLater(turn: TxnTurn): void {
   arm(turn, 'timeouts', turn.around.image.timeoutCheckIntervalMs)
 }
 
-/** An error code for each partition. */
+/** Returns a function that gives the error code for each partition. */
 export function verifyPartitions(
   turn: TxnTurn,
   request: PartitionsRequest,

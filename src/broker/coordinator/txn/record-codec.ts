@@ -1,5 +1,6 @@
-// The records of __transaction_state: one for each change of a transactional id, or a tombstone
-// when it is forgotten. Version 1 of the value comes with transaction.version 1.
+// Encodes and decodes the records of __transaction_state. Each change to a transactional id writes
+// one record, and its expiry writes a tombstone. Value version 1 is used from transaction.version 1
+// on.
 import { buildBatch } from '../../../../protocol/records/builder.ts'
 import {
   decodeRecord,
@@ -13,9 +14,9 @@ import { type Transaction, TRANSACTION_STATES } from './transaction.ts'
 
 export interface TxnRecord {
   readonly transactionalId: string
-  /** null: a tombstone. */
+  /** Null for a tombstone. */
   readonly value: Transaction | null
-  /** Of the value's format. */
+  /** The schema version of the value. */
   readonly version: 0 | 1
 }
 

@@ -1,5 +1,5 @@
-// The state of one transaction shard (a partition of __transaction_state) and the surroundings of
-// one decision about it.
+// The state of one transaction coordinator shard (a partition of __transaction_state), and the
+// context in which it makes a decision.
 import type { Effect, Surroundings } from '../../machine/machine.ts'
 import type { EndedTransaction, TxnReply } from './messages.ts'
 import type { TxnRecord } from './record-codec.ts'
@@ -14,21 +14,26 @@ import {
 export interface TxnState {
   readonly hard: { readonly transactions: Map<string, Transaction> }
   readonly soft: {
-    /** Who had the transactional id before the last change: a producer that asks again because the
-     * answer was lost is not fenced. Apache Kafka's log does not hold the epoch either. */
+    /**
+     * The producer id and epoch of each transactional id before its last change. With these, a
+     * producer that retries after a lost response is not fenced. As in Apache Kafka, the previous
+     * epoch is not stored in the log.
+     */
     readonly before: Map<string, { readonly producerId: number; readonly epoch: number }>
-    /** The next search for transactions that timed out is set. */
+    /** Whether the next check for timed-out transactions is scheduled. */
     searches: boolean
   }
 }
 
-/** The settings and feature levels that a shard obeys. */
+/** The configuration and feature levels that decisions can read. */
 export interface TxnImage {
   readonly transactionVersion: number
   readonly timeoutCheckIntervalMs: number
   readonly expirationMs: number
   readonly expirationCheckIntervalMs: number
-  /** Most bytes of one decision's records: max.message.bytes of __transaction_state. */
+  /**
+   * The maximum size of one decision's records, which is max.message.bytes of __transaction_state.
+   */
   readonly maxBatchBytes: number
 }
 
@@ -36,7 +41,7 @@ export interface TxnTurn {
   readonly state: TxnState
   readonly around: Surroundings<TxnImage>
   readonly records: TxnRecord[]
-  /** At least what the records take in the log. */
+  /** An upper bound on the size of `records` in the log. */
   bytes: number
   readonly effects: Effect<number, TxnReply, EndedTransaction>[]
 }
@@ -48,8 +53,10 @@ export function createTxnState(): TxnState {
   }
 }
 
-/** What `to` leaves open stays as it was. Returns the transaction as it is written. `epochBefore`
- * is that of the producer whose place is taken. */
+/**
+ * Writes a state transition and returns the transaction as written. Fields that `to` omits keep
+ * their values. `epochBefore` is the epoch of the producer that is being replaced.
+ */
 export function change(
   turn: TxnTurn,
   transactionalId: string,
@@ -67,7 +74,10 @@ export function change(
   return value
 }
 
-/** A decision is one batch, and the log takes none that is larger. */
+/**
+ * Returns whether another record fits into the decision's batch. The log rejects a batch that is
+ * too large.
+ */
 export function fits(
   { bytes, around }: TxnTurn,
   transactionalId: string,
@@ -76,7 +86,7 @@ export function fits(
   return bytes + sizeBound(transactionalId, partitions) <= around.image.maxBatchBytes
 }
 
-/** At least the bytes that the record takes in a batch. */
+/** Returns an upper bound on the record's size in a batch, in bytes. */
 export function sizeBound(transactionalId: string, partitions: readonly TopicPartitions[]): number {
   let bytes = 200 + 3 * transactionalId.length
   for (const one of partitions) bytes += 16 + one.topic.length + 4 * one.partitions.length
@@ -95,7 +105,7 @@ const ONLY_IN_VERSION_1 = {
   clientVersion: 0,
 }
 
-/** Who had the transactional id before its last change. */
+/** Returns the producer id and epoch that the transactional id had before its last change. */
 export function producerBefore(
   { state }: TxnTurn,
   transactionalId: string,
@@ -106,7 +116,7 @@ export function producerBefore(
   return { producerId: stored ?? NO_PRODUCER_ID, epoch: NO_EPOCH }
 }
 
-/** Has the markers written once the decision is committed. */
+/** Requests the transaction's markers. They are sent after the decision's records are committed. */
 export function sendMarkers(turn: TxnTurn, transactionalId: string, ending: Transaction): void {
   if (!isEnding(ending)) return
   const { producerId, producerEpoch, partitions, clientVersion, state } = ending

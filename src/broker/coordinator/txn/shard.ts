@@ -1,6 +1,6 @@
-// One transaction shard: the machine over one partition of __transaction_state. It routes inputs,
-// ends transactions that take too long, forgets transactional ids that nobody uses, and applies
-// what the log says.
+// A transaction coordinator shard is the state machine for one partition of __transaction_state. It
+// routes inputs, aborts transactions that time out, removes expired transactional ids and applies
+// records from the log.
 import type { Fired, Machine } from '../../machine/machine.ts'
 import { abortAndFence, complete, endTransaction } from './end.ts'
 import { initProducerId } from './init-producer-id.ts'
@@ -21,7 +21,7 @@ import { isEnding } from './transaction.ts'
 
 export type TxnInput =
   | TxnRequest
-  /** Every partition of the transaction has its marker. */
+  /** Reports that every partition of the transaction has its marker. */
   | { readonly kind: 'marked'; readonly ended: EndedTransaction }
 
 export interface TxnTypes {
@@ -80,7 +80,10 @@ function replyTo(turn: TxnTurn, { kind, request }: TxnRequest): TxnReply {
   }
 }
 
-/** Markers of which nobody knows whether they were written are written again. */
+/**
+ * Resends the markers of all prepared transactions, because the previous coordinator may not have
+ * written them.
+ */
 function loaded(turn: TxnTurn): void {
   for (const [transactionalId, transaction] of turn.state.hard.transactions) {
     if (isEnding(transaction)) sendMarkers(turn, transactionalId, transaction)
@@ -89,7 +92,10 @@ function loaded(turn: TxnTurn): void {
   arm(turn, 'expiry', turn.around.image.expirationCheckIntervalMs)
 }
 
-/** What does not fit into one batch is left for the next decision, which comes at once. */
+/**
+ * Aborts the transactions that have timed out. Those that do not fit into this batch are left to
+ * another decision, which follows immediately.
+ */
 function abortLate(turn: TxnTurn): void {
   const { around, state } = turn
   state.soft.searches = false
@@ -102,7 +108,8 @@ function abortLate(turn: TxnTurn): void {
       state.soft.searches = true
       return arm(turn, 'timeouts', 0)
     } else {
-      // Larger than the log takes since max.message.bytes was lowered.
+      // The record is too large even for an empty batch, because max.message.bytes was lowered. Try
+      // again at the next check.
       searchLater(turn)
     }
   }

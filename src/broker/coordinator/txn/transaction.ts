@@ -1,7 +1,8 @@
-// One transactional id as the log of its coordinator holds it: who may write with it, and the
-// transaction that is open or ended last. Values are never changed, only replaced.
+// The stored state of one transactional id, like Apache Kafka's TransactionMetadata: its current
+// producer, and its open or most recent transaction. Values are immutable, and each change replaces
+// them.
 
-/** By the number that stands in the log. */
+/** The transaction states, indexed by the number stored in the log. */
 export const TRANSACTION_STATES = [
   'Empty',
   'Ongoing',
@@ -23,24 +24,32 @@ export interface TopicPartitions {
 export interface Transaction {
   readonly producerId: number
   readonly producerEpoch: number
-  /** The producer id before the last change, -1 where the log does not hold it. */
+  /** The producer id before the last change, or -1 if the log does not record it. */
   readonly previousProducerId: number
-  /** Follows when the transaction has ended, because the epochs are used up; else -1. */
+  /**
+   * The producer id to switch to when this transaction completes, if the epochs are exhausted.
+   * Otherwise -1.
+   */
   readonly nextProducerId: number
   readonly timeoutMs: number
   readonly state: TransactionState
-  /** Those that need a marker. */
+  /** The partitions that need a marker. */
   readonly partitions: readonly TopicPartitions[]
-  /** -1 before the first transaction. */
+  /** The time at which the transaction started, or -1 before the first transaction. */
   readonly startTimestamp: number
   readonly lastUpdateTimestamp: number
-  /** 2: each transaction ends with a new epoch (KIP-890). */
+  /**
+   * The producer's transaction version. With version 2, every transaction ends with an epoch bump
+   * (KIP-890).
+   */
   readonly clientVersion: number
 }
 
 export const NO_PRODUCER_ID = -1
 export const NO_EPOCH = -1
-/** Never given to a producer, so that every producer can be fenced. */
+/**
+ * The highest epoch. It is never given to a producer, so that every producer can still be fenced.
+ */
 export const LAST_EPOCH = 0x7fff
 
 export function isExhausted(producerEpoch: number): boolean {

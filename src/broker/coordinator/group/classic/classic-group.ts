@@ -1,13 +1,14 @@
-// A group of the classic protocol as it lives in memory: members, their parked joins and syncs, and
-// the state between two generations. Soft state: what survives is the metadata record written when
-// a generation is complete. It knows no requests, timers or logs.
+// The in-memory state of a classic group (Apache Kafka's ClassicGroup): its members, their waiting
+// JoinGroup and SyncGroup requests, and the progress of a rebalance. This is soft state. Only the
+// group metadata record, written when a generation completes, survives a reload. This file does not
+// deal with requests, timers or logs.
 import { assert } from '../../../../../base/assert.ts'
 import { javaHashCode } from '../../partition-for.ts'
 import type { GroupMetadata } from '../records.ts'
 import type { Token } from '../messages.ts'
 import { subscribedTopics } from './subscribed-topics.ts'
 
-/** The spelling is what DescribeGroups and ListGroups show. */
+/** The state names, spelled as in DescribeGroups and ListGroups responses. */
 export type GroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead'
 
 export interface Protocol {
@@ -23,18 +24,21 @@ export interface Member {
   readonly protocolType: string
   rebalanceTimeoutMs: number
   sessionTimeoutMs: number
-  /** In the member's order of preference. */
+  /** The protocols that the member supports, in its order of preference. */
   protocols: readonly Protocol[]
   assignment: Buffer
   join: Token | null
   sync: Token | null
-  /** True until the first generation it takes part in: a parked join does not keep it alive. */
+  /**
+   * True until the member completes its first join. A waiting JoinGroup request does not keep a new
+   * member's session alive.
+   */
   isNew: boolean
-  /** Monotonic time at which the session ends. */
+  /** The monotonic time at which the session expires. */
   sessionDeadline: number
 }
 
-/** Someone who was given a member id (MEMBER_ID_REQUIRED) and has not joined with it yet. */
+/** A client that received a member id with MEMBER_ID_REQUIRED and has not yet joined with it. */
 export interface PendingMember {
   readonly clientId: string
   readonly clientHost: string
@@ -46,22 +50,22 @@ export interface ClassicGroup {
   readonly groupId: string
   state: GroupState
   previousState: GroupState
-  /** Wall time of the last transition; -1 when the log does not tell. */
+  /** The wall-clock time of the last state transition, or -1 if the log does not record it. */
   stateTimestamp: number
-  /** null until the first member joins: such a group only stores offsets. */
+  /** Null until the first member joins. Until then the group only stores offsets. */
   protocolType: string | null
   protocolName: string | null
   generationId: number
   leaderId: string | null
   readonly members: Map<string, Member>
-  /** groupInstanceId to member id. */
+  /** Maps each group instance id to its current member id. */
   readonly staticMembers: Map<string, string>
   readonly pendingMembers: Map<string, PendingMember>
   readonly pendingSyncs: Set<string>
-  /** Union of the members' subscriptions; null when unknown. */
+  /** The union of the members' subscriptions, or null if it is unknown. */
   subscribedTopics: ReadonlySet<string> | null
   newMemberAdded: boolean
-  /** While the first rebalance waits for more members. */
+  /** Set while the first rebalance waits for more members (group.initial.rebalance.delay.ms). */
   initialDelay: { readonly delayMs: number; readonly remainingMs: number } | null
   joinDeadline: number
   syncDeadline: number
@@ -99,7 +103,10 @@ export function createGroup(groupId: string, now: number): ClassicGroup {
   }
 }
 
-/** The group as the log left it: Stable when it has members, else Empty. */
+/**
+ * Rebuilds a group from its metadata record. The group is Stable if it has members, and Empty
+ * otherwise.
+ */
 export function restoreGroup(groupId: string, metadata: GroupMetadata): ClassicGroup {
   const group = createGroup(groupId, metadata.currentStateTimestamp)
   group.generationId = metadata.generation
@@ -117,13 +124,13 @@ export function restoreGroup(groupId: string, metadata: GroupMetadata): ClassicG
     })
   }
   if (group.members.size > 0) group.state = 'Stable'
-  // addMember has made the first one leader, should the log name somebody else.
+  // addMember made the first member the leader, but the record may name a different one.
   if (group.members.has(metadata.leader ?? '')) group.leaderId = metadata.leader
   group.subscribedTopics = computeSubscribedTopics(group)
   return group
 }
 
-/** What the log remembers of the group. */
+/** Returns the value of the group's metadata record. */
 export function toMetadata(group: ClassicGroup): GroupMetadata {
   const { protocolName } = group
   assert(group.members.size === 0 || protocolName !== null, 'members without a protocol')
@@ -165,7 +172,10 @@ export function addMember(group: ClassicGroup, member: Member): void {
   group.pendingMembers.delete(memberId)
 }
 
-/** Removes a member or a pending one; the leadership passes to the oldest member left. */
+/**
+ * Removes a member or a pending member. If it was the leader, the oldest remaining member becomes
+ * the leader.
+ */
 export function removeMember(group: ClassicGroup, memberId: string): void {
   const member = group.members.get(memberId)
   group.members.delete(memberId)
@@ -196,7 +206,7 @@ export function hasAllMembersJoined(group: ClassicGroup): boolean {
   return group.pendingMembers.size === 0 && awaitingJoins(group) === group.members.size
 }
 
-/** The longest of its members: how long a rebalance waits. */
+/** Returns the longest rebalance timeout of all members, which is how long a rebalance waits. */
 export function rebalanceTimeoutOf(group: ClassicGroup): number {
   let longest = 0
   for (const member of group.members.values()) {
@@ -212,14 +222,19 @@ export function metadataOf(member: Member, protocolName: string | null): Buffer 
   return protocol.metadata
 }
 
-/** A copy in a buffer of its own: request bytes are borrowed, and pooled ones pin their slab. */
+/**
+ * Copies the bytes into an unpooled buffer. Request bytes are only borrowed, and a pooled buffer
+ * would keep its whole slab in memory.
+ */
 export function ownBytes(bytes: Uint8Array): Buffer {
   const copy = Buffer.allocUnsafeSlow(bytes.length)
   copy.set(bytes)
   return copy
 }
 
-/** Same protocols with the same metadata in the same order. */
+/**
+ * Returns whether both lists have the same protocols, with the same metadata, in the same order.
+ */
 export function sameProtocols(left: readonly Protocol[], right: readonly Protocol[]): boolean {
   if (left.length !== right.length) return false
   return left.every((protocol, i) => {
@@ -228,7 +243,11 @@ export function sameProtocols(left: readonly Protocol[], right: readonly Protoco
   })
 }
 
-/** An empty group takes any named protocol; otherwise one of them must suit every member. */
+/**
+ * Returns whether a member with these protocols may join. An empty group accepts any protocol type
+ * and at least one protocol. Otherwise the type must match, and every member must support one of
+ * the protocols.
+ */
 export function supportsProtocols(
   group: ClassicGroup,
   protocolType: string,
@@ -263,7 +282,10 @@ export function startNextGeneration(group: ClassicGroup, now: number): void {
   group.pendingSyncs.clear()
 }
 
-/** Where the subscriptions cannot be read, a consumer group counts as subscribed to everything. */
+/**
+ * Returns whether any member subscribes to the topic. If the subscriptions of a group of consumers
+ * cannot be parsed, it counts as subscribed to every topic.
+ */
 export function isSubscribedTo(group: ClassicGroup, topic: string): boolean {
   return group.subscribedTopics?.has(topic) ?? group.protocolType === 'consumer'
 }
@@ -284,14 +306,17 @@ function computeSubscribedTopics(group: ClassicGroup): ReadonlySet<string> | nul
 function protocolCounts(group: ClassicGroup): Map<string, number> {
   const counts = new Map<string, number>()
   for (const member of group.members.values()) {
-    // A name that a member gives twice still has one supporter.
+    // A member that lists a protocol twice is counted once.
     const names = new Set(member.protocols.map(({ name }) => name))
     for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1)
   }
   return counts
 }
 
-/** A tie goes to the protocol that a Java hash table of 16 buckets lists first, as in Kafka. */
+/**
+ * Returns the bucket of the name in a Java hash table with 16 buckets. As in Apache Kafka, a tied
+ * vote goes to the protocol that such a table lists first.
+ */
 function hashOrder(name: string): number {
   const hash = javaHashCode(name)
   return (hash ^ (hash >>> 16)) & 15

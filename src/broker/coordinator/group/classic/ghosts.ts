@@ -1,10 +1,13 @@
-// Ghost members (samsa.group.ghost.eviction): a dynamic member
-// whose process is gone need not hold up its group until the session times out. It is removed when
-// none of the connections that ever carried a request naming it is open, and either a second passed
-// without such a request, or the same client joins anew from the same host: then at once. Off with
-// profile kafka and with more than one broker. Members of an earlier life of this broker are
-// unknown here until they speak: they have their session timeout. Members of consumer groups are
-// removed when a second has passed, never at once.
+// Evicts ghost members (samsa.group.ghost.eviction). A ghost is a dynamic member whose process has
+// exited. Without eviction, it would block its group until its session timed out.
+//
+// A member is a ghost once every connection that carried a request for it has closed. It is removed
+// after one second without a new request, or immediately when a client with the same id and host
+// joins as a new member. Members of groups that use the consumer protocol are only removed after
+// the one second.
+//
+// Eviction is off with the `kafka` profile and with more than one broker. After a broker restart, a
+// member is not tracked until it sends a request, so only its session timeout applies.
 import type { ConsumerMember } from '../consumer/consumer-group.ts'
 import { consumerGroupOf } from '../consumer/consumer-records.ts'
 import { expelMember } from '../consumer/leave.ts'
@@ -23,7 +26,10 @@ import type { ClassicGroup } from './classic-group.ts'
 import { dropMember, dropPendingMember } from './rebalance.ts'
 import { endSession } from './session.ts'
 
-/** A request of this connection named the member: whatever was suspected of it is wrong. */
+/**
+ * Records that the caller's connection carried a request for the member, and cancels a pending
+ * eviction.
+ */
 export function sighted(
   turn: Turn,
   caller: Caller,
@@ -34,8 +40,10 @@ export function sighted(
   watch(turn, caller, groupId, memberId)
 }
 
-/** The same for a member of a consumer group that the records of this decision may only just
- * admit. */
+/**
+ * Starts tracking the connection of a member that joins a consumer group. The member may not be in
+ * the stored group yet, because the records of this decision have not been applied.
+ */
 export function admitted(
   turn: Turn,
   caller: Caller,
@@ -59,8 +67,8 @@ function watch(turn: Turn, { connection }: Caller, groupId: string, memberId: st
   const keys = byConnection.get(connection)
   if (keys === undefined) byConnection.set(connection, new Set([key]))
   else if (!keys.has(key)) {
-    // Members come and go over one connection that stays: at every doubling those that went go
-    // here.
+    // Many members can join and leave over one long-lived connection. Prune the departed members
+    // whenever the set doubles in size.
     const size = keys.size + 1
     if (size >= FORGET_FROM && Number.isInteger(Math.log2(size))) forgetGone(turn, connection, keys)
     keys.add(key)
@@ -80,7 +88,7 @@ function forgetGone(turn: Turn, connection: number, keys: Set<string>): void {
   }
 }
 
-/** Suspects every member that spoke over this connection and over no other open one. */
+/** Starts the eviction timer of every member for which this was the last open connection. */
 export function connectionClosed(turn: Turn, connection: number): void {
   const { members, byConnection } = turn.state.soft.presence
   const keys = byConnection.get(connection)
@@ -101,7 +109,10 @@ export function ghostTimerFired(turn: Turn, key: string): void {
   if (present !== undefined && isGhost(turn, present)) evict(turn, key, present)
 }
 
-/** A newcomer of the same client and host is the old member's next life. */
+/**
+ * Evicts the ghosts that have the caller's client id and host, on the assumption that the caller is
+ * the same application after a restart.
+ */
 export function evictGhostsOf(turn: Turn, group: ClassicGroup, caller: Caller): void {
   const { members } = turn.state.soft.presence
   const memberIds = [...group.members.keys(), ...group.pendingMembers.keys()]

@@ -1,4 +1,4 @@
-// Heartbeat on a classic group (API 12, versions 0-4), and what happens when none comes.
+// Handles Heartbeat for a classic group (API 12, versions 0-4), and session expiry.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { Caller, HeartbeatRequest } from '../messages.ts'
 import { type Turn, arm, findGroup, timerKey } from '../shard-state.ts'
@@ -8,7 +8,7 @@ import { dropMember, dropPendingMember } from './rebalance.ts'
 import { judgeTimer, renewSession } from './session.ts'
 import { validateMember } from './validate-member.ts'
 
-/** The error code of the answer. */
+/** Renews the member's session and returns the error code for the response. */
 export function heartbeat(turn: Turn, caller: Caller, request: HeartbeatRequest): number {
   const { memberId } = request
   const group = findGroup(turn, request.groupId)
@@ -34,7 +34,8 @@ export function sessionTimerFired(turn: Turn, group: ClassicGroup, memberId: str
     return
   }
   if (member === undefined) return dropPendingMember(turn, group, memberId)
-  // Who waits for us to answer is alive; a new member may not wait for ever.
+  // A member that is waiting for our response counts as alive, except for a new member, whose wait
+  // is limited.
   const isWaiting = member.join !== null || member.sync !== null
   if (isWaiting && !member.isNew) return
   dropMember(turn, group, member)

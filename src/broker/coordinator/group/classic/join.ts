@@ -1,6 +1,7 @@
-// JoinGroup on a classic group (API 11, versions 0-9): who may join, under which member id, and
-// what that does to the group. Checks and their order are Kafka's. KIP-345 (static members),
-// KIP-394 (member id required, v4), KIP-814 (skip assignment, v9).
+// Handles JoinGroup for a classic group (API 11, versions 0-9): validates the join, assigns the
+// member id and starts a rebalance if necessary. The checks run in the same order as in Apache
+// Kafka. See KIP-345 (static members), KIP-394 (member id required, v4) and KIP-814 (skip
+// assignment, v9).
 import { randomUUID } from './member-id.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { NEW_MEMBER_JOIN_TIMEOUT_MS } from '../limits.ts'
@@ -46,7 +47,7 @@ import { renewSession } from './session.ts'
 import { hasUnassignedPartitions } from './unassigned.ts'
 import { validateMember } from './validate-member.ts'
 
-/** One JoinGroup: the request, who sent it, and where its answer goes. */
+/** A JoinGroup request, with its sender and the token to respond to. */
 interface Join {
   readonly token: Token
   readonly caller: Caller
@@ -70,7 +71,7 @@ export function joinGroup(turn: Turn, join: Join): void {
   } else {
     joinAsKnownMember(turn, group, join)
   }
-  // A group exists in the log from its first join on, before any generation is complete.
+  // The first join writes the group to the log, even though no generation is complete yet.
   if (found === undefined && turn.records.length === before) {
     const value = toMetadata(createGroup(groupId, turn.around.now))
     append(turn, { kind: 'group', group: groupId, value })
@@ -128,7 +129,8 @@ function joinAsKnownMember(turn: Turn, group: ClassicGroup, join: Join): void {
     return refuse(turn, join, errors.INCONSISTENT_GROUP_PROTOCOL, memberId)
   }
   if (group.pendingMembers.has(memberId)) {
-    // Only dynamic members are ever pending; Kafka calls this an unexpected error as well.
+    // Only dynamic members can be pending. Apache Kafka also treats this case as an unexpected
+    // error.
     if (groupInstanceId !== null) return refuse(turn, join, errors.UNKNOWN_SERVER_ERROR, '')
     return admit(turn, group, join, memberId)
   }
@@ -140,7 +142,8 @@ function joinAsKnownMember(turn: Turn, group: ClassicGroup, join: Join): void {
     case 'PreparingRebalance':
       return rejoin(turn, group, member, join)
     case 'CompletingRebalance':
-      // It may have missed the answer to its last join; repeating that disturbs nobody.
+      // A member whose protocols are unchanged may have missed its last JoinGroup response. Sending
+      // the response again needs no rebalance.
       if (changes) return rejoin(turn, group, member, join)
       return answer(turn, join.token, joinReply(group, memberId))
     case 'Stable':
@@ -184,7 +187,8 @@ function rejoin(turn: Turn, group: ClassicGroup, member: Member, join: Join): vo
 }
 
 function updateMember(turn: Turn, member: Member, join: Join): void {
-  // The earlier join came over another connection: its sender, if still there, asks again.
+  // A JoinGroup request that is still waiting came over another connection. This error makes its
+  // sender retry, if it is still there.
   answerJoin(turn, member, joinFailure(errors.REBALANCE_IN_PROGRESS, member.memberId))
   member.protocols = keepProtocols(join.request)
   member.rebalanceTimeoutMs = rebalanceTimeoutIn(join)
@@ -192,7 +196,10 @@ function updateMember(turn: Turn, member: Member, join: Join): void {
   member.join = join.token
 }
 
-/** A static member came back without its member id: it gets a new one, the old one is fenced. */
+/**
+ * Handles a static member that rejoins without its member id. It gets a new member id, and the old
+ * id is fenced.
+ */
 function replaceStaticMember(turn: Turn, group: ClassicGroup, join: Join, memberId: string): void {
   const groupInstanceId = join.request.groupInstanceId!
   const old = memberOf(group, group.staticMembers.get(groupInstanceId)!)
@@ -213,19 +220,23 @@ function replaceStaticMember(turn: Turn, group: ClassicGroup, join: Join, member
   if (hasUnassignedPartitions(turn.around.image.cluster, group))
     return prepareRebalance(turn, group)
   const record: GroupRecord = { kind: 'group', group: group.groupId, value: toMetadata(group) }
-  // Too large to be written: the leader may find a smaller assignment.
+  // The record is too large to write. After a rebalance, the leader may produce a smaller
+  // assignment.
   if (!fits(turn, [record])) return rebalanceOrCompleteJoin(turn, group)
   append(turn, record)
   const reply = joinReply(group, memberId)
   const special =
     join.caller.apiVersion >= 9
       ? { skipAssignment: group.leaderId === memberId }
-      : // The old leader is named, so that a returning leader does not assign again.
+      : // Name the old leader, so that a returning leader does not compute a new assignment.
         { leader: leaderBefore ?? '', members: [] }
   answerJoin(turn, member, { ...reply, ...special })
 }
 
-/** Version 0 has no rebalance timeout: the session timeout counts. */
+/**
+ * Returns the request's rebalance timeout. Version 0 has no such field and uses the session timeout
+ * instead.
+ */
 export function rebalanceTimeoutIn({ request, caller }: Omit<Join, 'token'>): number {
   return caller.apiVersion === 0 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs
 }

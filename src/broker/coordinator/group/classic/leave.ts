@@ -1,5 +1,6 @@
-// LeaveGroup on a classic group (API 13, versions 0-5): several members at once, each with its own
-// result. KIP-345 (v3 batches), KIP-800 (v5 reasons, which only people read).
+// Handles LeaveGroup for a classic group (API 13, versions 0-5). One request can remove several
+// members, each with its own result. See KIP-345 (batches, v3) and KIP-800 (reasons, v5, which are
+// only informational).
 import { errors } from '../../../../../protocol/errors.ts'
 import type { LeaveGroupRequest, LeaveGroupResponse } from '../messages.ts'
 import { type Turn, findGroup } from '../shard-state.ts'
@@ -41,7 +42,7 @@ function leave(
   groupInstanceId: string | null,
 ): number {
   if (memberId === '') {
-    // An administrator removes a static member by its name.
+    // An admin client removes a static member by its group instance id alone.
     const known = groupInstanceId === null ? undefined : group.staticMembers.get(groupInstanceId)
     if (known === undefined) return errors.UNKNOWN_MEMBER_ID
     removeLeaving(turn, group, known)

@@ -1,4 +1,5 @@
-// Member ids end in a random UUID in Java's text form (8-4-4-4-12 hexadecimal digits, version 4).
+// Generates the random UUID at the end of a member id, in Java's text form (version 4, 8-4-4-4-12
+// hexadecimal digits).
 import type { Surroundings } from '../../../machine/machine.ts'
 
 export function randomUUID(random: Surroundings<unknown>['random']): string {

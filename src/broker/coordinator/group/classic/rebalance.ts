@@ -1,5 +1,6 @@
-// The rebalance of a classic group: from "somebody must rejoin" to the next generation. Join, sync,
-// leave and expiry all end here. Checks and their order are Kafka's.
+// Runs the rebalance of a classic group, from PreparingRebalance to the next generation. Joins,
+// syncs, leaves and session expiry all call into this file. The checks run in the same order as in
+// Apache Kafka.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { JoinGroupResponse } from '../messages.ts'
 import { type Turn, answer, append, arm, cancel, timerKey } from '../shard-state.ts'
@@ -17,13 +18,19 @@ import {
 } from './classic-group.ts'
 import { endSession, judgeTimer, renewSession } from './session.ts'
 
-/** Starts a rebalance where the state allows one, else completes a join phase that was waiting. */
+/**
+ * Starts a rebalance. If one is already being prepared, completes its join phase provided that all
+ * members have joined.
+ */
 export function rebalanceOrCompleteJoin(turn: Turn, group: ClassicGroup): void {
   if (group.state === 'PreparingRebalance') completeJoinIfReady(turn, group)
   else prepareRebalance(turn, group)
 }
 
-/** During the first rebalance of an empty group only the initial delay completes the phase. */
+/**
+ * Completes the join phase if all members have joined. The first rebalance of an empty group is an
+ * exception, and waits for the initial delay.
+ */
 export function completeJoinIfReady(turn: Turn, group: ClassicGroup): void {
   if (group.state !== 'PreparingRebalance' || group.previousState === 'Empty') return
   if (hasAllMembersJoined(group)) completeJoin(turn, group)
@@ -37,12 +44,16 @@ export function prepareRebalance(turn: Turn, group: ClassicGroup): void {
   transition(group, 'PreparingRebalance', turn.around.now)
   if (isInitial) return waitForFirstMembers(turn, group)
   const timeoutMs = rebalanceTimeoutOf(group)
-  // Without members nobody says how long to wait, even if somebody was promised an id.
+  // The timeout is 0 if the group has no members, even if it has pending members, so there is
+  // nothing to wait for.
   if (timeoutMs === 0 || hasAllMembersJoined(group)) completeJoin(turn, group)
   else armJoinTimer(turn, group, timeoutMs)
 }
 
-/** The end of the join phase: whoever waits is in, other dynamic members are out. */
+/**
+ * Ends the join phase. Members with a waiting JoinGroup request enter the next generation, and
+ * dynamic members without one are removed.
+ */
 export function completeJoin(turn: Turn, group: ClassicGroup): void {
   cancel(turn, timerKey('join', group.groupId))
   group.initialDelay = null
@@ -52,7 +63,8 @@ export function completeJoin(turn: Turn, group: ClassicGroup): void {
     endSession(turn, group, member.memberId)
   }
   if (!electJoinedLeader(group) && group.members.size > 0) {
-    // Only static members, and none of them came: wait for them once more.
+    // Only static members are left and none of them has rejoined, so wait for another rebalance
+    // timeout.
     armJoinTimer(turn, group, rebalanceTimeoutOf(group))
     return
   }
@@ -71,7 +83,10 @@ export function completeJoin(turn: Turn, group: ClassicGroup): void {
   group.syncDeadline = arm(turn, syncKey, rebalanceTimeoutOf(group))
 }
 
-/** The reply of a member that is part of the current generation; the leader's lists all. */
+/**
+ * Builds the JoinGroup response for a member of the current generation. Only the leader's response
+ * lists the members.
+ */
 export function joinReply(group: ClassicGroup, memberId: string): JoinGroupResponse {
   const members = group.leaderId === memberId ? membersForLeader(group) : []
   return {
@@ -112,7 +127,10 @@ export function answerJoin(turn: Turn, member: Member, reply: JoinGroupResponse)
   member.join = null
 }
 
-/** Answers a parked sync with the member's assignment, or with an error and nothing else. */
+/**
+ * Responds to the member's waiting SyncGroup request with its assignment or with the error. Returns
+ * false if no request was waiting.
+ */
 export function answerSync(
   turn: Turn,
   group: ClassicGroup,
@@ -132,7 +150,10 @@ export function answerSync(
   return true
 }
 
-/** A member left or was found dead: the others rebalance, or need not wait for it any more. */
+/**
+ * Removes a member whose session expired or that was evicted. Then starts a rebalance, or completes
+ * the join phase if it was only waiting for this member.
+ */
 export function dropMember(turn: Turn, group: ClassicGroup, member: Member): void {
   answerJoin(turn, member, joinFailure(errors.UNKNOWN_MEMBER_ID, ''))
   answerSync(turn, group, member, errors.UNKNOWN_MEMBER_ID)
@@ -160,7 +181,7 @@ export function joinTimerFired(turn: Turn, group: ClassicGroup): void {
   completeJoin(turn, group)
 }
 
-/** Members that never fetched their assignment are removed, and the rest rebalances. */
+/** Removes the members that did not send SyncGroup in time, and starts a rebalance. */
 export function syncTimerFired(turn: Turn, group: ClassicGroup): void {
   if (group.state !== 'CompletingRebalance' && group.state !== 'Stable') return
   const verdict = judgeTimer(turn, group.syncDeadline)
@@ -170,7 +191,7 @@ export function syncTimerFired(turn: Turn, group: ClassicGroup): void {
     return
   }
   for (const memberId of group.pendingSyncs) {
-    // Its sync did not come, so nothing of it is parked.
+    // The member sent no SyncGroup request, so there is no waiting request to fail.
     removeMember(group, memberId)
     endSession(turn, group, memberId)
   }
@@ -185,7 +206,10 @@ function waitForFirstMembers(turn: Turn, group: ClassicGroup): void {
   armJoinTimer(turn, group, delayMs)
 }
 
-/** Each newcomer extends the first rebalance by the delay, up to the rebalance timeout. */
+/**
+ * Extends the first rebalance by another delay if a member joined during the last delay, up to the
+ * rebalance timeout.
+ */
 function initialDelayPassed(turn: Turn, group: ClassicGroup): void {
   const { delayMs, remainingMs } = group.initialDelay!
   if (!group.newMemberAdded || remainingMs === 0) return completeJoin(turn, group)
@@ -202,7 +226,10 @@ function armJoinTimer(turn: Turn, group: ClassicGroup, delayMs: number): void {
   group.joinDeadline = arm(turn, timerKey('join', group.groupId), delayMs)
 }
 
-/** A leader that did not rejoin in time gives way to somebody who did. */
+/**
+ * Replaces a leader that has not rejoined with a member that has. Returns whether the group now has
+ * a leader that has rejoined.
+ */
 function electJoinedLeader(group: ClassicGroup): boolean {
   if (group.leaderId === null) return false
   if (group.members.get(group.leaderId)!.join !== null) return true
@@ -214,7 +241,7 @@ function electJoinedLeader(group: ClassicGroup): boolean {
   return false
 }
 
-/** Nobody has an assignment, and whoever waits for one hears why. */
+/** Clears all assignments and fails the waiting SyncGroup requests with the error code. */
 export function failSyncs(turn: Turn, group: ClassicGroup, errorCode: number): void {
   for (const member of group.members.values()) {
     member.assignment = EMPTY_ASSIGNMENT

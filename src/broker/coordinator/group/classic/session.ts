@@ -1,5 +1,6 @@
-// Sessions of the members of a classic group: armed by every sign of life, counted in monotonic
-// time. A timer that comes far too late shows that this process slept, not that the member died.
+// Session timers for the members of a classic group. They use monotonic time and restart whenever
+// the member shows that it is alive. A timer that fires far too late means that this process was
+// suspended, not that the member died.
 import { SUSPENSION_MS } from '../limits.ts'
 import { type Turn, arm, cancel, timerKey } from '../shard-state.ts'
 import type { ClassicGroup, Member } from './classic-group.ts'
@@ -18,7 +19,10 @@ export function endSession(turn: Turn, group: ClassicGroup, memberId: string): v
   cancel(turn, timerKey('session', group.groupId, memberId))
 }
 
-/** What a fired timer means for a deadline: not yet due, due, or late because the process slept. */
+/**
+ * Classifies a fired timer: before its deadline, due, or so late that the process must have been
+ * suspended.
+ */
 export function judgeTimer(turn: Turn, deadline: number): 'early' | 'due' | 'suspended' {
   const lateMs = turn.around.monotonic - deadline
   if (lateMs < 0) return 'early'

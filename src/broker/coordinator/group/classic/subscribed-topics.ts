@@ -1,12 +1,12 @@
-// Which topics a member of type "consumer" subscribes to, read out of its subscription: the only
-// part of a member's metadata that the coordinator ever looks at (ConsumerProtocolSubscription v0).
+// Parses the topic names from the subscription of a member with protocol type "consumer". Only the
+// fields of ConsumerProtocolSubscription version 0 are read.
 
-/** The topic names, or null when the bytes are not a subscription. */
+/** Returns the topic names, or null if the bytes are not a valid subscription. */
 export function subscribedTopics(subscription: Uint8Array): string[] | null {
   const bytes = Buffer.from(subscription.buffer, subscription.byteOffset, subscription.byteLength)
   if (bytes.length < 6 || bytes.readInt16BE(0) < 0) return null
   const count = bytes.readInt32BE(2)
-  // Each name takes two bytes at least, so a count beyond that is not a count.
+  // Each name takes at least two bytes, so a larger count must be invalid.
   if (count < 0 || count > (bytes.length - 6) / 2) return null
   const topics: string[] = []
   let at = 6
@@ -20,7 +20,10 @@ export function subscribedTopics(subscription: Uint8Array): string[] | null {
   return endsInUserData(bytes, at) ? topics : null
 }
 
-/** Version 0 ends with nullable bytes; later versions append to that, and we read no further. */
+/**
+ * Checks for the nullable user data that ends version 0. Later versions append more fields, which
+ * are not read.
+ */
 function endsInUserData(bytes: Buffer, at: number): boolean {
   if (at + 4 > bytes.length) return false
   const length = bytes.readInt32BE(at)

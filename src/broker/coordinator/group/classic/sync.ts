@@ -1,5 +1,6 @@
-// SyncGroup on a classic group (API 14, versions 0-5): the leader brings the assignment, everybody
-// fetches its own part. The generation becomes a record when the leader has spoken. KIP-559 (v5).
+// Handles SyncGroup for a classic group (API 14, versions 0-5). The leader sends the assignment,
+// and each member receives its own part. The generation is written to the log when the leader's
+// request arrives. See KIP-559 (v5).
 import { assert } from '../../../../../base/assert.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import type { Caller, SyncGroupRequest, SyncGroupResponse, Token } from '../messages.ts'
@@ -83,7 +84,10 @@ function syncReceived(turn: Turn, group: ClassicGroup, memberId: string): void {
   if (group.pendingSyncs.size === 0) cancel(turn, timerKey('sync', group.groupId))
 }
 
-/** Members that the leader left out get an empty assignment. */
+/**
+ * Stores the leader's assignment and responds to the waiting members. A member that the leader left
+ * out gets an empty assignment.
+ */
 function completeGeneration(turn: Turn, group: ClassicGroup, request: SyncGroupRequest): void {
   const assignments = new Map<string, Buffer>()
   for (const { memberId, assignment } of request.assignments) {
@@ -92,7 +96,7 @@ function completeGeneration(turn: Turn, group: ClassicGroup, request: SyncGroupR
   for (const member of group.members.values()) {
     member.assignment = assignments.get(member.memberId) ?? EMPTY_ASSIGNMENT
   }
-  // The timestamp in the record is that of the state before, as Kafka writes it.
+  // As in Apache Kafka, the record has the timestamp of the state before Stable.
   const record: GroupRecord = { kind: 'group', group: group.groupId, value: toMetadata(group) }
   if (!fits(turn, [record])) {
     failSyncs(turn, group, errors.UNKNOWN_SERVER_ERROR)

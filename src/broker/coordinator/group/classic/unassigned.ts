@@ -1,12 +1,16 @@
-// Whether the last generation of a classic group left partitions without a reader. A cooperative
-// leader does so on purpose (KIP-429), and counts on the old owner to join again; where that member
-// is replaced instead, the coordinator has to ask for the next generation.
+// Detects whether the last generation of a classic group left partitions unassigned. The leader of
+// a cooperative rebalance does this on purpose (KIP-429) and relies on the previous owner to
+// rejoin. If that member is replaced instead, the coordinator has to start the next rebalance
+// itself.
 import { MalformedFrame } from '../../../../../protocol/wire/reader.ts'
 import { assignmentIn } from '../consumer/embedded-protocol.ts'
 import type { ClusterView } from '../shard-state.ts'
 import type { ClassicGroup } from './classic-group.ts'
 
-/** False where the assignments are not those of a client library's assignor. */
+/**
+ * Returns whether a partition of a subscribed topic is unassigned. Returns false if an assignment
+ * is malformed or contains a custom assignor's user data.
+ */
 export function hasUnassignedPartitions(cluster: ClusterView, group: ClassicGroup): boolean {
   try {
     const assignments = Array.from(group.members.values(), ({ assignment }) =>

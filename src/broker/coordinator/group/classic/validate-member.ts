@@ -1,9 +1,9 @@
-// Is the sender of a request the member it says it is? The same check, in Kafka's order, stands
-// before join, sync, heartbeat, leave and offset commit.
+// Validates the member id and group instance id of a request. JoinGroup, SyncGroup, Heartbeat,
+// LeaveGroup and OffsetCommit share these checks, which run in the same order as in Apache Kafka.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { ClassicGroup } from './classic-group.ts'
 
-/** NONE, UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. */
+/** Returns NONE, UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. */
 export function validateMember(
   group: ClassicGroup,
   memberId: string,

@@ -1,4 +1,5 @@
-// Who gets into a consumer group, whichever protocol it speaks.
+// Admission of members to a consumer group, shared by the classic protocol and the consumer
+// protocol.
 import { errors } from '../../../../../protocol/errors.ts'
 import { topicPartitionsOf } from '../modern/assignment.ts'
 import { type Refusal, refuse } from '../modern/refusal.ts'
@@ -12,7 +13,10 @@ import {
   writeRemoval,
 } from './consumer-records.ts'
 
-/** The next life of a static member takes no new place. */
+/**
+ * Rejects a new member if the group has reached group.consumer.max.size. A returning static member
+ * does not count as new.
+ */
 export function checkSize(
   { group, turn }: Draft,
   memberId: string,
@@ -25,7 +29,7 @@ export function checkSize(
   return refuse(errors.GROUP_MAX_SIZE_REACHED, message)
 }
 
-/** The next life of a static member gets what the last one had. */
+/** Moves the metadata and assignments of a returning static member to its new member id. */
 export function replaceStaticMember(
   draft: Draft,
   old: ConsumerMember,

@@ -1,4 +1,5 @@
-// What a ConsumerGroupHeartbeat must say, whatever the group: checked before its shard is asked.
+// Validates the fields of a ConsumerGroupHeartbeat request. These checks need no group state, and
+// run before the request reaches its shard.
 import { errors } from '../../../../../protocol/errors.ts'
 import { STATIC_LEAVE_EPOCH } from '../modern/named-member.ts'
 import { type Refusal, refuse } from '../modern/refusal.ts'
@@ -22,7 +23,8 @@ export function checkHeartbeat(
 
 function faultOf(request: Request, version: number): string | undefined {
   const { memberEpoch, memberId, groupId, instanceId, rackId } = request
-  // From version 1 on a member chooses its id; before, the first answer gives it one.
+  // From version 1 on, the member generates its own id. In version 0, it receives the id in the
+  // first response.
   const needsMemberId = version >= 1 || memberEpoch > 0 || memberEpoch === -1
   if (needsMemberId && memberId.trim() === '') return "MemberId can't be empty."
   if (groupId.trim() === '') return "GroupId can't be empty."

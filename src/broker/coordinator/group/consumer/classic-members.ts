@@ -1,6 +1,6 @@
-// Members of the classic protocol in a consumer group, while a deployment goes from one protocol
-// to the other: the broker is their leader. A generation is the member's epoch; whoever has to
-// give up or may get partitions is told to join again.
+// Serves members that use the classic protocol inside a consumer group, during a migration between
+// the two protocols. The broker acts as their group leader, and a member's epoch serves as its
+// generation. A member that must revoke partitions, or can receive new ones, is told to rejoin.
 import { randomUuid } from '../../../../../base/uuid.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { MalformedFrame } from '../../../../../protocol/wire/reader.ts'
@@ -51,7 +51,8 @@ export function joinConsumerGroup(
 ): JoinGroupResponse {
   sighted(turn, caller, request, request.memberId)
   const reply = attempt(turn, () => join(turn, caller, request))
-  // MEMBER_ID_REQUIRED is an answer of its own.
+  // A MEMBER_ID_REQUIRED response has an error code too, but it is already complete and carries the
+  // member id.
   return 'generationId' in reply ? reply : joinFailure(reply.errorCode, '')
 }
 
@@ -95,7 +96,10 @@ function join(turn: Turn, caller: Caller, request: JoinGroupRequest): JoinGroupR
   }
 }
 
-/** One protocol at least has to suit all members that will be left when the new ones are gone. */
+/**
+ * Checks that the migration policy allows classic members, and that all classic members have a
+ * protocol in common. The group needs that protocol if it is downgraded.
+ */
 function checkProtocols({ group, turn }: Draft, request: JoinGroupRequest): Refusal | undefined {
   const { settings } = turn.around.image
   const others = [...group.members.values()].flatMap(({ memberId, classicMemberMetadata }) =>
@@ -164,7 +168,10 @@ function memberNamed(
   return refuse(errors.FENCED_INSTANCE_ID, `Instance ${instanceId} is member ${member.memberId}.`)
 }
 
-/** The sender, when it is the member of the classic protocol that it says it is. */
+/**
+ * Returns the sender of the request, or an error unless it is a classic member with the generation
+ * that it claims.
+ */
 function classicMember(
   group: ConsumerGroup,
   request: Pick<HeartbeatRequest, 'memberId' | 'groupInstanceId' | 'generationId'>,
@@ -193,7 +200,8 @@ export function syncWithConsumerGroup(
   const isConsistent =
     (protocolType ?? 'consumer') === 'consumer' && (protocolName ?? first!.name) === first!.name
   if (!isConsistent) return syncFailure(errors.INCONSISTENT_GROUP_PROTOCOL)
-  // One that has partitions to give up hears of it by its assignment.
+  // A member with partitions to revoke is not told to rejoin yet, because it learns about them from
+  // this assignment.
   if (group.assignmentEpoch > member.epoch && member.state !== UNREVOKED_PARTITIONS) {
     awaitJoin(turn, groupId, member)
     return syncFailure(errors.REBALANCE_IN_PROGRESS)
@@ -210,7 +218,7 @@ export function syncWithConsumerGroup(
   }
 }
 
-/** The error code of the answer. */
+/** Handles a classic Heartbeat request and returns the error code for the response. */
 export function heartbeatToConsumerGroup(
   turn: Turn,
   caller: Caller,
@@ -232,8 +240,11 @@ export function heartbeatToConsumerGroup(
   return errors.REBALANCE_IN_PROGRESS
 }
 
-/** There may be no member of the consumer protocol whose heartbeat would assign the partitions of
- * one that has gone, or new ones; Apache Kafka leaves them unread then. */
+/**
+ * Updates the group epoch and the target assignment during a classic heartbeat. The group may have
+ * no consumer-protocol member whose heartbeat would assign new partitions, or those of a departed
+ * member. Apache Kafka leaves such partitions unassigned.
+ */
 function withNewTarget(turn: Turn, group: ConsumerGroup): ConsumerGroup {
   const done = attempt(turn, () => {
     const draft = draftOf(turn, group)
@@ -244,7 +255,7 @@ function withNewTarget(turn: Turn, group: ConsumerGroup): ConsumerGroup {
   return isRefusal(done) ? group : done.group
 }
 
-/** Somebody still has what the member is to get. */
+/** Returns whether another member still owns a partition in this member's target assignment. */
 function isWaiting(group: ConsumerGroup, member: ConsumerMember): boolean {
   for (const [topicId, partitions] of targetOf(group, member.memberId)) {
     const owners = group.owners.get(topicId)
@@ -265,7 +276,7 @@ export function leaveConsumerGroup(turn: Turn, request: LeaveGroupRequest): Leav
   const group = consumerGroupOf(turn.state, request.groupId)!
   const leaving = new Set<ConsumerMember>()
   const members = request.members.map(({ memberId, groupInstanceId }) => {
-    // An administrator removes a static member by its name alone.
+    // An admin client removes a static member by its group instance id alone.
     const known = memberId === '' ? staticMember(group, groupInstanceId)?.memberId : memberId
     const member = memberNamed(group, known ?? '', groupInstanceId)
     if (!isRefusal(member)) leaving.add(member)

@@ -1,4 +1,4 @@
-// The members of a consumer group as they commit offsets.
+// Adapts the members of a consumer group for the offset commit checks in modern/commits.ts.
 import type { Committer, Committers } from '../modern/commits.ts'
 import type { Turn } from '../shard-state.ts'
 import { type ConsumerMember, usesClassicProtocol } from './consumer-group.ts'

@@ -1,35 +1,46 @@
-// A group of the consumer protocol (KIP-848) as its records make it. It knows no requests, timers
-// or logs; consumer-records.ts changes it.
+// The state of a group that uses the consumer protocol (KIP-848), like Apache Kafka's
+// ConsumerGroup. It is built from records by consumer-records.ts. This file does not deal with
+// requests, timers or logs.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type { Assignment } from '../modern/assignment.ts'
 import { blankGroup, type ModernGroup, type ModernMember } from '../modern/modern-group.ts'
 import type { ValueOf } from '../protocol-record.ts'
 import type { ClusterView } from '../shard-state.ts'
 
-/** What a member says about itself: the value of its record. */
+/** The subscription and client details of a member, as stored in its metadata record. */
 export type MemberMetadata = ValueOf<'ConsumerGroupMemberMetadata'>
 
-/** With the epoch in which the member got each partition: its commits count from then on. */
+/**
+ * Maps topic id and partition to the epoch in which the member received the partition. Its commits
+ * are valid from that epoch on.
+ */
 export type OwnedPartitions = ReadonlyMap<Uuid, ReadonlyMap<number, number>>
 
-/** As records number them; others are of a newer release. */
+/**
+ * The member states, numbered as in the records. Any other number was written by a newer release.
+ */
 export const STABLE = 0
-/** Has to give up partitions before it can enter the next epoch. */
+/** The member must revoke partitions before it can move to the next epoch. */
 export const UNREVOKED_PARTITIONS = 1
-/** Is in the epoch, and waits for partitions that others still have. */
+/**
+ * The member has moved to the target epoch, but waits for partitions that other members still own.
+ */
 export const UNRELEASED_PARTITIONS = 2
 
 export interface ConsumerMember extends ModernMember, MemberMetadata {
   readonly state: number
   readonly assigned: OwnedPartitions
-  /** To be given up; nobody else gets them while the member may still read them. */
+  /**
+   * The partitions pending revocation. No other member receives them while this member may still
+   * consume them.
+   */
   readonly revoking: OwnedPartitions
 }
 
-/** The topics that a pattern matched when it was looked up last. */
+/** The topics that a regular expression matched when it was last resolved. */
 export interface ResolvedPattern {
   readonly topics: ReadonlySet<string>
-  /** The metadata's offset then. */
+  /** The metadata offset at which the regular expression was resolved. */
   readonly version: number
   readonly timestamp: number
 }
@@ -37,17 +48,25 @@ export interface ResolvedPattern {
 export interface ConsumerGroup extends ModernGroup<Assignment> {
   readonly type: 'consumer'
   readonly members: Map<string, ConsumerMember>
-  /** Instance id to member id. */
+  /** Maps each instance id to its current member id. */
   readonly staticMembers: Map<string, string>
-  /** Who has a partition or has not given it up yet. */
+  /**
+   * Maps topic id and partition to the member that owns the partition or has not yet revoked it.
+   */
   readonly owners: Map<Uuid, Map<number, string>>
   readonly patterns: Map<string, ResolvedPattern>
-  /** Left by Apache Kafka before 4.1; removed with the next epoch. */
+  /**
+   * Whether the log has a partition metadata record from Apache Kafka before 4.1. The next epoch
+   * bump deletes it.
+   */
   hasPartitionMetadata: boolean
   readonly soft: {
-    /** Topics of the image at which the group looked last; a new one may change its epoch. */
+    /**
+     * The topics of the last metadata image that the group checked. A different image may bump the
+     * group epoch.
+     */
     seenTopics: ClusterView['topicsByName'] | null
-    /** null after a change. */
+    /** The cached summary of the members' subscriptions. It is reset to null when they change. */
     demand: Demand | null
   }
 }
@@ -67,7 +86,10 @@ export function createConsumerGroup(groupId: string): ConsumerGroup {
   }
 }
 
-/** For a decision with several records: the group itself changes when they are applied. */
+/**
+ * Copies the group so that a decision with several records can work on the copy. The original
+ * changes only when the records are applied.
+ */
 export function copyConsumerGroup(group: ConsumerGroup): ConsumerGroup {
   return {
     ...group,
@@ -80,7 +102,7 @@ export function copyConsumerGroup(group: ConsumerGroup): ConsumerGroup {
   }
 }
 
-/** Before its first record. */
+/** Returns the initial state of a member that has no records yet. */
 export function blankMember(memberId: string): ConsumerMember {
   return {
     memberId,
@@ -126,12 +148,15 @@ export function usesClassicProtocol(member: ConsumerMember): boolean {
   return member.classicMemberMetadata !== null
 }
 
-/** undefined when the member subscribes by name alone. */
+/** Returns the member's regular expression, or undefined if it subscribes only by topic name. */
 export function patternOf(member: MemberMetadata): string | undefined {
   return member.subscribedTopicRegex === '' ? undefined : (member.subscribedTopicRegex ?? undefined)
 }
 
-/** By name and by pattern; a pattern that was not looked up yet matches nothing. */
+/**
+ * Returns the topics that the member subscribes to by name or by regular expression. An unresolved
+ * regular expression matches nothing.
+ */
 export function topicsOf(group: ConsumerGroup, member: ConsumerMember): readonly string[] {
   const { subscribedTopicNames: names } = member
   const matched = group.patterns.get(patternOf(member) ?? '')?.topics
@@ -139,12 +164,12 @@ export function topicsOf(group: ConsumerGroup, member: ConsumerMember): readonly
   return [...new Set([...names, ...matched])]
 }
 
-/** What all members want, counted when it is asked for. */
+/** A summary of the subscriptions of all members, computed on first use. */
 export interface Demand {
-  /** By name and by pattern. */
+  /** The topics subscribed to by name or by regular expression. */
   readonly topics: ReadonlySet<string>
   readonly patterns: ReadonlySet<string>
-  /** Members that ask for an assignor, by its name. */
+  /** Maps each assignor name to the number of members that request it. */
   readonly assignors: ReadonlyMap<string, number>
 }
 

@@ -1,4 +1,4 @@
-// Records of a consumer group: how they are written, and how each changes the group.
+// Writes the records of a consumer group, and applies them to the group's state.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import { ownBytes } from '../classic/classic-group.ts'
 import { assignmentOf, topicPartitionsOf } from '../modern/assignment.ts'
@@ -138,7 +138,7 @@ function changeAssignment(
   }
 }
 
-/** Others may have what the member had. */
+/** Removes the member as the owner of its partitions, so that other members can receive them. */
 function release(group: ConsumerGroup, { memberId, assigned, revoking }: ConsumerMember): void {
   for (const owned of [assigned, revoking]) {
     for (const [topicId, partitions] of owned) {
@@ -154,8 +154,11 @@ function release(group: ConsumerGroup, { memberId, assigned, revoking }: Consume
 
 type Listed = ValueOf<'ConsumerGroupCurrentMemberAssignment'>['assignedPartitions']
 
-/** Before 4.3 there was no epoch for each partition: the member's counts, and 0 for a static member
- * that is away. */
+/**
+ * Reads the partitions and their assignment epochs from a record. Records from before Apache Kafka
+ * 4.3 have no epoch per partition. They use the member epoch instead, or 0 for a static member that
+ * has left temporarily.
+ */
 function ownedIn(topics: Listed, memberEpoch: number): OwnedPartitions {
   const owned = new Map<Uuid, Map<number, number>>()
   for (const { topicId, partitions, assignmentEpochs: epochs } of topics) {
@@ -173,7 +176,10 @@ function listed(owned: OwnedPartitions): Listed {
   })
 }
 
-/** What was read lies in a buffer of many batches. */
+/**
+ * Returns the record's value. If the record was read from the log, its byte fields are copied,
+ * because they point into a buffer that holds many batches.
+ */
 function ownMetadata(
   record: Extract<ProtocolRecord, { name: 'ConsumerGroupMemberMetadata' }>,
 ): MemberMetadata | null {
@@ -215,14 +221,14 @@ export function writeMetadata(draft: Draft, member: ConsumerMember): void {
   write(draft, 'ConsumerGroupMemberMetadata', { memberId }, value)
 }
 
-/** The member is out of the group; its timers are the caller's matter. */
+/** Writes the tombstones that remove the member. The caller must stop the member's timers. */
 export function writeRemoval(draft: Draft, memberId: string): void {
   write(draft, 'ConsumerGroupCurrentMemberAssignment', { memberId }, null)
   write(draft, 'ConsumerGroupTargetAssignmentMember', { memberId }, null)
   write(draft, 'ConsumerGroupMemberMetadata', { memberId }, null)
 }
 
-/** Tombstones for all records of the group, in the order in which Apache Kafka accepts them. */
+/** Writes tombstones for all records of the group, in the order that Apache Kafka requires. */
 export function writeDeletion(draft: Draft): void {
   const { members, target, patterns } = draft.group
   for (const memberId of members.keys()) {

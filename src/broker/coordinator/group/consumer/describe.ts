@@ -1,5 +1,5 @@
-// ConsumerGroupDescribe (API 69, versions 0-1): groups of the consumer protocol with their members
-// and what each has and is to have. KIP-848, KIP-1099 (member type, v1).
+// Handles ConsumerGroupDescribe (API 69, versions 0-1), which lists the members of consumer groups
+// with their current and target assignments. See KIP-848 and KIP-1099 (member type, v1).
 import { errors } from '../../../../../protocol/errors.ts'
 import type { Assignment } from '../modern/assignment.ts'
 import { blankDescription, namedAssignment } from '../modern/description.ts'
@@ -62,7 +62,7 @@ function describe(turn: Turn, group: ConsumerGroup): DescribedConsumerGroup {
 const CLASSIC_MEMBER = 0
 const CONSUMER_MEMBER = 1
 
-/** A member answers for its partitions until it has given them up. */
+/** Returns the member's assigned partitions, plus those that it has not yet revoked. */
 function heldBy({ assigned, revoking }: ConsumerMember): Assignment {
   if (revoking.size === 0) return assigned
   const held = new Map(assigned)

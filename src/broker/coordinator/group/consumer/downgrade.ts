@@ -1,9 +1,10 @@
-// A consumer group becomes a classic group when its last member of the new protocol is gone and
-// others are left. They keep their partitions until they have joined again.
+// Downgrades a consumer group to a classic group when only members that use the classic protocol
+// remain. They keep their partitions until they rejoin.
 //
-// A rebalance always follows: members may not have their target yet, and none of them knows that it
-// is the leader, who has to watch the topics. The record names no leader, so that the next
-// coordinator sees that the rebalance is still due. Apache Kafka reads such a record as any other.
+// A rebalance always follows. Members may not have reached their target assignment, and none of
+// them knows that it is the leader, which has to watch the topic metadata. The record names no
+// leader, so that the next coordinator can see that the rebalance is still due. Apache Kafka reads
+// this record like any other.
 import { addMember, createGroup, restoreGroup, selectProtocol } from '../classic/classic-group.ts'
 import { prepareRebalance } from '../classic/rebalance.ts'
 import { renewSession } from '../classic/session.ts'
@@ -20,8 +21,11 @@ import { type Draft, writeDeletion } from './consumer-records.ts'
 import { encodeAssignment } from './embedded-protocol.ts'
 import { stopTimers } from './sessions.ts'
 
-/** `staying`: all members but those that go. False, with nothing written, when the group stays a
- * consumer group: the time has not come, or one batch cannot take the change. */
+/**
+ * Downgrades the group if possible. `staying` lists all members except those that are leaving.
+ * Returns false and writes nothing if the conditions for a downgrade are not met, or if the records
+ * do not fit into one batch.
+ */
 export function downgradeGroup(draft: Draft, staying: readonly ConsumerMember[]): boolean {
   if (!isDowngradeDue(draft, staying)) return false
   const { turn, groupId, group } = draft
@@ -54,7 +58,10 @@ export function downgradeGroup(draft: Draft, staying: readonly ConsumerMember[])
   return true
 }
 
-/** Whether the log ends with a downgrade of the group, whose rebalance has not been completed. */
+/**
+ * Returns whether the group's last record is a downgrade, which means that the rebalance after it
+ * has not completed.
+ */
 export function isJustDowngraded({ hard }: ShardState, groupId: string): boolean {
   const metadata = storedGroup(hard, 'classic', groupId)?.metadata
   return metadata?.leader === null && metadata.members.length > 0
@@ -110,8 +117,10 @@ function persisted({ turn }: Draft, member: ConsumerMember, protocol: string): P
   }
 }
 
-/** Not its target: should the group be upgraded again before it has rebalanced, these are the
- * partitions that nobody else may get. */
+/**
+ * Returns the partitions that the member holds now, as opposed to its target assignment. If the
+ * group is upgraded again before it rebalances, no other member may receive them.
+ */
 function heldBy({ assigned, revoking }: ConsumerMember): Assignment {
   const held = new Map(assigned)
   for (const [topicId, partitions] of revoking) {

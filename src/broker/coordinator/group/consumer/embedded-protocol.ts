@@ -1,5 +1,5 @@
-// What members of the classic protocol say and hear inside its opaque bytes: subscriptions and
-// assignments, which name topics where the consumer protocol has their ids.
+// Converts the subscriptions and assignments that the classic protocol carries as opaque bytes.
+// They identify topics by name, whereas the consumer protocol uses topic ids.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import {
   ConsumerProtocolAssignment,
@@ -15,30 +15,32 @@ import { type Assignment, assignmentOf, topicPartitionsOf } from '../modern/assi
 import type { ClusterView } from '../shard-state.ts'
 
 export interface Subscription {
-  /** Sorted. */
+  /** The topic names, sorted. */
   readonly topics: string[]
   readonly rackId: string | null
-  /** What the member has not given up. */
+  /** The partitions that the member still owns. */
   readonly owned: Assignment
 }
 
-/** Throws MalformedFrame. */
+/** Decodes a subscription. Throws MalformedFrame if the bytes are invalid. */
 export function subscriptionIn(cluster: ClusterView, metadata: Uint8Array): Subscription {
   const { topics, rackId, ownedPartitions } = decodeForward(ConsumerProtocolSubscription, metadata)
   return { topics: [...new Set(topics)].sort(), rackId, owned: withIds(cluster, ownedPartitions) }
 }
 
-/** undefined: an assignor put data of its own into it, which would be lost. Throws
- * MalformedFrame. */
+/**
+ * Decodes an assignment. Returns undefined if it contains an assignor's user data, which a
+ * conversion would lose. Throws MalformedFrame if the bytes are invalid.
+ */
 export function assignmentIn(cluster: ClusterView, bytes: Uint8Array): Assignment | undefined {
-  // The member has joined and never heard what it gets.
+  // The member has joined but has not received an assignment yet.
   if (bytes.length === 0) return new Map()
   const { assignedPartitions, userData } = decodeForward(ConsumerProtocolAssignment, bytes)
   if (userData !== null && userData.length > 0) return undefined
   return withIds(cluster, assignedPartitions)
 }
 
-/** In the version of the member's subscription. */
+/** Encodes an assignment in the version of the member's subscription. */
 export function encodeAssignment(
   { topicsById }: ClusterView,
   assignment: Assignment,
@@ -52,8 +54,11 @@ export function encodeAssignment(
   return encodeVersioned(ConsumerProtocolAssignment, version, { assignedPartitions })
 }
 
-/** Only one of a member's protocols is read when it joins. The others may hold anything, and a
- * later change of the group must not fail over them. */
+/**
+ * Returns the assignment version for a subscription, or the lowest version if the subscription is
+ * malformed. Only one of a member's protocols is validated when it joins. The others may contain
+ * anything, and must not make a later change to the group fail.
+ */
 function versionFor(subscription: Uint8Array): number {
   const { min, max } = ConsumerProtocolAssignment.versions
   try {

@@ -1,5 +1,5 @@
-// The epochs of a consumer group: a new one when members, subscriptions or the subscribed topics
-// change, and then a new target assignment, by the assignor that most members ask for.
+// Bumps the epoch of a consumer group when its members, subscriptions or subscribed topics change.
+// Then computes a new target assignment with the assignor that most members request.
 import type { Assignor, Candidate } from '../modern/assignor.ts'
 import { mayAssign } from '../modern/modern-group.ts'
 import { changedTargets, targetOf, topicIdsOf } from '../modern/target.ts'
@@ -14,13 +14,19 @@ const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
   ['range', assignRanges],
 ])
 
-/** Of group.consumer.assignors, which may name Java classes: those that are here, or all. */
+/**
+ * Returns the entries of group.consumer.assignors that Samsa implements (others may be Java class
+ * names), or all built-in assignors if there are none.
+ */
 export function knownAssignors(names: readonly string[]): readonly string[] {
   const known = names.filter((name) => ASSIGNORS.has(name))
   return known.length > 0 ? known : [...ASSIGNORS.keys()]
 }
 
-/** `hasChanged`: members or subscriptions did. Topics are looked at with every new image. */
+/**
+ * Bumps the group epoch if `hasChanged` (members or subscriptions changed) or if the subscribed
+ * topics changed. The topics are checked once per metadata image.
+ */
 export function renewEpoch(draft: Draft, hasChanged: boolean): void {
   const { cluster } = draft.turn.around.image
   const { soft, epoch, metadataHash: before } = draft.group
@@ -54,7 +60,10 @@ export function preferredAssignor({ group, turn }: Draft): string {
   return assignorOf(group, turn.around.image.settings.consumerAssignors)
 }
 
-/** The configured assignor with the most votes; the first one without a vote. */
+/**
+ * Returns the configured assignor that most members request, or the first one if no member requests
+ * any.
+ */
 export function assignorOf(group: ConsumerGroup, configured: readonly string[]): string {
   const { assignors } = demandOf(group)
   const votes = (name: string): number => assignors.get(name) ?? 0

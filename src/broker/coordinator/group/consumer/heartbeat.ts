@@ -1,5 +1,6 @@
-// ConsumerGroupHeartbeat (API 68, versions 0-1): a member joins, says what it has and wants, and
-// learns what it is to have. Checks and their order are Apache Kafka's. KIP-848, KIP-1082.
+// Handles ConsumerGroupHeartbeat (API 68, versions 0-1). A member uses it to join, to report its
+// subscription and owned partitions, and to receive its assignment. The checks run in the same
+// order as in Apache Kafka. See KIP-848 and KIP-1082.
 import { randomUuid } from '../../../../../base/uuid.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import {
@@ -43,7 +44,8 @@ export function consumerHeartbeat(
   const reply = attempt(turn, () =>
     isLeaving ? leaveGroup(turn, request) : heartbeat(turn, caller, request),
   )
-  // A classic group that is there after a member has left was made by the downgrade, and stays.
+  // If a classic group exists after a member has left, a downgrade has just created it, so it must
+  // stay.
   if (!isLeaving && !isRefusal(reply)) retireClassicGroup(turn, request.groupId)
   return { ...NO_NEWS, ...reply }
 }
@@ -101,7 +103,10 @@ function heartbeat(turn: Turn, caller: Caller, request: ConsumerHeartbeatRequest
   }
 }
 
-/** Only a member that joins makes a group. */
+/**
+ * Returns a draft of the group. Only a joining member (epoch 0) can create a group or upgrade a
+ * classic one.
+ */
 function openGroup(turn: Turn, request: ConsumerHeartbeatRequest): Draft | Refusal {
   const { groupId } = request
   const group = consumerGroupOf(turn.state, groupId)
@@ -115,7 +120,7 @@ function openGroup(turn: Turn, request: ConsumerHeartbeatRequest): Draft | Refus
   return refuse(errors.GROUP_ID_NOT_FOUND, `Consumer group ${groupId} not found.`)
 }
 
-/** The member that asks, as the group knows it until now. */
+/** Validates the sender and returns its member state from before this heartbeat. */
 function admit(
   draft: Draft,
   request: Pick<ConsumerHeartbeatRequest, 'memberId' | 'memberEpoch' | 'instanceId'>,
@@ -143,7 +148,8 @@ function admitStatic(
   const known = staticMember(draft.group, instanceId)
   if (isJoining) {
     if (known === undefined) return draft.group.members.get(memberId)
-    // A member of the classic protocol gives way to its next life, which speaks the new one.
+    // A static member that uses the classic protocol can be replaced without leaving first, so that
+    // it can restart with the consumer protocol.
     if (known.epoch !== STATIC_LEAVE_EPOCH && !usesClassicProtocol(known)) {
       const message = `Instance ${instanceId} is member ${known.memberId}, which has not left.`
       return refuse(errors.UNRELEASED_INSTANCE_ID, message)
@@ -156,7 +162,10 @@ function admitStatic(
   return namedMember(known, { groupId: draft.groupId, memberId, instanceId })
 }
 
-/** What a heartbeat leaves out is as before. */
+/**
+ * Returns the member's updated metadata. Fields that the heartbeat omits keep their previous
+ * values.
+ */
 function metadataOf(
   before: MemberMetadata,
   caller: Caller,
@@ -194,7 +203,7 @@ function isSameMetadata(left: MemberMetadata, right: MemberMetadata): boolean {
   )
 }
 
-/** Of sorted names. */
+/** Compares two sorted lists of names. */
 function isSameList(left: readonly string[], right: readonly string[]): boolean {
   if (left === right) return true
   return left.length === right.length && left.every((name, i) => name === right[i])

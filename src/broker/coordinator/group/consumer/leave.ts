@@ -1,4 +1,4 @@
-// Members that leave a consumer group, by themselves or because their time is up.
+// Removes members from a consumer group when they leave or time out.
 import { errors } from '../../../../../protocol/errors.ts'
 import { attempt } from '../modern/attempt.ts'
 import { isPausing, namedMember, STATIC_LEAVE_EPOCH } from '../modern/named-member.ts'
@@ -41,7 +41,10 @@ export function leaveGroup(
   return { memberId, memberEpoch }
 }
 
-/** The epochs of its partitions start over, so that commits of its next life count. */
+/**
+ * Marks a static member as having left temporarily. Its assignment epochs are reset to 0, so that
+ * its commits are accepted after it rejoins.
+ */
 function pause(draft: Draft, member: ConsumerMember): void {
   const assigned = new Map(
     Array.from(member.assigned, ([topicId, partitions]) => [
@@ -54,7 +57,7 @@ function pause(draft: Draft, member: ConsumerMember): void {
   watchRevocation(draft.turn, draft.groupId, away)
 }
 
-/** Its time is up, or its process is gone. */
+/** Removes a member that timed out or whose process has exited. */
 export function expelMember(turn: Turn, group: ConsumerGroup, memberId: string): void {
   const member = group.members.get(memberId)
   if (member === undefined) return
@@ -76,12 +79,13 @@ export function removeMembers(draft: Draft, members: readonly ConsumerMember[]):
   for (const member of members) forgetPattern(draft, patternOf(member))
   renewEpoch(draft, true)
   if (staying.length > 0) return
-  // Nobody has to wait for the assignment of an empty group: the next member gets one at once.
+  // Complete the empty group's assignment now, without a timestamp, so that the next member does
+  // not wait for the assignment interval.
   const value = { assignmentEpoch: draft.group.epoch, assignmentTimestamp: 0 }
   write(draft, 'ConsumerGroupTargetAssignmentMetadata', {}, value)
 }
 
-/** Nobody subscribes to it any more. */
+/** Deletes a resolved regular expression if no member subscribes to it any more. */
 export function forgetPattern(draft: Draft, pattern: string | undefined): void {
   if (pattern === undefined || !draft.group.patterns.has(pattern)) return
   for (const member of draft.group.members.values()) if (patternOf(member) === pattern) return

@@ -1,6 +1,6 @@
-// Subscriptions by pattern: which topics a pattern stands for is looked up from time to time, for
-// all patterns of a group at once, so that a new topic causes one new epoch. Many topics take
-// several decisions, one after the other.
+// Resolves regular expression subscriptions to topic names. All expressions of a group are
+// refreshed together from time to time, so that a new topic causes only one epoch bump. With many
+// topics, the work is spread over several consecutive decisions.
 import { errors } from '../../../../../protocol/errors.ts'
 import { attempt } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
@@ -12,10 +12,16 @@ import { renewEpoch } from './epoch.ts'
 import { forgetPattern } from './leave.ts'
 import { InvalidPattern, type TopicPattern, topicPattern } from './topic-pattern.ts'
 
-/** What a member did to its pattern. One that is not looked up yet changes nobody's partitions. */
+/**
+ * How a heartbeat changed the member's regular expression. An unresolved expression does not affect
+ * any assignment yet.
+ */
 export type PatternChange = 'same' | 'unresolved' | 'resolved'
 
-/** After the record of the member is written. */
+/**
+ * Validates and classifies a change of the member's regular expression. Call it after writing the
+ * member's metadata record.
+ */
 export function changePattern(
   draft: Draft,
   before: MemberMetadata,
@@ -37,8 +43,10 @@ export function changePattern(
   }
 }
 
-/** Patterns of one group on their way through the topics. Lost with the shard: the next heartbeat
- * starts over. */
+/**
+ * The progress of matching a group's regular expressions against all topics. It is lost when the
+ * shard unloads, and the next heartbeat then starts again.
+ */
 export interface PatternSearch {
   readonly patterns: readonly TopicPattern[]
   readonly matches: readonly Set<string>[]
@@ -46,12 +54,15 @@ export interface PatternSearch {
   next: number
   readonly version: number
   readonly startedAt: number
-  /** Of the member whose heartbeat began it. */
+  /** The authorization check of the member whose heartbeat started the search. */
   readonly mayDescribe: (topic: string) => boolean
 }
 
 const MIN_INTERVAL_MS = 10_000
-/** Instructions times letters: some milliseconds at the worst. */
+/**
+ * The work limit for one decision, counted as regex instructions times characters. It amounts to a
+ * few milliseconds at worst.
+ */
 const STEPS_OF_A_SLICE = 200_000
 
 export function refreshPatterns(draft: Draft, mayDescribe: (topic: string) => boolean): void {
@@ -85,7 +96,10 @@ function isDue({ group, turn }: Draft, patterns: ReadonlySet<string>): boolean {
   return hasNewTopics(turn, last.version)
 }
 
-/** Deleted topics leave the assignment by themselves. */
+/**
+ * Returns whether topics were created after the given metadata offset. Deleted topics need no
+ * refresh, because they drop out of the assignment automatically.
+ */
 function hasNewTopics({ around, state }: Turn, since: number): boolean {
   const { topicsByName } = around.image.cluster
   const { soft } = state
@@ -101,7 +115,7 @@ function hasNewTopics({ around, state }: Turn, since: number): boolean {
   return since < soft.topics.grownAt
 }
 
-/** One slice; the last one writes what was found. */
+/** Matches the next slice of topics. After the last slice, writes the results. */
 export function searchTopics(turn: Turn, groupId: string): void {
   const search = turn.state.soft.patternSearches.get(groupId)
   if (search === undefined) return

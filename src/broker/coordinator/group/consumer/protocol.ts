@@ -1,4 +1,4 @@
-// The consumer protocol (KIP-848) as the shard asks for it.
+// Connects the consumer protocol (KIP-848) to the group shard.
 import { draftOf } from '../modern/draft.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { memberTimerFired, restartSessions, type Sessions } from '../modern/sessions.ts'

@@ -1,5 +1,6 @@
-// The assignor `range`: the partitions of each topic in order, cut into as many pieces as there
-// are subscribers. Members of topics with equally many partitions get the same numbers of each.
+// The `range` assignor. It splits the partitions of each topic into one contiguous range per
+// subscriber. If topics have the same partition count and subscribers, each member gets the same
+// partition numbers from all of them.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type { Assignment } from '../modern/assignment.ts'
 import type { AssignorInput, Candidate } from '../modern/assignor.ts'
@@ -34,7 +35,10 @@ export function assignRanges({
   return assignments
 }
 
-/** Static members first, by a name that outlives them, so that they get the same range again. */
+/**
+ * Sorts static members first, by instance id, so that they get the same range after a restart.
+ * Dynamic members are sorted by member id.
+ */
 function byName(left: Candidate, right: Candidate): number {
   if ((left.instanceId === null) !== (right.instanceId === null)) {
     return left.instanceId === null ? 1 : -1

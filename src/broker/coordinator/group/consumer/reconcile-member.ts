@@ -1,4 +1,4 @@
-// Takes one member of a group a step towards its target, and writes down where it is then.
+// Moves one member a step towards its target assignment and writes its new state.
 import type { Assignment } from '../modern/assignment.ts'
 import { isSameAssignment } from '../modern/assignment.ts'
 import { isRefusal, type Refusal } from '../modern/refusal.ts'

@@ -1,6 +1,6 @@
-// One step of a member towards the target assignment. It gives up what it is not to have, enters
-// the next epoch when it has done so, and gets each new partition when nobody else has it any
-// more.
+// Computes a member's next step towards its target assignment, like Apache Kafka's
+// CurrentAssignmentBuilder. The member first revokes the partitions that it must not keep, and then
+// moves to the target epoch. It receives each new partition once no other member owns it.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { type Assignment, overlaps } from '../modern/assignment.ts'
@@ -14,20 +14,23 @@ import {
   UNREVOKED_PARTITIONS,
 } from './consumer-group.ts'
 
-/** What a step looks at besides the member. */
+/** The inputs of a reconciliation step, apart from the member itself. */
 export interface Surroundings {
   readonly targetEpoch: number
   readonly target: Assignment
-  /** In this heartbeat: partitions of other topics go at once, whatever the target says. */
+  /**
+   * Whether this heartbeat changed the subscription. If so, partitions of unsubscribed topics are
+   * revoked immediately, regardless of the target.
+   */
   readonly hasNewSubscription: boolean
   isSubscribedTo(topicId: Uuid): boolean
-  /** What the member says it has; null when it did not say so. */
+  /** The partitions that the member reports as owned, or null if the heartbeat omits them. */
   readonly reported: Assignment | null
-  /** Another member has the partition or has not given it up yet. */
+  /** Returns whether another member owns the partition or has not yet revoked it. */
   isTaken(topicId: Uuid, partition: number): boolean
 }
 
-/** The member itself when there is nothing to do. */
+/** Returns the member's next state, or the same object if there is nothing to do. */
 export function reconcile(member: ConsumerMember, around: Surroundings): ConsumerMember | Refusal {
   const { hasNewSubscription, targetEpoch } = around
   if (!hasNewSubscription && isReconciled(member, targetEpoch)) return member
@@ -46,7 +49,9 @@ export function reconcile(member: ConsumerMember, around: Surroundings): Consume
   }
 }
 
-/** The state was written by a newer release: the member starts over without partitions. */
+/**
+ * Handles a member state that a newer release wrote. The member must rejoin without any partitions.
+ */
 function startOver(member: ConsumerMember, around: Surroundings): ConsumerMember | Refusal {
   if (around.reported?.size === 0) return advance({ ...member, epoch: around.targetEpoch }, around)
   return refuse(
@@ -86,7 +91,10 @@ function advance(member: ConsumerMember, around: Surroundings): ConsumerMember {
   }
 }
 
-/** It stays in its epoch until it says that it has them no more. */
+/**
+ * Asks the member to revoke partitions. It stays in its epoch until it reports that it no longer
+ * owns them.
+ */
 function giveUp(
   member: ConsumerMember,
   assigned: OwnedPartitions,
@@ -109,7 +117,10 @@ function leaveUnsubscribed(member: ConsumerMember, around: Surroundings): Consum
   return { ...member, previousEpoch: member.epoch, assigned }
 }
 
-/** A member that does not say what it has may have everything. */
+/**
+ * Returns whether the member may still own any of the partitions. This is assumed if the heartbeat
+ * does not report its owned partitions.
+ */
 function mayOwn({ reported }: Surroundings, partitions: OwnedPartitions): boolean {
   return reported === null || overlaps(reported, partitions)
 }

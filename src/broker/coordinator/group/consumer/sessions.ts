@@ -1,4 +1,4 @@
-// Time that members of a consumer group have: until the next heartbeat, and to give up partitions.
+// The session timeout and the rebalance timeout of the members of a consumer group.
 import { startTimer, stopTimer } from '../modern/member-timers.ts'
 import type { Turn } from '../shard-state.ts'
 import { type ConsumerMember, UNREVOKED_PARTITIONS } from './consumer-group.ts'
@@ -11,8 +11,10 @@ export function renewSession(turn: Turn, groupId: string, member: ConsumerMember
   startTimer(turn, { kind: 'consumer-session', groupId, memberId }, timeoutMs)
 }
 
-/** A member that has to give up partitions holds up those who wait for them. One of the classic
- * protocol does so by joining again, for which it has a time of its own. */
+/**
+ * Runs the rebalance timeout while the member has partitions to revoke, because it blocks the
+ * members that wait for them. A classic member revokes by rejoining, which has a separate timer.
+ */
 export function watchRevocation(turn: Turn, groupId: string, member: ConsumerMember): void {
   const timer = { kind: 'consumer-rebalance', groupId, memberId: member.memberId } as const
   const isAwaited = member.state === UNREVOKED_PARTITIONS && member.epoch >= 0

@@ -1,32 +1,40 @@
-// Patterns of topic names with RE2's rules, as Apache Kafka reads them. The time of a match grows
-// with the length of pattern and name and with nothing else, so no client can stop the broker with
-// one. The library is loaded with the first pattern.
+// Compiles topic regular expressions with RE2 syntax, as Apache Kafka does. Matching time depends
+// only on the sizes of the pattern and the name, so a client cannot hang the broker with a pattern.
+// The library is loaded on first use.
 import { maxOf } from '../../../../../base/arrays.ts'
 import { createRequire } from 'node:module'
 
 export interface TopicPattern {
   readonly text: string
-  /** A bound for the steps that a match takes for each letter. */
+  /** An upper bound on the matching steps per character. */
   readonly size: number
-  /** The whole name, not a part of it. */
+  /** Returns whether the pattern matches the entire topic name. */
   matches(topic: string): boolean
 }
 
-/** The sentence says why; for people. */
+/**
+ * Thrown for a pattern that is invalid or too large. The message gives the reason and is shown to
+ * the user.
+ */
 export class InvalidPattern extends Error {
   override readonly name = 'InvalidPattern'
 }
 
-/** Far more than names of topics need. Within these limits a pattern takes a fraction of a second
- * at the worst; the library alone would take several. */
+/**
+ * These limits are far above what topic patterns need. Within them, a pattern takes a fraction of a
+ * second at worst. The library's own limits would allow several seconds.
+ */
 const MOST_LETTERS = 4_096
 const MOST_INSTRUCTIONS = 2_000
-/** Letters times the largest counted repeat: repeats are written out before their size is known. */
+/**
+ * The limit on the pattern length times its largest repeat count. The library expands counted
+ * repeats before the program size can be checked.
+ */
 const MOST_REPEATED = 20_000
-/** Such as \p{L}, which stands for thousands of ranges. */
+/** The limit on classes such as \p{L}, each of which can expand to thousands of ranges. */
 const MOST_UNICODE_CLASSES = 50
 
-/** Throws InvalidPattern. */
+/** Compiles a pattern. Throws InvalidPattern if it is invalid or too large. */
 export function topicPattern(text: string): TopicPattern {
   const repeats = Array.from(text.matchAll(/\{(\d*),?(\d*)\}/g), ([, least, most]) =>
     Math.max(Number(least), Number(most)),

@@ -1,5 +1,5 @@
-// The assignor `uniform`: every member gets equally many partitions, as far as subscriptions
-// allow, and keeps as many as it can of those it has.
+// The `uniform` assignor. It gives all members the same number of partitions, as far as their
+// subscriptions allow, and moves as few partitions as possible.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type { Assignment } from '../modern/assignment.ts'
 import type { AssignorInput, Candidate } from '../modern/assignor.ts'
@@ -18,10 +18,13 @@ export function assignUniformly(input: AssignorInput): ReadonlyMap<string, Assig
   return new Map(loads.map(({ member, assignment }) => [member.memberId, assignment]))
 }
 
-/** Subscriptions that overlap without being equal approach their balance; this is close enough. */
+/**
+ * With overlapping but unequal subscriptions, each round only gets closer to a balance. This many
+ * rounds get close enough.
+ */
 const MOST_ROUNDS = 16
 
-/** A member and what it gets. */
+/** A member and the partitions assigned to it so far. */
 interface Load {
   readonly member: Candidate
   readonly assignment: Map<Uuid, Set<number>>
@@ -30,7 +33,7 @@ interface Load {
 
 interface Topic {
   readonly id: Uuid
-  /** At the index of each partition. */
+  /** The owner of each partition, indexed by partition number. */
   readonly owners: (Load | undefined)[]
   readonly subscribers: Load[]
 }
@@ -39,7 +42,10 @@ function loadOf(member: Candidate): Load {
   return { member, assignment: new Map(), size: 0 }
 }
 
-/** Topics with the most partitions for each subscriber first: the others can even them out. */
+/**
+ * Lists the subscribed topics, starting with those that have the most partitions per subscriber.
+ * The smaller topics can then even out the imbalance.
+ */
 function topicsOf({ partitionCount }: AssignorInput, loads: readonly Load[]): Topic[] {
   const topics = new Map<Uuid, Topic>()
   for (const load of loads) {
@@ -73,15 +79,19 @@ function isHomogeneous(members: readonly Candidate[]): boolean {
 function keepAssigned({ id, owners, subscribers }: Topic): void {
   for (const load of subscribers) {
     for (const partition of load.member.assignment.get(id)?.keys() ?? []) {
-      // The leader of a classic group may have assigned any number before the upgrade.
+      // Before an upgrade, the leader of the classic group may have assigned partition numbers that
+      // do not exist.
       const exists = partition >= 0 && partition < owners.length
       if (exists && owners[partition] === undefined) give({ id, owners }, partition, load)
     }
   }
 }
 
-/** With equal subscriptions it is known beforehand who has too much: the members that have the most
- * get the partitions that are left when all have equally many. */
+/**
+ * Takes away the partitions that exceed each member's quota, which is known in advance when all
+ * subscriptions are equal. If the partitions do not divide evenly, the members that own the most
+ * keep one extra.
+ */
 function trim(topics: readonly Topic[], loads: readonly Load[]): void {
   const count = topics.reduce((sum, { owners }) => sum + owners.length, 0)
   const quota = Math.floor(count / loads.length)
@@ -98,7 +108,10 @@ function trim(topics: readonly Topic[], loads: readonly Load[]): void {
   }
 }
 
-/** Free partitions go to the subscribers with the fewest, neighbours to one member. */
+/**
+ * Gives the unassigned partitions to the subscribers with the fewest partitions. Consecutive
+ * partitions go to the same member.
+ */
 function fill(topic: Topic): void {
   const free = [...topic.owners.keys()].filter((partition) => topic.owners[partition] === undefined)
   if (free.length === 0) return
@@ -107,7 +120,8 @@ function fill(topic: Topic): void {
   const takers: number[] = []
   let next = 0
   while (takers.length < free.length) {
-    // Those before `next` have one more than it had: all are level again at the next larger one.
+    // The members before `next` have each received a partition in this round. Start a new round
+    // when the next member has at least as many as they do.
     if (next === sizes.length || sizes[next]! >= sizes[0]!) next = 0
     sizes[next]!++
     takers.push(next++)
@@ -116,7 +130,10 @@ function fill(topic: Topic): void {
   for (const [i, partition] of free.entries()) give(topic, partition, waiting[takers[i]!]!)
 }
 
-/** Moves partitions from subscribers with the most to those with the fewest; true when it did. */
+/**
+ * Moves partitions from the most loaded subscribers to the least loaded. Returns whether it moved
+ * any.
+ */
 function level(topic: Topic): boolean {
   const { owners, subscribers } = topic
   const owned = new Map<Load, number[]>()

@@ -1,6 +1,6 @@
-// A classic group becomes a consumer group when a member of the new protocol joins it. The others
-// keep their partitions and speak the classic protocol on (classic-members.ts), until they are
-// restarted.
+// Upgrades a classic group to a consumer group when a member joins with the consumer protocol. The
+// existing members keep their partitions and continue to use the classic protocol (see
+// classic-members.ts) until they restart.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { MalformedFrame } from '../../../../../protocol/wire/reader.ts'
@@ -38,7 +38,8 @@ export function upgradeGroup(turn: Turn, classic: ClassicGroup): Draft | Refusal
       return refuseUpgrade(groupId, 'its assignor is not one of the client library')
     }
     writeMembers(draft, classic.generationId, members)
-    // A static member that takes over a place begins no epoch: the rebalance would be lost.
+    // Replacing a static member does not bump the epoch, so bump it here. Otherwise the unfinished
+    // rebalance would be lost.
     const isUnfinished =
       classic.state !== 'Stable' || hasUnassignedPartitions(turn.around.image.cluster, classic)
     if (isUnfinished) renewEpoch(draft, true)
@@ -91,7 +92,7 @@ function move(turn: Turn, classic: ClassicGroup, member: Member): Moved | undefi
 interface Moved {
   readonly member: ConsumerMember
   readonly target: Assignment
-  /** What it had when it joined last. */
+  /** The partitions that the member reported as owned when it last joined. */
   readonly owned: Assignment
 }
 
@@ -108,8 +109,11 @@ function ownedSince(
   return owned
 }
 
-/** During a rebalance a cooperative member reads partitions that no assignment names (KIP-429).
- * Others get them when it has given them up. */
+/**
+ * Marks partitions that the member owns but that are in no assignment as pending revocation. This
+ * happens during a cooperative rebalance (KIP-429). Other members receive them after the member has
+ * revoked them.
+ */
 function writeUnrevoked(draft: Draft, { member, owned }: Moved): void {
   const { owners } = draft.group
   const isFree = (topicId: Uuid, partition: number): boolean =>
@@ -138,7 +142,10 @@ function writeMembers(draft: Draft, epoch: number, members: readonly Moved[]): v
   for (const moved of members) writeUnrevoked(draft, moved)
 }
 
-/** After the records that made it a consumer group: those who wait for a generation join again. */
+/**
+ * Discards the classic group after its upgrade has been written. Waiting JoinGroup and SyncGroup
+ * requests are told to rejoin.
+ */
 export function retireClassicGroup(turn: Turn, groupId: string): void {
   const classic = turn.state.soft.groups.get(groupId)
   if (classic === undefined) return

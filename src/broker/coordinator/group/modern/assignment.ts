@@ -1,7 +1,10 @@
-// Partitions of topics by topic id: what a newer group protocol gives to a member.
+// Assignments for the consumer and share protocols: sets of partitions, keyed by topic id.
 import type { Uuid } from '../../../../../base/uuid.ts'
 
-/** Of one topic. A map from partitions to what is known of each is one as well. */
+/**
+ * The partitions of one topic. Both a Set of partitions and a Map keyed by partition satisfy this
+ * interface.
+ */
 export interface Partitions {
   readonly size: number
   has(partition: number): boolean
@@ -13,7 +16,7 @@ export type Assignment = ReadonlyMap<Uuid, Partitions>
 
 export const NO_PARTITIONS: Assignment = new Map()
 
-/** As records and messages list them. */
+/** The form in which records and messages list an assignment. */
 export interface TopicPartitions {
   readonly topicId: Uuid
   readonly partitions: number[]
@@ -47,7 +50,7 @@ export function isSameAssignment(left: Assignment, right: Assignment): boolean {
   return true
 }
 
-/** Whether `part` names nothing that `whole` has not. */
+/** Returns whether every partition in `part` is also in `whole`. */
 export function isWithin(part: Assignment, whole: Assignment): boolean {
   for (const [topicId, partitions] of part) {
     const others = whole.get(topicId)

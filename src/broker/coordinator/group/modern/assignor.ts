@@ -1,4 +1,4 @@
-// What an assignor of a newer group protocol is given and what it returns.
+// The input and output types of server-side partition assignors.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type { Assignment } from './assignment.ts'
 
@@ -6,9 +6,9 @@ import type { Assignment } from './assignment.ts'
 export interface Candidate {
   readonly memberId: string
   readonly instanceId: string | null
-  /** The topics of its subscription that exist. */
+  /** The ids of the subscribed topics that exist. */
   readonly topicIds: ReadonlySet<Uuid>
-  /** Its part of the assignment before. */
+  /** The member's part of the previous target assignment. */
   readonly assignment: Assignment
 }
 
@@ -17,5 +17,5 @@ export interface AssignorInput {
   readonly partitionCount: (topicId: Uuid) => number
 }
 
-/** By member id; a member without an entry gets nothing. */
+/** Returns the assignments by member id. A member without an entry gets no partitions. */
 export type Assignor = (input: AssignorInput) => ReadonlyMap<string, Assignment>

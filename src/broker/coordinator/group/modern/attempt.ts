@@ -1,5 +1,5 @@
-// A part of a decision that may come to nothing: when it is refused, or writes more than one batch
-// can take, its records and effects are withdrawn.
+// Runs part of a decision so that it can be rolled back. If it returns an error, or writes more
+// than fits into one batch, its records and effects are discarded.
 import { errors } from '../../../../../protocol/errors.ts'
 import { type Turn, fits } from '../shard-state.ts'
 import { isRefusal, type Refusal, refuse } from './refusal.ts'

@@ -1,6 +1,6 @@
-// Who may commit and read offsets of a group of the newer protocols. A commit counts from the epoch
-// on in which the member got the partition, so that one made just before the next epoch is not lost
-// (KIP-1251).
+// Validates offset commits and offset fetches for consumer and streams groups. A commit is accepted
+// if its epoch is at least the epoch in which the member received the partition, so that a commit
+// sent just before an epoch bump is not lost (KIP-1251).
 import { errors } from '../../../../../protocol/errors.ts'
 import type { OffsetCommitRequest, TxnOffsetCommitRequest } from '../messages.ts'
 import type { OtherProtocol } from '../other-protocol.ts'
@@ -8,9 +8,15 @@ import type { Turn } from '../shard-state.ts'
 
 export interface Committer {
   readonly epoch: number
-  /** It joined with the classic protocol, and is refused in its words. */
+  /**
+   * Whether the member joined with the classic protocol, and therefore gets that protocol's error
+   * codes.
+   */
   readonly isClassic: boolean
-  /** The epoch in which it got the partition; undefined: it does not have it. */
+  /**
+   * Returns the epoch in which the member received the partition, or undefined if it does not own
+   * the partition.
+   */
   since(topic: string, partition: number): number | undefined
 }
 
@@ -21,7 +27,10 @@ export interface Committers {
 
 type Commit = OffsetCommitRequest | TxnOffsetCommitRequest
 
-/** `committersOf` is called with groups of the protocol only. */
+/**
+ * Builds a protocol's commit and fetch checks. `committersOf` is only called for groups of that
+ * protocol.
+ */
 export function admissions(
   committersOf: (turn: Turn, groupId: string) => Committers,
 ): Pick<OtherProtocol, 'admitCommit' | 'admitTxnCommit' | 'admitFetch'> {
@@ -29,14 +38,14 @@ export function admissions(
     admitCommit(turn, caller, request) {
       const { groupId, memberId, generationIdOrMemberEpoch: epoch } = request
       const members = committersOf(turn, groupId)
-      // Administrators, and consumers that choose their partitions themselves.
+      // Admin clients and consumers with manually assigned partitions commit without an epoch.
       if (epoch < 0 && members.isEmpty) return errors.NONE
       const member = members.find(memberId)
       if (member === undefined) return errors.UNKNOWN_MEMBER_ID
       if (!member.isClassic && caller.apiVersion < 9) return errors.UNSUPPORTED_VERSION
       return checkEpoch(turn, member, request)
     },
-    /** A producer need not say for which member it commits. */
+    /** A transactional producer does not have to name the member for which it commits. */
     admitTxnCommit(turn, request) {
       const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: epoch } = request
       const members = committersOf(turn, groupId)
@@ -61,7 +70,7 @@ function checkEpoch(turn: Turn, member: Committer, request: Commit): number {
   const maxLength = turn.around.image.settings.broker['offset.metadata.max.bytes']
   for (const { name, partitions } of request.topics) {
     for (const { partitionIndex, committedMetadata } of partitions) {
-      // That one is refused for itself.
+      // This partition is rejected separately, because its metadata is too large.
       if ((committedMetadata ?? '').length > maxLength) continue
       const since = member.since(name, partitionIndex)
       if (since === undefined || epoch < since) return staleFor(member)

@@ -1,9 +1,9 @@
-// What the descriptions of consumer and share groups have in common.
+// Helpers shared by the describe responses of consumer groups and share groups.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { ClusterView } from '../shard-state.ts'
 import { type Assignment, topicPartitionsOf } from './assignment.ts'
 
-/** In place of a set of bits: nobody has asked what the caller may do. */
+/** The value of the authorized operations bit field when the client did not request it. */
 export const NO_AUTHORIZED_OPERATIONS = -(2 ** 31)
 
 export function blankDescription(groupId: string) {
@@ -20,7 +20,7 @@ export function blankDescription(groupId: string) {
   }
 }
 
-/** Deleted topics have no name any more. */
+/** Adds topic names to an assignment. Deleted topics are left out. */
 export function namedAssignment({ topicsById }: ClusterView, assignment: Assignment) {
   const topicPartitions = topicPartitionsOf(assignment).flatMap(({ topicId, partitions }) => {
     const topic = topicsById.get(topicId)

@@ -1,5 +1,6 @@
-// A group within one decision: what it writes counts at once for the rest of the decision, and the
-// group itself stays as it was until the records are in the log.
+// A draft is a copy-on-write view of a group during one decision. Records written to the draft are
+// visible for the rest of the decision, while the stored group stays unchanged until the records
+// are in the log.
 import type { ProtocolRecord } from '../protocol-record.ts'
 import { append, type Turn } from '../shard-state.ts'
 import type { ModernGroup } from './modern-group.ts'
@@ -7,7 +8,7 @@ import type { ModernGroup } from './modern-group.ts'
 export interface Draft<Group extends ModernGroup> {
   readonly turn: Turn
   readonly groupId: string
-  /** The group itself until the first record, then a copy. */
+  /** The stored group until the first record is written, and a copy after that. */
   group: Group
   isCopy: boolean
 }
@@ -16,7 +17,9 @@ export function draftOf<Group extends ModernGroup>(turn: Turn, group: Group): Dr
   return { turn, groupId: group.groupId, group, isCopy: false }
 }
 
-/** Of a group that nobody else knows yet. */
+/**
+ * Returns a draft of a newly created group, which needs no copy because nothing else refers to it.
+ */
 export function draftOfNew<Group extends ModernGroup>(turn: Turn, group: Group): Draft<Group> {
   return { turn, groupId: group.groupId, group, isCopy: true }
 }

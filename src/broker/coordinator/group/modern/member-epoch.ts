@@ -1,17 +1,20 @@
-// Whether the epoch in a heartbeat is the member's: one that was away for too long, or that speaks
-// with the voice of an earlier life, has to give up its partitions and join again.
+// Validates the member epoch in a heartbeat. A member with a stale epoch, for example after a long
+// absence, is fenced. It must abandon its partitions and rejoin.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { ModernMember } from './modern-group.ts'
 import { type Refusal, refuse } from './refusal.ts'
 
-/** `mayHaveMissedReply`: the member owns nothing that it was not given, so its last answer may have
- * been lost on the way. */
+/**
+ * Returns an error if the epoch is invalid. The previous epoch is accepted if `mayHaveMissedReply`
+ * is set, which means that the member owns only partitions that are still assigned to it, so its
+ * last response may have been lost.
+ */
 export function checkMemberEpoch(
   member: ModernMember,
   received: number,
   mayHaveMissedReply: boolean,
 ): Refusal | undefined {
-  // 0 joins, or joins again.
+  // Epoch 0 means that the member is joining or rejoining.
   if (received === 0 || received === member.epoch) return undefined
   const isPrevious = received < member.epoch && received === member.previousEpoch
   if (isPrevious && mayHaveMissedReply) return undefined

@@ -1,5 +1,5 @@
-// Timers of members of the newer protocols, in monotonic time. One that fires far too late shows
-// that this process slept, not that the member died.
+// Timers for the members of consumer, share and streams groups, in monotonic time. A timer that
+// fires far too late means that this process was suspended, not that the member died.
 import { SUSPENSION_MS } from '../limits.ts'
 import { type TimerName, type Turn, arm, cancel, timerKey } from '../shard-state.ts'
 
@@ -17,7 +17,10 @@ export function stopTimer(turn: Turn, timer: TimerName): void {
   if (turn.state.soft.deadlines.delete(key)) cancel(turn, key)
 }
 
-/** What a fired timer means: not yet due, due, or late because the process slept: start it anew. */
+/**
+ * Classifies a fired timer: before its deadline, due, or so late that the process must have been
+ * suspended. In the last case the caller should restart the timer.
+ */
 export function judgeMemberTimer(turn: Turn, timer: TimerName): 'early' | 'due' | 'suspended' {
   const key = keyOf(timer)
   const deadline = turn.state.soft.deadlines.get(key)

@@ -1,25 +1,30 @@
-// The hard state that groups of the newer protocols have in common. An epoch is a number that only
-// grows: the group's when members, subscriptions or topics change, that of the target assignment
-// when it was made for that epoch, a member's when it has what the target gives it.
+// The persistent state that consumer, share and streams groups have in common, like Apache Kafka's
+// ModernGroup. It has three kinds of epoch, which only increase. The group epoch is bumped when
+// members, subscriptions or topics change. The assignment epoch is the group epoch for which the
+// target assignment was computed. A member's epoch catches up with the assignment epoch as the
+// member reconciles.
 
-/** `Target`: what the assignor gives to one member, partitions or tasks. */
+/** `Target` is the type of one member's target assignment: partitions or tasks. */
 export interface ModernGroup<Target = unknown> {
   readonly groupId: string
   epoch: number
-  /** Of the subscribed topics as the epoch saw them (topics-hash.ts). */
+  /** The hash of the subscribed topics at the current epoch (see topics-hash.ts). */
   metadataHash: number
-  /** Of the target assignment; -1 once its record is deleted. */
+  /** The epoch of the target assignment, or -1 once its record has been deleted. */
   assignmentEpoch: number
-  /** Wall time at which the target assignment was made; 0 when unknown. */
+  /** The wall-clock time at which the target assignment was computed, or 0 if unknown. */
   assignmentTimestamp: number
-  /** By member id. */
+  /** The target assignment, by member id. */
   readonly target: Map<string, Target>
 }
 
-/** As Apache Kafka starts a group: both epochs at 1, and the first member makes it 2. */
+/**
+ * As in Apache Kafka, the group epoch and the assignment epoch start at 1. The first member bumps
+ * them to 2.
+ */
 const FIRST_EPOCH = 1
 
-/** Before its first record. */
+/** Returns the initial state of a group that has no records yet. */
 export function blankGroup<Target>(groupId: string): ModernGroup<Target> {
   return {
     groupId,
@@ -37,8 +42,11 @@ export interface ModernMember {
   readonly previousEpoch: number
 }
 
-/** Some time has to pass between two assignments of a group, so that members who come together
- * cause one. Without a time of the last one, and with an interval of 0, there is no wait. */
+/**
+ * Returns whether the assignment interval has passed. The interval lets members that join at about
+ * the same time share one assignment. There is no wait if the interval is 0 or the time of the last
+ * assignment is unknown.
+ */
 export function mayAssign(
   { assignmentTimestamp }: ModernGroup,
   intervalMs: number,

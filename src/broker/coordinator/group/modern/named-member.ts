@@ -1,11 +1,13 @@
-// The member that a heartbeat speaks for. A static member is found by its instance id, which it
-// keeps over restarts; only the newest member id of an instance counts (KIP-345).
+// Validates the member that a heartbeat refers to. A static member is looked up by its instance id,
+// which it keeps across restarts. Only the newest member id of an instance is valid (KIP-345).
 import { errors } from '../../../../../protocol/errors.ts'
 import type { ModernMember } from './modern-group.ts'
 import { type Refusal, refuse } from './refusal.ts'
 
-/** A static member that will be back before its session ends: nobody gets what it has. -1 leaves
- * for good. */
+/**
+ * The epoch that a static member sends to leave temporarily. It keeps its assignment until its
+ * session expires. Epoch -1 leaves permanently.
+ */
 export const STATIC_LEAVE_EPOCH = -2
 
 interface Names {
@@ -14,7 +16,10 @@ interface Names {
   readonly instanceId: string | null
 }
 
-/** `found`: by the instance id if the request has one, otherwise by the member id. */
+/**
+ * Returns `found`, or an error if it is missing or has a different member id. The caller looks up
+ * `found` by instance id if the request has one, and by member id otherwise.
+ */
 export function namedMember<Member extends ModernMember>(
   found: Member | undefined,
   { groupId, memberId, instanceId }: Names,
@@ -34,7 +39,7 @@ export function unknownMember(groupId: string, memberId: string): Refusal {
   return refuse(errors.UNKNOWN_MEMBER_ID, message)
 }
 
-/** Whether a member that leaves keeps its place for its next life. */
+/** Returns whether a static member is leaving temporarily, and so keeps its place in the group. */
 export function isPausing(request: Names & { readonly memberEpoch: number }): boolean {
   return request.instanceId !== null && request.memberEpoch === STATIC_LEAVE_EPOCH
 }

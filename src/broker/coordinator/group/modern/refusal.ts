@@ -1,5 +1,5 @@
-// Why a heartbeat of a newer group protocol is refused: the code for the client, a sentence for
-// people.
+// The error result of a consumer, share or streams group request: an error code and a
+// human-readable message.
 
 export interface Refusal {
   readonly errorCode: number

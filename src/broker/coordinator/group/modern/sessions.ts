@@ -1,5 +1,6 @@
-// What time does to members of consumer and streams groups: each has a session, and a rebalance
-// timeout while others wait for what it has to give up. A member that lets one pass is expelled.
+// Timeouts for the members of consumer and streams groups. Each member has a session timeout, and
+// also a rebalance timeout while it has partitions or tasks to revoke. A member that misses either
+// one is removed from the group.
 import type { TimerName, Turn } from '../shard-state.ts'
 import { judgeMemberTimer } from './member-timers.ts'
 import type { ModernGroup } from './modern-group.ts'
@@ -7,14 +8,23 @@ import type { ModernGroup } from './modern-group.ts'
 type GroupOf<Member> = ModernGroup & { readonly members: ReadonlyMap<string, Member> }
 
 export interface Sessions<Group, Member> {
-  /** Starts the session anew, and the rebalance timeout if the member has something to give up. */
+  /**
+   * Restarts the session timeout, and also the rebalance timeout if the member has something to
+   * revoke.
+   */
   restart(turn: Turn, groupId: string, member: Member): void
-  /** Whether the timer is a rebalance timeout, and the member has given up what it had to. */
+  /**
+   * Returns whether the timer is a rebalance timeout for a revocation that the member has already
+   * completed.
+   */
   isOutdated(timer: TimerName, member: Member): boolean
   expel(turn: Turn, group: Group, memberId: string): void
 }
 
-/** After a load: nobody could send a heartbeat meanwhile. */
+/**
+ * Restarts all sessions after the shard has loaded, because members could not send heartbeats
+ * during the load.
+ */
 export function restartSessions<Group extends GroupOf<Member>, Member>(
   turn: Turn,
   groups: Iterable<Group>,

@@ -1,5 +1,5 @@
-// The target assignment of consumer and share groups, which both give partitions to members. Each
-// has assignors and records of its own.
+// Target assignment helpers for consumer groups and share groups, which both assign partitions.
+// Each group type has its own assignors and records.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type { ClusterView } from '../shard-state.ts'
 import {
@@ -16,7 +16,7 @@ export function targetOf({ target }: ModernGroup<Assignment>, memberId: string):
   return target.get(memberId) ?? NO_PARTITIONS
 }
 
-/** Of those topics that exist. */
+/** Returns the ids of the named topics, skipping topics that do not exist. */
 export function topicIdsOf(
   { topicsByName }: ClusterView,
   names: readonly string[],
@@ -34,8 +34,10 @@ export interface ChangedTarget {
   readonly topicPartitions: TopicPartitions[]
 }
 
-/** What has to be written of an assignor's result. A member's first target is written even when it
- * is empty. */
+/**
+ * Returns the target assignments that changed and must be written. A member's first target is
+ * written even if it is empty.
+ */
 export function changedTargets(
   { target }: ModernGroup<Assignment>,
   members: readonly Candidate[],

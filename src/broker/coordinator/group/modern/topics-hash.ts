@@ -1,10 +1,11 @@
-// One number for the topics that a group subscribes to: it changes with their ids, partitions and
-// the racks of these (KIP-1101), and then the group assigns anew. It stays below 2^53, where
-// numbers are exact; that of another broker is never equal to ours, which costs one assignment.
+// Hashes the metadata of a group's subscribed topics (KIP-1101). The hash changes with the topic
+// ids, the partitions and the racks of their replicas, and a change triggers a new assignment. It
+// stays below 2^53, so that it is an exact JavaScript number. A hash that Apache Kafka wrote never
+// equals ours, which costs one extra assignment.
 import type { TopicImage } from '../../../controller/image.ts'
 import type { ClusterView } from '../shard-state.ts'
 
-/** 0 when none of the topics exists. */
+/** Returns the combined hash of the topics, or 0 if none of them exists. */
 export function topicsHash(cluster: ClusterView, names: Iterable<string>): number {
   const hash = startHash()
   let count = 0
@@ -17,7 +18,7 @@ export function topicsHash(cluster: ClusterView, names: Iterable<string>): numbe
   return count === 0 ? 0 : endHash(hash)
 }
 
-/** An image of a topic never changes. */
+/** Caches the hash of each topic image, which is immutable. */
 const hashes = new WeakMap<TopicImage, number>()
 
 function hashOf(topic: TopicImage, { brokers }: ClusterView): number {
@@ -32,7 +33,7 @@ function hashOf(topic: TopicImage, { brokers }: ClusterView): number {
   return endHash(hash)
 }
 
-/** Two halves of 32 bits, each with a multiplier of its own. */
+/** Two 32-bit halves, each mixed with its own multiplier. */
 interface Hash {
   left: number
   right: number
@@ -52,7 +53,7 @@ function mixText(hash: Hash, text: string): void {
   }
 }
 
-/** 53 bits, and never 0, which says that there is no topic. */
+/** Returns a 53-bit hash. It is never 0, because 0 means that there are no topics. */
 function endHash({ left, right }: Hash): number {
   return (left >>> 11) * 2 ** 32 + (right >>> 0) || 1
 }

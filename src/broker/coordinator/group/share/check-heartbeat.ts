@@ -1,4 +1,5 @@
-// What a ShareGroupHeartbeat must say, whatever the group: checked before its shard is asked.
+// Validates the fields of a ShareGroupHeartbeat request. These checks need no group state, and run
+// before the request reaches its shard.
 import { errors } from '../../../../../protocol/errors.ts'
 import { type Refusal, refuse } from '../modern/refusal.ts'
 import type { ShareHeartbeatRequest } from './messages.ts'

@@ -1,5 +1,5 @@
-// The epochs of a share group: a new one when members, subscriptions, topics or the partitions with
-// a state change, and then a new target assignment.
+// Bumps the epoch of a share group when its members, subscriptions, topics or initialized
+// partitions change. Then computes a new target assignment.
 import { mayAssign } from '../modern/modern-group.ts'
 import { changedTargets, targetOf, topicIdsOf } from '../modern/target.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
@@ -7,7 +7,10 @@ import { type Draft, subscribedTopics, write } from './share-group.ts'
 import { assignSimply } from './simple-assignor.ts'
 import { partitionsOf } from './states.ts'
 
-/** `hasChanged`: members or subscriptions did. True when there is a new epoch. */
+/**
+ * Bumps the group epoch if necessary, and returns whether it did. `hasChanged` means that members
+ * or subscriptions changed.
+ */
 export function renewEpoch(draft: Draft, hasChanged: boolean): boolean {
   const { group, turn } = draft
   const metadataHash = topicsHash(turn.around.image.cluster, subscribedTopics(group))
@@ -16,7 +19,9 @@ export function renewEpoch(draft: Draft, hasChanged: boolean): boolean {
   return isNew
 }
 
-/** Partitions got their state after the last assignment. */
+/**
+ * Returns whether partitions were initialized after the last assignment and are still unassigned.
+ */
 function lacksPartitions({ group, turn }: Draft): boolean {
   if (group.members.size === 0 || group.assignmentEpoch < group.epoch) return false
   const { topicsById } = turn.around.image.cluster

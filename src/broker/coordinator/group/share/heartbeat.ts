@@ -1,5 +1,6 @@
-// ShareGroupHeartbeat (API 76): a member joins, says what it wants, learns what it is to have, and
-// leaves. Checks and their order are Apache Kafka's. KIP-932.
+// Handles ShareGroupHeartbeat (API 76, KIP-932). A member uses it to join, to report its
+// subscription, to receive its assignment and to leave. The checks run in the same order as in
+// Apache Kafka.
 import { errors } from '../../../../../protocol/errors.ts'
 import { isSameAssignment, topicPartitionsOf } from '../modern/assignment.ts'
 import { attempt } from '../modern/attempt.ts'
@@ -100,7 +101,7 @@ function heartbeat(turn: Turn, caller: Caller, request: ShareHeartbeatRequest): 
   return { response, toMake }
 }
 
-/** Only a member that joins makes a group. */
+/** Returns a draft of the group. Only a joining member (epoch 0) can create a group. */
 function openGroup(turn: Turn, { groupId, memberEpoch }: ShareHeartbeatRequest): Draft | Refusal {
   const group = shareGroupOf(turn.state, groupId)
   if (group !== undefined) return draftOf(turn, group)
@@ -111,7 +112,7 @@ function openGroup(turn: Turn, { groupId, memberEpoch }: ShareHeartbeatRequest):
   return refuse(errors.GROUP_ID_NOT_FOUND, `Share group ${groupId} not found.`)
 }
 
-/** The member that asks, as the group knows it until now. */
+/** Validates the sender and returns its member state from before this heartbeat. */
 function admit(
   { turn, group }: Draft,
   { memberId, memberEpoch }: ShareHeartbeatRequest,
@@ -126,7 +127,10 @@ function admit(
   return memberEpoch === 0 ? blankMember(memberId) : unknownMember(group.groupId, memberId)
 }
 
-/** The member gets its part of the target at once: nobody has to give up anything for it. */
+/**
+ * Gives the member its target assignment immediately. In a share group, no other member has to
+ * revoke anything first.
+ */
 function reconcile(draft: Draft, memberId: string, isNewEpoch: boolean): ShareMember {
   const { group, turn } = draft
   const member = group.members.get(memberId)!

@@ -1,6 +1,6 @@
-// What a group shard is asked about share groups (KIP-932), and what it answers. The states of
-// their partitions are with the share coordinator: where an answer names some to make or to delete,
-// the caller does so and tells the shard.
+// The request and response types of a group shard for share groups (KIP-932). The share coordinator
+// stores the state of their partitions. If a reply lists states to initialize or delete, the caller
+// does that and reports the result to the shard.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type { ShareGroupHeartbeat } from '../../../../../protocol/api/76-share-group-heartbeat.ts'
 import type { ShareGroupDescribe } from '../../../../../protocol/api/77-share-group-describe.ts'
@@ -17,7 +17,7 @@ export type AlterOffsetsResponse = ResponseOf<typeof AlterShareGroupOffsets>
 export type DeleteOffsetsRequest = RequestOf<typeof DeleteShareGroupOffsets>
 export type DeleteOffsetsResponse = ResponseOf<typeof DeleteShareGroupOffsets>
 
-/** As InitializeShareGroupState names them. */
+/** The partitions to initialize, in the format of InitializeShareGroupState. */
 export type StatesToMake = RequestOf<typeof InitializeShareGroupState>['topics']
 
 export interface PartitionsOfTopic {
@@ -31,7 +31,7 @@ export interface ShareGroupExchange {
     reply: { readonly response: ShareHeartbeatResponse; readonly toMake: StatesToMake }
   }
   'share-describe': { request: { readonly groupId: string }; reply: DescribedShareGroup }
-  /** What became of the states to make. */
+  /** Reports which partitions were initialized and which failed. */
   'share-states-made': {
     request: {
       readonly groupId: string
@@ -40,7 +40,7 @@ export interface ShareGroupExchange {
     }
     reply: null
   }
-  /** Partitions that have a state. */
+  /** Lists the partitions whose state is initialized. */
   'share-partitions': { request: { readonly groupId: string }; reply: readonly PartitionsOfTopic[] }
   'share-offsets-alter': {
     request: AlterOffsetsRequest
@@ -53,12 +53,15 @@ export interface ShareGroupExchange {
       readonly toDelete: readonly PartitionsOfTopic[]
     }
   }
-  /** The states of these topics are deleted. */
+  /** Reports that the states of these topics have been deleted. */
   'share-states-deleted': {
     request: { readonly groupId: string; readonly topicIds: readonly string[] }
     reply: null
   }
-  /** Before the group itself is deleted; nothing for a group of another kind. */
+  /**
+   * Prepares the deletion of a group by listing the states to delete first. The list is empty for
+   * other group types.
+   */
   'share-group-delete': {
     request: { readonly groupId: string }
     reply: { readonly errorCode: number; readonly toDelete: readonly PartitionsOfTopic[] }

@@ -1,6 +1,6 @@
-// Where share groups stand, for administrators: AlterShareGroupOffsets (API 91),
-// DeleteShareGroupOffsets (92), and what has to go before a group does. The offsets themselves are
-// in the states that the share coordinator keeps.
+// Handles the admin requests for share group offsets, AlterShareGroupOffsets (API 91) and
+// DeleteShareGroupOffsets (API 92), and prepares the deletion of a share group. The offsets
+// themselves are part of the state that the share coordinator stores.
 import { ZERO_UUID } from '../../../../../base/uuid.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { attempt } from '../modern/attempt.ts'
@@ -28,7 +28,7 @@ const UNKNOWN = {
 }
 const NOT_EMPTY = refuse(errors.NON_EMPTY_GROUP, 'The group is not empty.')
 
-/** A group that does not exist is made. */
+/** Handles AlterShareGroupOffsets. Creates the group if it does not exist. */
 export function alterOffsets(
   turn: Turn,
   request: AlterOffsetsRequest,
@@ -46,7 +46,10 @@ export function alterOffsets(
   return { response, toMake: result.toMake }
 }
 
-/** The whole request fails, with the code that Apache Kafka has for it. */
+/**
+ * Fails the whole request if it names a negative partition, with the same error code as Apache
+ * Kafka.
+ */
 function negativePartition(turn: Turn, { topics }: AlterOffsetsRequest): Refusal | undefined {
   const { topicsByName } = turn.around.image.cluster
   const found = topics.find(
@@ -89,7 +92,7 @@ function alter(
     }
   })
   writeInitializing(draft, named)
-  // A topic that exists makes the group, even where none of the named partitions does.
+  // Naming a topic that exists creates the group, even if none of the named partitions exists.
   const isNew = shareGroupOf(draft.turn.state, draft.groupId) === undefined
   if (isNew && named.length === 0 && responses.some(({ topicId }) => topicId !== ZERO_UUID)) {
     write(draft, 'ShareGroupStatePartitionMetadata', {}, draft.group.states)
@@ -122,7 +125,10 @@ export function deleteOffsets(
   return { response: { throttleTimeMs: 0, ...WELL, responses }, toDelete: result.toDelete }
 }
 
-/** A group of another kind is not our matter: the deletion goes on without us. */
+/**
+ * Lists the states to delete before a share group is deleted. Other group types have none, so their
+ * deletion simply proceeds.
+ */
 export function prepareDeletion(turn: Turn, groupId: string): Reply<'share-group-delete'> {
   const group = shareGroupOf(turn.state, groupId)
   if (group === undefined) return { errorCode: errors.NONE, toDelete: [] }

@@ -1,5 +1,5 @@
-// Share groups (KIP-932) as the group shard asks for them, and the requests that are about them
-// alone.
+// Connects share groups (KIP-932) to the group shard, and routes the requests that only apply to
+// share groups.
 import { errors } from '../../../../../protocol/errors.ts'
 import { blankDescription, namedAssignment } from '../modern/description.ts'
 import { attempt } from '../modern/attempt.ts'
@@ -40,11 +40,13 @@ export const shareProtocol: OtherProtocol = {
   delete: (turn, groupId) => writeDeletion(draftOf(turn, shareGroupOf(turn.state, groupId)!)),
   admitCommit: NO_OFFSETS,
   admitTxnCommit: NO_OFFSETS,
-  // As for a group that does not exist: monitors ask for the offsets of all groups at once.
+  // Respond as for a group that does not exist, because monitoring tools fetch the offsets of all
+  // groups at once.
   admitFetch: () => errors.NONE,
   admitOffsetDelete: NO_OFFSETS,
   isSubscribedTo: () => true,
-  // It stays until somebody deletes it: it knows which partitions have a state.
+  // A share group stays until it is deleted explicitly, because it records which partitions have
+  // share state.
   isEmpty: () => false,
 }
 
@@ -81,7 +83,7 @@ function timerFired(turn: Turn, timer: TimerName): void {
   const { kind, groupId, memberId } = timer
   const verdict = judgeMemberTimer(turn, timer)
   const group = shareGroupOf(turn.state, groupId)
-  // Of an attempt to make states only the end of its time counts.
+  // A 'share-states' timer needs no action. Its expiry only allows initialization to be retried.
   if (verdict === 'early' || kind !== 'share-session') return
   if (group?.members.has(memberId) !== true) return
   if (verdict === 'suspended') return renewSession(turn, groupId, memberId)
@@ -92,7 +94,7 @@ function timerFired(turn: Turn, timer: TimerName): void {
   })
 }
 
-/** ShareGroupDescribe (API 77). */
+/** Handles ShareGroupDescribe (API 77). */
 function describe(turn: Turn, groupId: string): DescribedShareGroup {
   const group = shareGroupOf(turn.state, groupId)
   const { cluster } = turn.around.image

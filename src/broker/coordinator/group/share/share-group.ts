@@ -1,4 +1,4 @@
-// A share group (KIP-932) as its records make it, and how they are written.
+// The state of a share group (KIP-932), and the functions that write and apply its records.
 import {
   type Assignment,
   assignmentOf,
@@ -17,10 +17,13 @@ import {
 import type { ShardState, Turn } from '../shard-state.ts'
 import { applyProtocolRecord, type HardState, type Replay, storedGroup } from '../stored-groups.ts'
 
-/** What a member says about itself: the value of its record. */
+/** The subscription and client details of a member, as stored in its metadata record. */
 export type MemberMetadata = ValueOf<'ShareGroupMemberMetadata'>
 
-/** Which partitions have a state at the share coordinator, will have one, or had one. */
+/**
+ * The partitions whose state at the share coordinator is being initialized, is initialized, or is
+ * being deleted.
+ */
 export type StateTopics = ValueOf<'ShareGroupStatePartitionMetadata'>
 
 export interface ShareMember extends ModernMember, MemberMetadata {
@@ -52,7 +55,7 @@ function copyShareGroup(group: ShareGroup): ShareGroup {
   return { ...group, members: new Map(group.members), target: new Map(group.target) }
 }
 
-/** Before its first record. */
+/** Returns the initial state of a member that has no records yet. */
 export function blankMember(memberId: string): ShareMember {
   return {
     memberId,
@@ -112,7 +115,10 @@ export function writeAssignment(draft: Draft, member: ShareMember): void {
   write(draft, 'ShareGroupCurrentMemberAssignment', { memberId }, value)
 }
 
-/** Members of share groups have nothing to wait for: several may have one partition. */
+/**
+ * A share group member is always stable. Several members can share a partition, so none has to wait
+ * for another.
+ */
 const STABLE = 0
 
 export function writeRemoval(draft: Draft, memberId: string): void {
@@ -121,7 +127,7 @@ export function writeRemoval(draft: Draft, memberId: string): void {
   write(draft, 'ShareGroupMemberMetadata', { memberId }, null)
 }
 
-/** Tombstones for all records of the group, in the order in which Apache Kafka accepts them. */
+/** Writes tombstones for all records of the group, in the order that Apache Kafka requires. */
 export function writeDeletion(draft: Draft): void {
   const memberIds = new Set([...draft.group.members.keys(), ...draft.group.target.keys()])
   for (const memberId of memberIds) writeRemoval(draft, memberId)

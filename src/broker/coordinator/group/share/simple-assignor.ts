@@ -1,5 +1,6 @@
-// The assignor of share groups: every partition goes to at least one member, every member gets the
-// same number of them, give or take one, and what a member has it keeps as far as that allows.
+// The `simple` assignor for share groups. Every partition goes to at least one member, and the
+// members' partition counts differ by at most one. Members keep their current partitions as far as
+// these rules allow.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type { Assignment } from '../modern/assignment.ts'
 import type { Candidate } from '../modern/assignor.ts'
@@ -11,12 +12,15 @@ interface Place {
 
 interface Share {
   readonly member: Candidate
-  /** Partitions that it is to have. */
+  /** The number of partitions that the member should get. */
   readonly size: number
   readonly partitions: Set<Place>
 }
 
-/** `partitionsOf` gives those that may be assigned. */
+/**
+ * Computes the assignments by member id. `partitionsOf` returns the partitions of a topic that may
+ * be assigned.
+ */
 export function assignSimply(
   members: readonly Candidate[],
   partitionsOf: (topicId: Uuid) => readonly number[],
@@ -39,7 +43,10 @@ export function assignSimply(
   return assigned
 }
 
-/** All topics at once where every member subscribes to the same ones, else each by itself. */
+/**
+ * Groups the topics for assignment. They are assigned together if all members have the same
+ * subscription, and one by one otherwise.
+ */
 function assignedTogether(members: readonly Candidate[]): Uuid[][] {
   const all = new Set(members.flatMap(({ topicIds }) => [...topicIds]))
   if (all.size === 0) return []
@@ -69,7 +76,7 @@ function spread(members: readonly Candidate[], places: readonly Place[]): readon
     }
   }
   let open = shares.filter(({ partitions, size }) => partitions.size < size)
-  // The places with the fewest sharers first, so that none is left without one.
+  // Assign the partitions with the fewest members first, so that every partition gets at least one.
   for (let count = 0; count < perPlace; count++) {
     for (const place of places) {
       if (sharers.get(place)! !== count) continue
@@ -77,7 +84,7 @@ function spread(members: readonly Candidate[], places: readonly Place[]): readon
       if (next < 0) continue
       const share = open[next]!
       give(share, place)
-      // Whoever got one goes to the end of the line.
+      // The member that received the partition moves to the end of the queue.
       open = [...open.slice(0, next), ...open.slice(next + 1)]
       if (share.partitions.size < share.size) open.push(share)
     }

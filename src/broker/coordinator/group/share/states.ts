@@ -1,6 +1,6 @@
-// Which partitions of a share group have a state at the share coordinator. A partition is assigned
-// only when it has one. Each step is written down before it is taken, so that a later coordinator
-// takes it again.
+// Tracks which partitions of a share group have state at the share coordinator. A partition is
+// assigned only after its state is initialized. Each step is written to the log before it is
+// carried out, so that a later coordinator can repeat it.
 import { draftOf } from '../modern/draft.ts'
 import type { Uuid } from '../../../../../base/uuid.ts'
 import { isRunning, startTimer, stopTimer } from '../modern/member-timers.ts'
@@ -18,7 +18,10 @@ import {
 type Topics = StateTopics['initializedTopics']
 type Question<Kind extends keyof ShareGroupExchange> = ShareGroupExchange[Kind]['request']
 
-/** Subscribed partitions without a state, but for those that somebody is making right now. */
+/**
+ * Returns the subscribed partitions that have no state, and marks them as initializing. Partitions
+ * whose initialization is already in progress are skipped.
+ */
 export function missingStates(draft: Draft): StatesToMake {
   const { turn, groupId, group } = draft
   const { topicsByName } = turn.around.image.cluster
@@ -38,7 +41,8 @@ export function missingStates(draft: Draft): StatesToMake {
     const partitions = topic.partitions.map(({ index }) => index).filter((one) => !known.has(one))
     if (partitions.length === 0) continue
     missing.push({ topicId, topicName, partitions })
-    // Whoever reads a topic already misses nothing of its new partitions.
+    // If the group already consumes the topic, new partitions start at offset 0, so that no records
+    // are missed.
     const startOffset = made.length > 0 ? 0 : -1
     const stateEpoch = group.epoch
     const states = partitions.map((partition) => ({ partition, stateEpoch, startOffset }))
@@ -48,7 +52,7 @@ export function missingStates(draft: Draft): StatesToMake {
   return toMake
 }
 
-/** These partitions get a state, or a new one. */
+/** Records that the state of these partitions is being initialized or reinitialized. */
 export function writeInitializing(draft: Draft, topics: Topics): void {
   if (topics.length === 0) return
   const { states } = draft.group
@@ -60,7 +64,10 @@ export function writeInitializing(draft: Draft, topics: Topics): void {
   })
 }
 
-/** Until the attempt is over, or its time, nobody else makes the states. */
+/**
+ * Starts a retry timer for each topic. Heartbeats do not initialize the same partitions again until
+ * the attempt ends or the timer expires.
+ */
 export function watchAttempts(turn: Turn, groupId: string, toMake: StatesToMake): void {
   const retryMs = turn.around.image.settings.broker['group.share.initialize.retry.interval.ms']
   for (const { topicId } of toMake) {
@@ -92,14 +99,17 @@ export function statesMade(
   })
 }
 
-/** All partitions of the group that may have a state. From now on they have none. */
+/**
+ * Marks the given topics (default: all topics of the group) as being deleted, and returns their
+ * partitions that may have state.
+ */
 export function startDeletion(draft: Draft, topicIds?: ReadonlySet<Uuid>): PartitionsOfTopic[] {
   const { turn, group } = draft
   const { states } = group
   const { topicsById } = turn.around.image.cluster
   const isMeant = ({ topicId }: { readonly topicId: Uuid }): boolean =>
     topicIds === undefined || topicIds.has(topicId)
-  // A deletion that failed is done again, for the whole topic.
+  // A deletion that failed earlier is retried for all partitions of the topic.
   const again = states.deletingTopics.filter(isMeant).flatMap(({ topicId, topicName }) => {
     const count = topicsById.get(topicId)?.partitions.length ?? 0
     return count === 0 ? [] : [{ topicId, topicName, partitions: [...Array(count).keys()] }]
@@ -128,12 +138,16 @@ export function statesDeleted(
   writeStates(draftOf(turn, group), { ...group.states, deletingTopics })
 }
 
-/** The share coordinator hears of deleted topics itself. */
+/**
+ * Removes deleted topics from the state metadata of all share groups. The share coordinator is
+ * notified of the deletion separately.
+ */
 export function forgetTopics(turn: Turn, deleted: readonly DeletedTopic[]): void {
   const ids = new Set(deleted.map(({ id }) => id))
   const isLeft = ({ topicId }: { readonly topicId: Uuid }): boolean => !ids.has(topicId)
   for (const group of storedGroups(turn.state.hard, 'share')) {
-    // What stays is never assigned: its topic does not exist.
+    // Entries that are left over are harmless. Their topics do not exist, so they are never
+    // assigned.
     if (isFull(turn)) return
     writeStates(draftOf(turn, group), {
       initializingTopics: group.states.initializingTopics.filter(isLeft),

@@ -1,4 +1,5 @@
-// What a streams group knows besides its log: the coordinator of the next life asks for it again.
+// The soft state of a streams group. It is not in the log, so a new coordinator rebuilds it from
+// heartbeats.
 import type { TopicImage } from '../../../controller/image.ts'
 import { isRefusal, type Refusal } from '../modern/refusal.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
@@ -8,13 +9,16 @@ import type { TaskId } from './tasks.ts'
 import { requiredTopics, type Topology } from './topology.ts'
 
 export interface Activity {
-  /** The topology with its topics as they were last. */
+  /** The cached result of the last check of the topology against the existing topics. */
   seen: SeenTopology | null
-  /** Grows when a member with an endpoint for interactive queries gets other tasks. */
+  /**
+   * Incremented when a member's interactive query endpoint changes, or when the tasks of a member
+   * with an endpoint change.
+   */
   endpointEpoch: number
-  /** The member that wants the whole application to end. */
+  /** The member that requested a shutdown of the whole application, if any. */
   shutdownBy: string | null
-  /** By member id. */
+  /** The task offsets that each member reported, by member id. */
   readonly offsets: Map<string, TaskOffsets>
 }
 
@@ -41,7 +45,10 @@ export function activityOf({ state }: Turn, groupId: string): Activity {
   return created
 }
 
-/** Looks at the topics anew only when one of them changed. */
+/**
+ * Checks the topology against the existing topics. The result is cached until the topology or one
+ * of its topics changes.
+ */
 export function lookAtTopics(
   activity: Activity,
   topology: Topology,

@@ -1,4 +1,4 @@
-// Who may be a member of which streams group.
+// Looks up streams groups, and admits members to them.
 import { errors } from '../../../../../protocol/errors.ts'
 import { retireClassicGroup } from '../consumer/upgrade.ts'
 import type { StreamsHeartbeatRequest } from '../messages.ts'
@@ -32,7 +32,7 @@ export function existingGroup(turn: Turn, groupId: string): StreamsGroup | Refus
   return refuse(errors.GROUP_ID_NOT_FOUND, message)
 }
 
-/** The member that the request speaks for. */
+/** Returns the member that the request refers to, or an error if it is unknown or fenced. */
 export function existingMember(
   group: StreamsGroup,
   request: StreamsHeartbeatRequest,
@@ -45,11 +45,14 @@ export function existingMember(
 export interface Admitted {
   readonly group: StreamsGroup
   readonly member: StreamsMember
-  /** The id that a static member had before it came back. */
+  /** The previous member id of a returning static member, or null. */
   readonly formerId: string | null
 }
 
-/** `owned`: the tasks that the request names, if it does. */
+/**
+ * Validates the sender, or admits it if it is joining. `owned` holds the tasks that the request
+ * reports, or null if it omits them.
+ */
 export function admit(
   turn: Turn,
   request: StreamsHeartbeatRequest,
@@ -86,7 +89,10 @@ function join(turn: Turn, request: StreamsHeartbeatRequest): Admitted | Refusal 
   return { group, member: replace(turn, group, former, memberId), formerId: former.memberId }
 }
 
-/** An empty classic group makes room; its offsets stay. */
+/**
+ * Returns the streams group, creating it if necessary. An empty classic group with the same id is
+ * replaced, and its offsets are kept.
+ */
 function groupToJoin(turn: Turn, groupId: string): StreamsGroup | Refusal {
   const group = existingGroup(turn, groupId)
   if (!('errorCode' in group)) return group
@@ -100,7 +106,7 @@ function groupToJoin(turn: Turn, groupId: string): StreamsGroup | Refusal {
   return createStreamsGroup(groupId)
 }
 
-/** A static member came back with a new id: it goes on with the tasks that it had. */
+/** Moves the metadata and tasks of a returning static member to its new member id. */
 function replace(
   turn: Turn,
   group: StreamsGroup,

@@ -1,4 +1,5 @@
-// The target assignment of a streams group: when it is made anew, and what it gives to a member.
+// Decides when to recompute the target assignment of a streams group, and returns each member's
+// part of it.
 import { isRunning, startTimer } from '../modern/member-timers.ts'
 import { mayAssign } from '../modern/modern-group.ts'
 import type { TimerName, Turn } from '../shard-state.ts'
@@ -11,7 +12,7 @@ import type { StreamsGroup, StreamsMember } from './streams-group.ts'
 import { streamsGroupOf, writeAssignmentEpoch, writeTarget } from './streams-records.ts'
 import { isSame, NO_TASKS, type Tasks } from './tasks.ts'
 
-/** Settings of a group that change what the assignor does; they are kept with the group's epoch. */
+/** The group configurations that affect the assignor. They are stored with the group epoch. */
 export const STANDBY_REPLICAS = 'num.standby.replicas'
 export const RACK_AWARE_TAGS = 'rack.aware.assignment.tags'
 
@@ -23,18 +24,18 @@ export function assignmentConfigs(turn: Turn, groupId: string): ReadonlyMap<stri
   return configs
 }
 
-/** The group as the decision leaves it, and the member that it is about. */
+/** The group's epoch and configuration after this heartbeat, and the member that sent it. */
 export interface Plan {
   readonly group: StreamsGroup
   readonly epoch: number
   readonly configs: ReadonlyMap<string, string>
   readonly configured: ConfiguredTopology
   readonly member: StreamsMember
-  /** The id that the member had before. */
+  /** The previous member id of a returning static member, or null. */
   readonly formerId: string | null
 }
 
-/** The first assignment of an empty group waits for more members. */
+/** Delays the first assignment of an empty group, so that more members can join. */
 export function delayFirstAssignment(turn: Turn, group: StreamsGroup): void {
   const delayMs = turn.around.image.settings.of(group.groupId)['streams.initial.rebalance.delay.ms']
   const timer = delayOf(group.groupId)
@@ -46,7 +47,10 @@ function delayOf(groupId: string): TimerName {
   return { kind: 'streams-delay', groupId, memberId: '' }
 }
 
-/** What the member is to have, and why it may have to wait for more. */
+/**
+ * Recomputes the target assignment if it is due. Returns the member's target, and a status if the
+ * assignment is delayed.
+ */
 export function renewTarget(
   turn: Turn,
   plan: Plan,
@@ -78,7 +82,7 @@ function delayed(why: string): GroupStatus {
   return status(STATUS.ASSIGNMENT_DELAYED, `The next assignment waits: ${why}.`)
 }
 
-/** The time for the first members to come together is over. */
+/** Computes the first assignment when the initial rebalance delay has passed. */
 export function assignAfterDelay(turn: Turn, groupId: string): void {
   const group = streamsGroupOf(turn.state, groupId)
   const configured = activityOf(turn, groupId).seen?.configured

@@ -1,5 +1,5 @@
-// What a StreamsGroupHeartbeat has to say, whatever the group is: checks and their order are Apache
-// Kafka's.
+// Validates the fields of a StreamsGroupHeartbeat request, without using group state. The checks
+// run in the same order as in Apache Kafka.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { StreamsHeartbeatRequest } from '../messages.ts'
 import { type Refusal, refuse } from '../modern/refusal.ts'

@@ -1,5 +1,5 @@
-// The members of a streams group as they commit offsets: a task reads a partition of each of its
-// topics.
+// Adapts the members of a streams group for the offset commit checks in modern/commits.ts. An
+// active task owns one partition of each source topic of its subtopology.
 import type { Committer, Committers } from '../modern/commits.ts'
 import type { Turn } from '../shard-state.ts'
 import type { StreamsGroup, StreamsMember } from './streams-group.ts'

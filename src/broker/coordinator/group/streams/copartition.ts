@@ -1,4 +1,5 @@
-// Topics that are joined need the same number of partitions: repartition topics follow the others.
+// Enforces co-partitioning. Topics that are joined need the same partition count, so repartition
+// topics take their count from the other topics in the join.
 import { maxOf } from '../../../../../base/arrays.ts'
 import type { Refusal } from '../modern/refusal.ts'
 import { type GroupStatus, STATUS, status } from './status.ts'
@@ -6,7 +7,10 @@ import { invalidTopology, type Subtopology, type Topology } from './topology.ts'
 
 type Counts = Map<string, number>
 
-/** Changes `counts` of repartition topics. `countOf` prefers the count of a topic that exists. */
+/**
+ * Updates the partition counts of the repartition topics in `counts`, and returns null if the
+ * topics are co-partitioned. `countOf` returns the actual count for a topic that exists.
+ */
 export function copartition(
   topology: Topology,
   counts: Counts,
@@ -25,7 +29,8 @@ export function copartition(
       }
       if (names.length === 0) continue
       const external = names.filter((name) => !internal.has(name))
-      // Apache Kafka looks at all fixed repartition topics here, also at those of other groups.
+      // Apache Kafka considers all fixed-size repartition topics here, including those of other
+      // copartition groups.
       const leading = external.length > 0 ? external : [...fixed]
       const sizes = new Set(leading.map(countOf))
       if (sizes.size > 1) {
@@ -48,7 +53,10 @@ function misfit(detail: string): GroupStatus {
   return status(STATUS.INCORRECTLY_PARTITIONED_TOPICS, detail)
 }
 
-/** Groups name topics by their place in the subtopology; undefined when there is none. */
+/**
+ * Resolves the indexes in a copartition group to topic names. Returns undefined if an index is out
+ * of range.
+ */
 function namesOf(
   { sourceTopics, repartitionSourceTopics }: Subtopology,
   group: Subtopology['copartitionGroups'][number],

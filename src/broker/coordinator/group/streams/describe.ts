@@ -1,5 +1,6 @@
-// StreamsGroupDescribe (API 89, versions 0-1): streams groups with their topology, their members
-// and what each has and is to have. KIP-1071, KIP-1331, KIP-1357.
+// Handles StreamsGroupDescribe (API 89, versions 0-1), which returns the topology of a streams
+// group and its members with their current and target assignments. See KIP-1071, KIP-1331 and
+// KIP-1357.
 import { blankDescription } from '../modern/description.ts'
 import type { DescribedStreamsGroup } from '../messages.ts'
 import type { Turn } from '../shard-state.ts'
@@ -43,7 +44,10 @@ function describe(turn: Turn, group: StreamsGroup): DescribedStreamsGroup {
 type DescribedTopology = NonNullable<DescribedStreamsGroup['topology']>
 type DescribedMember = DescribedStreamsGroup['members'][number]
 
-/** With the partitions of internal topics where they are decided. */
+/**
+ * Describes the topology, including the partition counts of internal topics if they have been
+ * determined.
+ */
 function topologyOf(
   { epoch, subtopologies }: Topology,
   configured: ConfiguredTopology | undefined,

@@ -1,4 +1,4 @@
-// Which member answers interactive queries for which partitions.
+// Lists the partitions for which each member's endpoint serves interactive queries.
 import type { StreamsHeartbeatResponse } from '../messages.ts'
 import type { ClusterView } from '../shard-state.ts'
 import type { ConfiguredTopology } from './internal-topics.ts'

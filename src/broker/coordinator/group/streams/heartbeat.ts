@@ -1,5 +1,6 @@
-// StreamsGroupHeartbeat (API 88, versions 0-1): a member joins with its topology, says what it has
-// and learns what it is to have. Steps and their order are Apache Kafka 4.4's. KIP-1071, KIP-1331.
+// Handles StreamsGroupHeartbeat (API 88, versions 0-1). A member uses it to join with its topology,
+// to report its tasks and to receive its assignment. The steps run in the same order as in Apache
+// Kafka 4.4. See KIP-1071 and KIP-1331.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { Caller, StreamsHeartbeatReply, StreamsHeartbeatRequest } from '../messages.ts'
 import { attempt } from '../modern/attempt.ts'
@@ -85,7 +86,10 @@ function ownedTasks(request: StreamsHeartbeatRequest): Tasks | null {
   return tasksOf({ activeTasks, standbyTasks, warmupTasks })
 }
 
-/** The first member brings the topology of its group. */
+/**
+ * Returns the group's topology, which the first member provides. A later attempt to change it is
+ * rejected.
+ */
 function topologyOf(
   turn: Turn,
   { groupId, topology: known }: StreamsGroup,
@@ -117,7 +121,10 @@ function checkTasks(
   return undefined
 }
 
-/** Offsets of tasks come now and then, and stay as they were meanwhile. */
+/**
+ * Stores the task offsets that the member reports. Heartbeats only include them occasionally, so
+ * omitted offsets keep their previous values.
+ */
 function noteOffsets(activity: Activity, request: StreamsHeartbeatRequest): Refusal | undefined {
   const { memberId, taskOffsets, taskEndOffsets } = request
   if (taskOffsets === null && taskEndOffsets === null) return undefined
@@ -142,7 +149,10 @@ function offsetsOf(
   return offsets
 }
 
-/** Writes what the heartbeat changes, and a new epoch where the assignor has to look again. */
+/**
+ * Writes the member's changed metadata, and bumps the group epoch if the assignment must be
+ * recomputed.
+ */
 function planOf(
   turn: Turn,
   { group, member: before, formerId }: Admitted,
@@ -172,7 +182,7 @@ function planOf(
   return { ...plan, epoch }
 }
 
-/** A static member that comes back as it was changes nothing for the others. */
+/** Returns whether this is a static member whose changes do not affect the assignment. */
 function staysStatic({ metadata: before }: StreamsMember, { metadata }: StreamsMember): boolean {
   return metadata.instanceId !== null && !movesTasks(before, metadata)
 }
@@ -213,9 +223,11 @@ function intervals(turn: Turn, groupId: string): Partial<Response> {
   }
 }
 
-/** A member that has its tasks is not told again. One that names others missed an answer: Apache
- * Kafka lets it go on with them until it is fenced, and then two members have one task for a
- * while. */
+/**
+ * Returns the member's tasks for the response, or nothing if it already has them. A member that
+ * reports different tasks has missed a response, so they are sent again. Apache Kafka instead lets
+ * such a member continue until it is fenced, and two members then run the same task for a while.
+ */
 function newTasks(
   before: StreamsMember,
   ...[{ assigned }, { memberEpoch }, owned]: [StreamsMember, StreamsHeartbeatRequest, Tasks | null]
@@ -261,7 +273,10 @@ function shutdown({ shutdownBy }: Activity): GroupStatus | null {
   return status(STATUS.SHUTDOWN_APPLICATION, `Member ${shutdownBy} ends the whole application.`)
 }
 
-/** Tags over which standby tasks are to be spread, and which the member has not. */
+/**
+ * Returns a status if the member lacks any of the client tags that are configured for rack-aware
+ * standby assignment.
+ */
 function missingTags(
   { configs }: Plan,
   { metadata }: StreamsMember,

@@ -1,6 +1,6 @@
-// Which internal topics a topology needs, with how many partitions each, and whether the topics
-// that exist fit it. Rules and their order are Apache Kafka's, so that both brokers make the same
-// topics.
+// Determines which internal topics a topology needs and their partition counts, and checks the
+// existing topics against them. The rules run in the same order as in Apache Kafka, so that both
+// brokers create the same topics.
 import { maxOf } from '../../../../../base/arrays.ts'
 import type { CreateTopicsRequest } from '../../../controller/messages.ts'
 import { isRefusal, type Refusal } from '../modern/refusal.ts'
@@ -19,24 +19,32 @@ import {
 export type NewTopic = CreateTopicsRequest['topics'][number]
 
 export interface ConfiguredSubtopology {
-  /** Tasks 0 to tasks - 1: as many as the largest source topic has partitions. */
+  /** The number of tasks, which is the highest partition count of the source topics. */
   readonly tasks: number
-  /** It has state stores with changelogs, so standby tasks make sense. */
+  /**
+   * Whether the subtopology has state stores with changelogs, and can therefore use standby tasks.
+   */
   readonly isStateful: boolean
   readonly sourceTopics: readonly string[]
 }
 
 export interface ConfiguredTopology {
-  /** By subtopology id, in the order of the ids; null while topics do not fit the topology. */
+  /**
+   * The subtopologies, keyed and sorted by id. Null while source topics are missing or partition
+   * counts do not match.
+   */
   readonly subtopologies: ReadonlyMap<string, ConfiguredSubtopology> | null
-  /** Partitions of internal topics by name. */
+  /** The partition count of each internal topic, by name. */
   readonly partitions: ReadonlyMap<string, number>
   readonly missingTopics: readonly NewTopic[]
-  /** Why the group gets no tasks yet; null: it does. */
+  /** The reason why the group cannot be assigned tasks yet, or null if it can. */
   readonly fault: GroupStatus | null
 }
 
-/** Refused is a topology that no topics could ever fit. */
+/**
+ * Checks a topology against the existing topics. Returns an error if the topology is invalid
+ * regardless of which topics exist.
+ */
 export function configureTopology(
   topology: Topology,
   { topicsByName }: Pick<ClusterView, 'topicsByName'>,
@@ -73,7 +81,7 @@ function compareWithExisting(
 ): ConfiguredTopology {
   const missing = new Map<string, NewTopic>()
   for (const topic of topology.subtopologies.flatMap(internalTopicsOf)) {
-    // A fixed number of partitions stays, whatever topics it is joined with.
+    // A partition count that the application fixed takes precedence over co-partitioning.
     const expected = topic.partitions || (configured.partitions.get(topic.name) ?? 0)
     const found = topicsByName.get(topic.name)?.partitions.length
     if (found === undefined) missing.set(topic.name, newTopic(topic, expected))
@@ -96,15 +104,18 @@ function newTopic(topic: InternalTopic, numPartitions: number): NewTopic {
   return {
     name: topic.name,
     numPartitions,
-    // The broker's default where the application names none.
+    // -1 selects the broker's default if the application sets no replication factor.
     replicationFactor: topic.replicationFactor || -1,
     assignments: [],
     configs: topic.topicConfigs.map(({ key, value }) => ({ name: key, value })),
   }
 }
 
-/** A repartition topic has as many partitions as the application says, otherwise as many as the
- * largest topic that the writing subtopology reads; that one may be a repartition topic as well. */
+/**
+ * Computes the partition count of each repartition topic. Unless the application fixes it, it is
+ * the highest count among the topics that the writing subtopology reads, which may be repartition
+ * topics themselves.
+ */
 function repartitionCounts(
   topology: Topology,
   topicsByName: ClusterView['topicsByName'],

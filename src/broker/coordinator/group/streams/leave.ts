@@ -1,4 +1,4 @@
-// Members that leave a streams group, by themselves or because their time is up.
+// Removes members from a streams group when they leave or time out.
 import type { StreamsHeartbeatReply, StreamsHeartbeatRequest } from '../messages.ts'
 import { isPausing, STATIC_LEAVE_EPOCH } from '../modern/named-member.ts'
 import type { Refusal } from '../modern/refusal.ts'
@@ -25,7 +25,10 @@ export function leaveGroup(
   return { response: { memberId, memberEpoch }, missingTopics: [] }
 }
 
-/** Commits of its next life count for what it gets here: the epochs of its tasks start over. */
+/**
+ * Marks a static member as having left temporarily. The epochs of its tasks are reset to 0, so that
+ * its commits are accepted after it rejoins.
+ */
 function pause(turn: Turn, group: StreamsGroup, member: StreamsMember): void {
   const { active, ...copies } = member.assigned
   const epochs = new Map(Array.from(active.keys(), (task) => [task, 0]))

@@ -1,4 +1,5 @@
-// How many tasks the sticky assignor has given to each process and member, and who may take more.
+// Tracks how many tasks the sticky assignor has given to each process and member, and which members
+// can take more.
 import { assert } from '../../../../../base/assert.ts'
 import type { TaskId, Tasks } from './tasks.ts'
 
@@ -19,7 +20,7 @@ interface Member {
 
 export class Loads {
   readonly #processes = new Map<string, Process>()
-  /** Of active tasks, and of all tasks with their copies. */
+  /** The per-member quotas for active tasks, and for active and standby tasks together. */
   readonly #active: Quota
   readonly #all: Quota
 
@@ -46,13 +47,15 @@ export class Loads {
     return countOf(this.#member(place)) < this.#all.perMember
   }
 
-  /** Whether the process has the task in any role. */
+  /** Returns whether the process has the task in any role. */
   has({ processId }: Place, task: TaskId): boolean {
     return this.#process(processId).tasks.has(task)
   }
 
-  /** The first place, unless a later one has less to do as a process and as a member. Processes
-   * that have `task` do not count. */
+  /**
+   * Returns the first candidate, unless a later one has both a lower process load and a lower
+   * member load. Processes that already have `task` are skipped.
+   */
   leastLoaded(places: readonly Place[], task?: TaskId): Place | undefined {
     let best: { place: Place; process: number; member: number } | undefined
     for (const place of places) {
@@ -75,7 +78,10 @@ export class Loads {
     this.#all.reached(count)
   }
 
-  /** Each process gets a task once; false when all have it. */
+  /**
+   * Gives the task to the least loaded member of the least loaded process that does not have it
+   * yet. Returns false if every process has it.
+   */
   giveToLeastLoaded(role: 'active' | 'standby', task: TaskId): boolean {
     let best: { processId: string; load: number } | undefined
     for (const [processId, process] of this.#processes) {
@@ -108,8 +114,10 @@ export class Loads {
   }
 }
 
-/** Tasks for each member, rounded up. A member that has so many is out, and the others share the
- * rest: that rounds down where it can. */
+/**
+ * The number of tasks per member, rounded up. When a member reaches the quota, the quota is
+ * recomputed for the remaining tasks and members, so that it drops as soon as possible.
+ */
 class Quota {
   perMember: number
   #tasks: number
@@ -137,7 +145,7 @@ function countOf({ active, standby }: Member): number {
   return active.size + standby.size
 }
 
-/** Tasks for each thread. */
+/** Returns the process's number of tasks per stream thread. */
 function loadOf({ tasks, members }: Process): number {
   return tasks.size / members.size
 }

@@ -1,8 +1,11 @@
-// What a streams member says of itself, and which changes of it give others tasks.
+// Updates the metadata of a streams member, and detects changes that affect the task assignment.
 import type { Caller, StreamsHeartbeatRequest } from '../messages.ts'
 import type { MemberMetadata } from './streams-group.ts'
 
-/** `before` itself when the heartbeat changes nothing; fields that it leaves out stay. */
+/**
+ * Returns the member's updated metadata, or the same object if nothing changed. Fields that the
+ * heartbeat omits keep their previous values.
+ */
 export function metadataOf(
   before: MemberMetadata,
   { clientId, clientHost }: Caller,
@@ -18,7 +21,7 @@ export function metadataOf(
     rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
     topologyEpoch: topology?.epoch ?? before.topologyEpoch,
     processId: request.processId ?? before.processId,
-    // A member that joins without an endpoint has none any more.
+    // Joining without an endpoint clears the previous endpoint.
     userEndpoint: request.userEndpoint ?? (isJoining ? null : before.userEndpoint),
     clientTags: request.clientTags ?? before.clientTags,
   }
@@ -36,7 +39,7 @@ function isSameMetadata(left: MemberMetadata, right: MemberMetadata): boolean {
   )
 }
 
-/** What the assignor looks at. */
+/** Returns whether the metadata differs in a field that can affect the task assignment. */
 export function movesTasks(left: MemberMetadata, right: MemberMetadata): boolean {
   return (
     left.topologyEpoch !== right.topologyEpoch ||

@@ -1,4 +1,4 @@
-// The streams protocol (KIP-1071) as the shard asks for it.
+// Connects the streams protocol (KIP-1071) to the group shard.
 import { errors } from '../../../../../protocol/errors.ts'
 import { attempt } from '../modern/attempt.ts'
 import { judgeMemberTimer } from '../modern/member-timers.ts'

@@ -1,7 +1,7 @@
-// One step of a member towards its target: first it gives up tasks, then it gets those that others
-// have given up. No active task has two owners, and no process has one task in two roles, except
-// that a member that is to run a task keeps its copy until then. Steps are Apache Kafka 4.4's.
-// KIP-1071.
+// Computes a streams member's next step towards its target assignment, as Apache Kafka 4.4 does
+// (KIP-1071). The member first revokes tasks, and then receives the tasks that other members have
+// revoked. An active task never has two owners. A process never has one task in two roles, except
+// that a member keeps its standby or warm-up copy until it can run the task as active.
 import {
   isReconciledTo,
   STABLE,
@@ -17,8 +17,10 @@ export interface Target {
   readonly tasks: Tasks
 }
 
-/** The member itself when nothing changes. `owned` is what it says that it has; null: it did not
- * say. */
+/**
+ * Returns the member's next state, or the same object if nothing changes. `owned` holds the tasks
+ * that the member reports, or null if the heartbeat omits them.
+ */
 export function reconcile(
   group: StreamsGroup,
   member: StreamsMember,
@@ -47,7 +49,8 @@ function step(
   const active = compare(assigned.active, target.tasks.active, owners.mayRun)
   const standby = compare(assigned.standby, target.tasks.standby, owners.mayStandBy)
   const warmup = compare(assigned.warmup, target.tasks.warmup, owners.mayWarmUp)
-  // A copy changes its role where it is; a task that ran here goes on as a copy.
+  // Role changes within this member need no handover. An active task can continue as a standby, and
+  // standby and warm-up tasks can switch roles.
   convert(assigned.active, standby)
   convert(assigned.standby, warmup, standby)
   convert(assigned.warmup, standby, warmup)
@@ -91,12 +94,12 @@ function step(
   }
 }
 
-/** What becomes of the tasks of one role. */
+/** The changes to a member's tasks in one role (active, standby or warm-up). */
 interface Change {
   readonly keep: Set<TaskId>
   readonly revoke: Set<TaskId>
   readonly add: Set<TaskId>
-  /** Others still have a task that is to come. */
+  /** Whether another member still holds a task that this member should receive. */
   readonly isWaiting: boolean
 }
 
@@ -116,7 +119,10 @@ function compare(had: Keys, wanted: Keys, isFree: (task: TaskId) => boolean): Ch
   return { keep, revoke, add, isWaiting }
 }
 
-/** Tasks in `had` that are to come in another role come at once, and need not go first. */
+/**
+ * Treats the tasks in `had` that are being added in another role as kept, so that they change role
+ * immediately without being revoked first.
+ */
 function convert(had: Keys, into: Change, from?: Change): void {
   for (const task of had.keys()) {
     if (!into.add.delete(task)) continue
@@ -135,7 +141,10 @@ interface Owners {
   readonly mayWarmUp: (task: TaskId) => boolean
 }
 
-/** Who has which task, those that are to be given up included. */
+/**
+ * Determines which tasks the member may take in each role, given the tasks that the group's members
+ * hold or have not yet revoked.
+ */
 function ownersOf(group: StreamsGroup, { metadata, assigned }: StreamsMember): Owners {
   const running = new Map<TaskId, string>()
   const standingBy = new Set<TaskId>()
@@ -150,7 +159,7 @@ function ownersOf(group: StreamsGroup, { metadata, assigned }: StreamsMember): O
       for (const task of tasks.warmup.keys()) warmingUp.add(task)
     }
   }
-  // Copies that other members of this process have.
+  // These check for standby and warm-up tasks held by other members of the same process.
   const standsByHere = (task: TaskId): boolean =>
     standingBy.has(task) && !assigned.standby.has(task)
   const warmsUpHere = (task: TaskId): boolean => warmingUp.has(task) && !assigned.warmup.has(task)

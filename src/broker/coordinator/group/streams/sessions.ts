@@ -1,4 +1,4 @@
-// Time that members of a streams group have: until the next heartbeat, and to give up tasks.
+// The session timeout and the rebalance timeout of the members of a streams group.
 import { startTimer, stopTimer } from '../modern/member-timers.ts'
 import type { Turn } from '../shard-state.ts'
 import { type StreamsMember, UNREVOKED_TASKS } from './streams-group.ts'
@@ -8,7 +8,10 @@ export function renewSession(turn: Turn, groupId: string, memberId: string): voi
   startTimer(turn, { kind: 'streams-session', groupId, memberId }, timeoutMs)
 }
 
-/** Others wait for the tasks that a member has to give up. */
+/**
+ * Runs the rebalance timeout while the member has tasks to revoke, because other members are
+ * waiting for them.
+ */
 export function watchRevocation(turn: Turn, groupId: string, member: StreamsMember): void {
   const { memberId, metadata } = member
   const timer = { kind: 'streams-rebalance', groupId, memberId } as const

@@ -1,6 +1,6 @@
-// What a heartbeat tells a streams member about its group beside its tasks. KIP-1071, KIP-1331.
+// The group statuses that a StreamsGroupHeartbeat response can report. See KIP-1071 and KIP-1331.
 
-/** The codes of the wire. */
+/** The status codes as they are sent on the wire. */
 export const STATUS = {
   STALE_TOPOLOGY: 0,
   MISSING_SOURCE_TOPICS: 1,

@@ -1,6 +1,7 @@
-// The task assignor `sticky`: tasks stay with members that have them or have their state, as far as
-// that leaves the load even between processes and between the members (threads) of each. Copies of
-// one task are in different processes. Steps and quotas are those of Apache Kafka 4.4.
+// The `sticky` task assignor. Tasks stay with the members that run them or have their state, as
+// long as the load stays balanced across processes and across the members (threads) of each
+// process. The copies of a task are placed in different processes. The steps and quotas match
+// Apache Kafka 4.4.
 import type { ConfiguredSubtopology } from './internal-topics.ts'
 import { type Place, Loads } from './loads.ts'
 import { placeOf, taskId, type TaskId, type Tasks } from './tasks.ts'
@@ -9,9 +10,9 @@ import { placeOf, taskId, type TaskId, type Tasks } from './tasks.ts'
 export interface Candidate {
   readonly memberId: string
   readonly processId: string
-  /** What it has now. */
+  /** The member's current tasks. */
   readonly assigned: Tasks
-  /** Tasks whose state is on its disk, with the sum of their changelog offsets. */
+  /** The tasks whose state the member has on disk, each with the sum of its changelog offsets. */
   readonly taskOffsets: ReadonlyMap<TaskId, number>
 }
 
@@ -21,7 +22,7 @@ export interface AssignorInput {
   readonly standbyReplicas: number
 }
 
-/** By member id. */
+/** Computes the tasks of each member, keyed by member id. */
 export function assignSticky(input: AssignorInput): ReadonlyMap<string, Tasks> {
   const { members, subtopologies, standbyReplicas } = input
   const active = tasksOf([...subtopologies])
@@ -44,7 +45,10 @@ function tasksOf(subtopologies: readonly (readonly [string, ConfiguredSubtopolog
 
 interface Before {
   readonly active: ReadonlyMap<TaskId, Place>
-  /** Standby tasks first, then what has most of the state. */
+  /**
+   * The members that have state for each task. Those with a standby task come first, and then those
+   * with the highest changelog offsets.
+   */
   readonly withState: ReadonlyMap<TaskId, readonly Place[]>
 }
 
@@ -76,7 +80,10 @@ function previousPlaces(members: readonly Candidate[]): Before {
   return { active, withState }
 }
 
-/** By partition, so that one member gets the same partition of all subtopologies. */
+/**
+ * Sorts tasks by partition first, so that a member tends to get the same partition of every
+ * subtopology.
+ */
 function byPartition(tasks: readonly TaskId[]): TaskId[] {
   return sorted(tasks, ({ partition }, other) => partition - other.partition)
 }
@@ -142,7 +149,7 @@ function assignStandby(
     }
   }
   for (const task of bySubtopology([...missing.keys()]).reverse()) {
-    // Fewer processes than copies: the rest stays away.
+    // If there are fewer processes than copies, the remaining standby tasks are not assigned.
     for (let i = missing.get(task)!; i > 0; i--) {
       if (!loads.giveToLeastLoaded('standby', task)) break
     }

@@ -1,18 +1,26 @@
-// The hard state of a streams group: what its records say. KIP-1071.
+// The persistent state of a streams group (KIP-1071), as built from its records.
 import { blankGroup, type ModernGroup, type ModernMember } from '../modern/modern-group.ts'
 import type { ValueOf } from '../protocol-record.ts'
 import { type AssignedTasks, NO_TASKS, type Tasks } from './tasks.ts'
 import type { Topology } from './topology.ts'
 
-/** Its epoch grows too when settings change what the assignor would do. */
+/**
+ * The epoch of a streams group is also bumped when a configuration that affects the assignor
+ * changes.
+ */
 export interface StreamsGroup extends ModernGroup<Tasks> {
   readonly type: 'streams'
-  /** Epoch of the topology whose topics all fit; -1 while some do not. */
+  /**
+   * The epoch of the topology if all its topics exist with the right partition counts, and -1
+   * otherwise.
+   */
   validatedTopologyEpoch: number
-  /** Settings of the assignor as the epoch saw them. */
+  /** The assignor's configuration at the current group epoch. */
   assignmentConfigs: ReadonlyMap<string, string>
-  /** Epochs of topologies that a plug-in of Apache Kafka has taken or refused a description of.
-   * Kept for it: there are no plug-ins here. */
+  /**
+   * The topology epochs for which an Apache Kafka plugin stored, or failed to store, a topology
+   * description. Samsa has no such plugins and only preserves the values.
+   */
   storedDescriptionTopologyEpoch: number
   failedDescriptionTopologyEpoch: number
   topology: Topology | null
@@ -25,14 +33,14 @@ export interface StreamsMember extends ModernMember {
   readonly metadata: MemberMetadata
   readonly state: number
   readonly assigned: AssignedTasks
-  /** The member has to give them up before it gets more. */
+  /** The tasks that the member must revoke before it receives new ones. */
   readonly revoking: AssignedTasks
 }
 
-/** States of members as records number them. */
+/** The member states, numbered as in the records. */
 export const STABLE = 1
 export const UNREVOKED_TASKS = 2
-/** Others still have tasks that the member is to get. */
+/** The member is waiting for tasks that other members still hold. */
 export const UNRELEASED_TASKS = 3
 
 export function createStreamsGroup(groupId: string): StreamsGroup {
@@ -75,7 +83,7 @@ export function isReconciledTo(member: StreamsMember, assignmentEpoch: number): 
   return member.state === STABLE && member.epoch === assignmentEpoch
 }
 
-/** As ListGroups and StreamsGroupDescribe spell it. */
+/** Returns the group state, spelled as in ListGroups and StreamsGroupDescribe responses. */
 export function stateOf(group: StreamsGroup): string {
   const { members, topology, epoch, assignmentEpoch } = group
   if (members.size === 0) return 'Empty'

@@ -1,4 +1,4 @@
-// Records of streams groups: what a decision appends, and what they make of the hard state.
+// Writes the records of a streams group, and applies them to the hard state.
 import type { KeyOf, ProtocolRecord, ProtocolRecordName, ValueOf } from '../protocol-record.ts'
 import { protocolRecord } from '../protocol-record.ts'
 import { type ShardState, type Turn, append } from '../shard-state.ts'
@@ -104,14 +104,17 @@ export function writeCurrent(turn: Turn, groupId: string, member: StreamsMember)
   )
 }
 
-/** Apache Kafka loads a log only when a member's tombstones come in this order. */
+/**
+ * Writes the tombstones that remove a member. Apache Kafka can load the log only if they are in
+ * this order.
+ */
 export function writeRemoval(turn: Turn, groupId: string, memberId: string): void {
   write(turn, 'StreamsGroupCurrentMemberAssignment', { groupId, memberId }, null)
   write(turn, 'StreamsGroupTargetAssignmentMember', { groupId, memberId }, null)
   write(turn, 'StreamsGroupMemberMetadata', { groupId, memberId }, null)
 }
 
-/** Of a group without members. */
+/** Writes the tombstones that delete a group. The group must have no members. */
 export function writeDeletion(turn: Turn, groupId: string): void {
   write(turn, 'StreamsGroupTargetAssignmentMetadata', { groupId }, null)
   write(turn, 'StreamsGroupMetadata', { groupId }, null)
@@ -176,7 +179,7 @@ function applyTo(group: StreamsGroup, record: ProtocolRecord): void {
     case 'StreamsGroupCurrentMemberAssignment': {
       const { memberId } = record.key
       if (record.value !== null) setMember(group, memberId, currentOf(record.value))
-      // The member's own tombstone follows.
+      // The tombstone for the member's metadata follows and removes the member.
       else if (group.members.has(memberId)) setMember(group, memberId, GONE)
     }
   }
@@ -189,7 +192,7 @@ function setMember(group: StreamsGroup, memberId: string, changes: Partial<Strea
   group.members.set(memberId, { ...member, ...changes })
 }
 
-/** Of a target assignment, or as a heartbeat names them. */
+/** Converts the task lists of a target assignment record or a heartbeat. */
 export function tasksOf(lists: {
   readonly activeTasks: readonly TaskIds[]
   readonly standbyTasks: readonly TaskIds[]
@@ -220,7 +223,10 @@ function currentOf(value: CurrentAssignment): Partial<StreamsMember> {
   }
 }
 
-/** Records of Apache Kafka 4.2 name no epochs: then it is the member's. */
+/**
+ * Reads active tasks with their assignment epochs. Records from Apache Kafka 4.2 have no such
+ * epochs, and use the member epoch instead.
+ */
 function epochsOf(lists: readonly CurrentTaskIds[], memberEpoch: number): Map<string, number> {
   const tasks = new Map<string, number>()
   for (const { subtopologyId, partitions, assignmentEpochs: epochs } of lists) {

@@ -1,27 +1,29 @@
-// Tasks of a streams group. A task is one partition of all source topics of one subtopology; its id
-// is written as Kafka Streams does, such as 0_3.
+// The tasks of a streams group. A task processes one partition of all source topics of one
+// subtopology. Task ids have the same form as in Kafka Streams, such as 0_3.
 
 export type TaskId = string
 
-/** Tasks of one role. A map from tasks to what is known of each is one as well. */
+/** The tasks in one role. Both a Set of tasks and a Map keyed by task satisfy this interface. */
 export interface TaskSet {
   readonly size: number
   has(task: TaskId): boolean
   keys(): IterableIterator<TaskId>
 }
 
-/** What a member is to have, or says that it has. */
+/** A member's tasks by role, either in its target assignment or as it reports them. */
 export interface Tasks {
   readonly active: TaskSet
   readonly standby: TaskSet
-  /** Copies that catch up before they become active. Apache Kafka 4.4 hands out none so far, but
-   * its records and messages have them. */
+  /**
+   * Copies that catch up before they become active. Apache Kafka 4.4 does not assign any yet, but
+   * its records and messages have fields for them.
+   */
   readonly warmup: TaskSet
 }
 
-/** What a member has been given. */
+/** The tasks that are currently assigned to a member. */
 export interface AssignedTasks extends Tasks {
-  /** With the epoch of the assignment that gave the task to the member. */
+  /** Maps each active task to the epoch in which the member received it. */
   readonly active: ReadonlyMap<TaskId, number>
 }
 
@@ -55,7 +57,7 @@ export function taskSetOf(
   return tasks
 }
 
-/** Both subtopologies and partitions in order. */
+/** Groups tasks by subtopology, with both the subtopologies and their partitions sorted. */
 export function taskIdsOf(tasks: TaskSet): TaskIds[] {
   const bySubtopology = new Map<string, number[]>()
   for (const task of tasks.keys()) {
@@ -78,7 +80,7 @@ export function isSame(left: Tasks, right: Tasks): boolean {
   return ROLES.every((role) => left[role].size === right[role].size && isWithin(left, right, role))
 }
 
-/** Whether `part` names no task that `whole` has not in the same role. */
+/** Returns whether every task in `part` is also in `whole`, in the same role. */
 export function areWithin(part: Tasks, whole: Tasks): boolean {
   return ROLES.every((role) => isWithin(part, whole, role))
 }
@@ -88,7 +90,7 @@ function isWithin(part: Tasks, whole: Tasks, role: keyof Tasks): boolean {
   return true
 }
 
-/** Whether both have one task in the same role. */
+/** Returns whether the two have any task in common in the same role. */
 export function overlap(left: Tasks, right: Tasks): boolean {
   return ROLES.some((role) => {
     for (const task of left[role].keys()) if (right[role].has(task)) return true

@@ -1,5 +1,5 @@
-// The topology of a streams application as its group keeps it: subtopologies with the topics that
-// they read, and the internal topics that the broker makes for them. KIP-1071.
+// The topology of a Kafka Streams application, as stored by its group (KIP-1071). It consists of
+// subtopologies, their source topics, and the internal topics that the broker creates for them.
 import { errors } from '../../../../../protocol/errors.ts'
 import { type Refusal, refuse } from '../modern/refusal.ts'
 import type { ValueOf } from '../protocol-record.ts'
@@ -12,7 +12,7 @@ export function sourceTopicsOf(subtopology: Subtopology): string[] {
   return [...subtopology.sourceTopics, ...subtopology.repartitionSourceTopics.map(nameOf)]
 }
 
-/** Every topic that has to exist before the group gets tasks. */
+/** Returns the topics that must exist before the group can be assigned tasks. */
 export function requiredTopics({ subtopologies }: Topology): string[] {
   return subtopologies.flatMap((subtopology) => [
     ...sourceTopicsOf(subtopology),
@@ -24,7 +24,7 @@ export function internalTopicsOf(subtopology: Subtopology): InternalTopic[] {
   return [...subtopology.repartitionSourceTopics, ...subtopology.stateChangelogTopics]
 }
 
-/** The subtopology that reads the topic. */
+/** Returns the subtopology that reads the topic, if any. */
 export function readerOf(topology: Topology, topic: string): Subtopology | undefined {
   return topology.subtopologies.find((subtopology) => sourceTopicsOf(subtopology).includes(topic))
 }
@@ -33,7 +33,10 @@ export function isSameTopology(left: Topology, right: Topology): boolean {
   return textOf(left) === textOf(right)
 }
 
-/** Decoded messages have their fields in the order of the schema, so equal ones have one text. */
+/**
+ * Serializes a topology for comparison. Decoded messages have their fields in schema order, so
+ * equal topologies produce the same text.
+ */
 function textOf({ epoch, subtopologies }: Topology): string {
   return JSON.stringify([epoch, inOrder(subtopologies)])
 }
