@@ -75,7 +75,7 @@ export async function startBrokerOn(
   const startedAt = seams.clock.monotonic()
   const on = surroundingsOf(seams, options)
   const parts = new Parts(({ name }, error) => {
-    on.log.error(`${name} was not closed cleanly: ${String(error)}`)
+    on.log.error(`failed to close ${name} cleanly: ${String(error)}`)
   })
   try {
     const claimed = await claimNode(on, parts)
@@ -191,7 +191,7 @@ function makeBroker(
   const fail = (error: unknown, what = 'the controller'): void => {
     if (parts.state === 'stopping' || parts.state === 'stopped') return
     failure = error
-    on.log.error(`${what} failed: ${String(error)}; the broker stops`)
+    on.log.error(`stopping the broker because ${what} failed: ${String(error)}`)
     options.failed?.(error)
   }
   const metadata = openMetadata(on, claimed, partitions, fail)
@@ -345,7 +345,7 @@ function partsOf(broker: Broker): Part[] {
     },
     ...(isBroker(on.config) ? partsOfTopics(broker) : []),
     {
-      name: 'the clients',
+      name: 'the client listeners',
       async start() {
         await fromOthers(member.serve())
         await listeners.resolveNames()
@@ -372,7 +372,7 @@ function partsOfTopics({
 }: Broker): Part[] {
   const { partitions, groups, shareStates, metadata } = node
   return [
-    { name: 'the links to other brokers', stop: () => links.stop() },
+    { name: 'the connections to other brokers', stop: () => links.stop() },
     {
       name: 'the log directories',
       start() {
@@ -407,7 +407,7 @@ function partsOfTopics({
       },
     },
     ...(on.telemetry === undefined ? [] : [replicaChanges(on.telemetry, node.id)]),
-    { name: 'the care for logs', start: () => care.start(), stop: () => care.stop() },
+    { name: 'log maintenance', start: () => care.start(), stop: () => care.stop() },
   ]
 }
 

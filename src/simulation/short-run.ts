@@ -55,7 +55,7 @@ class ShortRun {
     const own = scene.settings(seed, size)
     const said = (line: string): void => {
       this.#note(line)
-      if (line.includes('something failed that should not')) this.#broken ??= new Error(line)
+      if (line.includes('unexpected exception: ')) this.#broken ??= new Error(line)
     }
     const set = [...shortSettingsOf(seed, size), ...own]
     const delayMs = below(random, 2) === 0 ? 0 : 1 + below(random, 10)

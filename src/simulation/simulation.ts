@@ -98,7 +98,7 @@ class Simulation {
     this.#nodes = Array.from({ length: nodes }, (_, i) => i + 1)
     const said = (line: string): void => {
       this.#note(line)
-      if (line.includes('something failed that should not')) this.#broken ??= new Error(line)
+      if (line.includes('unexpected exception: ')) this.#broken ??= new Error(line)
     }
     // Where one disk is slow, others have synced before it.
     const disks = randomOf(seed, 'disks')

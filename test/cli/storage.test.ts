@@ -302,7 +302,7 @@ test('check reports a directory that the broker would reject, and changes nothin
   expect(await check()).toBe(0)
   expect(context.fs.stat('/a')).toBeUndefined()
   context.addFile('/a/server.log', '')
-  await expect(check()).rejects.toThrow('holds server.log')
+  await expect(check()).rejects.toThrow('contains server.log')
   context.fs.unlink('/a/server.log')
   await storage(context, FORMAT)
   expect(await check()).toBe(0)

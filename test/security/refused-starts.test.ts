@@ -89,6 +89,6 @@ test('a node that others may join says why they cannot', async () => {
     `listener.name.clients.plain.sasl.jaas.config=${PLAIN}`,
   ])
   expect(lines).toMatch(
-    /No other node can join this one.*sasl\.mechanism\.inter\.broker\.protocol is GSSAPI/,
+    /will not be able to join this node.*'GSSAPI' for sasl\.mechanism\.inter\.broker\.protocol/,
   )
 })

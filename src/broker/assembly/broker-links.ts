@@ -49,7 +49,7 @@ export class BrokerLinks implements BrokerCalls {
   ): void {
     if (this.#isStopped) return done(new Error('this broker has stopped'))
     const link = this.#linkTo(to.brokerId, to.purpose)
-    if (link === undefined) done(new Error(`broker ${to.brokerId} has no address`))
+    if (link === undefined) done(new Error(`no address is known for broker ${to.brokerId}`))
     else link.call(call, done)
   }
 

@@ -130,7 +130,7 @@ async function claimDirectories(on: Surroundings, parts: Parts) {
   const nodeId = inspection.owner?.nodeId ?? config.nodeId
   others.check({ ...inspection.owner, nodeId })
   const lock = await claimDataDirectory(fs, directory)
-  await parts.start([{ name: 'the lock of the data directory', stop: () => lock.release() }])
+  await parts.start([{ name: 'the data directory lock', stop: () => lock.release() }])
   const controllers = controllersOf(config, nodeId, inspection.voters)
   if (inspection.owner === undefined && isFirstAlone(controllers, nodeId)) others.refuseOrphans()
   await others.lock(parts)
@@ -173,7 +173,9 @@ async function securityOf(
   }
   const security = await on.security?.()
   if (security === undefined) {
-    throw usageFailure('This broker has plain listeners only: leave out TLS and SASL.')
+    throw usageFailure(
+      'This broker supports only plaintext listeners. Remove the TLS and SASL settings.',
+    )
   }
   const certificates = new security.NodeCertificates(on, storedLayers(on.config, inspection))
   const doors = security.openDoors(on, certificates, image)

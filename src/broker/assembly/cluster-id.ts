@@ -64,8 +64,8 @@ export async function sharedClusterId(parts: ClusterIdParts): Promise<Uuid | und
     deadlines.cancel(waiting)
   }
   throw new StartFailure(
-    `${config.metadataDirectory} is new, and no controller says to which cluster it belongs: ` +
-      `start ${named(controllers)}, or correct the addresses.`,
+    `The directory ${config.metadataDirectory} is new, and no controller reported a cluster ` +
+      `ID for it. Start the controllers ${named(controllers)}, or correct their addresses.`,
   )
 }
 

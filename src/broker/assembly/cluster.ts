@@ -165,7 +165,7 @@ export function named({ voters, bootstrap }: Controllers): string {
 export function waitingFor(controllers: Controllers): string {
   const rule =
     controllers.voters.size > 1
-      ? ': a new cluster needs all of them once, later a majority is enough'
+      ? ': a new cluster needs all of them for its first start, and only a majority afterwards'
       : ''
   return `Waiting for the controllers ${named(controllers)}${rule}`
 }
@@ -224,9 +224,10 @@ export function controllersOf(
   }
   if (ofDirectory === 'none' && bootstrap.length > 1) {
     throw new StartFailure(
-      `controller.quorum.bootstrap.servers names ${bootstrap.length} controllers, but neither ` +
-        'controller.quorum.voters nor the data directory says which nodes vote: set ' +
-        'controller.quorum.voters, or name the initial controllers when you format the directory.',
+      `controller.quorum.bootstrap.servers lists ${bootstrap.length} controllers, but ` +
+        'neither controller.quorum.voters nor the data directory defines the voters. Set ' +
+        'controller.quorum.voters, or specify the initial controllers when you format the ' +
+        'directory.',
     )
   }
   return { voters: new Map([[nodeId, ownAddress(config)]]), bootstrap: [] }
@@ -286,7 +287,9 @@ export function configuredVoters(config: BrokerConfig): ReadonlyMap<number, Addr
   })
   const byId = new Map(voters)
   if (byId.size < voters.length) {
-    throw usageFailure('controller.quorum.voters names a node twice: each voter needs its own id.')
+    throw usageFailure(
+      'controller.quorum.voters contains a duplicate node ID. Give each voter its own ID.',
+    )
   }
   return byId
 }

@@ -62,7 +62,10 @@ function fault(
       return refused(found?.sentence, code)
     }
     default:
-      return apiError(errors.INVALID_REQUEST, `The resource type ${type} has no configuration.`)
+      return apiError(
+        errors.INVALID_REQUEST,
+        `Resource type ${type} does not support configuration.`,
+      )
   }
 }
 

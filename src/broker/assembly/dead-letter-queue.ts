@@ -154,8 +154,8 @@ export class DeadLetterWriter implements DeadLetterQueue {
 
   #giveUp({ groupId, topic, partition, done }: Delivery, why: string): void {
     this.#node.notices.once(
-      `records of ${topic}-${partition} that share group '${groupId}' gave up ` +
-        `are in no dead letter topic: ${why}`,
+      `share group '${groupId}' gave up on records of ${topic}-${partition}, but they could ` +
+        `not be written to a dead letter topic: ${why}`,
     )
     done()
   }

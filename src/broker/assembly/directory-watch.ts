@@ -50,7 +50,7 @@ export function directoryWatch(parts: DirectoryWatchParts): DirectoryWatch {
     reports.send()
   }
   return {
-    name: 'the directories of replicas',
+    name: 'the replica directory assignments',
     start() {
       isRunning = true
       follow(metadata.image().topicsByName.keys())
@@ -89,7 +89,10 @@ export function directoryWatch(parts: DirectoryWatchParts): DirectoryWatch {
       // them. Stop the broker if that takes too long.
       deadlines.set(clock.monotonic() + config.get('log.dir.failure.timeout.ms'), () => {
         if (isKnown() && !isRegistered(id)) return
-        parts.fail(`the controller was not told in log.dir.failure.timeout.ms that ${path} failed`)
+        parts.fail(
+          `the failure of ${path} could not be reported to the controller within ` +
+            'log.dir.failure.timeout.ms',
+        )
       })
     },
   }

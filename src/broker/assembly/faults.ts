@@ -9,6 +9,6 @@ export function faultReport(clock: Clock, line: LogLine): (error: unknown) => vo
   const log = new PeerLog(clock, line)
   return (error) => {
     const stack = isError(error) ? (error.stack ?? error.message) : String(error)
-    log.line('error', 'this broker', `something failed that should not: ${stack}`)
+    log.line('error', 'this broker', `unexpected exception: ${stack}`)
   }
 }

@@ -26,19 +26,23 @@ export function configuredFeatures(
   if (metadataVersion === undefined || metadataVersion > NEWEST_RELEASED_LEVEL) {
     const known = namesUpTo(NEWEST_RELEASED_LEVEL)
     throw usageFailure(
-      `${KEY} is '${release}': allowed is a release such as 3.9 or 4.4, or ${known}.`,
+      `Invalid value '${release}' for ${KEY}: expected a release such as 3.9 or 4.4, or ` +
+        `${known}.`,
     )
   }
   if (hasUsers && !supportsScram(metadataVersion)) {
-    throw usageFailure(`${KEY} is '${release}': samsa.scram.users needs 3.5-IV2 or a later one.`)
+    throw usageFailure(
+      `Invalid value '${release}' for ${KEY}: samsa.scram.users requires 3.5-IV2 or later.`,
+    )
   }
   const features = featuresAtStart(metadataVersion)
   for (const [feature, level] of features) {
     if (isFeatureSupported(feature, level)) continue
     const { max } = SUPPORTED_FEATURES.get(feature) ?? { max: 0 }
-    const served = `this version of Samsa serves it up to ${max}`
+    const served = `this version of Samsa supports only levels up to ${max}`
     throw usageFailure(
-      `${KEY} is '${release}', which has ${feature} ${level}, and ${served}: choose an earlier release.`,
+      `Invalid value '${release}' for ${KEY}: that release sets ${feature} to level ` +
+        `${level}, but ${served}. Choose an earlier release.`,
     )
   }
   return features

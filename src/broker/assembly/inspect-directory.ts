@@ -115,8 +115,8 @@ function refuseLonelyPartitions(fs: FileSystem, directory: string): void {
   const partition = partitionIn(fs, directory)
   if (partition === undefined) return
   throw new StartFailure(
-    `${directory} holds partitions (${partition}) but no ${METADATA_DIRECTORY}: it is one of ` +
-      'several directories: name all of them in log.dirs, and metadata.log.dir if it was set; ' +
-      'nothing was changed.',
+    `The directory ${directory} contains partitions (${partition}) but no ` +
+      `${METADATA_DIRECTORY}, so it is one of several data directories. List all of them in ` +
+      'log.dirs, and set metadata.log.dir if it was set before. Nothing was changed.',
   )
 }

@@ -32,8 +32,18 @@ export function mendInternalTopics({ config, metadata, note }: MendedParts): voi
     const request = { resources: [resource], validateOnly: false }
     metadata.call('incrementalAlterConfigs', request, (reply) => {
       const failure = 'refused' in reply ? reply.refused : reply.responses[0]!.errorCode
-      if (failure === 0) note('info', `${name} had the settings of an ordinary topic: ${settings}`)
-      else note('warn', `${name} has the settings of an ordinary topic: set ${settings}`)
+      if (failure === 0)
+        note(
+          'info',
+          `Repaired the internal topic ${name}, which had the settings of an ordinary topic: ` +
+            `set ${settings}`,
+        )
+      else
+        note(
+          'warn',
+          `Could not repair the internal topic ${name}, which has the settings of an ordinary ` +
+            `topic. Set ${settings}`,
+        )
     })
   }
 }

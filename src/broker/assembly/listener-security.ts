@@ -112,7 +112,7 @@ function doorOf(
   const line = (host: string, why: string): void =>
     on.peers.turnedAway(
       { host, clientId: null, software: null, reason: why },
-      `connection from ${host} on ${name} refused: ${why}`,
+      `connection from ${host} on ${name} rejected: ${why}`,
     )
   const hasTls = protocol === 'SSL' || protocol === 'SASL_SSL'
   const tls = hasTls ? { tls: serverTls(certificates.of(name)()), refused: line } : undefined
@@ -139,8 +139,8 @@ function warnOfUnusedClientAuth({ config, log }: Surroundings, listener: string)
   const own = `${listenerPrefix(listener)}ssl.client.auth`
   if (wish === 'none' || config.explicit.has(own)) return
   log.warn(
-    `ssl.client.auth=${wish} counts for SSL listeners only: ${listener} uses SASL_SSL and asks ` +
-      `for no certificate without ${own}=${wish}`,
+    `ssl.client.auth=${wish} applies only to SSL listeners. ${listener} uses SASL_SSL and ` +
+      `does not request a client certificate unless you set ${own}=${wish}`,
   )
 }
 
@@ -167,7 +167,9 @@ function askForLogin(
   const { host } = connection.socket.remote
   const patienceMs = config.get('samsa.login.timeout.ms')
   const patience = deadlines.set(clock.monotonic() + patienceMs, () =>
-    connection.refuse(`it did not log in within ${patienceMs} ms (samsa.login.timeout.ms)`),
+    connection.refuse(
+      `the client did not authenticate within ${patienceMs} ms (samsa.login.timeout.ms)`,
+    ),
   )
   connection.whenClosed(() => deadlines.cancel(patience))
   connection.limitFrames(listener.maxReceiveBytes)
@@ -179,7 +181,7 @@ function askForLogin(
       connection.principal = principal
       connection.limitFrames(config.get('socket.request.max.bytes'))
     },
-    refused: (reason) => line(host, `its login failed: ${reason}`),
+    refused: (reason) => line(host, `authentication failed: ${reason}`),
   })
 }
 
@@ -205,20 +207,20 @@ function jaasFileOf(on: Files & Pick<Surroundings, 'config'>): string | undefine
   const path = on.config.get('samsa.jaas.file')
   if (path === null) return undefined
   const bytes = fileReader(on)(path)
-  if (bytes === undefined) throw new SaslError(`The JAAS file ${path} is not there.`)
+  if (bytes === undefined) throw new SaslError(`The JAAS file ${path} does not exist.`)
   const text = textOf(bytes)
-  if (text === undefined) throw new SaslError(`The JAAS file ${path} is no text.`)
+  if (text === undefined) throw new SaslError(`The JAAS file ${path} is not a text file.`)
   return text
 }
 
 async function loadText(on: Files & Pick<Surroundings, 'fetchText'>, url: string): Promise<string> {
   if (!url.startsWith('file:')) {
-    if (on.fetchText === undefined) throw new Error('this broker reaches no web address')
+    if (on.fetchText === undefined) throw new Error('this broker cannot fetch HTTP URLs')
     return on.fetchText(url)
   }
   const path = decodeURIComponent(new URL(url).pathname)
   const bytes = fileReader(on)(path)
-  if (bytes === undefined) throw new Error(`${path} is not there`)
+  if (bytes === undefined) throw new Error(`${path} does not exist`)
   return bytes.toString('utf8')
 }
 
@@ -254,19 +256,24 @@ function wayTo(
     const tls = protocol.endsWith('SSL') ? certificates.of(listener) : undefined
     const mechanism = config.get(mechanismKey)
     if (protocol.startsWith('SASL') && !MECHANISMS.includes(mechanism)) {
-      throw new SaslError(`${mechanismKey} is ${mechanism}: allowed are ${MECHANISMS.join(', ')}.`)
+      throw new SaslError(
+        `Invalid value '${mechanism}' for ${mechanismKey}: expected one of ` +
+          `${MECHANISMS.join(', ')}.`,
+      )
     }
     const login = protocol.startsWith('SASL')
       ? loginOf(mechanism, loginModule(listener, mechanism, value, jaasFileOf(on)).options)
       : undefined
     return withRefusalLog(securedNetwork(network, { tls, login }, on), on.clock, (address, why) =>
-      on.log.warn(`no connection to the node at ${address} (${listener}, ${protocol}): ${why}`),
+      on.log.warn(`cannot connect to the node at ${address} (${listener}, ${protocol}): ${why}`),
     )
   } catch (error) {
     if (!(error instanceof StoreError || error instanceof SaslError)) throw error
-    const why = `Other nodes listen with ${protocol} on ${listener}: ${error.message}`
+    const why =
+      `Cannot set up ${protocol} connections to other nodes on listener ${listener}: ` +
+      `${error.message}`
     if (!isFirstNode(config)) throw usageFailure(why)
-    on.log.warn(`No other node can join this one. ${why}`)
+    on.log.warn(`Other nodes will not be able to join this node. ${why}`)
     return network
   }
 }

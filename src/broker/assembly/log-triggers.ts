@@ -42,7 +42,7 @@ export function logTriggers(parts: TriggeredParts): LogTriggers {
       attempt(() => {
         const partitions = chosen(parts, topic, partition)
         if (!partitions.every(({ settings }) => settings.compacted)) {
-          throw new Error(`${topic} is not compacted: its cleanup.policy is without compact.`)
+          throw new Error(`Cannot compact ${topic}: its cleanup.policy does not include 'compact'.`)
         }
         return new Promise((resolve, reject) => {
           parts.care.cleaner.compact(partitions, (round) => {
@@ -95,10 +95,12 @@ function chosen(parts: TriggeredParts, topic?: string, index?: number): Partitio
   if (!parts.isRunning()) throw new Error('The broker is not running.')
   const partitions = parts.partitions
   const found = topic === undefined ? [...partitions.all()] : partitions.ofTopic(topic)
-  if (topic !== undefined && found.length === 0) throw new Error(`There is no topic ${topic} here.`)
+  if (topic !== undefined && found.length === 0)
+    throw new Error(`Topic ${topic} does not exist on this broker.`)
   if (index === undefined) return found
   const one = found.filter((partition) => partition.index === index)
-  if (one.length === 0) throw new Error(`There is no partition ${index} of ${topic} here.`)
+  if (one.length === 0)
+    throw new Error(`Partition ${index} of topic ${topic} does not exist on this broker.`)
   return one
 }
 
@@ -107,7 +109,8 @@ function rollAll(parts: TriggeredParts, partitions: readonly Partition[]): numbe
   for (const partition of partitions) {
     const { log, name } = partition
     const unusable = partition.check(-1)
-    if (unusable !== errors.NONE) throw new Error(`${name} cannot roll: ${errorName(unusable)}.`)
+    if (unusable !== errors.NONE)
+      throw new Error(`Cannot roll a new segment for ${name}: ${errorName(unusable)}.`)
     const before = log.segmentCount
     const failure = log.roll()
     parts.touched(partition)

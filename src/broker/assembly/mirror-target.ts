@@ -83,7 +83,7 @@ export class MirrorTarget {
       metadata.call('allocateProducerIds', request, (reply) => {
         if (!('refused' in reply) && reply.producerIdStart >= firstAtLeast) return resolve()
         const code = 'refused' in reply ? reply.refused : reply.errorCode
-        reject(new Error(`no producer ids were set aside: ${errorName(code)}`))
+        reject(new Error(`could not reserve a range of producer IDs: ${errorName(code)}`))
       })
     })
   }
@@ -160,7 +160,10 @@ export class MirroredLog {
    */
   async append(batches: readonly BatchView[]): Promise<void> {
     const { log, leaderEpoch, topic } = this.#partition
-    assert(this.#node.partitions.mirrored.has(topic), 'clients do not write to a mirrored topic')
+    assert(
+      this.#node.partitions.mirrored.has(topic),
+      'a mirrored topic must be closed to client writes',
+    )
     try {
       for (const batch of batches) {
         batch.setPartitionLeaderEpoch(leaderEpoch)
@@ -203,7 +206,11 @@ export class MirroredLog {
       this.#node.partitions.directories.writeLater([partition], resolve)
     })
     if (isWritten === true) return
-    throw new LogFailure(partition.log.directory, 'truncate', 'its checkpoints were not written')
+    throw new LogFailure(
+      partition.log.directory,
+      'truncate',
+      'the checkpoint files could not be written',
+    )
   }
 
   /** Deletes the records before `offset`, but not beyond the high watermark. */

@@ -109,7 +109,7 @@ export class NodeCertificates implements Certificates {
         (next instanceof StoreError
           ? next.message
           : (this.#stepFault(name, inUse, next) ?? this.#fault(name, inUse, next)))
-      if (fault !== undefined) return `The listener ${name} cannot take this change: ${fault}.`
+      if (fault !== undefined) return `Cannot apply this change to listener ${name}: ${fault}.`
     }
     return undefined
   }
@@ -129,7 +129,10 @@ export class NodeCertificates implements Certificates {
     const { tls: inUse, passedOver } = startingTls(this.#layers, name, this.#read)
     const [found, refusal] = [passedOver ?? inUse, passedOver?.message]
     if (refusal !== undefined) {
-      this.#on.log.warn(`${name} starts without a store of AlterConfigs: ${refusal}`)
+      this.#on.log.warn(
+        `listener ${name} is ignoring a key store or trust store that was set with ` +
+          `AlterConfigs: ${refusal}`,
+      )
     }
     const held = { inUse, own: ownCertificate(inUse), stamp, found, refusal, watchers: [] }
     if (this.#held.size === 0) this.#checkFilesLater()
@@ -161,7 +164,10 @@ export class NodeCertificates implements Certificates {
       // valid.
       const refusal = found instanceof StoreError ? found.message : this.#fault(name, inUse, found)
       if (refusal !== undefined && refusal !== held.refusal) {
-        this.#on.log.warn(`${name} keeps its key store and trust store: ${refusal}`)
+        this.#on.log.warn(
+          `listener ${name} rejected the new key store or trust store and keeps the current ` +
+            `ones: ${refusal}`,
+        )
       }
       held.refusal = refusal
       if (refusal === undefined && !(found instanceof StoreError)) this.#take(name, held, found)
@@ -174,7 +180,7 @@ export class NodeCertificates implements Certificates {
     if (isSame) return
     held.own = ownCertificate(next)
     for (const renew of held.watchers) renew(serverTls(next))
-    this.#on.log.info(`${name} has new TLS settings for new connections`)
+    this.#on.log.info(`listener ${name} reloaded its TLS settings, which apply to new connections`)
     this.#warnIfOutdated(name, next)
   }
 
@@ -203,7 +209,7 @@ export class NodeCertificates implements Certificates {
    */
   #stepFault(name: string, inUse: ListenerTls, next: ListenerTls): string | undefined {
     if (inUse.trusted === undefined && next.trusted !== undefined) {
-      return 'it was started without a trust store, and gets one only by a restart'
+      return 'it was started without a trust store, and adding one requires a restart'
     }
     if (name !== interBrokerListener(this.#on.config)) return undefined
     const now = this.#on.clock.now()
@@ -211,7 +217,10 @@ export class NodeCertificates implements Certificates {
     // Allow the change if the current stores are already invalid, so that an expired certificate
     // can be replaced.
     if (fault === undefined || meetingFault(inUse, inUse, now) !== undefined) return undefined
-    return `brokers with the old stores and the new ones would not accept each other: ${fault}`
+    return (
+      'brokers with the old stores and brokers with the new stores would not accept each ' +
+      `other: ${fault}`
+    )
   }
 
   #load(name: string, layers: ConfigLayers): ListenerTls | StoreError {
@@ -234,15 +243,18 @@ export class NodeCertificates implements Certificates {
   #warnIfLapsed(name: string, { own }: Held): void {
     const lapse = own && lapseOf(own, this.#on.clock.now())
     if (lapse === undefined) return
-    this.#on.notices.once(`${name} shows a certificate that clients refuse: ${lapse}`)
+    this.#on.notices.once(
+      `listener ${name} presents a certificate that clients will reject: ${lapse}`,
+    )
   }
 
   #warnIfOutdated(name: string, { chain = [], trusted = [] }: ListenerTls): void {
     const outdated = [...chain, ...trusted].map(outdatedPart).find((part) => part !== undefined)
     if (outdated === undefined) return
     this.#on.notices.once(
-      `${name}: ${outdated}, which clients on OpenSSL may refuse. While its stores hold such a ` +
-        'certificate, this listener accepts SHA-1 and keys of 1024 bits, as Java does',
+      `listener ${name}: ${outdated}, which clients that use OpenSSL may reject. While its ` +
+        'stores contain such a certificate, this listener accepts SHA-1 signatures and ' +
+        '1024-bit keys, as Java does',
     )
   }
 }

@@ -22,7 +22,9 @@ export async function nodeMetrics(of: Measured): Promise<MetricFamily[]> {
   const { node, telemetry, replicas } = of
   const image = node.metadata.image()
   return [
-    gauge('kafka_server_kafkaserver_brokerstate', '3: the broker is running', [[{}, RUNNING]]),
+    gauge('kafka_server_kafkaserver_brokerstate', 'Broker state (3 means running)', [
+      [{}, RUNNING],
+    ]),
     ...ofCluster(node, image),
     ...ofReplicas(node, image, telemetry),
     ...ofTopics(telemetry),
@@ -31,21 +33,21 @@ export async function nodeMetrics(of: Measured): Promise<MetricFamily[]> {
     ...(await ofGroups(node)),
     gauge(
       'kafka_server_replicafetchermanager_minfetchrate',
-      'Fetches in a second, of followers here',
+      'Lowest rate of follower fetches from this node to any leader, per second',
       [[{ clientid: 'Replica' }, leastFetches(telemetry, replicas, node.clock.monotonic())]],
     ),
     gauge(
       'kafka_server_fetchsessioncache_numincrementalfetchsessions',
-      'Consumers and followers that fetch only what has changed',
+      'Number of incremental fetch sessions of consumers and followers',
       [[{}, node.fetchSessions.size]],
     ),
     counter(
       'kafka_server_fetchsessioncache_incrementalfetchsessionevictionspersec',
-      'Fetch sessions that made room for others',
+      'Number of fetch sessions evicted from the cache',
       [[{}, node.fetchSessions.evicted]],
     ),
     ...ONLY_IN_APACHE.map((name) => {
-      return gauge(name, 'Samsa has no such queue or conversion: always 0', [[{}, 0]])
+      return gauge(name, 'Always 0, because Samsa has no such queue or conversion', [[{}, 0]])
     }),
   ]
 }
@@ -76,13 +78,29 @@ function ofCluster(node: Node, image: MetadataImage): MetricFamily[] {
   const one = (name: string, help: string, value: number): MetricFamily =>
     gauge(`kafka_controller_kafkacontroller_${name}`, help, [[{}, value]])
   return [
-    one('activecontrollercount', '1 at the active controller', leaderId === node.id ? 1 : 0),
-    one('activebrokercount', 'Brokers in service', brokers.filter(({ fenced }) => !fenced).length),
-    one('fencedbrokercount', 'Brokers out of service', brokers.filter((one) => one.fenced).length),
-    one('globaltopiccount', 'Topics of the cluster', image.topicsByName.size),
-    one('globalpartitioncount', 'Partitions of the cluster', partitions),
-    one('offlinepartitionscount', 'Partitions without a leader', offline),
-    one('preferredreplicaimbalancecount', 'Partitions not led by their first replica', elsewhere),
+    one(
+      'activecontrollercount',
+      '1 if this node is the active controller, otherwise 0',
+      leaderId === node.id ? 1 : 0,
+    ),
+    one(
+      'activebrokercount',
+      'Number of active brokers',
+      brokers.filter(({ fenced }) => !fenced).length,
+    ),
+    one(
+      'fencedbrokercount',
+      'Number of fenced brokers',
+      brokers.filter((one) => one.fenced).length,
+    ),
+    one('globaltopiccount', 'Number of topics in the cluster', image.topicsByName.size),
+    one('globalpartitioncount', 'Number of partitions in the cluster', partitions),
+    one('offlinepartitionscount', 'Number of partitions without a leader', offline),
+    one(
+      'preferredreplicaimbalancecount',
+      'Number of partitions not led by their preferred replica',
+      elsewhere,
+    ),
   ]
 }
 
@@ -119,32 +137,44 @@ function ofReplicas(node: Node, image: MetadataImage, telemetry: Telemetry): Met
     0,
   )
   return [
-    manager('partitioncount', 'Partitions with a replica here', held.length),
-    manager('leadercount', 'Partitions that this node leads', led.length),
-    manager('underreplicatedpartitions', 'Led here, with a replica not in sync', missing.length),
-    manager('underminisrpartitioncount', 'Led here, below min.insync.replicas', tooFew.size),
-    counter('kafka_server_replicamanager_isrshrinkspersec', 'Replicas that fell out of sync', [
+    manager('partitioncount', 'Number of partitions with a replica on this node', held.length),
+    manager('leadercount', 'Number of partitions that this node leads', led.length),
+    manager(
+      'underreplicatedpartitions',
+      'Number of under-replicated partitions that this node leads',
+      missing.length,
+    ),
+    manager(
+      'underminisrpartitioncount',
+      'Number of partitions that this node leads whose ISR is below min.insync.replicas',
+      tooFew.size,
+    ),
+    counter('kafka_server_replicamanager_isrshrinkspersec', 'Number of times that an ISR shrank', [
       [{}, isrShrinks],
     ]),
-    counter('kafka_server_replicamanager_isrexpandspersec', 'Replicas that came in sync again', [
-      [{}, isrExpands],
-    ]),
+    counter(
+      'kafka_server_replicamanager_isrexpandspersec',
+      'Number of times that an ISR expanded',
+      [[{}, isrExpands]],
+    ),
     counter(
       'kafka_controller_controllerstats_uncleanleaderelectionspersec',
-      'Leaders that were elected although they lacked records',
+      'Number of unclean leader elections',
       [[{}, uncleanElections]],
     ),
-    gauge('kafka_server_replicafetchermanager_maxlag', 'Records that a follower here lacks', [
-      [{ clientid: 'Replica' }, lag],
-    ]),
+    gauge(
+      'kafka_server_replicafetchermanager_maxlag',
+      'Largest lag of a follower on this node, in records',
+      [[{ clientid: 'Replica' }, lag]],
+    ),
     gauge(
       'kafka_cluster_partition_underminisr',
-      '1: fewer replicas in sync than min.insync.replicas',
+      '1 if the ISR is below min.insync.replicas, otherwise 0',
       held.map((each) => [placeOf(each), tooFew.has(each) ? 1 : 0]),
     ),
-    log('size', 'Bytes of the log', ({ log }) => log.sizeInBytes()),
-    log('logstartoffset', 'The oldest offset', ({ log: { logStartOffset } }) => logStartOffset),
-    log('logendoffset', 'The next offset', ({ log: { logEndOffset } }) => logEndOffset),
+    log('size', 'Log size in bytes', ({ log }) => log.sizeInBytes()),
+    log('logstartoffset', 'Log start offset', ({ log: { logStartOffset } }) => logStartOffset),
+    log('logendoffset', 'Log end offset', ({ log: { logEndOffset } }) => logEndOffset),
   ]
 }
 
@@ -159,10 +189,10 @@ const TRAFFIC: readonly (readonly [name: string, key: keyof TopicTraffic, help: 
   ['messagesin', 'recordsIn', 'Records written by clients'],
   ['bytesin', 'bytesIn', 'Bytes written by clients'],
   ['bytesout', 'bytesOut', 'Bytes read by clients'],
-  ['totalproducerequests', 'produced', 'Batches that clients sent, also refused ones'],
-  ['totalfetchrequests', 'fetched', 'Reads of clients and followers, also refused ones'],
-  ['failedproducerequests', 'failedProduced', 'Writes that failed for an unusual reason'],
-  ['failedfetchrequests', 'failedFetched', 'Reads that failed for an unusual reason'],
+  ['totalproducerequests', 'produced', 'Batches sent by clients, including rejected batches'],
+  ['totalfetchrequests', 'fetched', 'Fetches by clients and followers, including rejected fetches'],
+  ['failedproducerequests', 'failedProduced', 'Writes that failed with an unexpected error'],
+  ['failedfetchrequests', 'failedFetched', 'Fetches that failed with an unexpected error'],
 ]
 
 function ofTopics({ traffic }: Telemetry): MetricFamily[] {
@@ -197,7 +227,7 @@ function ofRequests(telemetry: Telemetry): MetricFamily[] {
   const times = (name: string, of: (total: ApiTotal) => readonly number[]): MetricFamily =>
     gauge(
       `kafka_network_requestmetrics_${name}timems`,
-      'Milliseconds, of the newest requests',
+      'Time in milliseconds, measured over recent requests',
       rows.flatMap(({ request, total }) => {
         const found = of(total)
         return QUANTILES.map((quantile, i): Sample => [{ request, quantile }, found[i]!])
@@ -211,7 +241,7 @@ function ofRequests(telemetry: Telemetry): MetricFamily[] {
     ]),
     counter(
       'kafka_network_requestmetrics_errorspersec',
-      'Error codes in answers',
+      'Number of error codes in responses',
       rows.flatMap(({ request, total }) => {
         return Array.from(total.errors, ([error, count]): Sample => [{ request, error }, count])
       }),
@@ -251,15 +281,15 @@ function ofConnections({ connections, opened, rates }: Telemetry, now: number): 
     )
   return [
     perListener('count', 'Open connections', (listener) => open.get(listener)!),
-    perListener('creation_rate', 'Connections opened in a second', (listener) =>
+    perListener('creation_rate', 'Connections opened per second', (listener) =>
       rates.since(`opened ${listener}`, opened.get(listener)!, now),
     ),
-    perListener('close_rate', 'Connections closed in a second', (listener) =>
+    perListener('close_rate', 'Connections closed per second', (listener) =>
       rates.since(`closed ${listener}`, opened.get(listener)! - open.get(listener)!, now),
     ),
     gauge(
       'kafka_server_socketservermetrics_connections',
-      'Open connections by library',
+      'Open connections by client library',
       Array.from(bySoftware, ([software, count]): Sample => {
         const [listener, name, version] = software.split(' ')
         const labels = { client_software_name: name!, client_software_version: version! }

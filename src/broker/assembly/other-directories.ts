@@ -117,14 +117,16 @@ export class OtherDirectories {
       if (found.nodeId !== nodeId || found.clusterId !== clusterId) {
         throw new StartFailure(
           `The log directory ${path} belongs to node ${found.nodeId} of cluster ` +
-            `${found.clusterId}, not to node ${nodeId} of ${clusterId}: take it out of log.dirs.`,
+            `${found.clusterId}, not to node ${nodeId} of cluster ${clusterId}. Remove it ` +
+            'from log.dirs.',
         )
       }
       const twin = found.directoryId && seen.get(found.directoryId)
       if (twin !== undefined) {
         throw new StartFailure(
-          `${twin} and ${path} have the same directory id, ${found.directoryId}: they are one ` +
-            'directory, or one is a copy of the other; take one out of log.dirs.',
+          `${twin} and ${path} have the same directory ID, ${found.directoryId}. They are ` +
+            'the same directory, or one is a copy of the other. Remove one of them from ' +
+            'log.dirs.',
         )
       }
       seen.set(found.directoryId, path)
@@ -141,9 +143,10 @@ export class OtherDirectories {
       const partition = found && partitionIn(fs, path)
       if (partition === undefined) continue
       throw new StartFailure(
-        `${path} holds partitions (${partition}), but no directory has their metadata log, and ` +
-          `${directory} is new: name the one with ${METADATA_DIRECTORY} in log.dirs or ` +
-          'metadata.log.dir; nothing was changed.',
+        `The directory ${path} contains partitions (${partition}), but no directory ` +
+          `contains their metadata log, and ${directory} is new. Add the directory that ` +
+          `contains ${METADATA_DIRECTORY} to log.dirs, or set metadata.log.dir to it. Nothing ` +
+          'was changed.',
       )
     }
   }
@@ -153,7 +156,7 @@ export class OtherDirectories {
     for (const path of this.#found.keys()) {
       try {
         const lock = await claimDataDirectory(this.#on.fs, path)
-        await parts.start([{ name: `the lock of ${path}`, stop: () => lock.release() }])
+        await parts.start([{ name: `the lock on ${path}`, stop: () => lock.release() }])
       } catch (error) {
         this.#failed(path, error)
       }
@@ -175,7 +178,9 @@ export class OtherDirectories {
         : { path, ...this.#open(path, identity) },
     )
     if (opened.every(({ id }) => id === undefined)) {
-      throw new StartFailure(`None of log.dirs can be used: ${config.logDirectories.join(', ')}.`)
+      throw new StartFailure(
+        `None of the directories in log.dirs can be used: ${config.logDirectories.join(', ')}.`,
+      )
     }
     const epochs = new Set(opened.map(({ epoch }) => epoch))
     return {

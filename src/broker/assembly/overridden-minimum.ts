@@ -17,7 +17,7 @@ export function tellOfMinimum(
   if (!isNamed || inCluster === undefined || inCluster === config.text(KEY)) return
   if (!keepsEligibleLeaders(image)) return
   warn(
-    `${KEY}=${config.text(KEY)} of the settings has no effect: the metadata of the cluster has ` +
-      `${inCluster}, and kafka-configs.sh alters it there, for all brokers at once`,
+    `${KEY}=${config.text(KEY)} in the broker's settings has no effect, because the cluster ` +
+      `metadata sets it to ${inCluster}. Use kafka-configs.sh to change it for all brokers`,
   )
 }

@@ -137,7 +137,7 @@ function alone(options: MembershipOptions): Membership {
     deadlines.set(clock.monotonic(), () =>
       join((errorCode) => {
         if (errorCode !== errors.NONE)
-          options.note('info', `cannot register again: ${errorName(errorCode)}`)
+          options.note('info', `failed to register this broker again: ${errorName(errorCode)}`)
       }),
     )
   })
@@ -219,7 +219,7 @@ function oneOfMany(options: MembershipOptions, epoch?: number): Membership {
     clock,
     deadlines,
     register(answer) {
-      assert(request !== undefined, 'it registers once')
+      assert(request !== undefined, 'a broker must register only once')
       metadata.controller.submit('registerBroker', request, ALL_RIGHTS, answer)
     },
     heartbeat: (beat, answer) => metadata.controller.heartbeat(beat, answer),

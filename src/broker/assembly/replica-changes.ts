@@ -16,7 +16,7 @@ export function replicaChanges({ changes, traffic }: Telemetry, nodeId: number):
     if (isUnclean && after.leaderEpoch > before.leaderEpoch) changes.uncleanElections++
   }
   return {
-    name: 'the count of changes to replicas',
+    name: 'the ISR change metrics',
     published(_image, { topics }) {
       for (const { name, before, after } of topics) {
         if (after === undefined) traffic.delete(name)

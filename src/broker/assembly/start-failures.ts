@@ -8,7 +8,10 @@ import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { Listener } from '../../config/listeners.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 
-/** `--port` affects only one listener, so the message suggests it only for that listener. */
+/**
+ * `--port` affects only one listener, so the message suggests it only for that listener. The
+ * command line matches the start of the "Port N is taken" message.
+ */
 export function bindFailure(
   { name, host, port }: Listener,
   isMovedByPort: boolean,
@@ -18,17 +21,18 @@ export function bindFailure(
   const code = codeOf(cause)
   if (code === 'EADDRINUSE') {
     return new StartFailure(
-      `Port ${port} is taken, so listener ${name} cannot listen on ${where}: stop what listens ` +
-        `there, or ${isMovedByPort ? 'start with --port 0, which takes a free one' : 'change its port in `listeners`'}.`,
+      `Port ${port} is taken, so listener ${name} cannot listen on ${where}. Stop ` +
+        'the process that is using it, or ' +
+        `${isMovedByPort ? 'start with --port 0 to use a free port' : 'change the port in `listeners`'}.`,
       1,
       cause,
     )
   }
   const why =
     code === 'EACCES'
-      ? 'that port needs more rights'
+      ? 'permission denied for that port'
       : code === 'EADDRNOTAVAIL' || code === 'ENOTFOUND'
-        ? 'that is no address of this machine'
+        ? 'the address does not belong to this machine'
         : isError(cause)
           ? cause.message
           : String(cause)
@@ -37,8 +41,8 @@ export function bindFailure(
 
 /** `cause` is the error that made the local controller fail, if any. */
 export function registrationFailure(errorCode: number, cause: unknown): StartFailure {
-  const why = isError(cause) ? `it failed, ${cause.message}` : errorName(errorCode)
-  return new StartFailure(`The controller refused this broker: ${why}.`, 1, cause)
+  const why = isError(cause) ? `the controller failed with ${cause.message}` : errorName(errorCode)
+  return new StartFailure(`Could not register this broker with the controller: ${why}.`, 1, cause)
 }
 
 /**
@@ -50,13 +54,14 @@ export function roomFailure(fs: FileSystem, directory: string, error: unknown): 
   const isTold = error instanceof StartFailure && !(error.cause instanceof LogFailure)
   if (shortage === undefined || isTold) return error
   if (shortage === 'descriptors') {
-    const sentence = 'This process may open no more files: raise its limit (ulimit -n).'
+    const sentence = 'This process has too many open files. Raise the limit with ulimit -n.'
     return new StartFailure(sentence, 1, error)
   }
   const { usableBytes } = fs.space(directory)
   return new StartFailure(
-    `The disk of the data directory ${directory} is full (${usableBytes} bytes are left), and a ` +
-      'start has to write: free some space; nothing that was acknowledged is lost.',
+    `The disk of the data directory ${directory} is full (${usableBytes} bytes free), and ` +
+      'the broker needs to write to it to start. Free some space. No acknowledged data was ' +
+      'lost.',
     1,
     error,
   )

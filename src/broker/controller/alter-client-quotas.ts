@@ -37,7 +37,7 @@ export function alterClientQuotas(
     const entity = inHashMapOrder([...parts.values()], hashOfType, 2)
     const key = quotaKey(entity)
     const outcome = results.has(key)
-      ? refuse('The entity is named twice.')
+      ? refuse('The entity appears more than once in the request.')
       : alter(state, { ...each, entity })
     if (Array.isArray(outcome)) pushAll(records, outcome)
     const { code, message } = Array.isArray(outcome) ? NO_ERROR : outcome
@@ -57,7 +57,8 @@ function hashOfType({ entityType }: Alteration['entity'][number]): number {
 }
 
 function alter(state: MetadataState, { entity, ops }: Alteration): MetadataRecord[] | ApiError {
-  if (new Set(ops.map(({ key }) => key)).size < ops.length) return refuse('A key is named twice.')
+  if (new Set(ops.map(({ key }) => key)).size < ops.length)
+    return refuse('A quota key appears more than once for this entity.')
   const limits = limitsOf(entity)
   if ('code' in limits) return limits as ApiError
   const known = state.quotas.get(quotaKey(entity))?.values
@@ -75,26 +76,30 @@ function alter(state: MetadataState, { entity, ops }: Alteration): MetadataRecor
 }
 
 function limitsOf(entity: Alteration['entity']): Limits | ApiError {
-  if (entity.length === 0) return refuse('A quota is of a user, a client id or an address.')
+  if (entity.length === 0)
+    return refuse('The quota entity is empty: expected a user, a client-id or an ip.')
   for (const { entityType, entityName } of entity) {
-    if (!ENTITY_TYPES.includes(entityType)) return refuse(`${entityType} is no kind of entity.`)
-    if (entityName === '') return refuse(`An empty ${entityType} has no quota.`)
+    if (!ENTITY_TYPES.includes(entityType))
+      return refuse(`Unknown quota entity type ${entityType}: expected user, client-id or ip.`)
+    if (entityName === '')
+      return refuse(`The ${entityType} name of a quota entity must not be empty.`)
   }
   const address = entity.find(({ entityType }) => entityType === 'ip')
   if (address === undefined) return OF_CLIENTS
-  if (entity.length > 1) return refuse('ip does not go with user or client-id.')
+  if (entity.length > 1)
+    return refuse('An ip quota entity cannot be combined with user or client-id.')
   const { entityName } = address
   if (entityName === null || /^([\w.:%-]+|\[[\w.:%]+\])$/.test(entityName)) return OF_ADDRESSES
-  return refuse(`${entityName} is no address.`)
+  return refuse(`${entityName} is not a valid IP address or host name.`)
 }
 
 function valueFault(limits: Limits, key: string, value: number): string | undefined {
-  if (!Object.hasOwn(limits, key)) return `${key} is no quota of such an entity.`
+  if (!Object.hasOwn(limits, key)) return `${key} is not a valid quota key for this type of entity.`
   if (!(value > 0)) return `${key} must be greater than 0.`
   const most = limits[key]
   if (most === undefined) return undefined
-  if (value > most) return `${key} is at most ${most}.`
-  return value % 1 > 1e-6 ? `${key} is a whole number.` : undefined
+  if (value > most) return `${key} must be at most ${most}.`
+  return value % 1 > 1e-6 ? `${key} must be an integer.` : undefined
 }
 
 function record(

@@ -54,8 +54,8 @@ export interface Decision<A extends Api, Request, Refused = ResponseDraft<A>> {
   /** Builds a response that fails every item in the request with the same error. */
   readonly refuse: (request: Request, why: Refusal, version: number) => Refused
   /**
-   * Returns the topics in the request. Defined only for requests that are not executed if their
-   * timeout has already expired.
+   * Returns the topics in the request. Defined only for requests that fail without being executed
+   * if their timeout is zero or negative.
    */
   topics?(request: Request): readonly string[]
 }

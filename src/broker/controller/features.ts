@@ -127,7 +127,7 @@ export function replayFeatureLevel(
   const supported = isFeatureSupported(name, featureLevel)
   assert(
     supported,
-    `${name} is at level ${featureLevel}, which this version of Samsa does not know`,
+    `${name} is at level ${featureLevel}, which this version of Samsa does not support`,
   )
   if (featureLevel === 0) state.features.delete(name)
   else state.features.set(name, featureLevel)

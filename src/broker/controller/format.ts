@@ -170,8 +170,8 @@ export function openIdentity(options: IdentityOptions): OpenedIdentity {
   }
   if (options.clusterId !== undefined && options.clusterId !== found.clusterId) {
     options.warn(
-      `The data directory ${directory} belongs to cluster ${found.clusterId}; ` +
-        `the configured cluster id ${options.clusterId} is ignored.`,
+      `Ignoring the configured cluster ID ${options.clusterId}, because the data directory ` +
+        `${directory} belongs to cluster ${found.clusterId}.`,
     )
   }
   const { clusterId, nodeId } = found
@@ -198,13 +198,13 @@ export function identityOf(
       isOfZooKeeper
         ? `${directory} was written by Apache Kafka in ZooKeeper mode, and its metadata is in ` +
             'ZooKeeper. Use an empty directory, or migrate that cluster to KRaft first.'
-        : `${path} is not a meta.properties file.`,
+        : `${path} is not a valid meta.properties file.`,
     )
   }
   if (found === undefined || nodeId === undefined || nodeId === found.nodeId) return found
   throw new StartFailure(
-    `The data directory ${directory} belongs to node.id ${found.nodeId}, ` +
-      `not to ${nodeId}: set node.id=${found.nodeId} or choose another directory.`,
+    `The data directory ${directory} belongs to node.id ${found.nodeId}, not to ${nodeId}. ` +
+      `Set node.id=${found.nodeId} or choose another directory.`,
   )
 }
 
@@ -244,15 +244,15 @@ export function refuseForeignFiles(fs: FileSystem, directory: string): void {
   if (foreign.length === 0) return
   if (foreign.includes('cluster.json')) {
     throw new StartFailure(
-      `${directory} holds the nodes of a cluster: 'samsa cluster start --data-dir ${directory}' ` +
-        'starts all of them.',
+      `${directory} contains the nodes of a cluster. Start them with 'samsa cluster start ` +
+        `--data-dir ${directory}'.`,
     )
   }
   const named = foreign.toSorted().slice(0, 3).join(', ')
   const more = foreign.length > 3 ? ` and ${foreign.length - 3} more` : ''
   throw new StartFailure(
-    `${directory} is no data directory (it has no ${META_PROPERTIES}) and holds ${named}${more}: ` +
-      'choose an empty directory.',
+    `${directory} is not a data directory (it has no ${META_PROPERTIES}) and contains ` +
+      `${named}${more}. Choose an empty directory.`,
   )
 }
 

@@ -83,9 +83,9 @@ export function decoded(data: DataRecord): MetadataRecord {
   const record = decodeRecord(data.value)
   if (typeof record !== 'string') return record
   throw new StartFailure(
-    `${data.file} holds what this version of Samsa does not implement: ${record} ` +
-      `(offset ${data.offset}); nothing was changed: go on with Apache Kafka on this directory, ` +
-      'or copy its topics over the wire as docs/moving.md tells.',
+    `${data.file} contains metadata that this version of Samsa does not support: ${record} ` +
+      `(offset ${data.offset}). Nothing was changed. Keep using Apache Kafka with this ` +
+      'directory, or copy its topics over the network as described in docs/moving.md.',
   )
 }
 
@@ -97,7 +97,11 @@ function tryReplay(records: readonly LoggedRecord[], path: string): MetadataStat
     return state
   } catch (error) {
     if (!(error instanceof BrokenInvariant)) throw error
-    throw new StartFailure(`${path} contradicts itself: ${error.message}.`, 1, error)
+    throw new StartFailure(
+      `The metadata log in ${path} is inconsistent: ${error.message}.`,
+      1,
+      error,
+    )
   }
 }
 
@@ -150,12 +154,12 @@ function checkDirectories(
       if (place < 0 || assigned === directoryId) continue
       if (isOnlyOne && isReservedDirectory(assigned)) continue
       const where = isReservedDirectory(assigned)
-        ? 'may be in another'
+        ? 'may be in another directory'
         : `is in directory ${assigned}`
       throw new StartFailure(
-        `${directory} (directory ${directoryId}) is not the only log directory of node ${nodeId}: ` +
-          `${name}-${index} ${where}; nothing was changed: name all of them in log.dirs, and ` +
-          'an empty directory in place of one that is lost.',
+        `${directory} (directory ID ${directoryId}) is not the only log directory of node ` +
+          `${nodeId}: ${name}-${index} ${where}. Nothing was changed. List all directories in ` +
+          'log.dirs, and use an empty directory in place of a lost one.',
       )
     }
   }
@@ -178,8 +182,8 @@ function checkVoters(
     const isOther = voter?.voterId === nodeId && voter.voterDirectoryId !== directoryId
     if (!isOther || others.length > 0) return
     throw new StartFailure(
-      `${path} names directory ${voter.voterDirectoryId} as its voter, ` +
-        `but this directory is ${directoryId}.`,
+      `The metadata log in ${path} expects its voter to have directory ID ` +
+        `${voter.voterDirectoryId}, but this directory has ID ${directoryId}.`,
     )
   }
   const ids = scanned.quorumState?.staticVoters ?? [nodeId]
@@ -191,8 +195,9 @@ function checkVoters(
   const isObserver = ids.length === 0 && configured === undefined
   if (!isSame && !grows && !isObserver) {
     throw new StartFailure(
-      `${path} belongs to a quorum of voters ${ids.join(', ')}, and controller.quorum.voters makes ` +
-        `it one of ${voters.join(', ')}: nothing was changed; name the voters that it had.`,
+      `${path} belongs to a quorum with voters ${ids.join(', ')}, but the voters according ` +
+        `to controller.quorum.voters are ${voters.join(', ')}. Nothing was changed. Configure ` +
+        'the original voters.',
     )
   }
 }

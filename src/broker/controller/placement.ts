@@ -65,7 +65,7 @@ function placeOne(racks: readonly Rack[], offset: number, count: number, epoch: 
   let leader = racks[first]!.unfenced.next(epoch)
   while (leader < 0) {
     first = (first + 1) % racks.length
-    assert(first !== offset, 'some rack has an unfenced broker')
+    assert(first !== offset, 'at least one rack must have an unfenced broker')
     leader = racks[first]!.unfenced.next(epoch)
   }
   const placed = [leader]

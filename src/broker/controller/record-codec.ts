@@ -35,5 +35,5 @@ function unsupported(record: MetadataRecord): string | undefined {
   const { name, featureLevel } = record.value
   if (isFeatureSupported(name, featureLevel)) return undefined
   const { min, max } = SUPPORTED_FEATURES.get(name) ?? { min: 0, max: 0 }
-  return `feature ${name} at level ${featureLevel}, where levels ${min} to ${max} are known`
+  return `feature ${name} at level ${featureLevel}, outside the supported range ${min} to ${max}`
 }

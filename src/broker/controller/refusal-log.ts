@@ -43,7 +43,7 @@ export class RefusalLog {
     if (this.#written.has(line)) return
     this.#written.add(line)
     const isLast = this.#written.size === LINES_PER_WINDOW
-    this.#write(isLast ? `${line} (further ones are left out for up to a minute)` : line)
+    this.#write(isLast ? `${line} (further denials are not logged for up to a minute)` : line)
   }
 }
 

@@ -10,7 +10,8 @@ export interface Refusal {
 /** Apache Kafka's controller exits when its disk is full, so it has no equivalent response. */
 export const NO_ROOM: Refusal = {
   errorCode: errors.KAFKA_STORAGE_ERROR,
-  errorMessage: 'The broker has no room left to write its metadata: free some space and try again.',
+  errorMessage:
+    'The broker has no disk space left to write its metadata. Free some space and try again.',
 }
 
 export const TIMED_OUT: Refusal = { errorCode: errors.REQUEST_TIMED_OUT, errorMessage: null }
@@ -25,7 +26,8 @@ export const CLUSTER_REFUSED: Refusal = {
 export const TOO_NEW: Refusal = {
   errorCode: errors.UNSUPPORTED_VERSION,
   errorMessage:
-    'The active controller is of an older release, which lacks a field of this request.',
+    'The active controller runs an older version that does not support a field of this ' +
+    'request.',
 }
 
 /**

@@ -77,13 +77,16 @@ export function emptyState(
 export function replay(state: MetadataState, record: MetadataRecord, offset: number): void {
   switch (record.name) {
     case 'BeginTransactionRecord':
-      assert(state.transaction === undefined, `a transaction begins in another at ${offset}`)
+      assert(
+        state.transaction === undefined,
+        `a transaction begins inside another transaction at offset ${offset}`,
+      )
       state.transaction = []
       return
     case 'EndTransactionRecord':
     case 'AbortTransactionRecord': {
       const held = state.transaction
-      assert(held !== undefined, `${record.name} without a transaction at ${offset}`)
+      assert(held !== undefined, `${record.name} outside a transaction at offset ${offset}`)
       state.transaction = undefined
       if (record.name === 'AbortTransactionRecord') return
       for (const each of held) replayOne(state, each.record, each.offset)
@@ -135,6 +138,6 @@ function replayOne(state: MetadataState, record: MetadataRecord, offset: number)
       replayAccess(state, record)
       return
     default:
-      assert(false, `no replay for ${record.name} at ${offset}`)
+      assert(false, `cannot replay ${record.name} at offset ${offset}`)
   }
 }

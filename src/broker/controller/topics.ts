@@ -46,7 +46,7 @@ export function replayTopic(state: MetadataState, record: TopicChange): void {
 
 function addTopic(state: MetadataState, body: ValueOf<'TopicRecord'>): void {
   const known = state.topicsByName.get(body.name)
-  assert(known === undefined, `topic ${body.name} is created a second time`)
+  assert(known === undefined, `topic ${body.name} is created twice`)
   store(state, { name: body.name, id: body.topicId, partitions: [] })
   const key = collisionKey(body.name)
   if (key === undefined) return
@@ -82,9 +82,9 @@ function shared(ids: readonly number[] | null): readonly number[] {
 
 function setPartition(state: MetadataState, partition: PartitionImage): void {
   const known = state.topicsById.get(partition.topicId)
-  assert(known !== undefined, `partition of unknown topic ${partition.topicId}`)
+  assert(known !== undefined, `a partition refers to the unknown topic ID ${partition.topicId}`)
   const dense = partition.index >= 0 && partition.index <= known.partitions.length
-  assert(dense, `partition ${known.name}-${partition.index} leaves a gap`)
+  assert(dense, `partition ${known.name}-${partition.index} leaves a gap in the partition numbers`)
   const topic = writable(state, known)
   topic.partitions[partition.index] = partition
 }
@@ -107,7 +107,10 @@ function writable(state: MetadataState, topic: TopicImage): WritableTopic {
 
 function changePartition(state: MetadataState, body: ValueOf<'PartitionChangeRecord'>): void {
   const before = state.topicsById.get(body.topicId)?.partitions[body.partitionId]
-  assert(before !== undefined, `change of unknown partition ${body.topicId}-${body.partitionId}`)
+  assert(
+    before !== undefined,
+    `a partition change refers to the unknown partition ${body.topicId}-${body.partitionId}`,
+  )
   setPartition(state, changed(before, body))
 }
 
@@ -140,7 +143,10 @@ export function changed(
 /** Clears the ELR of one topic, or of all topics if the record's topic name is empty. */
 function clearEligible(state: MetadataState, { topicName }: ValueOf<'ClearElrRecord'>): void {
   const named = state.topicsByName.get(topicName)
-  assert(topicName === '' || named !== undefined, `eligible leaders of unknown topic ${topicName}`)
+  assert(
+    topicName === '' || named !== undefined,
+    `a ClearElrRecord refers to the unknown topic ${topicName}`,
+  )
   for (const { partitions } of named === undefined ? [...state.topicsById.values()] : [named]) {
     for (const partition of partitions) {
       const { eligibleLeaderReplicas, lastKnownElr, partitionEpoch } = partition
@@ -157,7 +163,7 @@ function clearEligible(state: MetadataState, { topicName }: ValueOf<'ClearElrRec
 
 function removeTopic(state: MetadataState, body: ValueOf<'RemoveTopicRecord'>): void {
   const topic = state.topicsById.get(body.topicId)
-  assert(topic !== undefined, `removal of unknown topic ${body.topicId}`)
+  assert(topic !== undefined, `a RemoveTopicRecord refers to the unknown topic ID ${body.topicId}`)
   state.topicsById.delete(topic.id)
   state.topicsByName.delete(topic.name)
   state.touched?.topics.set(topic.id, topic.name)

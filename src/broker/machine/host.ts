@@ -170,7 +170,7 @@ export class MachineHost<T extends MachineTypes> {
         this.#refuse(token, 'full')
         return
       }
-      assert(!this.#open.has(token), 'a token is submitted once')
+      assert(!this.#open.has(token), 'a token must not be submitted twice')
       this.#open.add(token)
     }
     this.#take(input)
@@ -229,7 +229,8 @@ export class MachineHost<T extends MachineTypes> {
     if (decision.records.length > 0 && !this.#append(decision.records)) {
       const atLoad = typeof input === 'object' && input !== null && isLoaded(input)
       // Rebuilding would loop forever if the write that fails is the one made on load.
-      if (atLoad) this.#break(new Error(`${machine.name}: the log refuses records at load`))
+      if (atLoad)
+        this.#break(new Error(`${machine.name}: could not append to the log after loading it`))
       else this.lead()
       return
     }
@@ -240,8 +241,11 @@ export class MachineHost<T extends MachineTypes> {
     const appended = this.#options.log.append(records)
     if ('failure' in appended) return false
     const { firstOffset, lastOffset } = appended
-    assert(lastOffset - firstOffset === records.length - 1, 'one batch has dense offsets')
-    assert(firstOffset >= this.#endOffset, 'offsets grow')
+    assert(
+      lastOffset - firstOffset === records.length - 1,
+      'the offsets in a batch must be consecutive',
+    )
+    assert(firstOffset >= this.#endOffset, 'log offsets must increase')
     for (let i = 0; i < records.length; i++) {
       this.#options.machine.apply(this.#state, records[i]!, firstOffset + i)
     }

@@ -40,7 +40,8 @@ export function visitBatches(bytes: Uint8Array, path: string, visitor: BatchVisi
   let at = 0
   while (at < bytes.length && checkBatch(bytes, at, bytes.length) === undefined) {
     batch.at(bytes, at)
-    if (batch.codec !== 0) throw new UnreadableMetadata(`${path}: a compressed batch at byte ${at}`)
+    if (batch.codec !== 0)
+      throw new UnreadableMetadata(`${path} has an unexpected compressed batch at byte ${at}`)
     if (batch.isControl) visitControl(batch, path, visitor)
     else visitData(batch, cursor, { path, visitor })
     visitor.batch(batch)
@@ -52,7 +53,7 @@ export function visitBatches(bytes: Uint8Array, path: string, visitor: BatchVisi
 function visitControl(batch: BatchView, path: string, visitor: BatchVisitor): void {
   const records = controlRecords(batch)
   if (records === undefined) {
-    throw new UnreadableMetadata(`${path}: a malformed control batch at byte ${batch.start}`)
+    throw new UnreadableMetadata(`${path} has a malformed control batch at byte ${batch.start}`)
   }
   for (const [i, record] of records.entries()) visitor.control(record, batch.baseOffset + i)
 }
@@ -75,5 +76,7 @@ function visitData(
     })
   }
   if (cursor.fault === undefined) return
-  throw new UnreadableMetadata(`${to.path}: at byte ${batch.start}: ${cursor.fault}`)
+  throw new UnreadableMetadata(
+    `${to.path} has an invalid batch at byte ${batch.start}: ${cursor.fault}`,
+  )
 }

@@ -130,7 +130,7 @@ export class RaftDriver {
   }
 
   get quorum(): Quorum {
-    assert(this.#quorum !== undefined, 'the quorum was started')
+    assert(this.#quorum !== undefined, 'the Raft driver must be started first')
     return this.#quorum
   }
 
@@ -155,7 +155,7 @@ export class RaftDriver {
   append(
     values: readonly Uint8Array[],
   ): { readonly firstOffset: number; readonly lastOffset: number } | { readonly failure: string } {
-    assert(this.isLeader(), 'only a leader appends')
+    assert(this.isLeader(), 'only the leader may append')
     const { failure } = this.copy
     if (failure !== undefined) return { failure: failure.message }
     if (!this.copy.isOpen) return { failure: 'the metadata log is closed' }
@@ -248,7 +248,7 @@ export class RaftDriver {
     values: Iterator<Uint8Array>,
     lastContainedLogTimestamp: number,
   ): void {
-    assert(id.endOffset <= this.highWatermark(), 'a snapshot holds what is committed')
+    assert(id.endOffset <= this.highWatermark(), 'a snapshot may contain only committed records')
     const { kraftVersion, voters } = this.voters.before(id.endOffset)
     const facts = { id, lastContainedLogTimestamp, voters: kraftVersion > 0 ? voters : undefined }
     this.copy.writeSnapshot(facts, values)
@@ -337,7 +337,7 @@ export class RaftDriver {
    * or undefined if the log is not writable.
    */
   appendControls(records: readonly ControlRecord[]): number | undefined {
-    assert(this.isLeader(), 'only a leader appends')
+    assert(this.isLeader(), 'only the leader may append')
     if (this.copy.failure !== undefined || !this.copy.isOpen) return undefined
     const { epoch } = this.quorum
     const baseOffset = this.copy.end.offset
@@ -387,7 +387,7 @@ export class RaftDriver {
     const known = this.#links.get(key)
     if (known !== undefined) return known
     const { network } = this.#options
-    assert(network !== undefined, 'a quorum of one asks nobody')
+    assert(network !== undefined, 'a standalone node must not connect to other voters')
     // A follower always has a fetch in flight, so losing that connection suggests that the leader
     // is gone.
     const lost = (): void => {

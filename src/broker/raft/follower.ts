@@ -153,7 +153,8 @@ export class RaftFollower {
     const { highWatermark } = this.#driver.quorum
     if (diverging.endOffset < highWatermark) {
       const cause = new UnreadableMetadata(
-        `the leader ends at ${diverging.endOffset}, but ${highWatermark} records are committed here`,
+        `the leader's log diverges at offset ${diverging.endOffset}, which is below the ` +
+          `local high watermark ${highWatermark}`,
       )
       return new LogFailure(this.#options.directory, 'truncate', cause)
     }
@@ -176,7 +177,10 @@ export class RaftFollower {
         data: (record) => records.push(record),
         control: (record, offset) => controls.push({ record, offset }),
         batch(batch) {
-          assert(batch.baseOffset === next, 'the leader sends what was asked for')
+          assert(
+            batch.baseOffset === next,
+            'fetched batches must start at the requested offset and have no gaps',
+          )
           next = batch.nextOffset
         },
       })
@@ -285,7 +289,7 @@ export class RaftFollower {
     const failure = copy.takeSnapshot(id)
     if (failure !== undefined) return this.#fail(failure)
     const content = readSnapshot(this.#options.fs, copy.snapshotPath(id), id)
-    assert(content !== undefined, 'a snapshot that was fetched is there')
+    assert(content !== undefined, 'a downloaded snapshot must exist on disk')
     this.#options.replaced(content.records)
     this.#driver.votersReplaced(content.voters)
     this.#driver.step((quorum) => rules.snapshotTaken(quorum, copy.end))
@@ -297,7 +301,7 @@ export class RaftFollower {
     if (errorCode === errors.INCONSISTENT_CLUSTER_ID) {
       network.note(`controller ${source} does not belong to cluster ${network.clusterId}`)
     } else if (errorCode !== errors.NONE) {
-      network.note(`controller ${source} refused a fetch of the metadata: ${errorName(errorCode)}`)
+      network.note(`controller ${source} rejected a metadata fetch: ${errorName(errorCode)}`)
     }
     this.#later()
   }

@@ -120,7 +120,10 @@ export class MetadataCopy {
     try {
       this.#meetSnapshots(newest)
       const end = this.#log.logEndOffset
-      assert(end === scanned.endOffset, `the log ends at ${end}, its scan at ${scanned.endOffset}`)
+      assert(
+        end === scanned.endOffset,
+        `the metadata log ends at offset ${end}, but its scan ended at ${scanned.endOffset}`,
+      )
       if (fs.stat(directory) !== undefined) removeLeftovers(fs, directory)
     } catch (error) {
       this.#log.close()
@@ -201,7 +204,7 @@ export class MetadataCopy {
    */
   read(offset: number, maxBytes: number): LogSlice {
     const slice = this.#log.read(offset, maxBytes, { minOneMessage: true })
-    assert(slice !== 'OFFSET_OUT_OF_RANGE', 'an offset is compared before it is read')
+    assert(slice !== 'OFFSET_OUT_OF_RANGE', 'a fetch offset must be validated before reading')
     return slice
   }
 
@@ -270,7 +273,7 @@ export class MetadataCopy {
     },
     values: Iterator<Uint8Array>,
   ): void {
-    assert(this.#snapshotting === undefined, 'one snapshot at a time')
+    assert(this.#snapshotting === undefined, 'only one snapshot may be written at a time')
     const { fs, clock, directory } = this.#options
     const { id } = facts
     const bytesBefore = this.#bytesSinceSnapshot

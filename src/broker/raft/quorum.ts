@@ -230,7 +230,10 @@ export function voteAsked(
   request: VoteRequest,
   moment: Moment,
 ): { readonly quorum: Quorum; readonly isGranted: boolean } {
-  assert(request.epoch >= before.epoch, 'a vote in a past epoch is refused by its epoch')
+  assert(
+    request.epoch >= before.epoch,
+    'a vote request from an older epoch must be rejected by the caller',
+  )
   const quorum = epochSeen(rules, before, request.epoch, moment)
   const isComplete = compareEnds(request.logEnd, quorum.logEnd) >= 0
   if (request.isPreVote) {
@@ -318,7 +321,7 @@ export function leaderLearned(
   const { leaderId } = heard
   if (leaderId < 0 || leaderId === next.leaderId) return next
   if (next.leaderId >= 0) {
-    const message = `nodes ${next.leaderId} and ${leaderId} both lead epoch ${next.epoch}`
+    const message = `nodes ${next.leaderId} and ${leaderId} are both leaders in epoch ${next.epoch}`
     throw new TwoLeaders(`${message} of the metadata quorum`)
   }
   // This node's leadership of that epoch ended when its previous process exited.
@@ -429,7 +432,7 @@ export function leaderVanished(quorum: Quorum, moment: Moment): Quorum {
 
 /** Updates the state after an append or a truncation. */
 export function logMoved(quorum: Quorum, logEnd: LogEnd): Quorum {
-  assert(logEnd.offset >= quorum.highWatermark, 'committed metadata is never cut off')
+  assert(logEnd.offset >= quorum.highWatermark, 'committed metadata must never be truncated')
   const syncedOffset = Math.min(quorum.syncedOffset, logEnd.offset)
   return { ...quorum, logEnd, syncedOffset }
 }

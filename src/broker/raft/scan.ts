@@ -56,7 +56,7 @@ export function scanMetadataLog(fs: FileSystem, directory: string): ScannedLog {
   if (fs.stat(directory) === undefined) return NOTHING
   const quorumState = readQuorumState(fs, directory)
   if (quorumState === 'garbled') {
-    throw new UnreadableMetadata(`${directory}/quorum-state is garbled`)
+    throw new UnreadableMetadata(`${directory}/quorum-state is corrupt`)
   }
   const first = readSnapshot(fs, join(directory, snapshotFile(BOOTSTRAP_SNAPSHOT)))
   const snapshot = listSnapshots(fs, directory).at(-1)
@@ -100,7 +100,7 @@ function scanSegments(fs: FileSystem, directory: string, found: Found): void {
     const bytes = readFile(fs, path) ?? Buffer.alloc(0)
     const end = scanSegment(bytes, path, found)
     if (end < bytes.length && i < bases.length - 1) {
-      throw new UnreadableMetadata(`${path} is damaged at byte ${end}, and another file follows it`)
+      throw new UnreadableMetadata(`${path} is corrupt at byte ${end} and is not the last segment`)
     }
   }
 }

@@ -95,8 +95,8 @@ export function readSnapshot(
     },
     batch: () => undefined,
   })
-  if (end !== bytes.length) throw new UnreadableMetadata(`${path} is damaged at byte ${end}`)
-  if (!ended) throw new UnreadableMetadata(`${path} has no end`)
+  if (end !== bytes.length) throw new UnreadableMetadata(`${path} is corrupt at byte ${end}`)
+  if (!ended) throw new UnreadableMetadata(`${path} is incomplete (it has no snapshot footer)`)
   return { records, voters: newestVoters(history) }
 }
 
@@ -240,7 +240,7 @@ export class SnapshotWriter {
   }
 
   #give(error: unknown, done: (error: unknown) => void): void {
-    assert(this.#state === 'writing', 'a snapshot ends once')
+    assert(this.#state === 'writing', 'a snapshot must not end twice')
     this.abandon()
     done(this.#removePart() ?? error)
   }

@@ -52,7 +52,7 @@ export function withControls(
 export function cutHistory(history: VoterHistory, endOffset: number): VoterHistory {
   if (newestVoters(history).offset < endOffset) return history
   const kept = history.filter(({ offset }) => offset < endOffset)
-  assert(kept.length > 0, 'the voters of a committed record are never cut off')
+  assert(kept.length > 0, 'a committed voter set must never be truncated')
   return kept
 }
 

@@ -17,9 +17,9 @@ test('samsa.release.version is a release or one of its levels', () => {
     'eligible.leader.replicas.version': 1,
   })
   for (const release of ['2.8', '5.0', '4.5-IV0', '', 'newest']) {
-    expect(() => featuresOf(release)).toThrow(`samsa.release.version is '${release}': allowed is`)
+    expect(() => featuresOf(release)).toThrow(`'${release}' for samsa.release.version: expected`)
   }
-  expect(() => featuresOf('3.4', true)).toThrow(/samsa\.scram\.users needs 3\.5-IV2/)
+  expect(() => featuresOf('3.4', true)).toThrow(/samsa\.scram\.users requires 3\.5-IV2/)
 })
 
 test('a first start takes its levels, and a directory keeps them', async () => {

@@ -85,10 +85,10 @@ describe('a start is refused, and the sentence says why, for', () => {
     const level = { name: 'metadata.version', featureLevel: 34 }
     holding({ [LOG]: logWith(encodeRecord(newRecord('FeatureLevelRecord', 0, level))) })
     expect(inspected()).toBe(
-      `${DATA}/${LOG} holds what this version of Samsa does not implement: feature ` +
-        'metadata.version at level 34, where levels 7 to 33 are known (offset 8); nothing was ' +
-        'changed: go on with Apache Kafka on this directory, or copy its topics over the wire as ' +
-        'docs/moving.md tells.',
+      `${DATA}/${LOG} contains metadata that this version of Samsa does not support: feature ` +
+        'metadata.version at level 34, outside the supported range 7 to 33 (offset 8). Nothing ' +
+        'was changed. Keep using Apache Kafka with this directory, or copy its topics over the ' +
+        'network as described in docs/moving.md.',
     )
   })
 
@@ -96,12 +96,12 @@ describe('a start is refused, and the sentence says why, for', () => {
     const level = { name: 'tea.version', featureLevel: 1 }
     holding({ [LOG]: logWith(encodeRecord(newRecord('FeatureLevelRecord', 0, level))) })
     expect(inspected()).toMatch(/^\/data\/__cluster_metadata-0\/0+\.log .* tea\.version at /)
-    expect(inspected()).toContain('level 1, where levels 0 to 0 are known (offset 8)')
+    expect(inspected()).toContain('level 1, outside the supported range 0 to 0 (offset 8)')
   })
 
   test('a record type', () => {
     holding({ [LOG]: logWith(Buffer.from([1, 60, 0, 0])) })
-    expect(inspected()).toMatch(/\/0+\.log holds .* unknown type 60 \(offset 8\); nothing was/)
+    expect(inspected()).toMatch(/\/0+\.log contains .* unknown type 60 \(offset 8\)\. Nothing was/)
   })
 
   test('another node, and foreign files', () => {
@@ -109,17 +109,17 @@ describe('a start is refused, and the sentence says why, for', () => {
     expect(inspected(7)).toContain('belongs to node.id 1, not to 7')
     memory.unlink(`${DATA}/meta.properties`)
     writeFile(memory, `${DATA}/letter.txt`, Buffer.from('x'))
-    expect(inspected(7)).toContain('holds letter.txt: choose an empty directory')
+    expect(inspected(7)).toContain('contains letter.txt. Choose an empty directory')
   })
 
   test('one of two log directories, by where its partitions are', () => {
     holding({ [LOG]: logWith(...partitionIn(OTHER_ID)) })
-    expect(inspected()).toContain(`t-0 is in directory ${OTHER_ID}; nothing was changed`)
+    expect(inspected()).toContain(`t-0 is in directory ${OTHER_ID}. Nothing was changed`)
   })
 
   test.each([
-    ['refused', [OWN_ID, OTHER_ID], ONE_UUID, 't-0 may be in another; nothing'],
-    ['refused', [OWN_ID, OTHER_ID], OTHER_ID, `t-0 is in directory ${OTHER_ID}; nothing`],
+    ['refused', [OWN_ID, OTHER_ID], ONE_UUID, 't-0 may be in another directory. Nothing'],
+    ['refused', [OWN_ID, OTHER_ID], OTHER_ID, `t-0 is in directory ${OTHER_ID}. Nothing`],
     ['taken', [OWN_ID, OTHER_ID], OWN_ID, 'fine'],
     ['taken', [OWN_ID], ONE_UUID, 'fine'],
   ])('%s one of %s with a partition assigned to %s: %s', (_, logDirs, assigned, said) => {
@@ -129,7 +129,7 @@ describe('a start is refused, and the sentence says why, for', () => {
 
   test('the other of two, which has no metadata', () => {
     holding({ 't-0/00000000000000000000.log': Buffer.alloc(0) })
-    expect(inspected()).toContain('holds partitions (t-0) but no __cluster_metadata-0')
+    expect(inspected()).toContain('contains partitions (t-0) but no __cluster_metadata-0')
   })
 })
 

@@ -48,8 +48,12 @@ describe('roll', () => {
   test('of what is not there is refused with a sentence', async () => {
     createTopic(link, 'letters')
     const { logs } = bench.broker()
-    await expect(logs.roll('nowhere')).rejects.toThrow('There is no topic nowhere here.')
-    await expect(logs.roll('letters', 4)).rejects.toThrow('There is no partition 4 of letters')
+    await expect(logs.roll('nowhere')).rejects.toThrow(
+      'Topic nowhere does not exist on this broker.',
+    )
+    await expect(logs.roll('letters', 4)).rejects.toThrow(
+      'Partition 4 of topic letters does not exist',
+    )
     await bench.stop()
     await expect(logs.roll('letters')).rejects.toThrow('The broker is not running.')
   })

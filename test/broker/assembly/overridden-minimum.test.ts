@@ -15,6 +15,6 @@ test('a minimum in the settings that has no effect is told of at the start', asy
   }
   expect(told).toEqual([0, 1, 1])
   expect(cluster.lines.find((line) => line.includes('has no effect'))).toMatch(
-    /min\.insync\.replicas=2 of the settings has no effect: the metadata of the cluster has 1,/,
+    /min\.insync\.replicas=2 in the broker's settings has no effect, because the cluster metadata sets it to 1\./,
   )
 })

@@ -27,8 +27,8 @@ const BOTH = 'CONTROLLER://:9093,PLAINTEXT://:9092'
 
 test('--port is advised for the listener that it moves', async () => {
   await expect(bind(BOTH, 9092)).rejects.toThrow(
-    'Port 9092 is taken, so listener PLAINTEXT cannot listen on *:9092: stop what listens there, ' +
-      'or start with --port 0, which takes a free one.',
+    'Port 9092 is taken, so listener PLAINTEXT cannot listen on *:9092. Stop the process that is using it, ' +
+      'or start with --port 0 to use a free port.',
   )
-  await expect(bind(BOTH, 9093)).rejects.toThrow('or change its port in `listeners`.')
+  await expect(bind(BOTH, 9093)).rejects.toThrow('or change the port in `listeners`.')
 })

@@ -69,7 +69,9 @@ test.each(Object.entries(WAYS))('three nodes move to a new authority by %s', asy
     expect(bench.shown(clientPort(id))).toBe(next[id].certificate)
     expect(bench.shown(controllerPort(id))).toBe(next[id].certificate)
   }
-  expect(bench.lines.filter((line) => /no connection to the node|keeps its/.test(line))).toEqual([])
+  expect(
+    bench.lines.filter((line) => /cannot connect to the node|keeps the current/.test(line)),
+  ).toEqual([])
 })
 
 test('a controller without the role of a broker takes a certificate, and keeps it', async () => {
@@ -118,7 +120,7 @@ test('a node says once why it gets no connection, and comes in when its files ar
     { nodes: 2, voters: 1 },
   )
   const said = () =>
-    bench.lines.flatMap((line) => /^2 .*no connection to the node at (.*)/.exec(line)?.[1] ?? [])
+    bench.lines.flatMap((line) => /^2 .*cannot connect to the node at (.*)/.exec(line)?.[1] ?? [])
   await bench.pass(10_000)
   const node = '127.0.0.1:9501 (CONTROLLER, SSL)'
   const untrusted = `${node}: unable to verify the first certificate (UNABLE_TO_VERIFY_LEAF_SIGNATURE)`
@@ -136,7 +138,7 @@ test('a key store that arrives before its authority waits for it', async () => {
   bench.put(1, { '/own.pem': next[1].store })
   await bench.pass(10_000)
   expect(bench.shown(clientPort(1))).toBe(old[1].certificate)
-  expect(bench.lines.filter((line) => line.includes('PLAINTEXT keeps'))).toEqual([
+  expect(bench.lines.filter((line) => line.includes('PLAINTEXT rejected the new'))).toEqual([
     expect.stringContaining('the trust store lacks the authority of the certificate of CN=node 1'),
   ])
   bench.put(1, { '/trust.pem': NEW.certificate })

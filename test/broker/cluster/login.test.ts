@@ -42,7 +42,7 @@ test('a node with a wrong password does not become one of them', async () => {
   await bench.running(2)
   await bench.pass(20_000)
   expect(bench.node(3).state).toBe('starting')
-  expect(bench.lines.join('\n')).toContain('its login failed')
+  expect(bench.lines.join('\n')).toContain('authentication failed')
 })
 
 test('new nodes that nobody has formatted find each other, though none answers a login yet', async () => {

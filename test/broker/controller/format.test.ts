@@ -72,7 +72,7 @@ describe('a new directory', () => {
     empty.start()
     expect(readMetaProperties(empty.fs, DATA)).toMatchObject({ nodeId: 1 })
     writeFile(used.fs, join(DATA, 'data/meta.properties'), Buffer.from('x'))
-    expect(() => used.open()).toThrow('holds data: choose an empty directory')
+    expect(() => used.open()).toThrow('contains data. Choose an empty directory')
   })
 
   test.each(['.env', '.git', 'orders-0', '._topic-0'])(
@@ -81,7 +81,7 @@ describe('a new directory', () => {
       const kit = new MetadataKit()
       kit.fs.mkdir(join(DATA, name))
       writeFile(kit.fs, join(DATA, '.kafka_cleanshutdown'), Buffer.from('x'))
-      expect(() => kit.open()).toThrow(`holds ${name}: choose an empty directory`)
+      expect(() => kit.open()).toThrow(`contains ${name}. Choose an empty directory`)
       expect(kit.fs.readdir(DATA).toSorted()).toEqual(['.kafka_cleanshutdown', name].toSorted())
     },
   )
@@ -100,7 +100,7 @@ describe('a new directory', () => {
       writeFile(kit.fs, join(DATA, name), Buffer.from('x'))
     }
     const before = kit.fs.readdir(DATA)
-    expect(() => kit.open()).toThrow(/holds a\.txt, b\.txt, photos: choose an empty directory/)
+    expect(() => kit.open()).toThrow(/contains a\.txt, b\.txt, photos\. Choose an empty directory/)
     expect(kit.fs.readdir(DATA)).toEqual(before)
   })
 
@@ -188,7 +188,7 @@ describe('a directory of Apache Kafka', () => {
 
   test('with --standalone of another directory is refused', () => {
     const kit = apacheDirectory({ [ZERO]: apache.STANDALONE_0_0 })
-    expect(() => kit.start()).toThrow(/names directory hl9TDVcpSVCcOlnyJeZDFA as its voter/)
+    expect(() => kit.start()).toThrow(/its voter to have directory ID hl9TDVcpSVCcOlnyJeZDFA/)
   })
 
   test('that ran is continued in the next epoch', () => {
@@ -233,6 +233,6 @@ describe('a directory of Apache Kafka', () => {
       '{"clusterId":"","leaderId":2,"leaderEpoch":3,"votedId":-1,"appliedOffset":0,' +
       '"currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0}'
     const kit = apacheDirectory({ '__cluster_metadata-0/quorum-state': Buffer.from(state) })
-    expect(() => kit.start()).toThrow(/a quorum of voters 1, 2/)
+    expect(() => kit.start()).toThrow(/a quorum with voters 1, 2/)
   })
 })

@@ -143,7 +143,7 @@ function playSchedule<T extends MachineTypes>(subject: ConformanceSubject<T>, se
       throw error
     },
     broken(error) {
-      if (!String(error).includes('refuses records at load')) throw error
+      if (!String(error).includes('could not append to the log after loading it')) throw error
     },
     maxOpenRequests: 100,
   })

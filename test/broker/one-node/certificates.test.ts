@@ -114,7 +114,7 @@ describe('AlterConfigs', () => {
       'changes the authority in one step',
       ours({ by: OTHER }).store,
       { ...NEW_KEY, [TRUST_STORE]: '/other.pem' },
-      'the old stores and the new ones would not accept each other',
+      'the old stores and brokers with the new stores would not accept each other',
     ],
     [
       'stands beside a file',
@@ -214,7 +214,7 @@ test('a broker whose altered store is gone starts with the configured one, and s
   await bench.pass(5000)
   expect(bench.shown(PORT)).toBe(OWN.certificate)
   expect(bench.lines.filter((line) => line.includes('/new.pem'))).toEqual([
-    expect.stringContaining('PLAINTEXT starts without a store of AlterConfigs'),
+    expect.stringContaining('PLAINTEXT is ignoring a key store or trust store'),
   ])
   bench.put(1, { '/new.pem': RENEWED.store })
   await bench.pass(2100)
@@ -240,7 +240,7 @@ test('a file that is half written changes nothing, and holds up no other change'
   await bench.pass(5000)
   expect(bench.shown(PORT)).toBe(OWN.certificate)
   expect((await bench.alter(1, { 'log.retention.ms': '1000' })).errorCode).toBe(errors.NONE)
-  expect(bench.lines.filter((line) => line.includes('PLAINTEXT keeps'))).toHaveLength(1)
+  expect(bench.lines.filter((line) => line.includes('PLAINTEXT rejected the new'))).toHaveLength(1)
   bench.put(1, { '/own.pem': RENEWED.store })
   await bench.pass(2100)
   expect(bench.shown(PORT)).toBe(RENEWED.certificate)
@@ -256,7 +256,7 @@ test.each([
 })
 
 test('a certificate that has expired is named once, at the start and when it expires', async () => {
-  const lapses = ({ lines }) => lines.filter((line) => line.includes('PLAINTEXT shows'))
+  const lapses = ({ lines }) => lines.filter((line) => line.includes('PLAINTEXT presents'))
   const early = await start({ own: ours({ untilMs: Date.UTC(2021, 0) }).store })
   expect(lapses(early)).toEqual([expect.stringMatching(/CN=node.* to Jan  1 00:00:00 2021/)])
   const bench = await start()
@@ -288,5 +288,7 @@ test.each([
   ])
   expect(bench.served.get(9700).clientCertificate).toBe(asked)
   expect(bench.served.get(PORT).clientCertificate).toBe('required')
-  expect(bench.lines.filter((line) => line.includes('SSL listeners only'))).toHaveLength(warnings)
+  expect(bench.lines.filter((line) => line.includes('only to SSL listeners'))).toHaveLength(
+    warnings,
+  )
 })

@@ -194,7 +194,7 @@ test('a stop whose clean marker cannot be written gives the directory back, uncl
       : undefined,
   )
   await bench.stop()
-  expect(bench.lines.join('\n')).toContain('the data directory was not closed cleanly')
+  expect(bench.lines.join('\n')).toContain('failed to close the data directory cleanly')
   bench.files.decide(() => undefined)
   await bench.start()
   expect(read(bench.link(), 'letters')).toEqual(['a'])

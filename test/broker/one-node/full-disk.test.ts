@@ -276,7 +276,7 @@ describe('metadata', () => {
       timeoutMs: 1000,
     })
     expect(gone.responses[0]).toMatchObject({ name: 'letters', errorCode: 56 })
-    expect(gone.responses[0]!.errorMessage).toContain('free some space')
+    expect(gone.responses[0]!.errorMessage).toContain('Free some space')
     expect(topicNames()).toEqual(['letters'])
     expect(read(link, 'letters')).toEqual(['a'])
     expect(bench.failures).toEqual([])

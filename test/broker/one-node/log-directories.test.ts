@@ -198,7 +198,7 @@ describe('a start is refused', () => {
     changed(bench, '/c', (text) => text.replace('node.id=1', 'node.id=2'))
     await expect(bench.start()).rejects.toThrow('The log directory /c belongs to node 2')
     changed(bench, '/c', () => readFile(bench.memory, '/b/meta.properties')!.toString())
-    await expect(bench.start()).rejects.toThrow('/b and /c have the same directory id')
+    await expect(bench.start()).rejects.toThrow('/b and /c have the same directory ID')
   })
 
   test('for a directory inside another, and for one that is named twice', async () => {
@@ -210,7 +210,7 @@ describe('a start is refused', () => {
     const bench = await filled()
     await bench.stop()
     await expect(bench.start(['log.dirs=/b,/c'])).rejects.toThrow('but no __cluster_metadata-0')
-    await expect(bench.start(['log.dirs=/new,/b'])).rejects.toThrow('no directory has their')
+    await expect(bench.start(['log.dirs=/new,/b'])).rejects.toThrow('no directory contains their')
     await expect(bench.start(['log.dirs=/data'])).rejects.toThrow('not the only log directory')
     await bench.start()
     expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])

@@ -325,8 +325,10 @@ describe('on demand', () => {
   test('it is refused for topics that are not compacted', async () => {
     createTopic(link, 'plain')
     const { logs } = bench.broker()
-    await expect(logs.compact('plain')).rejects.toThrow('plain is not compacted')
-    await expect(logs.compact('nowhere')).rejects.toThrow('There is no topic nowhere here.')
+    await expect(logs.compact('plain')).rejects.toThrow('Cannot compact plain')
+    await expect(logs.compact('nowhere')).rejects.toThrow(
+      'Topic nowhere does not exist on this broker.',
+    )
   })
 
   test('it is answered with what went wrong', async () => {

@@ -30,7 +30,7 @@ async function olderFormat(trial: Trial, level: Level): Promise<void> {
   const place = await newPlace(trial, { release: level.name })
   await format(place, '3.9.2')
   const named = new RegExp(
-    `holds .*feature metadata\\.version at level ${level.number}, where levels 7 to 33 are known`,
+    `contains .*feature metadata\\.version at level ${level.number}, outside the supported range 7 to 33`,
   )
   await refused(trial, place, `level ${level.name}`, named)
   if (!trial.isFull) return
@@ -55,7 +55,7 @@ async function foreignRecord(trial: Trial): Promise<void> {
   await running.end('stop')
   const file = unknownRecord(place.dataDir)
   const named = new RegExp(
-    `${file} holds .*: unknown type 99 \\(offset \\d+\\); nothing was changed`,
+    `${file} contains .*: unknown type 99 \\(offset \\d+\\)\\. Nothing was changed`,
   )
   await refused(trial, place, 'a snapshot with a record of an unknown type', named)
 }
@@ -81,7 +81,7 @@ async function twoDirectories(trial: Trial): Promise<void> {
     const what = hasMetadata(dataDir) ? 'the one of two with' : 'the one of two without'
     const named = hasMetadata(dataDir)
       ? /is not the only log directory of node 1: spread-\d (is in directory|may be in another)/
-      : /holds partitions \(spread-\d\) but no __cluster_metadata-0/
+      : /contains partitions \(spread-\d\) but no __cluster_metadata-0/
     await refused(trial, watched, `${what} the metadata`, named)
   }
 }

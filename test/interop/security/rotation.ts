@@ -167,7 +167,7 @@ class Nodes {
   async change(id: number, way: Way, store: Store, text: string): Promise<void> {
     const file = this.file(id, way === 'AlterConfigs' ? `${store}-${this.#files++}` : store)
     const { logFile } = this.#running.get(id)!
-    const renewals = () => readFileSync(logFile, 'utf8').split('has new TLS settings').length
+    const renewals = () => readFileSync(logFile, 'utf8').split('reloaded its TLS settings').length
     const before = renewals()
     writeFileSync(file, text)
     if (way === 'files') {
