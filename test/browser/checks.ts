@@ -43,12 +43,12 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       assert.deepEqual(await at.column(4), ['hello'])
       await page.getByRole('searchbox').fill('ell')
       await at.button('Search')
-      await page.getByText('1 record found in 1').waitFor()
+      await page.getByText('1 record found, 1 scanned').waitFor()
       await page.getByRole('searchbox').fill('')
       await at.button('Produce')
       await page.getByRole('textbox', { name: 'Value', exact: true }).fill('from the page')
       await at.button('Produce')
-      await page.getByText('Written to partition 0 at offset 1').waitFor()
+      await page.getByText('Produced to partition 0 at offset 1').waitFor()
       await page.getByRole('dialog').getByRole('button', { name: 'Close' }).last().click()
       assert.deepEqual(await at.column(4, 2), ['from the page', 'hello'])
       assert.deepEqual(await at.column(1, 2), ['0', '0'])
@@ -77,7 +77,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await page.getByRole('textbox', { name: 'Name', exact: true }).fill('made-here')
     await page.getByRole('spinbutton', { name: 'Partitions' }).fill('3')
     await visitor.button('Create')
-    await page.getByText('No records here').waitFor()
+    await page.getByText('No records to show').waitFor()
     await send(
       scene.kafka,
       'made-here',
@@ -85,7 +85,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     )
     await visitor.button('More')
     await page.getByRole('menuitem', { name: 'Clone topic' }).click()
-    await page.getByLabel('With its records').check()
+    await page.getByLabel('Also copy the records').check()
     await visitor.button('Create')
     await page.getByRole('heading', { name: 'made-here-copy' }).waitFor()
     assert.equal((await visitor.column(4, 30)).length, 30)
@@ -99,7 +99,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await visitor.button('More')
     await page.getByRole('menuitem', { name: 'Delete all records' }).click()
     await visitor.button('Delete all records')
-    await page.getByText('No records here').waitFor()
+    await page.getByText('No records to show').waitFor()
     await visitor.button('More')
     await page.getByRole('menuitem', { name: 'Delete topic' }).click()
     await page.getByRole('dialog').getByRole('textbox').fill('made-here-copy')
@@ -137,13 +137,13 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       await visitor.page.locator('.rows').evaluate((list) => list.scrollTo(0, list.scrollHeight))
       return (await visitor.column(4)).at(-1) === 'n 0'
     })
-    await visitor.page.getByText('These are all').waitFor()
+    await visitor.page.getByText('No more records').waitFor()
   },
 
   'a burst appears whole, and on top, while the page is open': async (visitor, scene) => {
     await create(scene.kafka, 'burst', 2)
     await visitor.open('/topics/burst')
-    await visitor.page.getByText('No records here').waitFor()
+    await visitor.page.getByText('No records to show').waitFor()
     const messages = Array.from({ length: 300 }, (_, n) => ({ partition: n % 2, value: `b ${n}` }))
     await send(scene.kafka, 'burst', messages)
     const list = visitor.page.getByRole('table', { name: 'Records' })
@@ -163,19 +163,19 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     for (let turn = 0; turn < 3; turn++) {
       await field.fill('nr-4711')
       await field.press('Enter')
-      await visitor.page.getByText('1 record found in 5,000').waitFor()
+      await visitor.page.getByText('1 record found, 5,000 scanned').waitFor()
       assert.deepEqual(await visitor.column(4), ['{"n":4711,"name":"Nr-4711"}'])
       await field.fill("value.n >= 4990 && key.startsWith('k3')")
       await field.press('Enter')
-      await visitor.page.getByText('1 record found in 5,000').waitFor()
+      await visitor.page.getByText('1 record found, 5,000 scanned').waitFor()
       await until('record 4993', async () => (await visitor.column(4))[0]!.includes('4993'))
     }
     await field.fill('value.nn > 3')
     await field.press('Enter')
-    await visitor.page.getByText('No record has value.nn.').waitFor()
+    await visitor.page.getByText('No record has the field value.nn.').waitFor()
     await field.fill('n > 3 &&')
-    await visitor.page.getByTitle('Search in the other way').click()
-    await visitor.page.getByText('The expression is wrong at its end').waitFor()
+    await visitor.page.getByTitle('Switch between text and expression search').click()
+    await visitor.page.getByText('Invalid expression at the end').waitFor()
   },
 
   'a record is produced, kept in the form, sent again, and a tombstone follows': async (
@@ -185,7 +185,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await create(scene.kafka, 'made', 2)
     const { page } = visitor
     await visitor.open('/topics/made')
-    await page.getByText('No records here').waitFor()
+    await page.getByText('No records to show').waitFor()
     await page.keyboard.press('p')
     await page.getByRole('textbox', { name: 'Key' }).fill('a key')
     await page.getByRole('textbox', { name: 'Value', exact: true }).fill('{"made": "here"}')
@@ -193,19 +193,19 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await page.getByLabel('Header name').fill('from')
     await page.getByLabel('Header value').fill('the console')
     await visitor.button('Produce')
-    await page.getByText('Written to').waitFor()
+    await page.getByText('Produced to').waitFor()
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).last().click()
     assert.deepEqual(await visitor.column(3), ['a key'])
     await page.locator('.rows [role=rowgroup] [role=row]').first().click()
     await page.getByText('Header from').waitFor()
-    await visitor.button('Send again')
+    await visitor.button('Resend')
     assert.equal(
       await page.getByRole('textbox', { name: 'Value', exact: true }).inputValue(),
       '{"made": "here"}',
     )
     await page.getByLabel('Tombstone').check()
     await page.getByRole('dialog').getByRole('button', { name: 'Produce' }).click()
-    await page.getByText('Written to').waitFor()
+    await page.getByText('Produced to').waitFor()
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).last().click()
     await visitor.open('/topics/made')
     await until('a tombstone', async () => (await visitor.column(4, 2))[0] === 'tombstone')
@@ -221,7 +221,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       { key: 'gone', value: null },
     ])
     for (const [label, topic] of [
-      ['JSON lines', 'in-json'],
+      ['JSON Lines', 'in-json'],
       ['CSV, for spreadsheets', 'in-csv'],
     ] as const) {
       await create(scene.kafka, topic, 2)
@@ -242,7 +242,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       const input = visitor.page.locator('input[type=file]')
       await input.setInputFiles({ name, mimeType: 'text/plain', buffer })
       await visitor.button('Import 8 records')
-      await visitor.page.getByText('8 of 8 written. Done.').waitFor()
+      await visitor.page.getByText('8 of 8 imported. Done.').waitFor()
       assert.deepEqual(await recordsOf(scene.kafka, topic), await recordsOf(scene.kafka, 'out'))
     }
   },
@@ -299,13 +299,13 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await page.getByRole('link', { name: group }).click()
     await page.getByText('1 member').waitFor()
     await visitor.button('Reset offsets')
-    await page.getByText('has members that read now').waitFor()
+    await page.getByText('has active members').waitFor()
     await visitor.button('Cancel')
     await consumer.disconnect()
     await page.getByText('Empty').waitFor()
     await visitor.button('Reset offsets')
-    await page.getByLabel('Go on from').selectOption('shift')
-    await page.getByLabel('Records, back with a minus').fill('-5')
+    await page.getByLabel('Reset to').selectOption('shift')
+    await page.getByLabel('Shift by (negative to go back)').fill('-5')
     await page.getByText('Reset 2 partitions').click()
     await page.getByRole('dialog').waitFor({ state: 'detached' })
     const admin = scene.kafka.admin()
@@ -366,7 +366,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   'who is connected and what was refused is shown, or why it cannot be': async (visitor, scene) => {
     const { page } = visitor
     await visitor.open('/clients')
-    await page.getByText('protocol does not tell who is connected').waitFor()
+    await page.getByText('protocol does not report connected clients').waitFor()
     if (scene.start === undefined) return
     const own = await scene.start()
     const at = await Visitor.arrive(scene.browser, own.url)
@@ -379,7 +379,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await admin.createTopics({ topics: [{ topic: 'one' }] })
     await at.open('/clients')
     await at.page.getByText('INVALID_REPLICATION_FACTOR').waitFor()
-    await at.page.getByText('Each replica needs a broker of its own').waitFor()
+    await at.page.getByText('Each replica needs its own broker').waitFor()
     await at.page.getByRole('link', { name }).click()
     await at.page.getByRole('cell', { name: 'CreateTopics', exact: true }).waitFor()
     assert.deepEqual(at.problems, [])
@@ -411,7 +411,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     for (const name of ['console-consumer', 'rdkafka-consumer']) {
       await at.page.getByRole('link', { name }).click()
       // They push for the first time 5 to 15 seconds after they have asked what is wanted.
-      await at.page.getByText('figures that it has measured itself').click()
+      await at.page.getByText('metrics reported by the client').click()
       await at.page.getByText('consumer.connection.creation.total').waitFor()
     }
     assert.deepEqual(at.problems, [])
@@ -430,11 +430,11 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     const { page } = visitor
     await visitor.open('/transactions')
     await page.getByText(transactionalId).waitFor()
-    await page.getByText('It waits for its producer to commit or abort').waitFor()
-    await page.getByText('holds readers at 0').waitFor()
+    await page.getByText('Waiting for the producer to commit or abort').waitFor()
+    await page.getByText('blocks consumers at offset 0').waitFor()
     await visitor.button('Abort')
     await visitor.button('Abort transaction')
-    await page.getByText('No transaction is open.').waitFor()
+    await page.getByText('No open transactions.').waitFor()
     await producer.disconnect().catch(() => undefined)
   },
 
@@ -446,17 +446,17 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await page.getByText('active', { exact: true }).waitFor()
     await page.getByRole('link', { name: 'Settings' }).click()
     await page.getByRole('searchbox').fill('log.cleaner.threads')
-    await visitor.button('Change log.cleaner.threads')
+    await visitor.button('Edit log.cleaner.threads')
     const value = page.getByRole('textbox', { name: 'Value' })
     await value.fill('many')
-    await visitor.button('Set')
-    await page.getByText('log.cleaner.threads stays as it is').waitFor()
+    await visitor.button('Save')
+    await page.getByText('Could not change log.cleaner.threads').waitFor()
     await value.fill('2')
-    await visitor.button('Set')
+    await visitor.button('Save')
     const mark = page.getByText('all nodes', { exact: true })
     await mark.waitFor()
-    await visitor.button('Change log.cleaner.threads')
-    await visitor.button(/^Back to/)
+    await visitor.button('Edit log.cleaner.threads')
+    await visitor.button(/^Reset to/)
     await until('the default', async () => (await mark.count()) === 0)
   },
 
@@ -574,7 +574,7 @@ const VIEWS = [
 
 const DIALOGS = [
   ['/topics', 'New topic'],
-  ['/topics', 'Keyboard'],
+  ['/topics', 'Keyboard shortcuts'],
   ['/topics/seen', 'Produce'],
   ['/topics/seen', 'More'],
   ['/groups?group=seen-by', 'Reset offsets'],

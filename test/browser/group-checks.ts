@@ -12,11 +12,14 @@ export const GROUP_CHECKS: Readonly<Record<string, Check>> = {
     await commit(scene.kafka, 'half', 'half', { 0: 90 })
     const { page } = visitor
     await visitor.open('/groups?group=half')
-    assert.match((await page.locator('.figures').textContent())!, /without 1 partition where/)
+    assert.match(
+      (await page.locator('.figures').textContent())!,
+      /excluding 1 partition with unknown lag/,
+    )
     await visitor.button('Reset offsets')
-    await page.getByLabel('Go on from').selectOption('shift')
-    await page.getByLabel('Records, back with a minus').fill('-20')
-    await page.getByText('Partition 1 is left out: the group has no offset there').waitFor()
+    await page.getByLabel('Reset to').selectOption('shift')
+    await page.getByLabel('Shift by (negative to go back)').fill('-20')
+    await page.getByText('Partition 1 is skipped: the group has no committed offset').waitFor()
     await visitor.button('Reset 1 partition of half')
     await page.getByRole('dialog').waitFor({ state: 'detached' })
     const { offsets } = await call(scene, 'group', { group: 'half' })
@@ -25,7 +28,7 @@ export const GROUP_CHECKS: Readonly<Record<string, Check>> = {
       [70, null],
     )
     await call(scene, 'emptyTopic', { topic: 'half' })
-    await page.getByText('30 deleted unread').waitFor()
+    await page.getByText('30 deleted before being read').waitFor()
     assert.match((await page.locator('.figures').textContent())!, /^0 /)
   },
 }

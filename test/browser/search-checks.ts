@@ -11,14 +11,17 @@ export const SEARCH_CHECKS: Readonly<Record<string, Check>> = {
       await visitor.open(`/topics/meant?q=${encodeURIComponent(text)}`)
     }
     await search('/^paid/i.test(value.status)')
-    assert.equal(await page.getByTitle('Search in the other way').textContent(), 'expression')
-    await page.getByText('1 record found in 2').waitFor()
+    assert.equal(
+      await page.getByTitle('Switch between text and expression search').textContent(),
+      'expression',
+    )
+    await page.getByText('1 record found, 2 scanned').waitFor()
     await search('status == "Paid"')
-    await visitor.button('Read it as an expression')
+    await visitor.button('Search as an expression')
     await page.getByText('try value.status').waitFor()
     await search('time > 5 s')
-    await visitor.button('Search for it as text')
-    await page.getByText('1 record found in 2').waitFor()
+    await visitor.button('Search as text')
+    await page.getByText('1 record found, 2 scanned').waitFor()
   },
 
   'searching: times in an expression are those of the list, whose zone is shown': async (
@@ -32,7 +35,7 @@ export const SEARCH_CHECKS: Readonly<Record<string, Check>> = {
     await send(scene.kafka, 'zoned', messages)
     const own = await visitor.elsewhere({ timezoneId: 'America/New_York' })
     await own.open(`/topics/zoned?q=${encodeURIComponent("time >= '2024-12-21T16:30'")}`)
-    await own.page.getByText('found in 2').waitFor()
+    await own.page.getByText('found, 2 scanned').waitFor()
     assert.deepEqual(await own.column(0), ['2024-12-21 17:00:00'])
     await own.page.getByRole('columnheader', { name: 'New York' }).waitFor()
     await own.button('More')

@@ -28,7 +28,7 @@ const FORMS = [
   ['/topics/fields', 'topic', ['More', 'Clone topic']],
   ['/topics/fields', 'topic', ['More', 'Delete topic']],
   ['/topics/fields?from=offset:0', 'topic', []],
-  ['/topics/fields/settings', 'settings', ['Change retention.ms']],
+  ['/topics/fields/settings', 'settings', ['Edit retention.ms']],
   ['/groups', 'groups', []],
   ['/groups?group=fields', 'group', ['Reset offsets']],
 ] as const
@@ -66,13 +66,13 @@ export const TYPING_CHECKS: Readonly<Record<string, Check>> = {
     const own = await visitor.elsewhere({ timezoneId: 'UTC', locale: 'en-US' })
     const { page } = own
     await own.open('/topics/slowly')
-    await page.getByLabel('From where').selectOption('offset')
+    await page.getByLabel('Start position').selectOption('offset')
     const offset = page.getByRole('spinbutton', { name: 'Offset' })
     await typeSlowly(own, offset, 'topic', ['1', '65'])
     assert.equal(await offset.inputValue(), '165')
     await page.keyboard.press('Enter')
     await until('from 165 on', async () => (await own.column(4))[0] === '165')
-    await page.getByLabel('From where').selectOption('time')
+    await page.getByLabel('Start position').selectOption('time')
     const time = page.locator('input[type=datetime-local]')
     await time.focus()
     const before = page.url()

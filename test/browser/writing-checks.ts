@@ -6,11 +6,11 @@ import type { Visitor } from './visitor.ts'
 async function sendAgain(visitor: Visitor, scene: Scene, topic: string): Promise<void> {
   await visitor.open(`/topics/${topic}`)
   await visitor.page.locator('.rows [role=rowgroup] [role=row]').first().click()
-  await visitor.button('Send again')
+  await visitor.button('Resend')
   const value = visitor.page.getByRole('textbox', { name: 'Value', exact: true })
   assert.ok((await value.inputValue()).length < 100_000, 'the value is in the field')
   await visitor.button('Produce')
-  await visitor.page.getByText('Written to partition 0 at offset 1').waitFor()
+  await visitor.page.getByText('Produced to partition 0 at offset 1').waitFor()
   const [first, second] = await Promise.all(
     [0, 1].map(async (offset) => {
       const { key, value, headers } = await call(scene, 'record', { topic, partition: 0, offset })
@@ -75,15 +75,15 @@ export const WRITING_CHECKS: Readonly<Record<string, Check>> = {
     await visitor.button(/^Import/)
     const alert = visitor.page.getByRole('dialog').getByRole('alert')
     assert.match((await alert.textContent())!, /^Record 28 .*MESSAGE_TOO_LARGE/)
-    await visitor.page.getByText('27 of 30 written').waitFor()
+    await visitor.page.getByText('27 of 30 imported').waitFor()
     await call(scene, 'changeSetting', {
       topic: 'thirty',
       name: 'max.message.bytes',
       value: '2000000',
     })
     await choose(visitor, 'thirty', THIRTY)
-    await visitor.button('Import the other 3')
-    await visitor.page.getByText('30 of 30 written. Done.').waitFor()
+    await visitor.button('Import the remaining 3')
+    await visitor.page.getByText('30 of 30 imported. Done.').waitFor()
     assert.equal(await countOf(scene, 'thirty'), 30)
   },
 
@@ -91,8 +91,8 @@ export const WRITING_CHECKS: Readonly<Record<string, Check>> = {
     await create(scene.kafka, 'without', 3)
     await choose(visitor, 'without', THIRTY)
     await visitor.button(/^Import/)
-    await visitor.button('Leave out record 28')
-    await visitor.page.getByText('29 of 30 written, 1 left out. Done.').waitFor()
+    await visitor.button('Skip record 28')
+    await visitor.page.getByText('29 of 30 imported, 1 skipped. Done.').waitFor()
     assert.equal(await countOf(scene, 'without'), 29)
   },
 
@@ -105,10 +105,10 @@ export const WRITING_CHECKS: Readonly<Record<string, Check>> = {
     await visitor.button('Produce')
     const value = visitor.page.getByRole('textbox', { name: 'Value', exact: true })
     await value.fill(`a\nb\n${'x'.repeat(300)}\nc`)
-    await visitor.page.getByLabel('Each line is a record').check()
+    await visitor.page.getByLabel('One record per line').check()
     await visitor.button('Produce 4 records')
     const alert = visitor.page.getByRole('dialog').getByRole('alert')
-    assert.match((await alert.textContent())!, /2 of 4 written/)
+    assert.match((await alert.textContent())!, /2 of 4 records were produced/)
     assert.equal(await value.inputValue(), `${'x'.repeat(300)}\nc`)
     assert.equal(await countOf(scene, 'lines'), 2)
   },

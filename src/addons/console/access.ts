@@ -28,7 +28,7 @@ export async function listAcls(around: Around): Promise<AclsFacts> {
     permissionType: ANY,
   })
   if (errorCode === errors.SECURITY_DISABLED) return { acls: null }
-  if (errorCode !== errors.NONE) throw refused('The ACLs are kept back', errorCode, errorMessage)
+  if (errorCode !== errors.NONE) throw refused('Could not list the ACLs', errorCode, errorMessage)
   const acls = resources.flatMap(({ resourceType, resourceName, patternType, acls: entries }) =>
     entries.map(({ principal, host, operation, permissionType }): Acl => ({
       principal,
@@ -56,7 +56,7 @@ export async function createAcls(
   if (first === undefined) return
   const what =
     failures.length === acls.length
-      ? 'Nothing was added'
+      ? 'No ACL was added'
       : `${failures.length} of ${acls.length} ACLs were not added`
   throw refused(what, first.errorCode, first.errorMessage)
 }
@@ -76,8 +76,9 @@ export async function deleteAcl(around: Around, acl: Acl): Promise<void> {
   const { filterResults } = await (await around.client()).send(DeleteAcls, { filters: [filter] })
   const result = filterResults[0]!
   const failed = [result, ...result.matchingAcls].find(({ errorCode }) => errorCode !== errors.NONE)
-  if (failed !== undefined) throw refused('The ACL stays', failed.errorCode, failed.errorMessage)
-  if (result.matchingAcls.length === 0) throw new Refused('There is no such ACL any more.', 404)
+  if (failed !== undefined)
+    throw refused('Could not delete the ACL', failed.errorCode, failed.errorMessage)
+  if (result.matchingAcls.length === 0) throw new Refused('The ACL no longer exists.', 404)
 }
 
 /** Refuses null, ANY and MATCH: in a filter they would delete other ACLs too. */
@@ -85,12 +86,15 @@ function codesOf(acl: Acl) {
   const text = (field: keyof Acl): string => {
     const value: unknown = acl[field]
     if (typeof value === 'string' && value !== '') return value
-    throw new Refused(`An ACL needs its ${field}.`, 400)
+    throw new Refused(`Invalid ACL: ${field} must be a non-empty string.`, 400)
   }
   const code = (field: keyof Acl, names: readonly string[]): number => {
     const allowed = names.filter((name) => !['UNKNOWN', 'ANY', 'MATCH'].includes(name))
     if (allowed.includes(text(field))) return names.indexOf(text(field))
-    throw new Refused(`${field} is ${text(field)}: allowed is ${allowed.join(', ')}.`, 400)
+    throw new Refused(
+      `Invalid value '${text(field)}' for ${field}: expected one of ${allowed.join(', ')}.`,
+      400,
+    )
   }
   return {
     resourceType: code('resourceType', RESOURCE_TYPES),
@@ -107,7 +111,8 @@ export async function listUsers(around: Around): Promise<UserFacts[]> {
   const client = await around.client()
   const reply = await client.send(DescribeUserScramCredentials, { users: null })
   const { errorCode, errorMessage, results } = reply
-  if (errorCode !== errors.NONE) throw refused('The users are kept back', errorCode, errorMessage)
+  if (errorCode !== errors.NONE)
+    throw refused('Could not list the SCRAM users', errorCode, errorMessage)
   return results
     .map(({ user, credentialInfos }) => ({
       user,
@@ -124,9 +129,9 @@ export async function setPassword(
   around: Around,
   { user: name, password, mechanisms }: NewPassword,
 ): Promise<void> {
-  if (password === '') throw new Refused('The password is empty.', 400)
+  if (password === '') throw new Refused('The password must not be empty.', 400)
   if (mechanisms.length === 0 || mechanisms.some((each) => !MECHANISMS.includes(each))) {
-    throw new Refused(`Choose ${MECHANISMS.join(', ')} or both.`, 400)
+    throw new Refused(`Choose at least one SCRAM mechanism: ${MECHANISMS.join(' or ')}.`, 400)
   }
   const before = await mechanismsOf(around, name)
   // Kafka takes a user once in a request.
@@ -141,7 +146,7 @@ export async function setPassword(
     }
     const draft = { deletions: [], upsertions: [upsertion] }
     const { results } = await (await around.client()).send(AlterUserScramCredentials, draft)
-    check(`The password for ${mechanism} was not set`, results)
+    check(`Could not set the ${mechanism} password`, results)
   }
   for (const old of before) if (!mechanisms.includes(old)) await remove(around, name, old)
 }
@@ -151,7 +156,7 @@ export async function deleteUser(
   { user }: { readonly user: string },
 ): Promise<void> {
   const mechanisms = await mechanismsOf(around, user)
-  if (mechanisms.length === 0) throw new Refused(`There is no user ${user}.`, 404)
+  if (mechanisms.length === 0) throw new Refused(`User ${user} does not exist.`, 404)
   for (const mechanism of mechanisms) await remove(around, user, mechanism)
 }
 
@@ -162,7 +167,7 @@ async function mechanismsOf(around: Around, name: string): Promise<readonly Mech
 async function remove(around: Around, name: string, mechanism: Mechanism): Promise<void> {
   const draft = { deletions: [{ name, mechanism: SCRAM_TYPES[mechanism] }], upsertions: [] }
   const { results } = await (await around.client()).send(AlterUserScramCredentials, draft)
-  check(`The password for ${mechanism} stays`, results)
+  check(`Could not delete the ${mechanism} password`, results)
 }
 
 function check(

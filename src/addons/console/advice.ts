@@ -6,37 +6,47 @@ export function adviceOn({ error, message, api, isUsual }: ClientRefusal): strin
   if (error === null) return closed(message ?? '')
   const known = BY_API[`${api} ${error}`] ?? ADVICE[error as ErrorName]
   if (known !== undefined) return known
-  return isUsual ? BY_ITSELF : 'The log of the client says what it was doing.'
+  return isUsual ? BY_ITSELF : 'Check the log of the client to see which operation failed.'
 }
 
-const BY_ITSELF = 'Nothing: clients expect this and go on by themselves.'
+const BY_ITSELF = 'No action is needed. Clients expect this error and recover automatically.'
 
 function closed(reason: string): string {
   const found = CLOSED.find(([pattern]) => pattern.test(reason))
-  return found?.[1] ?? 'The log of the broker has the same line with its time.'
+  return found?.[1] ?? "The broker's log has the same message with a timestamp."
 }
 
 const CLOSED: readonly (readonly [pattern: RegExp, advice: string])[] = [
-  [/\bHTTP\b/, 'This port speaks Kafka, not HTTP: open the address of the console in a browser.'],
+  [
+    /\bHTTP\b/,
+    "This port serves the Kafka protocol, not HTTP. Open the console's URL in the browser " +
+      'instead.',
+  ],
   [
     /\bTLS\b|\bSSL\b/,
-    'This port is not encrypted: set security.protocol to PLAINTEXT, or use the port with TLS.',
+    'This port does not use TLS. Set security.protocol to PLAINTEXT, or connect to a TLS port.',
   ],
   [
     /is outside/,
-    'The client is too old or too new for this broker: use a library of the last years.',
+    'The broker does not support the request version that the client uses. Use a recent ' +
+      'client library.',
   ],
   [
     /max\.connections/,
-    'Close connections that are not needed, or raise the limit in the settings.',
+    "Close unused connections, or raise the broker's max.connections or " +
+      'max.connections.per.ip limit.',
   ],
-  [/open files/, 'Raise the limit with ulimit -n and start the broker again.'],
+  [/open files/, 'Raise the limit on open files with ulimit -n and restart the broker.'],
   [
     /acks=0/,
-    'With acks=0 nobody hears why a write failed: set acks=1 or all, and the client will say it.',
+    'With acks=0 the producer is not told why a write failed. Set acks=1 or acks=all to see ' +
+      'the error in the client.',
   ],
-  [/certificate|handshake/i, 'Give the client a truststore with the certificate of this broker.'],
-  [/log ?in|SASL|authenticat/i, 'Check user, password and sasl.mechanism of the client.'],
+  [
+    /certificate|handshake/i,
+    "Configure the client with a truststore that trusts the broker's certificate.",
+  ],
+  [/log ?in|SASL|authenticat/i, "Check the client's username, password and sasl.mechanism."],
   [
     /request of \d+ bytes/,
     'Raise socket.request.max.bytes, or send smaller batches (max.request.size).',
@@ -44,48 +54,66 @@ const CLOSED: readonly (readonly [pattern: RegExp, advice: string])[] = [
 ]
 
 const MEMBERS =
-  'Another consumer took its place, or it was silent for too long: poll more often or raise max.poll.interval.ms.'
-const FENCED = 'A newer producer has the same transactional.id: give each running instance its own.'
-const ALLOW = 'An ACL is missing: kafka-acls.sh --add allows it.'
+  'The consumer was replaced or removed from the group after being inactive for too long. ' +
+  'Poll more often, or raise max.poll.interval.ms.'
+const FENCED =
+  'A newer producer uses the same transactional.id. Give each running instance its own ' +
+  'transactional.id.'
+const ALLOW =
+  'No ACL allows this operation. Add one on the Access page or with kafka-acls.sh --add.'
 
 /** Where the same error means something else. */
 const BY_API: Readonly<Record<string, string>> = {
   'Metadata UNKNOWN_TOPIC_OR_PARTITION':
-    'The topic does not exist: create it, or check how the client writes its name.',
-  'CreateTopics TOPIC_ALREADY_EXISTS': 'Nothing, if the client only makes sure that it is there.',
-  'DescribeGroups GROUP_ID_NOT_FOUND': 'The group has no members and no offsets, or never had any.',
-  'FindCoordinator INVALID_REQUEST': 'The client has no group.id or transactional.id: set one.',
+    'The topic does not exist. Create it, or check the topic name in the client.',
+  'CreateTopics TOPIC_ALREADY_EXISTS':
+    'No action is needed if the client only wants to ensure that the topic exists.',
+  'DescribeGroups GROUP_ID_NOT_FOUND':
+    'The group does not exist, because it has no members and no committed offsets.',
+  'FindCoordinator INVALID_REQUEST':
+    'The client has no group.id or transactional.id. Set one in its configuration.',
 }
 
 const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
-  UNKNOWN_SERVER_ERROR: 'This is a fault of the broker: its log has the details.',
+  UNKNOWN_SERVER_ERROR: "This is an internal broker error. See the broker's log for details.",
   OFFSET_OUT_OF_RANGE:
-    'Retention deleted these records, or the topic was created anew: auto.offset.reset says where the client goes on.',
-  CORRUPT_MESSAGE: 'The batch was damaged on its way, or the library writes it wrongly: update it.',
+    "Retention deleted these records, or the topic was recreated. The client's " +
+    'auto.offset.reset setting decides where it resumes.',
+  CORRUPT_MESSAGE:
+    'The batch was corrupted in transit, or the client library encodes it incorrectly. Update ' +
+    'the library.',
   UNKNOWN_TOPIC_OR_PARTITION:
-    'The topic or partition does not exist, or was deleted: check the name.',
+    'The topic or partition does not exist, or was deleted. Check the topic name.',
   INVALID_FETCH_SIZE: 'Set fetch.max.bytes and max.partition.fetch.bytes above 0.',
-  REQUEST_TIMED_OUT: 'Replicas did not answer in time: is a broker down, or the disk slow?',
-  BROKER_NOT_AVAILABLE: 'A broker is down: the page Nodes shows which.',
-  REPLICA_NOT_AVAILABLE: 'A replica is missing: the page Nodes shows whether a broker is down.',
-  MESSAGE_TOO_LARGE: 'Raise max.message.bytes of the topic, or send smaller records or batches.',
-  OFFSET_METADATA_TOO_LARGE: 'Shorten the text that is committed with the offset.',
+  REQUEST_TIMED_OUT:
+    'The replicas did not respond in time. Check whether a broker is down or a disk is slow.',
+  BROKER_NOT_AVAILABLE: 'A broker is down. The Nodes page shows which one.',
+  REPLICA_NOT_AVAILABLE:
+    'A replica is unavailable. Check the Nodes page for a broker that is down.',
+  MESSAGE_TOO_LARGE: "Raise the topic's max.message.bytes, or send smaller records or batches.",
+  OFFSET_METADATA_TOO_LARGE:
+    'Shorten the metadata string that the consumer commits with the offset.',
   INVALID_TOPIC_EXCEPTION:
-    'Names have up to 249 letters, digits, dots, _ and -; internal topics are not for clients.',
+    'A topic name can have up to 249 letters, digits, dots, underscores and hyphens. ' +
+    'Clients cannot write to internal topics.',
   RECORD_LIST_TOO_LARGE:
-    'The batch is larger than a segment: lower batch.size, or raise segment.bytes of the topic.',
+    "The batch is larger than a log segment. Lower batch.size, or raise the topic's " +
+    'segment.bytes.',
   NOT_ENOUGH_REPLICAS:
-    'Fewer replicas are in sync than min.insync.replicas asks for: start the missing brokers.',
+    'There are fewer in-sync replicas than min.insync.replicas requires. Start the brokers ' +
+    'that are down.',
   NOT_ENOUGH_REPLICAS_AFTER_APPEND:
-    'A replica fell out of sync during the write: the client has to send it again.',
+    'A replica fell out of sync during the write. The client must retry the write.',
   INVALID_REQUIRED_ACKS: 'Set acks to 0, 1 or all.',
   ILLEGAL_GENERATION: MEMBERS,
   INCONSISTENT_GROUP_PROTOCOL:
-    'The members of the group must share one assignment strategy (partition.assignment.strategy) and one protocol.',
-  INVALID_GROUP_ID: 'Set a group.id.',
+    'All members of a group must use the same protocol and have an assignment strategy in ' +
+    'common (partition.assignment.strategy).',
+  INVALID_GROUP_ID: "Set group.id in the consumer's configuration.",
   UNKNOWN_MEMBER_ID: MEMBERS,
   INVALID_SESSION_TIMEOUT:
-    'Set session.timeout.ms between group.min.session.timeout.ms and group.max.session.timeout.ms of the broker.',
+    "Set session.timeout.ms between the broker's group.min.session.timeout.ms and " +
+    'group.max.session.timeout.ms.',
   INVALID_COMMIT_OFFSET_SIZE: 'Commit fewer offsets at once.',
   TOPIC_AUTHORIZATION_FAILED: ALLOW,
   GROUP_AUTHORIZATION_FAILED: ALLOW,
@@ -93,61 +121,72 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED: ALLOW,
   DELEGATION_TOKEN_AUTHORIZATION_FAILED: ALLOW,
   INVALID_TIMESTAMP:
-    'The time of a record is too far from now: check the clock, or the message.timestamp settings of the topic.',
-  UNSUPPORTED_SASL_MECHANISM:
-    'Set sasl.mechanism to one that the broker has in sasl.enabled.mechanisms.',
-  ILLEGAL_SASL_STATE: 'The client talked before it had logged in: check security.protocol.',
-  SASL_AUTHENTICATION_FAILED: 'User or password are wrong.',
+    "A record's timestamp is too far from the broker's time. Check the client's clock, or " +
+    "the topic's message.timestamp.* settings.",
+  UNSUPPORTED_SASL_MECHANISM: "Set sasl.mechanism to one of the broker's sasl.enabled.mechanisms.",
+  ILLEGAL_SASL_STATE:
+    'The client sent a request before it had authenticated. Check its security.protocol.',
+  SASL_AUTHENTICATION_FAILED: 'The username or password is incorrect.',
   UNSUPPORTED_VERSION:
-    'The client asks for what this broker does not have: update the older one of both.',
-  TOPIC_ALREADY_EXISTS: 'Use the topic that is there, or delete it first.',
-  INVALID_PARTITIONS: 'A topic has at least one partition, and never fewer than before.',
+    'The client uses a request version or feature that this broker does not support. Update ' +
+    'whichever of the two is older.',
+  TOPIC_ALREADY_EXISTS: 'Use the existing topic, or delete it first.',
+  INVALID_PARTITIONS:
+    'A topic needs at least one partition, and the number of partitions cannot be reduced.',
   INVALID_REPLICATION_FACTOR:
-    'Each replica needs a broker of its own: lower the factor, or start more brokers.',
-  INVALID_REPLICA_ASSIGNMENT: 'Name brokers that exist, each once for a partition.',
-  INVALID_CONFIG: 'The name or the value of a setting is wrong; the message says which.',
-  INVALID_REQUEST: 'The request contradicts itself: update the library, or check its options.',
-  POLICY_VIOLATION: 'The settings of the topic forbid it; the message says why.',
+    'Each replica needs its own broker. Lower the replication factor, or start more brokers.',
+  INVALID_REPLICA_ASSIGNMENT:
+    'List only existing brokers, and list each broker at most once per partition.',
+  INVALID_CONFIG: 'A configuration key or value is invalid. See the error message for details.',
+  INVALID_REQUEST:
+    "The request is invalid. Check the client's options, or update the client library.",
+  POLICY_VIOLATION:
+    "The topic's configuration does not allow this operation. See the error message for details.",
   OUT_OF_ORDER_SEQUENCE_NUMBER:
-    'A batch before this one is missing: the producer has to be closed and made anew.',
-  DUPLICATE_SEQUENCE_NUMBER: 'The batch was there already: nothing is lost or doubled.',
+    'An earlier batch from this producer is missing. Close the producer and create a new one.',
+  DUPLICATE_SEQUENCE_NUMBER:
+    'The broker already has this batch. No records were lost or duplicated.',
   INVALID_PRODUCER_EPOCH: FENCED,
   PRODUCER_FENCED: FENCED,
   INVALID_TXN_STATE:
-    'Begin a transaction before writing, and end it once: the order of the calls is wrong.',
+    'The transactional calls are in the wrong order. Begin a transaction before producing, ' +
+    'and commit or abort it only once.',
   INVALID_PRODUCER_ID_MAPPING:
-    'The transactional.id was silent for too long and forgotten: make the producer anew.',
+    'The transactional.id expired after being unused for too long. Create a new producer.',
   UNKNOWN_PRODUCER_ID:
-    'The records of this producer are gone by retention: make the producer anew.',
+    'Retention has deleted all records of this producer, so the broker no longer knows it. ' +
+    'Create a new producer.',
   INVALID_TRANSACTION_TIMEOUT:
-    'Lower transaction.timeout.ms, or raise transaction.max.timeout.ms of the broker.',
-  TRANSACTION_ABORTABLE: 'Abort the transaction and begin another one.',
-  TRANSACTIONAL_ID_NOT_FOUND: 'No producer has used this transactional.id, or it is forgotten.',
-  SECURITY_DISABLED: 'The broker has no ACLs: set authorizer.class.name first.',
-  KAFKA_STORAGE_ERROR: 'The disk of the broker failed or is full: its log has the details.',
-  NON_EMPTY_GROUP: 'Stop the consumers of the group first.',
-  GROUP_ID_NOT_FOUND: 'The group has no members and no offsets, or never had any.',
+    "Lower transaction.timeout.ms, or raise the broker's transaction.max.timeout.ms.",
+  TRANSACTION_ABORTABLE: 'Abort the transaction and begin a new one.',
+  TRANSACTIONAL_ID_NOT_FOUND: 'No producer has used this transactional.id, or it has expired.',
+  SECURITY_DISABLED: 'The broker has no authorizer. Set authorizer.class.name to enable ACLs.',
+  KAFKA_STORAGE_ERROR: "The broker's disk has failed or is full. See the broker's log for details.",
+  NON_EMPTY_GROUP: "Stop the group's consumers first.",
+  GROUP_ID_NOT_FOUND:
+    'The group does not exist, because it has no members and no committed offsets.',
   GROUP_SUBSCRIBED_TO_TOPIC: 'Stop the consumers that read the topic first.',
   GROUP_MAX_SIZE_REACHED: 'Start fewer consumers, or raise group.max.size.',
-  FENCED_INSTANCE_ID: 'Two consumers have the same group.instance.id: give each its own.',
+  FENCED_INSTANCE_ID: 'Two consumers use the same group.instance.id. Give each consumer its own.',
   UNRELEASED_INSTANCE_ID:
-    'Another member still has this group.instance.id: stop it, or wait for its timeout.',
+    'Another member still uses this group.instance.id. Stop that member, or wait for its ' +
+    'session to time out.',
   FENCED_MEMBER_EPOCH: MEMBERS,
-  UNSUPPORTED_ASSIGNOR: 'Choose one of group.consumer.assignors of the broker.',
-  INVALID_REGULAR_EXPRESSION:
-    'The pattern of the subscription is no expression that RE2 understands.',
-  INVALID_RECORD: 'A topic with compaction needs a key for each record.',
+  UNSUPPORTED_ASSIGNOR:
+    "Choose an assignor that is listed in the broker's group.consumer.assignors.",
+  INVALID_REGULAR_EXPRESSION: 'The subscription pattern is not a valid RE2 regular expression.',
+  INVALID_RECORD: 'Every record in a compacted topic must have a key.',
   UNSUPPORTED_COMPRESSION_TYPE:
-    'The client is too old for zstd: update it, or choose another compression.type.',
-  THROTTLING_QUOTA_EXCEEDED:
-    'A quota of this client is used up: it has to wait, or the quota to be raised.',
+    'The client is too old to use zstd. Update it, or choose another compression.type.',
+  THROTTLING_QUOTA_EXCEEDED: 'The client has exceeded a quota. Wait and retry, or raise the quota.',
   UNKNOWN_TOPIC_ID:
-    'The topic was deleted or created anew: the client finds the new one by itself.',
-  INCONSISTENT_TOPIC_ID: 'The topic was created anew: the client finds the new one by itself.',
+    'The topic was deleted or recreated. The client finds a recreated topic automatically.',
+  INCONSISTENT_TOPIC_ID: 'The topic was recreated. The client finds the new topic automatically.',
   REBOOTSTRAP_REQUIRED:
-    'The client came to another cluster than it knew: its bootstrap.servers are asked again.',
+    'The client reached a different cluster than it expected. It will reconnect through its ' +
+    'bootstrap.servers.',
   TELEMETRY_TOO_LARGE: 'Raise telemetry.max.bytes, or subscribe to fewer metrics.',
-  REASSIGNMENT_IN_PROGRESS: 'Wait until the partition has moved.',
-  RESOURCE_NOT_FOUND: 'There is nothing with this name.',
-  DELEGATION_TOKEN_EXPIRED: 'Ask for a new token.',
+  REASSIGNMENT_IN_PROGRESS: 'Wait until the partition reassignment has finished.',
+  RESOURCE_NOT_FOUND: 'No resource with this name exists.',
+  DELEGATION_TOKEN_EXPIRED: 'Request a new delegation token.',
 }

@@ -121,8 +121,8 @@ export class Decoding {
     const { records } = this.#schemas
     if (records === undefined) {
       if (typeof key === 'number' && key > MOST_LIKELY_ID) return undefined
-      const how = 'samsa console --schema-registry URL reads it.'
-      return { problem: `It looks like a record with schema ${key} of a registry: ${how}` }
+      const how = 'To decode it, start samsa console with --schema-registry URL.'
+      return { problem: `This data seems to use schema ${key} from a schema registry. ${how}` }
     }
     const failure = this.#asked.get(key)
     if (failure !== undefined) return { problem: failure }
@@ -130,7 +130,11 @@ export class Decoding {
     if (found === undefined) {
       const problem = this.#hopeless(part)
       if (problem === undefined && !this.#asked.has(key)) this.#missing.set(key, part)
-      return { problem: problem ?? `Schema ${key} is not at hand: there are too many others.` }
+      return {
+        problem:
+          problem ??
+          `Schema ${key} is not in the cache, because too many other schemas are in use.`,
+      }
     }
     const { id, type, name, json: text } = found
     const format = `${FORMATS[type]}${name === undefined ? '' : ` ${name}`}, schema ${id || key}`
@@ -141,7 +145,7 @@ export class Decoding {
   /** Why no further schema is fetched for this part. */
   #hopeless(part: Part): string | undefined {
     if (this.#unknown[part] < MOST_UNKNOWN) return this.#outage
-    return `The registry lacks most of the schemas that these ${part}s seem to name.`
+    return `The registry does not have most of the schemas that these ${part}s seem to refer to.`
   }
 
   async #fetch(): Promise<void> {
@@ -159,7 +163,7 @@ export class Decoding {
       if (!isAboutSchemas(error)) throw error
       if (error instanceof RegistryError && error.status === 404) {
         this.#unknown[part]++
-        return `It names schema ${key}, which the registry does not have.`
+        return `The data refers to schema ${key}, which is not in the registry.`
       }
       if (error instanceof RegistryError) this.#outage = error.message
       return error.message

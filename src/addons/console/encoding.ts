@@ -29,7 +29,7 @@ export async function encoded(
       } catch (error) {
         if (!(error instanceof InvalidRecord)) throw error
         const which = records.length === 1 || part === 'key' ? '' : ` of record ${index + 1}`
-        throw new Refused(`The ${part}${which} does not fit. ${error.message}`, 400)
+        throw new Refused(`Could not serialize the ${part}${which}. ${error.message}`, 400)
       }
     })
   }
@@ -48,7 +48,7 @@ function schemaNamed({ schemas }: Around, name: SchemaName): Promise<RegisteredS
   const { registry } = schemas.registry()
   if ('subject' in name) return registry.version(name.subject)
   if (Number.isInteger(name.id)) return registry.schema(name.id)
-  throw new Refused('A schema is named by a subject, or by an id that is a number.', 400)
+  throw new Refused('Specify the schema by a subject or by an integer ID.', 400)
 }
 
 export async function listSubjects({ schemas }: Around): Promise<readonly string[]> {

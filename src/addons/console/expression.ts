@@ -45,7 +45,7 @@ export function compileExpression(text: string): Expression {
     tree = parse(whole, { ecmaVersion: 2023 }).body[0] as Parts
   } catch (error) {
     const { pos = 0 } = error as { readonly pos?: number }
-    throw wrong(whole, pos, text.trim() === '' ? 'there is nothing' : 'this cannot be read')
+    throw wrong(whole, pos, text.trim() === '' ? 'the expression is empty' : 'syntax error')
   }
   const compiler = new Compiler(whole)
   const evaluate = compiler.compile(tree.expression as Parts, [])
@@ -57,8 +57,8 @@ export function compileExpression(text: string): Expression {
 
 function wrong(text: string, at: number, why: string): Refused {
   const rest = text.slice(at, -1).slice(0, 20).trim()
-  const place = rest === '' ? 'at its end' : `at '${rest}'`
-  return new Refused(`The expression is wrong ${place}: ${why}.`, 400)
+  const place = rest === '' ? 'at the end' : `at '${rest}'`
+  return new Refused(`Invalid expression ${place}: ${why}.`, 400)
 }
 
 /** The fields that are used of each kind of node. */
@@ -128,9 +128,9 @@ class Compiler {
       case 'ArrowFunctionExpression':
         return this.#arrow(node, locals)
       case 'AssignmentExpression':
-        return this.#fail(node.left.end, 'to compare, write ==')
+        return this.#fail(node.left.end, 'use == to compare values')
       default:
-        return this.#fail(node.start, 'this is more than a search can do')
+        return this.#fail(node.start, 'this syntax is not supported in a search')
     }
   }
 
@@ -143,7 +143,10 @@ class Compiler {
     if (name === 'undefined') return () => undefined
     const known = NAMES.find((each) => each === name)
     if (known !== undefined) return ({ subject }) => subject[known]
-    return this.#fail(start, `there is no ${name}, only ${NAMES.join(', ')}; try value.${name}`)
+    return this.#fail(
+      start,
+      `unknown name ${name}; try value.${name} (available names: ${NAMES.join(', ')})`,
+    )
   }
 
   #member(node: Parts, locals: readonly string[]): Evaluate {
@@ -166,11 +169,14 @@ class Compiler {
 
   #call({ callee, arguments: given, start }: Parts, locals: readonly string[]): Evaluate {
     if (callee.type !== 'MemberExpression' || callee.computed) {
-      return this.#fail(start, "functions belong to a value: key.startsWith('a')")
+      return this.#fail(start, "only methods can be called, as in key.startsWith('a')")
     }
     const { name, start: at } = callee.property
     if (!CALLABLE.has(name)) {
-      this.#fail(at, `there is no ${name}(), only ${[...CALLABLE].toSorted().join(', ')}`)
+      this.#fail(
+        at,
+        `unknown method ${name}() (available methods: ${[...CALLABLE].toSorted().join(', ')})`,
+      )
     }
     const object = this.compile(callee.object, locals)
     const values = given.map((each) => this.compile(each, locals))
@@ -187,12 +193,13 @@ class Compiler {
     if (operator === '-') return (scope) => minus(of(scope))
     if (operator === '+') return (scope) => Number(of(scope))
     if (operator === 'typeof') return (scope) => typeof plain(of(scope))
-    return this.#fail(start, `a search has no ${operator}`)
+    return this.#fail(start, `the operator ${operator} is not supported in a search`)
   }
 
   #binary({ operator, left }: Parts, one: Evaluate, other: Evaluate): Evaluate {
     const calculate = OPERATORS[operator]
-    if (calculate === undefined) return this.#fail(left.end, `a search has no ${operator}`)
+    if (calculate === undefined)
+      return this.#fail(left.end, `the operator ${operator} is not supported in a search`)
     if (!CALCULATIONS.has(operator))
       return (scope) => calculate(one(scope) as number, other(scope) as number)
     return (scope) => calculate(plain(one(scope)) as number, plain(other(scope)) as number)
@@ -205,7 +212,7 @@ class Compiler {
     if (compare === undefined || time === undefined || locals.includes('time')) return undefined
     const other = time === left ? right : left
     if (typeof other.value === 'string' && /^\d\d?[:./]/.test(other.value)) {
-      this.#fail(other.start, "a time begins with its date, as in '2026-12-24T18:00'")
+      this.#fail(other.start, "a time must start with the date, as in '2026-12-24T18:00'")
     }
     const evaluate = this.compile(other, locals)
     return (scope) => {
@@ -223,7 +230,7 @@ class Compiler {
 
   #arrow({ params, body, expression, start }: Parts, locals: readonly string[]): Evaluate {
     if (expression !== true || params.some(({ type }) => type !== 'Identifier')) {
-      return this.#fail(start, 'functions have the form x => x.price > 3')
+      return this.#fail(start, 'only arrow functions such as x => x.price > 3 are supported')
     }
     const names = params.map(({ name }) => name)
     const result = this.compile(body, [...locals, ...names])

@@ -44,11 +44,15 @@ export async function groupNamed(client: Client, group: string): Promise<ListedG
   if (found !== undefined) return found
   if ((await coordinatorsDown(client, 'groups')) > 0) {
     throw new Refused(
-      `No node that is up knows ${group}: one that is down may be its coordinator.`,
+      `Group ${group} was not found on any running broker. Its coordinator may be down.`,
       503,
     )
   }
-  throw new Refused(`There is no group ${group}. Groups without offsets and members vanish.`, 404)
+  throw new Refused(
+    `Group ${group} does not exist. A group is removed when it has no members and no ` +
+      'committed offsets.',
+    404,
+  )
 }
 
 export async function missingCoordinators(

@@ -52,7 +52,7 @@ export function withoutLeader(topic: string, partitions: readonly number[]): Ref
     partitions.length === 1
       ? [`Partition ${partitions[0]} of ${topic} has`, 'its']
       : [`${partitions.length} partitions of ${topic} have`, 'their']
-  return new Refused(`${what} no leader: no node that is up has ${its} records.`, 503)
+  return new Refused(`${what} no leader: no running broker has ${its} records.`, 503)
 }
 
 /** Throws Refused for a partition that the topic does not have. */
@@ -61,7 +61,7 @@ function known(topic: string, found: TopicMetadata, wanted: readonly number[] | 
   const missing = wanted?.find((each) => !all.includes(each))
   if (missing !== undefined) {
     const last = all.length - 1
-    throw new Refused(`${topic} has no partition ${missing}: there are 0 to ${last}.`, 404)
+    throw new Refused(`Topic ${topic} has no partition ${missing}: expected 0 to ${last}.`, 404)
   }
   return [...(wanted ?? all)]
 }

@@ -9,8 +9,8 @@ export async function metricsText(around: Around): Promise<string> {
   const reports = await around.reports({ about: 'metrics' })
   if (reports === undefined) {
     throw new Refused(
-      'Metrics are those of the brokers that samsa start or samsa cluster start has started with ' +
-        'this console. For Apache Kafka use the JMX exporter.',
+      'Metrics are available only in the console of samsa start or samsa cluster start. For ' +
+        'Apache Kafka, use the JMX exporter.',
       404,
     )
   }

@@ -68,11 +68,11 @@ function fieldsOf(bytes: Buffer): Field[] {
       value |= BigInt(byte & 127) << bits
       if (byte < 128) return Number(BigInt.asIntN(64, value))
     }
-    throw new RangeError('the metrics have a number of more than 64 bits')
+    throw new RangeError('Invalid OTLP metrics: a varint is longer than 64 bits')
   }
   const take = (length: number): Buffer => {
     if (length < 0 || at + length > bytes.length)
-      throw new RangeError('the metrics end in the middle')
+      throw new RangeError('Invalid OTLP metrics: the data is truncated')
     at += length
     return bytes.subarray(at - length, at)
   }
@@ -84,7 +84,7 @@ function fieldsOf(bytes: Buffer): Field[] {
     else if (kind === 1) fields.push([number, take(8)])
     else if (kind === 2) fields.push([number, take(varint())])
     else if (kind === 5) fields.push([number, take(4)])
-    else throw new RangeError(`the metrics have a field of kind ${kind}`)
+    else throw new RangeError(`Invalid OTLP metrics: unsupported wire type ${kind}`)
   }
   return fields
 }

@@ -22,13 +22,13 @@ export const PLAIN_CODECS = {
     encode: bytesOfHex,
   },
   long: {
-    format: '64-bit number',
+    format: '64-bit integer',
     isJson: true,
     decode: (bytes: Uint8Array) => `${sized(bytes, 8).readBigInt64BE()}`,
     encode: (text: string) => bytesOfInteger(text, 64),
   },
   int: {
-    format: '32-bit number',
+    format: '32-bit integer',
     isJson: true,
     decode: (bytes: Uint8Array) => `${sized(bytes, 4).readInt32BE()}`,
     encode: (text: string) => bytesOfInteger(text, 32),
@@ -50,26 +50,26 @@ function checkedJson(text: string): string {
     JSON.parse(text)
     return text
   } catch (error) {
-    throw new InvalidRecord(`This is no JSON: ${(error as Error).message}.`)
+    throw new InvalidRecord(`Invalid JSON: ${(error as Error).message}.`)
   }
 }
 
 function sized(bytes: Uint8Array, length: number): Buffer {
   if (bytes.length === length) return bufferOf(bytes)
-  throw new InvalidRecord(`Such a number has ${length} bytes, and this has ${bytes.length}.`)
+  throw new InvalidRecord(`Expected ${length} bytes for this number type, but got ${bytes.length}.`)
 }
 
 function bytesOfHex(text: string): Buffer {
   const digits = text.replaceAll(/\s/g, '')
   if (digits.length % 2 === 0 && !/[^\da-f]/i.test(digits)) return Buffer.from(digits, 'hex')
-  throw new InvalidRecord('Hex has two of the digits 0-9 and a-f for each byte.')
+  throw new InvalidRecord('Invalid hex: expected two digits (0-9, a-f) for each byte.')
 }
 
 function bytesOfInteger(text: string, bits: 32 | 64): Buffer {
   const number = /^\s*-?\d{1,20}\s*$/.test(text) ? BigInt(text) : undefined
   if (number === undefined || BigInt.asIntN(bits, number) !== number) {
     const most = 2n ** BigInt(bits - 1)
-    throw new InvalidRecord(`Allowed is a whole number from -${most} to ${most - 1n}.`)
+    throw new InvalidRecord(`Expected an integer from -${most} to ${most - 1n}.`)
   }
   const bytes = Buffer.alloc(8)
   bytes.writeBigInt64BE(number)
@@ -85,7 +85,7 @@ function textOfDouble(bytes: Uint8Array): string {
 function bytesOfDouble(text: string): Buffer {
   const word = text.trim().replace(/^"(.*)"$/, '$1')
   if (word === '' || (Number.isNaN(Number(word)) && word !== 'NaN')) {
-    throw new InvalidRecord('Allowed is a number such as -1.5 or 2e10.')
+    throw new InvalidRecord('Expected a number such as -1.5 or 2e10.')
   }
   const bytes = Buffer.alloc(8)
   bytes.writeDoubleBE(Number(word))

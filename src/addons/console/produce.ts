@@ -56,7 +56,8 @@ export async function* copyRecords(
       })
       const { left, failure } = await writeInOrder(client, to, kept)
       copied += kept.length - left.length
-      if (failure !== null) throw new Refused(`${copied} records were copied. ${failure.error}`)
+      if (failure !== null)
+        throw new Refused(`The copy stopped after ${copied} records. ${failure.error}`)
       yield { copied, isDone: false }
     }
     yield { copied, isDone: true }

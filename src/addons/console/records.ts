@@ -134,7 +134,7 @@ export async function wholeRecord(
   )
   const found = rows[0]
   if (found !== undefined) return found
-  const why = 'Retention or compaction has deleted it, or it was never a record.'
+  const why = 'Retention or compaction has deleted it, or the offset never held a data record.'
   throw new Refused(`There is no record at offset ${offset} of partition ${partition}. ${why}`, 404)
 }
 

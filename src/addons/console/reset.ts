@@ -24,8 +24,10 @@ export async function planReset(around: Around, wish: ResetWish): Promise<ResetP
   const found = await targetOffsets(client, topic, all.filter(canMove), { target, committed })
   const changes = found.map(({ partition, offset: after, isClamped, start, end }): OffsetChange => {
     const change = { partition, before: committed.get(partition) ?? null, after, end }
-    if (isClamped) return { ...change, note: `the log has ${start} to ${end}` }
-    if (target.to === 'time' && after === end) return { ...change, note: 'no record is that new' }
+    if (isClamped)
+      return { ...change, note: `adjusted to the log's offset range, ${start} to ${end}` }
+    if (target.to === 'time' && after === end)
+      return { ...change, note: 'no record at or after this time' }
     return change
   })
   return { changes, withoutOffset: all.filter((each) => !canMove(each)), leaderless }
@@ -41,7 +43,7 @@ export async function previewReset(
   if (leaderless.length > 0) throw withoutLeader(wish.topic, leaderless)
   if (changes.length > 0) return changes
   const where = `partition ${withoutOffset.join(', ')} of ${wish.topic}`
-  throw new Refused(`${wish.group} has no offset in ${where} to count from.`)
+  throw new Refused(`Group ${wish.group} has no committed offset to shift from in ${where}.`)
 }
 
 export async function reset(around: Around, { group, topic, offsets }: ResetOrder): Promise<void> {
@@ -55,8 +57,9 @@ async function idleGroup(client: Client, name: string): Promise<ListedGroup> {
   const group = await groupNamed(client, name)
   if (group.state === 'Empty' || group.state === 'Dead') return group
   throw new Refused(
-    `${name} has members that read now (${group.state}): they would go on where they are. ` +
-      'Stop them first; a member that was killed leaves after its session timeout.',
+    `Cannot reset offsets while group ${name} has active members (state: ${group.state}). ` +
+      'Stop its consumers first. A consumer that was killed leaves the group after its ' +
+      'session timeout.',
   )
 }
 

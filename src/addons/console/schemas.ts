@@ -36,14 +36,16 @@ export class Schemas {
   /** Throws Refused without one. */
   registry(): SchemaRecords {
     if (this.records !== undefined) return this.records
-    throw new Refused('This console was started without --schema-registry.')
+    throw new Refused(
+      'No schema registry is configured. Start the console with --schema-registry URL.',
+    )
   }
 
   /** Throws Refused or InvalidSchema. */
   codec(decoder: Decoder): Codec {
     if (decoder.as === 'avro' || decoder.as === 'protobuf') return this.#ofFile(decoder)
     const codec = ownValue<Codec>(PLAIN_CODECS, decoder.as)
-    if (codec === undefined) throw new Refused(`There is no decoder ${decoder.as}.`, 400)
+    if (codec === undefined) throw new Refused(`Unknown decoder '${decoder.as}'.`, 400)
     return codec
   }
 
@@ -55,7 +57,7 @@ export class Schemas {
   kept(id: string): Decoders {
     const found = this.#kept.get(id)
     if (found !== undefined) return found
-    throw new Refused('This download is not offered any more: open Export again.', 404)
+    throw new Refused('This download link has expired. Open the export dialog again.', 404)
   }
 
   #ofFile({ as, base64, message }: SchemaFile): Codec {

@@ -25,17 +25,19 @@ export function refused(what: string, errorCode: number, message: string | null)
 }
 
 const HINTS: Readonly<Record<string, string>> = {
-  UNKNOWN_TOPIC_OR_PARTITION: 'It was deleted, or another cluster has it.',
-  NON_EMPTY_GROUP: 'Stop its consumers first, or wait until their session has timed out.',
-  UNKNOWN_MEMBER_ID: 'The group has members: stop its consumers first.',
-  INVALID_REPLICATION_FACTOR: 'Each replica needs a broker of its own.',
-  POLICY_VIOLATION: 'Only topics whose cleanup policy is delete can be emptied.',
-  OFFSET_OUT_OF_RANGE: 'Retention has deleted that part, or the topic was created anew.',
-  NOT_ENOUGH_REPLICAS: 'Too few replicas are in sync (min.insync.replicas).',
-  MESSAGE_TOO_LARGE: 'max.message.bytes of the topic allows more.',
-  INVALID_TIMESTAMP: 'message.timestamp.before.max.ms and .after.max.ms of the topic allow more.',
-  INVALID_RECORD: 'A topic with compaction needs a key for each record.',
-  LEADER_NOT_AVAILABLE: 'A partition has no leader: is one of the brokers down?',
+  UNKNOWN_TOPIC_OR_PARTITION: 'The topic may have been deleted, or it may be on another cluster.',
+  NON_EMPTY_GROUP: "Stop the group's consumers first, or wait for their sessions to time out.",
+  UNKNOWN_MEMBER_ID: 'The group has active members. Stop its consumers first.',
+  INVALID_REPLICATION_FACTOR: 'Each replica needs its own broker.',
+  POLICY_VIOLATION: 'Records can be deleted only from topics whose cleanup.policy includes delete.',
+  OFFSET_OUT_OF_RANGE: 'Retention has deleted these records, or the topic was recreated.',
+  NOT_ENOUGH_REPLICAS: 'There are fewer in-sync replicas than min.insync.replicas requires.',
+  MESSAGE_TOO_LARGE: "To allow larger records, raise the topic's max.message.bytes.",
+  INVALID_TIMESTAMP:
+    "To allow this timestamp, raise the topic's message.timestamp.before.max.ms or " +
+    'message.timestamp.after.max.ms.',
+  INVALID_RECORD: 'Every record in a compacted topic must have a key.',
+  LEADER_NOT_AVAILABLE: 'A partition has no leader. Check whether a broker is down.',
 }
 
 export function statusOf(error: unknown): number {
@@ -55,11 +57,11 @@ export function sentenceOf(error: unknown): string {
     return `${capital(error.message)}.${hint === undefined ? '' : ` ${hint}`}`
   }
   if (error instanceof ClientError && error.code === 'NO_BROKER') {
-    return `No broker answers. The page goes on as soon as one does.`
+    return 'No broker is reachable. This page reconnects automatically.'
   }
   if (error instanceof ClientError) return `${capital(error.message)}.`
   if (error instanceof PeerError) return `The connection to the broker failed: ${error.message}.`
-  return `This did not work, for a reason that is Samsa's fault: ${String(error)}`
+  return `Internal error (this is a bug in Samsa): ${String(error)}`
 }
 
 /** Their messages are sentences for people. */

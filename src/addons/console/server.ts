@@ -70,7 +70,7 @@ export class ConsoleServer {
       if (pathname.startsWith('/api/'))
         await answer(around, pathname.slice('/api/'.length), exchange)
       else if (request.method !== 'GET' && request.method !== 'HEAD') {
-        throw new Refused(`${pathname} is only there to be read.`, 405)
+        throw new Refused(`${pathname} supports only GET and HEAD requests.`, 405)
       } else if (pathname === '/export') await download(around, url.searchParams, exchange)
       else if (pathname === '/metrics') await metrics(around, response)
       else this.#file(pathname.slice(1), response)
@@ -87,7 +87,10 @@ export class ConsoleServer {
   #named(name: string | undefined): Around {
     const found = name === undefined ? this.#first : this.#clusters.get(name)
     if (found !== undefined) return found
-    throw new Refused(`This console was not started with a cluster ${name}.`, 404)
+    throw new Refused(
+      `Unknown cluster '${name}': the console was not started with a cluster of this name.`,
+      404,
+    )
   }
 
   /** Every other path is one of the page's own, which reads it. */
@@ -95,7 +98,7 @@ export class ConsoleServer {
     const file = Object.hasOwn(FILES, name) ? name : 'index.html'
     const bytes = readFile(this.#first.options.fs, `${this.#page}/${file}`)
     if (bytes === undefined) {
-      throw new Refused(`${this.#page}/${file} is missing: npm run build makes it.`, 500)
+      throw new Refused(`${this.#page}/${file} is missing. Run npm run build to create it.`, 500)
     }
     response.writeHead(200, { ...HEADERS, 'content-type': FILES[file] })
     response.end(bytes)
@@ -118,10 +121,13 @@ async function answer(
   name: string,
   { request, response }: Exchange,
 ): Promise<void> {
-  if (!Object.hasOwn(calls, name)) throw new Refused(`There is no /api/${name}.`, 404)
-  if (request.method !== 'POST') throw new Refused(`/api/${name} takes POST.`, 405)
+  if (!Object.hasOwn(calls, name)) throw new Refused(`Unknown endpoint /api/${name}.`, 404)
+  if (request.method !== 'POST') throw new Refused(`/api/${name} supports only POST requests.`, 405)
   if (around.options.isReadOnly && CHANGES.has(name as keyof Calls)) {
-    throw new Refused('This console was started with --read-only.', 403)
+    throw new Refused(
+      'This console is read-only (--read-only), so it cannot change the cluster.',
+      403,
+    )
   }
   const asked = await bodyOf(request, response)
   const signal = goneSignal(request, response)
@@ -198,17 +204,17 @@ function numberIn(text: string | null): number | null {
 
 async function bodyOf(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
   if (!mayBeJson(request)) {
-    throw new Refused('The body has to be JSON, with Content-Type: application/json.', 415)
+    throw new Refused('The request body must be JSON, with Content-Type: application/json.', 415)
   }
   const bytes = await readBody(request, response, MOST_BODY_BYTES)
-  if (bytes === undefined) throw new Refused('The body is over 256 MB.', 413)
+  if (bytes === undefined) throw new Refused('The request body exceeds the limit of 256 MB.', 413)
   try {
     const body = JSON.parse(bytes.toString()) as unknown
     if (typeof body === 'object' && body !== null) return body
   } catch {
     // Said below.
   }
-  throw new Refused('The body is no JSON object.', 400)
+  throw new Refused('The request body must be a JSON object.', 400)
 }
 
 /** One JSON text a line. An error is the last line: the first may be long in coming. */

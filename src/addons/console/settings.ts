@@ -37,7 +37,7 @@ export async function settingsOf(around: Around, of: SettingsOf): Promise<Settin
   const { results } = await client.send(DescribeConfigs, wish, toNode(of))
   const { errorCode, errorMessage, configs } = results[0]!
   if (errorCode !== errors.NONE)
-    throw refused('The settings are kept back', errorCode, errorMessage)
+    throw refused('Could not read the settings', errorCode, errorMessage)
   return configs
     .map(({ name, value, readOnly, configSource, isSensitive, synonyms, documentation }) => ({
       name,
@@ -74,5 +74,5 @@ export async function changeSetting(
   const draft = { resources, validateOnly: false }
   const { responses } = await client.send(IncrementalAlterConfigs, draft, toNode(of))
   const { errorCode, errorMessage } = responses[0]!
-  if (errorCode !== errors.NONE) throw refused(`${name} stays as it is`, errorCode, errorMessage)
+  if (errorCode !== errors.NONE) throw refused(`Could not change ${name}`, errorCode, errorMessage)
 }

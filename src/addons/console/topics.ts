@@ -181,11 +181,14 @@ export async function addPartitions(
   { topic: name, partitions }: { readonly topic: string; readonly partitions: number },
 ): Promise<void> {
   if (!Number.isInteger(partitions) || partitions >= 2 ** 31) {
-    throw new Refused(`partitions is ${partitions}: allowed is a whole number below 2^31.`, 400)
+    throw new Refused(
+      `Invalid value '${partitions}' for partitions: expected an integer below 2^31.`,
+      400,
+    )
   }
   const client = await around.client()
   const { errorCode, errorMessage } = (await growTopics(client, [name], partitions))[0]!
-  if (errorCode !== errors.NONE) throw refused('No partition was added', errorCode, errorMessage)
+  if (errorCode !== errors.NONE) throw refused('No partitions were added', errorCode, errorMessage)
   await known(client, name, partitions)
 }
 

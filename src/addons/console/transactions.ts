@@ -78,7 +78,7 @@ export async function abortOpenTransaction(
   const open = await listTransactions(client, 'open', 'partial')
   const found = open.find((each) => each.transactionalId === transactionalId)
   if (found?.transactionState !== 'Ongoing') {
-    throw new Refused(`${transactionalId} has no open transaction any more.`)
+    throw new Refused(`Transactional ID ${transactionalId} no longer has an open transaction.`)
   }
   const errorCode = await abortTransaction(client, found)
   if (errorCode !== errors.NONE) throw refused('The transaction was not aborted', errorCode, null)

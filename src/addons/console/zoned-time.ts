@@ -29,7 +29,7 @@ function formatOf(timeZone: string): Intl.DateTimeFormat {
   try {
     return new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' })
   } catch (error) {
-    throw new Refused(`There is no time zone ${timeZone}.`, 400, error)
+    throw new Refused(`Unknown time zone '${timeZone}'.`, 400, error)
   }
 }
 

@@ -14,8 +14,8 @@ const CONSUMER = { ...NEW_ACL, principal: 'alice', name: 'shop-*', second: '*' }
 test('a form stands for the ACLs that kafka-acls gives a consumer and a producer', () => {
   const said = (form) => aclsOf(form).map((acl) => `${acl.operation} ${resourceText(acl)}`)
   expect(said(CONSUMER)).toEqual([
-    'READ topics that begin with shop-',
-    'DESCRIBE topics that begin with shop-',
+    'READ topics with the prefix shop-',
+    'DESCRIBE topics with the prefix shop-',
     'READ all groups',
   ])
   expect(said({ ...CONSUMER, role: 'producer', name: 't', second: 'pay' })).toEqual([
@@ -45,7 +45,7 @@ test('ACLs are added, and deleted one at a time whatever the request says', asyn
   }
   await bench.ask('deleteAcl', acls[0]!)
   expect(await listed()).toEqual([acls[2], acls[1]])
-  await expect(bench.ask('deleteAcl', acls[0]!)).rejects.toThrow('There is no such ACL any more.')
+  await expect(bench.ask('deleteAcl', acls[0]!)).rejects.toThrow('The ACL no longer exists.')
   const wrong = { acls: [acls[0]!, { ...acls[0]!, principal: 'alice' }] }
   await expect(bench.ask('createAcls', wrong)).rejects.toThrow('1 of 2 ACLs were not added')
 })
@@ -60,7 +60,9 @@ test('a new password leaves no old one behind, and a cluster may have no ACLs at
   expect(await bench.ask('users', {})).toEqual([{ user: 'alice', mechanisms: [both[1]] }])
   await bench.ask('deleteUser', { user: 'alice' })
   expect(await bench.ask('users', {})).toEqual([])
-  await expect(bench.ask('deleteUser', { user: 'alice' })).rejects.toThrow('no user alice')
+  await expect(bench.ask('deleteUser', { user: 'alice' })).rejects.toThrow(
+    'User alice does not exist',
+  )
 })
 
 test('every call whose name says that it changes something is refused with --read-only', () => {

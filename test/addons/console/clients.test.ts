@@ -49,7 +49,7 @@ test('a refusal deep in a reply names error, topic, client and what to do', asyn
       client: { id: 'app', software: 'kafkajs 2.2.4' },
       isUsual: false,
       count: 1,
-      advice: expect.stringContaining('Each replica needs a broker of its own'),
+      advice: expect.stringContaining('Each replica needs its own broker'),
     },
   ])
   expect(await bench.ask('cluster', {})).toMatchObject({ refused: 1 })

@@ -67,16 +67,16 @@ test.each([
 })
 
 test.each([
-  ['', 'The expression is wrong at its end: there is nothing.'],
-  ['value.amount >', 'The expression is wrong at its end: this cannot be read.'],
-  ['value.amount = 3', "The expression is wrong at '= 3': to compare, write ==."],
-  ['amount > 3', /there is no amount, only key, value, .*; try value\.amount/],
-  ['value.a value.b', "at 'value.b': this cannot be read"],
-  ['fetch("http://x")', /functions belong to a value/],
-  ['key.repeat(1e9)', /there is no repeat\(\)/],
-  ['value.items.some(function (i) { return i })', /more than a search can do/],
-  ['this', /more than a search can do/],
-  ['() => { while (true); }', /functions have the form/],
+  ['', 'Invalid expression at the end: the expression is empty.'],
+  ['value.amount >', 'Invalid expression at the end: syntax error.'],
+  ['value.amount = 3', "Invalid expression at '= 3': use == to compare values."],
+  ['amount > 3', /unknown name amount; try value\.amount \(available names: key, value, /],
+  ['value.a value.b', "at 'value.b': syntax error"],
+  ['fetch("http://x")', /only methods can be called/],
+  ['key.repeat(1e9)', /unknown method repeat\(\)/],
+  ['value.items.some(function (i) { return i })', /this syntax is not supported/],
+  ['this', /this syntax is not supported/],
+  ['() => { while (true); }', /only arrow functions such as/],
 ])('%s is refused', (text, sentence) => {
   expect(() => compileExpression(text)).toThrow(sentence)
 })

@@ -28,7 +28,7 @@ test('a group without members goes where it is told, one with members stays', as
   expect(offsets.slice(1)).toMatchObject([{ partition: 1, committed: null, lag: null }])
   expect({ epoch, members }).toEqual({ epoch: null, members: [] })
   await expect(bench.ask('previewReset', { group: 'busy', ...wish })).rejects.toThrow(
-    'busy has members that read now (Stable)',
+    'busy has active members (state: Stable)',
   )
   const figures = await bench.ask('groupFigures', { groups: ['busy', 'idle'] })
   expect(figures).toMatchObject([

@@ -108,18 +108,18 @@ test.each([
 })
 
 test.each([
-  ['x.csv', 'value,timestamp\nv,01/02/2024', 'line 2 cannot be read: its timestamp is 01/02/2024'],
-  ['x.csv', 'value,timestamp\nv,2024-02-30', 'not a time'],
-  ['x.csv', 'value,timestamp\nv,1.70963E+12', 'a spreadsheet has rounded it'],
-  ['x.csv', 'key,value\na,"1\n2"\nb,1,5', 'line 4 cannot be read: it has 3 cells for 2'],
-  ['x.csv', 'key,value\na,1\nTotal: 1', 'line 3 cannot be read: it ends before the column value'],
-  ['x.csv', 'key,value\na,"1\nb,2', 'line 2 cannot be read: a quote is never closed'],
-  ['x.csv', 'value\n"{"a":1}"', 'double those inside'],
-  ['x.csv', 'value,Value\n1,2', 'Two columns are called value'],
-  ['x.csv', 'value\nbase64:%%', 'base64 is none'],
-  ['x.json', `[${A},\n${B}`, 'never closed'],
-  ['x.jsonl', `${A}\n{"value":"a}\n${B}`, 'line 2 cannot be read: it is no JSON'],
-  ['x.jsonl', '{"value":1,"headers":"a=b"}', 'headers have the form'],
+  ['x.csv', 'value,timestamp\nv,01/02/2024', 'line 2: 01/02/2024 is not a valid timestamp'],
+  ['x.csv', 'value,timestamp\nv,2024-02-30', 'not a valid timestamp'],
+  ['x.csv', 'value,timestamp\nv,1.70963E+12', 'A spreadsheet has rounded the number'],
+  ['x.csv', 'key,value\na,"1\n2"\nb,1,5', 'line 4: the row has 3 cells, but the header has 2'],
+  ['x.csv', 'key,value\na,1\nTotal: 1', 'line 3: the row ends before the "value" column'],
+  ['x.csv', 'key,value\na,"1\nb,2', 'line 2: a quoted cell has no closing quote'],
+  ['x.csv', 'value\n"{"a":1}"', 'each inner quote doubled'],
+  ['x.csv', 'value,Value\n1,2', 'two columns named value'],
+  ['x.csv', 'value\nbase64:%%', 'is not valid base64'],
+  ['x.json', `[${A},\n${B}`, 'no closing bracket'],
+  ['x.jsonl', `${A}\n{"value":"a}\n${B}`, 'line 2: the text is not valid JSON'],
+  ['x.jsonl', '{"value":1,"headers":"a=b"}', 'headers must have the form'],
 ])('%s with %j is refused', async (name, text, why) => {
   await expect(read(fileOf(name, text))).rejects.toThrow(why)
 })
@@ -152,8 +152,8 @@ test('an import that fails again and again writes each record once', async () =>
     expect([writtenIn(progress), progress.unsure]).toEqual([topic.length, 0])
   }
   expect(topic.toSorted()).toEqual(values.toSorted())
-  const refused = [2000, 3501, 4500].map((number) => `Record ${number} was refused. No.`)
-  expect(said).toEqual(['Record 2 was refused. No.', 'refused as a whole', ...refused])
+  const refused = [2000, 3501, 4500].map((number) => `Record ${number} was rejected. No.`)
+  expect(said).toEqual(['Record 2 was rejected. No.', 'refused as a whole', ...refused])
 })
 
 test('the oldest time of a file is known before it is imported, and can be given up', async () => {
@@ -176,6 +176,6 @@ test('records whose answer was lost are neither counted as written nor as refuse
   const write = () => Promise.reject(new NoAnswer())
   const keep = (now) => void (progress = now)
   const how = { file, isWhole: false, keepsPartitions: false, signal, write, keep }
-  await expect(runImport(how, progress)).rejects.toThrow('does not answer')
+  await expect(runImport(how, progress)).rejects.toThrow('is not responding')
   expect(progress).toMatchObject({ left: [0, 1], unsure: 2 })
 })

@@ -43,7 +43,7 @@ test('a shift leaves out a partition in which the group has no offset', async ()
     leaderless: [],
   })
   await expect(bench.ask('previewReset', { ...wish, partitions: [1] })).rejects.toThrow(
-    'g has no offset in partition 1 of t',
+    'g has no committed offset to shift from in partition 1 of t',
   )
 })
 
@@ -52,7 +52,7 @@ test('a time behind the last record leads to the end, and says so', async () => 
   const target = { to: 'time', time: bench.broker.clock.now() + 1000 } as const
   const wish = { group: 'g', topic: 't', partitions: [0], target }
   expect(await bench.ask('previewReset', wish)).toMatchObject([
-    { after: 100, note: 'no record is that new' },
+    { after: 100, note: 'no record at or after this time' },
   ])
 })
 

@@ -131,7 +131,7 @@ test('a search says where it could not look', async () => {
 test('a record without a leader is refused with a sentence', async () => {
   const asked = run(wholeRecord(around, { topic: 't', partition: 1, offset: 0 }))
   await expect(asked).rejects.toThrow(
-    'Partition 1 of t has no leader: no node that is up has its records.',
+    'Partition 1 of t has no leader: no running broker has its records.',
   )
 })
 
@@ -156,7 +156,7 @@ test('the lag of a group says that it lacks a partition, which is not deleted', 
 
 test('a group whose coordinator is down is not said to have vanished', async () => {
   await expect(run(describeGroup(around, { group: hidden }))).rejects.toThrow(
-    'may be its coordinator',
+    'Its coordinator may be down',
   )
   expect(await run(missingCoordinators(around, { of: 'groups' }))).toBe(1)
 })

@@ -47,7 +47,7 @@ test('what Kafka refuses stays, and its reason is told', async () => {
   await bench.create('t', 1)
   const wish = { topic: 't', name: 'retention.ms', value: 'long' }
   await expect(bench.ask('changeSetting', wish)).rejects.toThrow(
-    /^retention.ms stays as it is: INVALID_CONFIG/,
+    /^Could not change retention.ms: INVALID_CONFIG/,
   )
   expect(await setting('retention.ms', { topic: 't' })).toMatchObject({ source: 'default' })
 })

@@ -30,7 +30,7 @@ test('what is large stays out of the fields, which say that it is there', () => 
   const large = { text: 'x'.repeat(5_000_000) }
   const form = formOf({ key: large, value: large, headers: [['h', large]] })
   for (const entry of [form.key, form.value, form.headers[0].value]) {
-    expect([entry.text, hintOf(entry)]).toEqual(['', '4.8 MB, sent as it was'])
+    expect([entry.text, hintOf(entry)]).toEqual(['', 'Original content (4.8 MB), sent unchanged'])
   }
   expect(draftsOf({ ...form, isLines: true })[0].value).toBe(large)
 })
@@ -43,6 +43,6 @@ test('a header with a value and no name is sent, an empty row is not', () => {
 test('a binary number stays out of its field, although it is valid UTF-8', () => {
   const offset = { text: '\0\0\0\0\0\0\x03q' }
   const form = formOf({ key: null, value: null, headers: [['offset', offset]] })
-  expect(hintOf(form.headers[0].value)).toBe('8 B, sent as it was')
+  expect(hintOf(form.headers[0].value)).toBe('Original content (8 B), sent unchanged')
   expect(draftsOf(form)[0].headers).toEqual([['offset', offset]])
 })

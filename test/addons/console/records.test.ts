@@ -87,9 +87,7 @@ test('from an offset and from a time on, in one partition', async () => {
   expect(textsOf((await ask({ at: 'time', time: 9500 })).rows)).toEqual(['9', '10', '11'])
   expect((await ask({ at: 'time', time: 1e9 })).rows).toEqual([])
   expect((await ask({ at: 'offset', offset: 1e9 })).isAll).toBe(true)
-  await expect(ask({ at: 'newest' }, [2])).rejects.toThrow(
-    't has no partition 2: there are 0 to 1.',
-  )
+  await expect(ask({ at: 'newest' }, [2])).rejects.toThrow('t has no partition 2: expected 0 to 1.')
 })
 
 test('records of transactions say what became of them', async () => {

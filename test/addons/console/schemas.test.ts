@@ -73,11 +73,11 @@ test('records of a registry are shown with every digit, and as bytes to programs
     { text: LARGE_TEXT, bytes: 18, format: 'Avro Order, schema 1' },
     { text: '{"id":7,"who":"Li"}' },
     { text: '{}' },
-    { isBinary: true, problem: 'It names schema 99, which the registry does not have.' },
+    { isBinary: true, problem: 'The data refers to schema 99, which is not in the registry.' },
     { isBinary: true, problem: expect.stringContaining('who') },
   ])
   expect(asked.filter((target) => target === '/schemas/ids/1')).toHaveLength(1)
-  // The keys are 64-bit numbers, which begin like a schema's id.
+  // The keys are 64-bit integers, which begin like a schema's id.
   expect((await rows())[0]!.key).not.toHaveProperty('problem')
   expect((await rows({}))[0]!.value).toEqual({
     text: hex(LARGE).toString('hex'),
@@ -120,7 +120,7 @@ test('binary data that only looks as if it had schemas costs few questions', asy
 
 test.each([
   ['http://localhost:1', 'The schema registry at http://localhost:1 does not answer'],
-  ['', 'schema 1 of a registry: samsa console --schema-registry URL'],
+  ['', 'schema 1 from a schema registry. To decode it, start samsa console with --schema-registry'],
 ])('with the registry %j records are shown as bytes, with the reason', async (url, reason) => {
   const { put, rows } = await start(url)
   await put(SMALL)
@@ -134,7 +134,7 @@ test('text is written by a schema, and nothing when one line does not fit', asyn
   const write = (...values: string[]) =>
     bench.ask('write', { topic: 't', records: values.map(draft), encoders })
   const refusal = await write(LARGE_TEXT, '{"id":"x","who":""}').catch(sentenceOf)
-  expect(refusal).toMatch(/^The value of record 2 does not fit\. .*id/)
+  expect(refusal).toMatch(/^Could not serialize the value of record 2\. .*id/)
   expect(await rows()).toEqual([])
   await write(LARGE_TEXT)
   expect(await bytesAt(0)).toEqual(hex(LARGE))
@@ -193,8 +193,8 @@ test('decoders without a registry read and write the same bytes', async () => {
     ['json', '{'],
   ] as const) {
     const wish = { topic: 't', records: [draft(text)], encoders: { value: { as } } }
-    await expect(bench.ask('write', wish)).rejects.toThrow('The value does not fit.')
+    await expect(bench.ask('write', wish)).rejects.toThrow('Could not serialize the value.')
   }
   const wrong = (await rows({ decoders: { value: { as: 'long' } } }))[1]!.value
-  expect(wrong).toMatchObject({ problem: 'Such a number has 8 bytes, and this has 4.' })
+  expect(wrong).toMatchObject({ problem: 'Expected 8 bytes for this number type, but got 4.' })
 })

@@ -118,6 +118,6 @@ test('times of an expression are in the zone that is asked for, or in the one th
   expect(await found("time < '2024-12-21T22:30+01:00'")).toEqual([0, 1])
   expect(await found("time >= '2024-12-21T16:30'")).toEqual([1, 2])
   expect(await found("time.endsWith('22:00:00.000Z')")).toEqual([2])
-  await expect(found("time > '16:30'", zone)).rejects.toThrow('a time begins with its date')
-  await expect(found('time', 'Nowhere')).rejects.toThrow('There is no time zone Nowhere')
+  await expect(found("time > '16:30'", zone)).rejects.toThrow('a time must start with the date')
+  await expect(found('time', 'Nowhere')).rejects.toThrow("Unknown time zone 'Nowhere'")
 })

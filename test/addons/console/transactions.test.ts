@@ -24,7 +24,7 @@ test('an open transaction tells where it holds up readers, and can be aborted', 
   await bench.ask('abortTransaction', { transactionalId: 'payments' })
   expect(await bench.ask('transactions', {})).toEqual([])
   const again = bench.ask('abortTransaction', { transactionalId: 'payments' })
-  await expect(again).rejects.toThrow('payments has no open transaction any more')
+  await expect(again).rejects.toThrow('payments no longer has an open transaction')
 })
 
 test('a group behind a transaction that stays open says so', async () => {

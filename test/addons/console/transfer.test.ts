@@ -100,14 +100,14 @@ test('files are read as spreadsheets save them', async () => {
 
 test('a code page is refused', async () => {
   const text = Buffer.from('value\nplain\nMüller\n', 'latin1')
-  await expect(read('x.csv', text)).rejects.toThrow('not in UTF-8')
-  await expect(read('x.jsonl', text)).rejects.toThrow('not in UTF-8')
+  await expect(read('x.csv', text)).rejects.toThrow('not valid UTF-8')
+  await expect(read('x.jsonl', text)).rejects.toThrow('not valid UTF-8')
 })
 
 test('what cannot be read is refused with its place', async () => {
   await expect(read('x.jsonl', '{"value":1}\n{')).rejects.toThrow(
-    'The record in line 2 cannot be read: it is no',
+    'Invalid record on line 2: the text is not valid JSON',
   )
-  await expect(read('x.csv', 'a,b\n1,2')).rejects.toThrow('with one called value')
-  await expect(read('x.jsonl', '{"value":1,"partition":-1}')).rejects.toThrow('its partition is -1')
+  await expect(read('x.csv', 'a,b\n1,2')).rejects.toThrow('a column named "value"')
+  await expect(read('x.jsonl', '{"value":1,"partition":-1}')).rejects.toThrow('the partition is -1')
 })

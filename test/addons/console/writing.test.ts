@@ -47,7 +47,7 @@ test('the record without a key is the one that a topic with compaction refuses',
   const records = [draft('a', { key }), draft('b'), draft('c', { key })]
   expect(await bench.ask('write', { topic: 't', records })).toMatchObject({
     left: [1, 2],
-    failure: { index: 1, error: expect.stringContaining('needs a key') },
+    failure: { index: 1, error: expect.stringContaining('must have a key') },
   })
 })
 
@@ -65,7 +65,7 @@ test('records that each fit are written and copied, though their batch would not
   expect(await valuesOf(bench, 'copied')).toEqual(values)
   await bench.produce('from', [record('x'.repeat(2000))])
   await expect(bench.lines('copyRecords', { from: 'from', to: 'copied' })).rejects.toThrow(
-    /^20 records were copied\. .*MESSAGE_TOO_LARGE/,
+    /^The copy stopped after 20 records\. .*MESSAGE_TOO_LARGE/,
   )
 })
 

@@ -52,8 +52,8 @@ function Acls({ query }: { readonly query: URLSearchParams }) {
   if (answer?.acls === null) {
     return (
       <div class="empty">
-        <p>This cluster has no authorizer: every client may do everything.</p>
-        <p>Brokers check ACLs when they start with</p>
+        <p>This cluster has no authorizer, so every client has full access.</p>
+        <p>To enable ACLs, start the brokers with this setting:</p>
         <pre>authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer</pre>
       </div>
     )
@@ -78,7 +78,7 @@ function Acls({ query }: { readonly query: URLSearchParams }) {
           <AclTable acls={acls} remove={canChange ? setDoing : undefined} />
         ) : null}
         {answer === undefined || acls.length > 0 ? null : (
-          <p class="empty">{answer.acls.length === 0 ? NO_ACLS : 'No ACL has these words.'}</p>
+          <p class="empty">{answer.acls.length === 0 ? NO_ACLS : 'No ACLs match the filter.'}</p>
         )}
         <More of={acls.length} />
       </div>
@@ -97,7 +97,7 @@ function Acls({ query }: { readonly query: URLSearchParams }) {
 }
 
 const NO_ACLS =
-  'No ACLs yet: only super.users get through, unless allow.everyone.if.no.acl.found is set.'
+  'No ACLs yet. Only super.users have access, unless allow.everyone.if.no.acl.found is true.'
 
 function sentenceOn(acl: Acl): string {
   const { principal, permission, operation, host } = acl
@@ -107,7 +107,9 @@ function sentenceOn(acl: Acl): string {
 
 function More({ of }: { readonly of: number }) {
   if (of <= MOST_SHOWN) return null
-  return <p class="empty">{count(of - MOST_SHOWN)} more: the filter finds them.</p>
+  return (
+    <p class="empty">{count(of - MOST_SHOWN)} more are not shown. Use the filter to find them.</p>
+  )
 }
 
 interface AclTableProps {
@@ -194,7 +196,8 @@ function Users({ query }: { readonly query: URLSearchParams }) {
         <More of={users.length} />
         <p class="empty">
           {answer?.length === 0 ? 'No SCRAM users yet. ' : ''}
-          Users of PLAIN, OAuth and certificates are not kept in the cluster, and not listed here.
+          Users who authenticate with PLAIN, OAuth or a certificate are not stored in the cluster
+          and are not listed here.
         </p>
       </div>
       {doing?.what === 'add' ? <UserDialog others={answer ?? []} onClose={done} /> : null}
@@ -202,7 +205,7 @@ function Users({ query }: { readonly query: URLSearchParams }) {
       {doing?.what === 'delete' ? (
         <Confirm
           title={`Delete ${doing.user.user}`}
-          text="The user cannot log in again. Open connections and the user’s ACLs stay."
+          text="The user will no longer be able to authenticate. Open connections and the user’s ACLs are not affected."
           action="Delete user"
           onClose={done}
           run={() => ask('deleteUser', { user: doing.user.user })}
@@ -232,7 +235,7 @@ function UserTable({ users, act }: UserTableProps) {
       <thead>
         <tr>
           <th>User</th>
-          <th>Logs in with</th>
+          <th>Mechanisms</th>
           <td />
         </tr>
       </thead>
@@ -250,7 +253,7 @@ function UserTable({ users, act }: UserTableProps) {
               >
                 ACLs
               </a>
-              {act === undefined ? null : button('Password', 'password', user)}
+              {act === undefined ? null : button('Set password', 'password', user)}
               {act === undefined ? null : button('Delete', 'delete', user)}
             </td>
           </tr>

@@ -9,9 +9,9 @@ import { plural } from './format.ts'
 import { usePolled } from './hooks.ts'
 
 const ROLES = [
-  ['consumer', 'consume'],
-  ['producer', 'produce'],
-  ['other', 'something else'],
+  ['consumer', 'Consumer'],
+  ['producer', 'Producer'],
+  ['other', 'Custom'],
 ] as const
 const NAMES = 'name, prefix* or *'
 
@@ -39,7 +39,7 @@ export function AclDialog({ onClose }: { readonly onClose: () => void }) {
             set={(principal) => set({ principal })}
           />
           <Choice
-            label="Wants to"
+            label="Access type"
             value={form.role}
             choices={ROLES}
             set={(role) => set({ role })}
@@ -57,20 +57,15 @@ export function AclDialog({ onClose }: { readonly onClose: () => void }) {
               set={(name) => set({ name })}
             />
             <TextField
-              label={form.role === 'consumer' ? 'Group' : 'Transactional id'}
+              label={form.role === 'consumer' ? 'Group' : 'Transactional ID'}
               value={form.second}
               placeholder={form.role === 'consumer' ? NAMES : 'none'}
               set={(second) => set({ second })}
             />
           </div>
         )}
-        <TextField
-          label="From the address"
-          value={form.host}
-          placeholder="any"
-          set={(host) => set({ host })}
-        />
-        <ul class="planned" aria-label="These ACLs are added">
+        <TextField label="Host" value={form.host} placeholder="any" set={(host) => set({ host })} />
+        <ul class="planned" aria-label="ACLs to be added">
           {acls.map((acl) => (
             <li key={`${acl.resourceType} ${acl.operation}`}>
               {wordOf(acl.permission)} {acl.principal}: {wordOf(acl.operation)} on{' '}
@@ -94,7 +89,7 @@ function SingleAcl({ form, set }: SingleProps) {
     <>
       <div class="beside">
         <Choice
-          label="Resource"
+          label="Resource type"
           value={form.resourceType}
           choices={types.map((type) => [type, wordOf(type)] as const)}
           set={(resourceType) => set({ resourceType, operation: 'ALL' })}

@@ -64,6 +64,6 @@ export function wordOf(code: string): string {
 export function resourceText({ resourceType, resourceName, patternType }: Acl): string {
   const kind = wordOf(resourceType).toLowerCase()
   if (resourceType === 'CLUSTER') return 'the cluster'
-  if (patternType === 'PREFIXED') return `${kind}s that begin with ${resourceName}`
+  if (patternType === 'PREFIXED') return `${kind}s with the prefix ${resourceName}`
   return resourceName === '*' ? `all ${kind}s` : `${kind} ${resourceName}`
 }

@@ -37,10 +37,10 @@ export function ClientsPage({ query }: { readonly query: URLSearchParams }) {
 function NotTold() {
   return (
     <div class="empty">
-      <p>Kafka’s protocol does not tell who is connected, nor what they were refused.</p>
+      <p>The Kafka protocol does not report connected clients or their errors.</p>
       <p>
-        The console that <code>samsa start</code> opens shows both for its broker. Members of a
-        group are on <a href={pathTo('groups')}>its page</a>.
+        To see them, use the console of <code>samsa start</code>. Group members are listed on the{' '}
+        <a href={pathTo('groups')}>Groups page</a>.
       </p>
     </div>
   )
@@ -55,17 +55,17 @@ function Refusals({ facts: { refusals, since }, withUsual }: RefusalsProps) {
   const usual = refusals.filter(({ isUsual }) => isUsual).length
   const shown = withUsual ? refusals : refusals.filter(({ isUsual }) => !isUsual)
   return (
-    <section class="refusals" aria-label="Refused">
+    <section class="refusals" aria-label="Client errors">
       <header>
-        <h2>Refused</h2>
+        <h2>Client errors</h2>
         {usual === 0 ? null : (
           <a class="faint" href={withQuery({ usual: withUsual ? null : 'yes' })}>
-            {withUsual ? 'Hide' : 'Show'} {count(usual)} that clients handle by themselves
+            {withUsual ? 'Hide' : 'Show'} {plural(usual, 'retriable error')}
           </a>
         )}
       </header>
       {shown.length === 0 ? (
-        <p class="faint">Nothing since the broker started at {time(since)}.</p>
+        <p class="faint">No errors since the broker started at {time(since)}.</p>
       ) : (
         <ul>
           {shown.map((refusal) => (
@@ -95,7 +95,7 @@ function Refusal({ of }: { readonly of: RefusalFacts }) {
       </p>
       <p>{advice}</p>
       <p class="faint">
-        <bdi>{client.id ?? 'A client without a name'}</bdi>
+        <bdi>{client.id ?? 'No client ID'}</bdi>
         {client.software === null ? '' : ` · ${client.software}`} · {client.host}
         {api === null ? '' : ` · ${api}`}
         {message === null ? null : (
@@ -167,16 +167,16 @@ interface ConnectedProps {
 }
 
 function Connected({ clients, rates, opened }: ConnectedProps) {
-  if (clients.length === 0) return <p class="empty">No client is connected now.</p>
+  if (clients.length === 0) return <p class="empty">No clients are connected.</p>
   return (
     <table class="clients">
       <thead>
         <tr>
-          <th>Connected</th>
+          <th>Client ID</th>
           <th class="wide-only">Library</th>
-          <th>From</th>
+          <th>Host</th>
           <th class="number">Requests</th>
-          <th class="wide-only">Mostly</th>
+          <th class="wide-only">Top request</th>
         </tr>
       </thead>
       <tbody>
@@ -205,10 +205,10 @@ function Client({ client, rates, isOpen }: ClientProps) {
       <tr class={isOpen ? 'opened' : 'openable'}>
         <td class="name">
           <a class="cover" href={withQuery({ client: isOpen ? null : key })} aria-expanded={isOpen}>
-            <bdi>{clientId ?? 'without a name'}</bdi>
+            <bdi>{clientId ?? '(no client ID)'}</bdi>
           </a>
         </td>
-        <td class="wide-only">{software ?? <span class="faint">not said</span>}</td>
+        <td class="wide-only">{software ?? <span class="faint">unknown</span>}</td>
         <td>
           {host}
           {user === null ? '' : ` as ${user}`}
@@ -239,13 +239,13 @@ function Asked({ client: { key, asked }, rates }: AskedProps) {
     <table>
       <thead>
         <tr>
-          <th>Asks for</th>
-          <th class="number">Now</th>
-          <th class="number wide-only">In all</th>
+          <th>Request type</th>
+          <th class="number">Rate</th>
+          <th class="number wide-only">Total</th>
           <th class="number">
-            <Term name="answered in">Answered in</Term>
+            <Term name="answered in">Latency</Term>
           </th>
-          <th class="number">Refused</th>
+          <th class="number">Errors</th>
         </tr>
       </thead>
       <tbody>
@@ -283,7 +283,7 @@ function Metrics({ client: { metrics } }: { readonly client: ClientFacts }) {
   }
   return (
     <details>
-      <summary>{plural(metrics.length, 'figure')} that it has measured itself</summary>
+      <summary>{plural(metrics.length, 'metric')} reported by the client</summary>
       <table>
         <tbody>
           {metrics.map(({ name, labels, value }, i) => (

@@ -101,7 +101,7 @@ function Long({ text }: { readonly text: string }) {
       </pre>
       {text.length > most ? (
         <button class="button" onClick={() => setMost(most + PORTION)}>
-          {count(text.length - most)} more characters
+          Show more ({count(text.length - most)} characters left)
         </button>
       ) : null}
     </>
@@ -139,7 +139,7 @@ function Hex({ content, showsInteger }: HexProps) {
       <pre class="hex">{lines.join('\n')}</pre>
       {bytes.length > most ? (
         <button class="button" onClick={() => setMost(most + 4 * MOST_HEX_BYTES)}>
-          {size(bytes.length - most)} more
+          Show more ({size(bytes.length - most)} left)
         </button>
       ) : null}
     </>

@@ -13,16 +13,16 @@ import { usePolled, useRemembered } from './hooks.ts'
 export const PLAIN_FORMATS: readonly (readonly [PlainFormat, string])[] = [
   ['text', 'Text'],
   ['json', 'JSON'],
-  ['long', '64-bit number'],
-  ['int', '32-bit number'],
+  ['long', '64-bit integer'],
+  ['int', '32-bit integer'],
   ['double', 'Double'],
   ['hex', 'Hex'],
 ]
 const CHOICES = [
   ['auto', 'Automatic'],
   ...PLAIN_FORMATS,
-  ['avro', 'Avro, by a schema file'],
-  ['protobuf', 'Protobuf, by a descriptor file'],
+  ['avro', 'Avro (schema file)'],
+  ['protobuf', 'Protobuf (descriptor file)'],
 ] as const
 /** A browser keeps 5 MB for all topics together. */
 const MOST_FILE_BYTES = 1024 * 1024
@@ -41,7 +41,11 @@ export function DecoderButton({ decoders, set }: ButtonProps) {
   const chosen = [decoders.key, decoders.value].map((each) => each?.as ?? 'auto')
   return (
     <>
-      <button class="button" title="How keys and values are read" onClick={() => setIsOpen(true)}>
+      <button
+        class="button"
+        title="Choose how keys and values are decoded"
+        onClick={() => setIsOpen(true)}
+      >
         Decode
         {chosen.every((as) => as === 'auto') ? null : (
           <span class="badge">{chosen.join(' · ')}</span>
@@ -68,11 +72,12 @@ function DecoderDialog({ decoders, set, onClose }: ButtonProps & { readonly onCl
         <DecoderField part="Key" decoder={key} set={setKey} />
         <DecoderField part="Value" decoder={value} set={setValue} />
         <p class="faint">
-          Automatic reads text, JSON and{' '}
+          Automatic detects text, JSON and{' '}
           {registry
-            ? `records with a schema of ${registry}.`
-            : 'bytes. With --schema-registry URL it also reads records of a registry.'}{' '}
-          This browser remembers the choice for this topic.
+            ? `records that use a schema from ${registry}.`
+            : 'binary data. Start the console with --schema-registry URL to decode records ' +
+              'that use a schema registry.'}{' '}
+          This browser remembers your choice for this topic.
         </p>
       </Form>
     </Dialog>
@@ -110,7 +115,7 @@ function FileField({ part, decoder, set }: FieldProps<SchemaFile>) {
   const { error, start } = useAction(async (file: File | undefined) => {
     if (file === undefined) return
     if (file.size > MOST_FILE_BYTES)
-      throw new Error(`The file has more than ${size(MOST_FILE_BYTES)}.`)
+      throw new Error(`The file is too large: the limit is ${size(MOST_FILE_BYTES)}.`)
     const read = { as, name: file.name, base64: base64Of(new Uint8Array(await file.arrayBuffer())) }
     const [first] = (await ask('schemaFile', read)).messages
     set(first === undefined ? read : { ...read, message: first })
@@ -118,17 +123,17 @@ function FileField({ part, decoder, set }: FieldProps<SchemaFile>) {
   return (
     <>
       <label class="stacked">
-        <span>{name === '' ? FILES[as] : `Now ${name}`}</span>
+        <span>{name === '' ? FILES[as] : `Current file: ${name}`}</span>
         <input
           type="file"
-          aria-label={`File for the ${part.toLowerCase()}`}
+          aria-label={`${part} schema file`}
           onChange={(event) => start(event.currentTarget.files?.[0])}
         />
       </label>
       <Failure error={error} />
       {message === undefined ? null : (
         <Choice
-          label={`Message of the ${part.toLowerCase()}`}
+          label={`${part} message type`}
           value={message}
           choices={(answer ?? [message]).map((each) => [each, each] as const)}
           set={(chosen) => set({ ...decoder, message: chosen })}
@@ -139,6 +144,6 @@ function FileField({ part, decoder, set }: FieldProps<SchemaFile>) {
 }
 
 const FILES = {
-  avro: 'An .avsc file, for records that do not name their schema',
-  protobuf: 'What protoc --include_imports -o FILE writes, or one .proto file',
+  avro: 'An .avsc file, for records that have no schema ID',
+  protobuf: 'The output of protoc --include_imports -o FILE, or a single .proto file',
 } as const

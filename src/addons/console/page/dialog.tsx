@@ -66,7 +66,7 @@ export function Confirm({ title, text, action, name, onClose, run }: ConfirmProp
         {name === undefined ? null : (
           <label class="stacked">
             <span>
-              Type <code>{name}</code> to go on
+              Type <code>{name}</code> to confirm
             </span>
             <input
               class="field mono"

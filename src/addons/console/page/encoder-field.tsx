@@ -26,7 +26,7 @@ export function EncoderField({ part, encoder, decoder, subjects, set }: EncoderP
   const byTitle = new Map(offered.map((each) => [titleOf(each), each]))
   return (
     <Choice
-      label={`${part} as`}
+      label={`${part} format`}
       value={titleOf(encoder)}
       choices={Array.from(byTitle.keys(), (title) => [title, title] as const)}
       set={(title) => set(byTitle.get(title)!)}
@@ -51,7 +51,7 @@ export function SchemaView({ part, encoder, set }: Pick<EncoderProps, 'part' | '
     <>
       {messages.length < 2 ? null : (
         <Choice
-          label={`Message of the ${part.toLowerCase()}`}
+          label={`${part} message type`}
           value={encoder.message ?? messages[0]!}
           choices={messages.map((each) => [each, each] as const)}
           set={(message) => set({ ...encoder, message })}
@@ -59,7 +59,7 @@ export function SchemaView({ part, encoder, set }: Pick<EncoderProps, 'part' | '
       )}
       <details class="schema">
         <summary>
-          The {part.toLowerCase()} is JSON that fits schema {id}
+          The {part.toLowerCase()} must be JSON that matches schema {id}
         </summary>
         <pre class="long">{messages.length > 0 ? text : indented(text)}</pre>
       </details>

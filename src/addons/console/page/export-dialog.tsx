@@ -33,29 +33,31 @@ export function ExportDialog({ topic, query, decoders, onClose }: ExportProps) {
     limits.push(words)
     if (isNarrow) asked.set(name, value)
   }
-  if (text !== '') limit(kind, text, `those found by ${text}`)
+  if (text !== '') limit(kind, text, `search ${text}`)
   if (kind === 'expression') asked.set('zone', ZONE)
   if (partitions !== null) {
     limit('partitions', partitions.join(','), `partition ${partitions.join(', ')}`)
   }
-  if (place.at === 'time') limit('since', `${place.time}`, 'from the chosen time on')
+  if (place.at === 'time') limit('since', `${place.time}`, 'from the selected time')
   return (
     <Dialog title={`Export ${topic}`} onClose={onClose}>
       <Formats format={format} setFormat={setFormat} />
       {limits.length === 0 ? null : (
         <label class="check">
           <input type="checkbox" checked={isNarrow} onChange={() => setIsNarrow(!isNarrow)} />
-          Only what is shown: {limits.join('; ')}
+          Apply the current filters: {limits.join('; ')}
         </label>
       )}
       {canDecode ? (
         <label class="check">
           <input type="checkbox" checked={isDecoded} onChange={() => setIsDecoded(!isDecoded)} />
-          Decoded, as the list shows them
+          Export decoded keys and values
         </label>
       ) : null}
       <p class="faint">
-        Import brings {isDecoded ? 'the decoded text, not the' : 'the same'} bytes back.
+        {isDecoded
+          ? 'Importing this file produces the decoded text, not the original bytes.'
+          : 'Importing this file restores the original bytes.'}
       </p>
       <Failure error={kept.error} />
       <footer>
@@ -87,7 +89,7 @@ function Formats({ format, setFormat }: FormatsProps) {
     <div class="stacked">
       <label class="check">
         <input type="radio" checked={format === 'jsonl'} onChange={() => setFormat('jsonl')} />
-        JSON lines
+        JSON Lines
       </label>
       <label class="check">
         <input type="radio" checked={format === 'csv'} onChange={() => setFormat('csv')} />

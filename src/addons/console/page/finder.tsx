@@ -57,8 +57,8 @@ export function Finder({ places, onClose }: FinderProps) {
         aria-expanded="true"
         aria-controls="found"
         aria-activedescendant={`found-${at}`}
-        aria-label="A topic, a group or a page"
-        placeholder="A topic, a group or a page"
+        aria-label="Search topics, groups and pages"
+        placeholder="Search topics, groups and pages"
         spellcheck={false}
         value={text}
         onInput={(event) => {
@@ -67,7 +67,7 @@ export function Finder({ places, onClose }: FinderProps) {
         }}
         onKeyDown={press}
       />
-      <ul class="found" id="found" role="listbox" aria-label="Found">
+      <ul class="found" id="found" role="listbox" aria-label="Results">
         {found.map((goal, i) => (
           <li
             key={`${goal.kind} ${goal.name}`}
@@ -82,7 +82,7 @@ export function Finder({ places, onClose }: FinderProps) {
           </li>
         ))}
       </ul>
-      {found.length === 0 ? <p class="empty">Nothing has this in its name.</p> : null}
+      {found.length === 0 ? <p class="empty">No matches.</p> : null}
     </Dialog>
   )
 }

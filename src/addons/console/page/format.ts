@@ -61,7 +61,7 @@ function dayOf(date: Date): string {
 
 /** Local time with milliseconds; the date only where it is not today's. */
 export function time(timestamp: number, now = Date.now()): string {
-  if (!isTime(timestamp)) return 'no time'
+  if (!isTime(timestamp)) return 'no timestamp'
   const date = new Date(timestamp)
   const seconds = `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`
   const clock = `${seconds}.${String(date.getMilliseconds()).padStart(3, '0')}`

@@ -71,7 +71,7 @@ export function GroupPage({ group }: { readonly group: string }) {
       {doing === 'delete' ? (
         <Confirm
           title={`Delete ${group}`}
-          text="Its offsets are forgotten: its consumers would begin anew."
+          text="This deletes the group’s committed offsets. Its consumers will start as if the group were new."
           action="Delete group"
           onClose={done}
           run={async () => {
@@ -94,7 +94,7 @@ function Lag({ facts: { lag, unknownLags, type, offsets } }: { readonly facts: G
       <strong>{isUnknown ? '–' : count(lag)}</strong> <Term name="lag" />
       {isUnknown ? <span class="faint"> unknown until {until}</span> : null}
       {isUnknown || unknownLags === 0 ? null : (
-        <span class="faint"> without {plural(unknownLags, 'partition')} where it is unknown</span>
+        <span class="faint"> (excluding {plural(unknownLags, 'partition')} with unknown lag)</span>
       )}
     </p>
   )
@@ -108,18 +108,19 @@ function Holds({ facts: { offsets } }: { readonly facts: GroupFacts }) {
     <>
       {Array.from(byId.values(), ({ transactionalId: id, startedAt }) => (
         <p key={id} class="notice warn held" role="status">
-          This group is behind{' '}
+          This group is blocked by{' '}
           {startedAt === null ? (
-            'an open transaction that no coordinator lists: it hangs, or this user may not see it'
+            'an open transaction that no coordinator lists (it is hanging, or this user is ' +
+            'not authorized to see it)'
           ) : (
             <>
               <a href={pathTo('transactions')}>
                 the transaction of <bdi>{id}</bdi>
               </a>
-              , which is open for {age(Date.now() - startedAt)}
+              , which has been open for {age(Date.now() - startedAt)}
             </>
           )}
-          . Consumers with read_committed go on when it is committed or aborted.
+          . Consumers with read_committed resume when it is committed or aborted.
         </p>
       ))}
     </>
@@ -147,14 +148,14 @@ function Epochs({ facts: { epoch, assignmentEpoch } }: { readonly facts: GroupFa
     <>
       {' · '}
       <Term name="group epoch">epoch</Term> {epoch}
-      {isBehind ? `, partitions shared out for ${assignmentEpoch}` : ''}
+      {isBehind ? `, assignment epoch ${assignmentEpoch}` : ''}
     </>
   )
 }
 
 function Offsets({ facts: { offsets, type } }: { readonly facts: GroupFacts }) {
   const most = offsets.reduce((max, { lag }) => Math.max(max, lag ?? 0), 1)
-  if (offsets.length === 0) return <p class="empty">This group has committed nothing yet.</p>
+  if (offsets.length === 0) return <p class="empty">This group has no committed offsets yet.</p>
   return (
     <table>
       <thead>
@@ -163,17 +164,17 @@ function Offsets({ facts: { offsets, type } }: { readonly facts: GroupFacts }) {
           <th class="number">Partition</th>
           <th class="number">
             {type === 'share' ? (
-              <Term name="share group start">Start</Term>
+              <Term name="share group start">Start offset</Term>
             ) : (
-              <Term name="committed offset">Committed</Term>
+              <Term name="committed offset">Committed offset</Term>
             )}
           </th>
           <th class="number">
-            <Term name="log end">End</Term>
+            <Term name="log end">End offset</Term>
           </th>
           <th class="number">Lag</th>
           <th class="bar-cell wide-only" />
-          <th class="wide-only">Read by</th>
+          <th class="wide-only">Consumer</th>
         </tr>
       </thead>
       <tbody>
@@ -194,7 +195,7 @@ function Offsets({ facts: { offsets, type } }: { readonly facts: GroupFacts }) {
               <td class="number">
                 {lag === null ? '–' : count(lag)}
                 {heldBy === undefined ? null : (
-                  <div class="warned">held at {count(heldBy.offset)}</div>
+                  <div class="warned">blocked at {count(heldBy.offset)}</div>
                 )}
               </td>
               <td class="bar-cell wide-only" aria-hidden="true">
@@ -213,7 +214,7 @@ function Offsets({ facts: { offsets, type } }: { readonly facts: GroupFacts }) {
 
 function Unread({ committed, start }: Pick<GroupOffset, 'committed' | 'start'>) {
   if (committed === null || start === null || start <= committed) return null
-  return <div class="warned">{count(start - committed)} deleted unread</div>
+  return <div class="warned">{count(start - committed)} deleted before being read</div>
 }
 
 function Members({ facts: { members, type } }: { readonly facts: GroupFacts }) {
@@ -227,11 +228,11 @@ function Members({ facts: { members, type } }: { readonly facts: GroupFacts }) {
       <table>
         <thead>
           <tr>
-            <th>Client</th>
+            <th>Client ID</th>
             <th>Host</th>
-            <th>Reads</th>
+            <th>Assigned partitions</th>
             {hasEpochs ? <th class="number wide-only">Epoch</th> : null}
-            <th class="wide-only">Id</th>
+            <th class="wide-only">Member ID</th>
           </tr>
         </thead>
         <tbody>
@@ -243,9 +244,9 @@ function Members({ facts: { members, type } }: { readonly facts: GroupFacts }) {
               </td>
               <td>{member.host}</td>
               <td>
-                {textOf(member.reads) ?? 'nothing'}
-                <Change text="gives up" topics={member.givesUp} />
-                <Change text="waits for" topics={member.waitsFor} />
+                {textOf(member.reads) ?? 'none'}
+                <Change text="Revoking:" topics={member.givesUp} />
+                <Change text="Waiting for:" topics={member.waitsFor} />
               </td>
               {hasEpochs ? <td class="number wide-only">{member.epoch}</td> : null}
               <td class="faint mono name wide-only" title={member.id}>

@@ -1,12 +1,18 @@
 // Kafka's name for the state of a group, with what it means.
 
 const STATES: Readonly<Record<string, readonly [kind: string, meaning: string]>> = {
-  Stable: ['good', 'All partitions are shared out among the members.'],
-  Empty: ['', 'No members now. The offsets are kept, and can be reset.'],
-  PreparingRebalance: ['warn', 'Members join or leave; nothing is read until all have answered.'],
-  CompletingRebalance: ['warn', 'The partitions are being shared out.'],
-  Assigning: ['warn', 'The partitions are being shared out.'],
-  Reconciling: ['warn', 'Members give up partitions that others are to read.'],
+  Stable: ['good', 'All partitions are assigned to the group’s members.'],
+  Empty: ['', 'The group has no members. Its offsets are retained and can be reset.'],
+  PreparingRebalance: [
+    'warn',
+    'A rebalance has started. The group is waiting for all members to rejoin.',
+  ],
+  CompletingRebalance: ['warn', 'Partitions are being assigned to the members.'],
+  Assigning: ['warn', 'Partitions are being assigned to the members.'],
+  Reconciling: [
+    'warn',
+    'Members are revoking partitions that have been assigned to other members.',
+  ],
   NotReady: ['warn', 'A topic that the group needs is missing.'],
   Dead: ['bad', 'The group is being deleted.'],
 }

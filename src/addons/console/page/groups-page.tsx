@@ -58,8 +58,9 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
         {answer !== undefined && groups.length === 0 ? (
           <p class="empty">
             {wanted === ''
-              ? 'No groups yet: a consumer with a group.id makes one.'
-              : 'No group has this in its name.'}
+              ? 'No groups yet. A group is created when a consumer with a group.id subscribes ' +
+                'to a topic.'
+              : 'No groups match the filter.'}
           </p>
         ) : null}
       </Rows>

@@ -70,7 +70,7 @@ function titleIn(text: string): string {
 export function csvRecords(head: CsvHead, isWhole: boolean): Cut {
   const { names } = head
   const twice = names.find((name, i) => FIELDS.has(name) && names.indexOf(name) !== i)
-  if (twice !== undefined) throw new WrongLine(`Two columns are called ${twice}.`)
+  if (twice !== undefined) throw new WrongLine(`The file has two columns named ${twice}.`)
   const ignored = head.titles.filter(
     (_, i) => !isWhole && names[i] !== '' && !FIELDS.has(names[i]!),
   )
@@ -104,21 +104,24 @@ function draftOf(
   isWhole: boolean,
 ): ReadRecord['draft'] {
   if (!cells.slice(names.length).every(isEmpty)) {
-    const count = `it has ${cells.length} cells for ${names.length} columns`
-    throw new WrongLine(`${count}; put a cell with ${JSON.stringify(separator)} in it into quotes`)
+    const count = `the row has ${cells.length} cells, but the header has ${names.length} columns`
+    throw new WrongLine(
+      `${count}. Put quotes around any cell that contains ${JSON.stringify(separator)}`,
+    )
   }
   if (isWhole) {
     const fields = titles.map((title, i) => [title, cells[i]?.text ?? ''] as const)
     return onlyValue({ text: JSON.stringify(Object.fromEntries(fields)) })
   }
   // A missing value would be a tombstone, which deletes.
-  if (cells.length <= names.indexOf('value')) throw new WrongLine('it ends before the column value')
+  if (cells.length <= names.indexOf('value'))
+    throw new WrongLine('the row ends before the "value" column')
   const cell = (name: string): Cell => cells[names.indexOf(name)] ?? { text: '', isQuoted: false }
   const headers = cell('headers').text.trim()
   return {
     key: contentOf(cell('key')),
     value: contentOf(cell('value')),
-    headers: headers === '' ? [] : headersIn(jsonIn(headers, 'its headers are')),
+    headers: headers === '' ? [] : headersIn(jsonIn(headers, 'the headers are')),
     partition: partitionIn(cell('partition').text),
     timestamp: timeIn(cell('timestamp').text),
   }
@@ -164,7 +167,7 @@ class CsvRows {
       else if (char !== '\n') this.#outsideQuotes(char)
     }
     if (this.#state === 'quoted' && (isLast || this.#text.length > MOST_RECORD_CHARACTERS)) {
-      throw wrongIn(this.#firstLine, 'a quote is never closed')
+      throw wrongIn(this.#firstLine, 'a quoted cell has no closing quote')
     }
     if (isLast) yield this.#endRow()
   }
@@ -179,7 +182,10 @@ class CsvRows {
       this.#state = 'quoted'
     } else if (char === ' ' || char === '\t') this.#state = 'closed'
     else
-      throw wrongIn(this.#firstLine, 'put a cell with quotes into quotes, and double those inside')
+      throw wrongIn(
+        this.#firstLine,
+        'a cell that contains quotes must be enclosed in quotes, with each inner quote doubled',
+      )
   }
 
   #endCell(): void {

@@ -61,7 +61,7 @@ export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: Im
       {found === undefined || !policy.includes('delete') ? null : (
         <TooOld topic={topic} oldest={found.oldest} {...{ choice, isBusy }} set={setChoice} />
       )}
-      <Failure error={wrong === undefined ? undefined : `${wrong} Nothing was written.`} />
+      <Failure error={wrong === undefined ? undefined : `${wrong} No records were imported.`} />
       <Failure error={isTried ? error : undefined} />
       {found === undefined || kept === null || progress !== undefined || isTried ? null : (
         <Earlier written={writtenIn(kept)} />
@@ -83,24 +83,27 @@ function statusOf(
   progress: Progress | undefined,
   isBusy: boolean,
 ): string {
-  if (found === undefined) return 'Reading …'
+  if (found === undefined) return 'Reading the file…'
   if (found.total === 0) return 'The file has no records.'
   if (progress === undefined) return ''
   const { leftOut, unsure } = progress
-  const without = leftOut === 0 ? '' : `, ${count(leftOut)} left out`
-  const written = `${count(writtenIn(progress))} of ${count(found.total)} written${without}`
-  if (isBusy) return `${written} …`
+  const without = leftOut === 0 ? '' : `, ${count(leftOut)} skipped`
+  const written = `${count(writtenIn(progress))} of ${count(found.total)} imported${without}`
+  if (isBusy) return `${written}…`
   if (restOf(found, progress) === 0) return `${written}. Done.`
   if (unsure === 0) return `${written}.`
-  return `${written}. ${count(unsure)} more got no answer: sent again, they may be there twice.`
+  return (
+    `${written}. Another ${count(unsure)} were sent but not acknowledged, so sending them ` +
+    'again may create duplicates.'
+  )
 }
 
 function Earlier({ written }: { readonly written: number }) {
   if (written === 0) return null
   return (
     <p class="notice">
-      The import before this one has written {plural(written, 'record')}. Any of them that this file
-      has too are written again.
+      The previous import wrote {plural(written, 'record')}. If this file contains the same records,
+      they will be duplicated.
     </p>
   )
 }
@@ -119,7 +122,7 @@ function Choosing({ choice, found, isBusy, set }: ChoosingProps) {
   return (
     <>
       <label class="stacked">
-        <span>JSON, or CSV with a row of names</span>
+        <span>JSON file, or CSV file with a header row</span>
         <input
           type="file"
           accept=".jsonl,.ndjson,.json,.csv,.tsv,.txt"
@@ -142,10 +145,10 @@ function Choosing({ choice, found, isBusy, set }: ChoosingProps) {
           disabled={isBusy}
           onChange={() => set({ ...choice, keepsPartitions: !keepsPartitions })}
         />
-        To the partitions that the file names, not by key
+        Use the partitions in the file instead of partitioning by key
       </label>
       {ignored.length === 0 ? null : (
-        <p class="notice warn">A record has no place for these: {ignored.join(', ')}.</p>
+        <p class="notice warn">These fields will be ignored: {ignored.join(', ')}.</p>
       )}
       {ignored.length === 0 && !isWhole ? null : (
         <label class="check">
@@ -155,7 +158,7 @@ function Choosing({ choice, found, isBusy, set }: ChoosingProps) {
             disabled={isBusy}
             onChange={() => set({ ...choice, isWhole: !isWhole, turn })}
           />
-          Each entry as a whole is the value, as JSON
+          Import each whole row or object as a JSON value
         </label>
       )}
     </>
@@ -179,10 +182,11 @@ function TooOld({ topic, oldest, choice, isBusy, set }: TooOldProps) {
   return (
     <>
       <p class="notice warn">
-        Its oldest record is of {time(oldest)}.
-        {oldest < MOST_SECONDS ? ' Timestamps are milliseconds, not seconds.' : ''}
+        The oldest record in the file has the timestamp {time(oldest)}.
+        {oldest < MOST_SECONDS ? ' Timestamps must be in milliseconds, not seconds.' : ''}
         {isExpired
-          ? ` The topic may delete records older than ${inWords('retention.ms', retention) || `${retention} ms`} at once.`
+          ? ' Retention may immediately delete records older than ' +
+            `${inWords('retention.ms', retention) || `${retention} ms`}.`
           : ''}
       </p>
       <label class="check">
@@ -192,7 +196,7 @@ function TooOld({ topic, oldest, choice, isBusy, set }: TooOldProps) {
           disabled={isBusy}
           onChange={() => set({ ...choice, isRetimed: !choice.isRetimed })}
         />
-        With the time of the import, not that of the file
+        Use the current time instead of the timestamps in the file
       </label>
     </>
   )
@@ -223,7 +227,7 @@ function Actions({ found, progress, isBusy, isTried, start, onClose }: ActionsPr
       )}
       {!isIdle || progress === undefined || progress.refused === null ? null : (
         <button class="button" onClick={() => start(withoutRefused(progress))}>
-          Leave out record {count(progress.refused + 1)}
+          Skip record {count(progress.refused + 1)}
         </button>
       )}
       {progress !== undefined && (rest === 0 || isBusy) ? null : (
@@ -234,7 +238,8 @@ function Actions({ found, progress, isBusy, isTried, start, onClose }: ActionsPr
         >
           {rest === 0
             ? 'Import'
-            : `Import ${rest === found?.total ? plural(rest, 'record') : `the other ${count(rest)}`}`}
+            : 'Import ' +
+              `${rest === found?.total ? plural(rest, 'record') : `the remaining ${count(rest)}`}`}
         </button>
       )}
     </footer>

@@ -40,7 +40,7 @@ export function inLine<Result>(line: number, read: () => Result): Result {
 }
 
 export function wrongIn(line: number, why: string): WrongLine {
-  return new WrongLine(`The record in line ${line} cannot be read: ${why}.`)
+  return new WrongLine(`Invalid record on line ${line}: ${why}.`)
 }
 
 export function onlyValue(value: Content): RecordDraft {
@@ -51,7 +51,9 @@ export function jsonIn(text: string, what: string): unknown {
   try {
     return parseExact(text)
   } catch (error) {
-    throw new WrongLine(`${what} no JSON (${(error as Error).message.replaceAll(/\s+/g, ' ')})`)
+    throw new WrongLine(
+      `${what} not valid JSON (${(error as Error).message.replaceAll(/\s+/g, ' ')})`,
+    )
   }
 }
 
@@ -59,7 +61,7 @@ export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-const HEADER_FORMS = 'headers have the form [["name", "value"]] or {"name": "value"}'
+const HEADER_FORMS = 'headers must have the form [["name", "value"]] or {"name": "value"}'
 
 export function headersIn(headers: unknown): RecordDraft['headers'] {
   if (headers === undefined || headers === null || headers === '') return []
@@ -83,7 +85,8 @@ export function contentIn(value: unknown, written?: () => string): Content {
 }
 
 export function bytesIn(base64: string): Content {
-  if (/[^\w\s+/=-]/.test(base64)) throw new WrongLine('what it marks as base64 is none')
+  if (/[^\w\s+/=-]/.test(base64))
+    throw new WrongLine('a field that is marked as base64 is not valid base64')
   return { base64 }
 }
 
@@ -104,7 +107,7 @@ export function partitionIn(value: unknown): number | null {
   if (text === '') return null
   const partition = wholeNumberIn(text)
   if (partition !== undefined) return partition
-  throw new WrongLine(`its partition is ${text}, not a whole number from 0`)
+  throw new WrongLine(`the partition is ${text}, but must be a non-negative integer`)
 }
 
 const CLOCK = String.raw`(?:[T,\s]+(\d\d?)(:\d\d(?::\d\d(?:[.,]\d+)?)?)\s*(Z|UTC|[+-]\d\d(?::?\d\d)?)?)?$`
@@ -119,9 +122,9 @@ export function timeIn(value: unknown): number | null {
   const time = wholeNumberIn(text) ?? dateIn(text)
   if (time >= 0) return time
   const hint = /^[\d.,]+E\+?\d+$/i.test(text)
-    ? 'a spreadsheet has rounded it, so export the column with all its digits'
-    : 'write milliseconds, or the year first as in 2026-12-24 18:00'
-  throw new WrongLine(`its timestamp is ${text}, not a time; ${hint}`)
+    ? 'A spreadsheet has rounded the number, so export the column with all its digits'
+    : 'Use epoch milliseconds, or a date that starts with the year, such as 2026-12-24 18:00'
+  throw new WrongLine(`${text} is not a valid timestamp. ${hint}`)
 }
 
 /** NaN where day and month could be taken for each other, or there is no such day. */

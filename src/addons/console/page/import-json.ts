@@ -35,7 +35,7 @@ export function jsonRecords({ isArray, isWhole }: JsonForm): Cut {
 
 /** Only `value` is needed; JSON that is no record at all becomes a value. */
 function recordOf(text: string, isWhole: boolean): ReadRecord {
-  const parsed = jsonIn(text, 'it is')
+  const parsed = jsonIn(text, 'the text is')
   if (isWhole || !isObject(parsed) || !('value' in parsed)) {
     return { draft: onlyValue(contentIn(parsed, () => compactJson(text))), ignored: [] }
   }
@@ -99,7 +99,11 @@ export class JsonValues {
     if (!this.#isInValue()) return
     this.#text += piece.slice(from)
     if (isLast) yield this.#take('')
-    if (this.#text.length > MOST_RECORD_CHARACTERS) throw wrongIn(this.#firstLine, 'it never ends')
+    if (this.#text.length > MOST_RECORD_CHARACTERS)
+      throw wrongIn(
+        this.#firstLine,
+        'the JSON value is too long, or a quote or bracket is not closed',
+      )
   }
 
   #between(char: string): void {

@@ -11,7 +11,10 @@ const BEGINNING_BYTES = 64 * 1024
 export async function* draftsIn(file: File, isWhole = false): AsyncGenerator<ReadRecord> {
   const bytes = new Uint8Array(await file.slice(0, BEGINNING_BYTES).arrayBuffer())
   if (bytes[0] === 0x50 && bytes[1] === 0x4b && bytes[2] === 3) {
-    throw new WrongLine('This is a workbook or an archive. Save the table as "CSV UTF-8".')
+    throw new WrongLine(
+      'The file is a spreadsheet workbook or a ZIP archive. Save the table as "CSV UTF-8" and ' +
+        'import that file.',
+    )
   }
   const encoding = encodingOf(bytes)
   const beginning = new TextDecoder(encoding).decode(bytes)
@@ -23,7 +26,7 @@ export async function* draftsIn(file: File, isWhole = false): AsyncGenerator<Rea
     cut = csvRecords(head, isWhole)
     skipped = head.end
   } else if (isTable) {
-    throw new WrongLine('The first row has to name the columns, with one called value.')
+    throw new WrongLine('The CSV file needs a header row with a column named "value".')
   } else cut = jsonRecords({ isArray: await isOneArray(file, encoding, beginning), isWhole })
   for await (const piece of piecesOf(file, encoding)) {
     yield* cut(piece.slice(skipped), false)
@@ -60,7 +63,7 @@ function decoded(decoder: InstanceType<typeof TextDecoder>, bytes: Uint8Array | 
     return decoder.decode(bytes, { stream: bytes !== undefined })
   } catch {
     throw new WrongLine(
-      'The file is not in UTF-8. Save it again as "CSV UTF-8", or as Unicode text.',
+      'The file is not valid UTF-8. Save it as "CSV UTF-8" or as Unicode text and try again.',
     )
   }
 }
@@ -76,5 +79,5 @@ async function isOneArray(file: File, encoding: string, beginning: string): Prom
     if (values.state === 'more') return false
   }
   if (values.state === 'end') return true
-  throw new WrongLine('The array is never closed: is the file whole?')
+  throw new WrongLine('The JSON array has no closing bracket. The file may be truncated.')
 }

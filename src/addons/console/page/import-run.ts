@@ -116,7 +116,7 @@ async function send(
   keep(after)
   if (failure === null) return after
   throw new Error(
-    `${refused === null ? '' : `Record ${refused + 1} was refused. `}${failure.error}`,
+    `${refused === null ? '' : `Record ${refused + 1} was rejected. `}${failure.error}`,
   )
 }
 

@@ -74,8 +74,8 @@ function Leaf({ value, path, isLast, onFind }: NodeProps) {
       {onFind === undefined || text.length > MOST_TEXT ? null : (
         <button
           class="json-find"
-          title="Find records with the same"
-          aria-label={`Find records where ${path} is the same`}
+          title="Find records with the same value in this field"
+          aria-label={`Find records with the same value in ${path}`}
           onClick={() => onFind(path, value)}
         >
           find
@@ -109,7 +109,7 @@ function Folding({ value, name, path, depth, isLast, onFind }: NodeProps & { val
         <button
           class="json-fold"
           aria-expanded={isOpen}
-          aria-label={`${isOpen ? 'Fold' : 'Open'} ${name ?? 'the value'}`}
+          aria-label={`${isOpen ? 'Collapse' : 'Expand'} ${name ?? 'the value'}`}
           onClick={() => setIsOpen(!isOpen)}
         >
           {isOpen ? '▾' : '▸'}

@@ -19,7 +19,7 @@ export function LagChart({ samples }: { readonly samples: readonly Sample[] }) {
     const x = (WIDTH * (at - first.at)) / (last.at - first.at)
     return `${x.toFixed(1)},${(HEIGHT - 2 - ((HEIGHT - 4) * lag) / most).toFixed(1)}`
   })
-  const label = `Lag from ${count(first.lag)} to ${count(last.lag)}, at most ${count(most)}`
+  const label = `Lag changed from ${count(first.lag)} to ${count(last.lag)} (maximum ${count(most)})`
   return (
     <svg class="chart" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={label}>
       <title>{label}</title>

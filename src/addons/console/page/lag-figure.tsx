@@ -3,16 +3,19 @@ import type { GroupLag } from '../contract.ts'
 import { briefCount, count, plural } from './format.ts'
 
 export function LagFigure({ of: { lag, unknownLags } }: { readonly of: GroupLag }) {
-  if (lag === null) return <span title="Not known">–</span>
+  if (lag === null) return <span title="Lag unknown">–</span>
   if (unknownLags === 0) return <span title={count(lag)}>{briefCount(lag)}</span>
-  const without = `without ${plural(unknownLags, 'partition')} where it is unknown`
+  const without = `excluding ${plural(unknownLags, 'partition')} with unknown lag`
   return <span title={`${count(lag)}, ${without}`}>≥ {briefCount(lag)}</span>
 }
 
 export function HeldBadge({ of }: { readonly of: GroupLag | undefined }) {
   if (of?.isHeld !== true) return null
   return (
-    <span class="badge warn" title="Readers of committed records stop at an open transaction">
+    <span
+      class="badge warn"
+      title="Consumers with isolation.level=read_committed are blocked by an open transaction"
+    >
       open transaction
     </span>
   )

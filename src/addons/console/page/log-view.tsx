@@ -21,7 +21,7 @@ export function LogView({ topic, facts: known }: LogViewProps) {
   const segments = usePolled('segments', EVERY_MS, (signal) => ask('segments', { topic }, signal))
   const groups = usePolled('groups', EVERY_MS, (signal) => ask('groupsOfTopic', { topic }, signal))
   const facts = fresh.answer ?? known
-  if (facts === undefined) return <p class="empty">Reading …</p>
+  if (facts === undefined) return <p class="empty">Loading…</p>
   const cannotSee = segments.answer?.partitions === null
   return (
     <div class="log scroll">
@@ -43,7 +43,7 @@ export function LogView({ topic, facts: known }: LogViewProps) {
       ))}
       {cannotSee ? (
         <p class="empty">
-          Kafka's protocol does not tell of segments. For a broker on this machine{' '}
+          The Kafka protocol does not report log segments. For a broker on this machine,{' '}
           <code>samsa console --logs DIR</code> reads them from its data directory.
         </p>
       ) : null}
@@ -69,10 +69,10 @@ function PartitionLog({ facts, segments, groups }: PartitionLogProps) {
           <span
             key={node}
             class={`badge ${inSync.includes(node) ? 'good' : 'bad'}`}
-            title={inSync.includes(node) ? 'in sync' : 'behind its leader'}
+            title={inSync.includes(node) ? 'in sync' : 'out of sync'}
           >
             node {node}
-            {node === leader ? ' leads' : ''}
+            {node === leader ? ' (leader)' : ''}
           </span>
         ))}
       </header>
@@ -80,7 +80,8 @@ function PartitionLog({ facts, segments, groups }: PartitionLogProps) {
         <Ruler facts={facts} segments={segments} groups={groups} />
       ) : (
         <p class="faint">
-          No leader: nothing is known of this log until a node that keeps it is up.
+          This partition has no leader. Its log cannot be shown until a broker with a replica is
+          running.
         </p>
       )}
     </article>
@@ -104,13 +105,16 @@ function Ruler({ facts, segments, groups }: PartitionLogProps) {
             const next = all[i + 1]?.baseOffset ?? end
             const isActive = i === all.length - 1
             const what = isActive ? 'active segment' : 'segment'
-            const when = changedAt === 0 ? '' : `, ${age(now - changedAt)} old`
+            const when = changedAt === 0 ? '' : `, last modified ${age(now - changedAt)} ago`
             return (
               <span
                 key={baseOffset}
                 class={`segment ${isActive ? 'active' : ''}`}
                 style={{ left: at(baseOffset), width: `${(100 * (next - baseOffset)) / length}%` }}
-                title={`${what} from ${count(baseOffset)}${of === 0 ? '' : `, ${size(of)}`}${when}`}
+                title={
+                  `${what} starting at offset ` +
+                  `${count(baseOffset)}${of === 0 ? '' : `, ${size(of)}`}${when}`
+                }
               />
             )
           },
@@ -119,8 +123,8 @@ function Ruler({ facts, segments, groups }: PartitionLogProps) {
         {lastStable < end ? <span class="unstable" style={{ left: at(lastStable) }} /> : null}
       </div>
       <div class="ends mono">
-        <span title="log start">{count(start)}</span>
-        {lastStable < end ? <span>last stable {count(lastStable)}</span> : null}
+        <span title="log start offset">{count(start)}</span>
+        {lastStable < end ? <span>last stable offset {count(lastStable)}</span> : null}
         <span title="high watermark">{count(end)}</span>
       </div>
       {standing.map(({ group, committed }) => {
@@ -134,7 +138,7 @@ function Ruler({ facts, segments, groups }: PartitionLogProps) {
             </a>
             <span class="faint mono">
               {count(offset)}
-              {behind > 0 ? `, ${count(behind)} behind` : ', at the end'}
+              {behind > 0 ? `, lag ${count(behind)}` : ', no lag'}
             </span>
           </div>
         )

@@ -104,7 +104,7 @@ function Navigation({ cluster, path, find, help }: NavigationProps) {
             <a href={pathTo(view.path)} aria-current={view.path === path ? 'page' : undefined}>
               {view.title}
               {view.path === 'clients' && cluster?.refused ? (
-                <span class="badge bad" title="Refusals since the start">
+                <span class="badge bad" title="Client errors since the broker started">
                   {cluster.refused}
                 </span>
               ) : null}
@@ -118,7 +118,12 @@ function Navigation({ cluster, path, find, help }: NavigationProps) {
       <div class="nav-end">
         {cluster?.isReadOnly === true ? <span class="badge">read-only</span> : null}
         <ThemeButton />
-        <button class="button plain icon" aria-label="Keyboard" title="Keyboard (?)" onClick={help}>
+        <button
+          class="button plain icon"
+          aria-label="Keyboard shortcuts"
+          title="Keyboard shortcuts (?)"
+          onClick={help}
+        >
           ?
         </button>
       </div>
@@ -157,18 +162,18 @@ function isApple(): boolean {
 
 const KEYS: readonly (readonly [keys: string, what: string])[] = [
   [isApple() ? '⌘ K' : 'Ctrl K', 'Find a topic or a group'],
-  ['/', 'Search in what is shown'],
-  ['↑ ↓', 'The record above, below'],
-  ['Enter', 'Open what is selected'],
-  ['Esc', 'Close it'],
-  ['L', 'Live view on and off'],
+  ['/', 'Search or filter the current page'],
+  ['↑ ↓', 'Open the previous or next record'],
+  ['Enter', 'Open the selected item'],
+  ['Esc', 'Close the record or dialog'],
+  ['L', 'Turn live mode on or off'],
   ['P', 'Produce a record'],
   ...VIEWS.map(({ key, title }) => [`G ${key.toUpperCase()}`, `Go to ${title}`] as const),
 ]
 
 function Keys({ onClose }: { readonly onClose: () => void }) {
   return (
-    <Dialog title="Keyboard" onClose={onClose}>
+    <Dialog title="Keyboard shortcuts" onClose={onClose}>
       <dl class="keys">
         {KEYS.map(([keys, what]) => (
           <div key={keys}>

@@ -11,8 +11,8 @@ export function MissingCoordinators({ of }: { readonly of: 'groups' | 'transacti
   if (answer === 0) return null
   return (
     <p class="notice warn" role="status">
-      Some {of} may be missing here: the node that coordinates them is down, and no other has their
-      state.
+      Some {of} may be missing from this list. Their coordinator is down, and no other broker has
+      their state.
     </p>
   )
 }

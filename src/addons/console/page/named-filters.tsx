@@ -24,8 +24,8 @@ export function NamedFilters({ topic }: { readonly topic: string }) {
   const items = filters.map(({ name, query: own }) => {
     return [name, () => change({ ...own, record: null })] as const
   })
-  if (shown !== undefined) items.push([`Forget “${shown.name}”`, () => keep(without(shown.name))])
-  else if (now['q'] !== null) items.push(['Name this search …', () => setIsNaming(true)])
+  if (shown !== undefined) items.push([`Delete “${shown.name}”`, () => keep(without(shown.name))])
+  else if (now['q'] !== null) items.push(['Save this search…', () => setIsNaming(true)])
   if (items.length === 0) return null
   const add = (name: string): void => {
     const all = [...without(name), { name, query: now }]
@@ -33,7 +33,7 @@ export function NamedFilters({ topic }: { readonly topic: string }) {
   }
   return (
     <>
-      <Menu label="Named filters" title={shown?.name ?? 'Filters'} items={items} />
+      <Menu label="Saved filters" title={shown?.name ?? 'Filters'} items={items} />
       {isNaming ? (
         <NameDialog
           search={now['q'] ?? ''}
@@ -61,13 +61,13 @@ function NameDialog({ search, taken, add, onClose }: NameProps) {
     onClose()
     return Promise.resolve()
   })
-  const title = taken.includes(name) ? 'Replace' : 'Keep'
+  const title = taken.includes(name) ? 'Replace' : 'Save'
   return (
-    <Dialog title="Name this search" onClose={onClose}>
+    <Dialog title="Save this search" onClose={onClose}>
       <Form action={action} title={title} isReady={name !== ''} onClose={onClose}>
         <p class="notice mono">{search}</p>
         <TextField label="Name" value={typed} set={setTyped} offers={taken} isFirst />
-        <p class="faint">This browser keeps it for this topic.</p>
+        <p class="faint">The filter is saved in this browser, for this topic only.</p>
       </Form>
     </Dialog>
   )

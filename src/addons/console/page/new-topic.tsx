@@ -15,12 +15,12 @@ interface NewTopicProps {
 }
 
 const RETENTION: readonly (readonly [ms: string, text: string])[] = [
-  ['', 'as the cluster'],
+  ['', 'Cluster default'],
   ['3600000', '1 hour'],
   ['86400000', '1 day'],
   ['604800000', '7 days'],
   ['2592000000', '30 days'],
-  ['-1', 'for ever'],
+  ['-1', 'Forever'],
 ]
 
 interface Form {
@@ -59,7 +59,7 @@ async function create(
     ...others.map(([key, value]) => [key.trim(), value.trim()] as const),
   ].filter(([key, value]) => key !== '' || value !== '')
   const twice = set.find(([key], at) => set.findIndex(([other]) => other === key) < at)
-  if (twice !== undefined) throw new Error(`${twice[0]} is set twice.`)
+  if (twice !== undefined) throw new Error(`${twice[0]} is set twice. Remove one of the settings.`)
   await ask('createTopic', {
     topic: name,
     partitions: partitions === '' ? null : Number(partitions),
@@ -98,7 +98,7 @@ export function NewTopicDialog({ like, onClose }: NewTopicProps) {
             spellcheck={false}
             maxLength={249}
             pattern="[a-zA-Z0-9._\-]+"
-            title="Letters, digits, '.', '_' and '-'"
+            title="Use only letters, digits, '.', '_' and '-'"
             onInput={(event) => set({ name: event.currentTarget.value })}
           />
         </label>
@@ -108,7 +108,11 @@ export function NewTopicDialog({ like, onClose }: NewTopicProps) {
             value={form.partitions}
             set={(partitions) => set({ partitions })}
           />
-          <Count label="Replicas" value={form.replicas} set={(replicas) => set({ replicas })} />
+          <Count
+            label="Replication factor"
+            value={form.replicas}
+            set={(replicas) => set({ replicas })}
+          />
         </div>
         <Lifetime form={form} set={set} />
         <SettingRows rows={form.others} set={(others) => set({ others })} />
@@ -119,7 +123,7 @@ export function NewTopicDialog({ like, onClose }: NewTopicProps) {
               checked={form.withRecords}
               onChange={() => set({ withRecords: !form.withRecords })}
             />
-            With its records
+            Also copy the records
           </label>
         )}
         <Failure error={error} />
@@ -129,7 +133,7 @@ export function NewTopicDialog({ like, onClose }: NewTopicProps) {
             Cancel
           </button>
           <button class="button main" disabled={isBusy}>
-            {isBusy ? 'Creating …' : 'Create'}
+            {isBusy ? 'Creating…' : 'Create'}
           </button>
         </footer>
       </form>
@@ -153,7 +157,7 @@ function Lifetime({ form: { policy, retention }, set }: LifetimeProps) {
           value={policy}
           onChange={(event) => set({ policy: event.currentTarget.value })}
         >
-          <option value="">as the cluster</option>
+          <option value="">Cluster default</option>
           <option>delete</option>
           <option>compact</option>
           <option>compact,delete</option>
@@ -163,7 +167,7 @@ function Lifetime({ form: { policy, retention }, set }: LifetimeProps) {
         </select>
       </label>
       <label class="stacked">
-        <span>Records stay</span>
+        <span>Retention time</span>
         <select
           class="field"
           value={retention}
@@ -195,7 +199,7 @@ function Count({ label, value, set }: CountProps) {
         class="field"
         type="number"
         min="1"
-        placeholder="as the cluster"
+        placeholder="Cluster default"
         value={value}
         onInput={(event) => set(event.currentTarget.value)}
       />

@@ -3,6 +3,10 @@
 
 export class NoAnswer extends Error {
   constructor(cause?: unknown) {
-    super('Samsa does not answer: was it stopped? The page goes on when it is back.', { cause })
+    super(
+      'The Samsa console server is not responding. Check that it is still running. This page ' +
+        'reconnects automatically.',
+      { cause },
+    )
   }
 }

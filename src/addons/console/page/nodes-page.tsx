@@ -39,7 +39,7 @@ function Nodes({ facts: { nodes, quorum } }: { readonly facts: NodesFacts }) {
             <Term name="controller">Controller</Term>
           </th>
           <th class="number">
-            <Term name="leader">Leads</Term>
+            <Term name="leader">Leaders</Term>
           </th>
           <th class="bar-cell wide-only" />
           <th class="number">
@@ -105,15 +105,15 @@ function Node({ node, quorum, most, isMixed }: NodeProps) {
 function Role({ id, quorum }: Pick<NodeProps, 'quorum'> & { readonly id: number }) {
   const own = quorum?.replicas.find((each) => each.id === id)
   if (quorum === null || own === undefined) return <span class="faint">–</span>
-  const behind = own.lag === 0 ? '' : `, ${count(own.lag)} behind`
+  const behind = own.lag === 0 ? '' : `, lag ${count(own.lag)}`
   if (quorum.leader === id) {
     return (
       <>
-        <span class="badge good">active</span> <span class="faint">term {quorum.epoch}</span>
+        <span class="badge good">active</span> <span class="faint">epoch {quorum.epoch}</span>
       </>
     )
   }
-  return <span class="faint">{own.isVoter ? `votes${behind}` : `follows${behind}`}</span>
+  return <span class="faint">{own.isVoter ? `voter${behind}` : `observer${behind}`}</span>
 }
 
 interface NodePageProps {

@@ -19,10 +19,10 @@ export function PartitionsDialog({ topic: { name, partitions }, onClose }: Parti
   })
   const title = more > 0 ? `Add ${plural(more, 'partition')}` : 'Add'
   return (
-    <Dialog title={`More partitions for ${name}`} onClose={onClose}>
+    <Dialog title={`Add partitions to ${name}`} onClose={onClose}>
       <Form action={action} title={title} isReady={more > 0} onClose={onClose}>
         <label class="stacked">
-          <span>Partitions in all, now {partitions.length}</span>
+          <span>Total partitions (currently {partitions.length})</span>
           <input
             class="field"
             type="number"
@@ -33,9 +33,9 @@ export function PartitionsDialog({ topic: { name, partitions }, onClose }: Parti
           />
         </label>
         <p class="notice warn">
-          Partitions cannot be taken away again. Records stay where they are, and new records of a
-          key may go to another partition than its old ones: their order is not kept across the
-          change.
+          Partitions cannot be removed later. Existing records are not moved, so new records with
+          the same key may go to a different partition. Ordering by key is not guaranteed across
+          this change.
         </p>
       </Form>
     </Dialog>

@@ -9,7 +9,7 @@ import { ClusterContext } from './cluster.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
 import { EncoderField, SchemaView } from './encoder-field.tsx'
 import { TextField } from './fields.tsx'
-import { count } from './format.ts'
+import { count, plural } from './format.ts'
 import { PartitionField } from './partition-field.tsx'
 import { useKept, usePolled } from './hooks.ts'
 import {
@@ -74,7 +74,7 @@ export function ProduceDialog({
       >
         {like === undefined ? null : (
           <TextField
-            label="To the topic"
+            label="Target topic"
             value={topic}
             offers={names}
             set={(name) => {
@@ -143,9 +143,14 @@ function useTarget(from: string, partitions: number, isFree: boolean) {
 
 function failureOf({ left, failure }: Written, total: number, isCut: boolean): string {
   const { error, unsure } = failure!
-  const done = `${count(total - left.length)} of ${count(total)} written`
-  const said = total === 1 ? error : `${error} ${done}${isCut ? '; the form has the others' : ''}.`
-  return unsure === 0 ? said : `${said} ${count(unsure)} got no answer, and may be there too.`
+  const done = `${count(total - left.length)} of ${count(total)} records were produced`
+  const said =
+    total === 1
+      ? error
+      : `${error} ${done}${isCut ? '. The remaining records are still in the form' : ''}.`
+  return unsure === 0
+    ? said
+    : `${said} ${plural(unsure, 'record')} got no acknowledgment and may have been written anyway.`
 }
 
 /** Counting the bytes of a large value is too slow for each rendering. */
@@ -175,7 +180,7 @@ function Key({ form, set, partitions }: PartProps & { readonly partitions: numbe
       <PartitionField
         partitions={Array.from({ length: partitions }, (_, each) => each)}
         value={form.partition}
-        whenNone="by the key"
+        whenNone="Auto (by key)"
         onChange={(partition) => set({ partition })}
       />
     </div>
@@ -196,7 +201,7 @@ function Value({ form, set }: PartProps) {
             disabled={form.isTombstone || isHidden(form.value)}
             onChange={() => set({ isLines: !form.isLines })}
           />
-          Each line is a record
+          One record per line
         </label>
         <label class="check">
           <input
@@ -299,7 +304,7 @@ function Sent({ topic, sent, onClose }: SentTo & { readonly onClose: () => void 
   const to = withQuery({ record: `${partition}:${offset}` }, pathTo('topics', topic))
   return (
     <p class="notice" role="status">
-      {total === 1 ? 'Written to ' : `${count(total)} records written, the first to `}
+      {total === 1 ? 'Produced to ' : `Produced ${count(total)} records, the first to `}
       <a href={to} onClick={onClose}>
         partition {partition} at offset {count(offset)}
       </a>

@@ -123,7 +123,10 @@ export function hintOf(entry: Entry): string | undefined {
   const { kept } = entry
   if (kept === undefined || !isHidden(entry)) return undefined
   const bytes = kept === null ? undefined : byteLengthOf(kept)
-  return `${bytes === undefined ? 'null' : bytes === 0 ? 'empty' : size(bytes)}, sent as it was`
+  return (
+    'Original content ' +
+    `(${bytes === undefined ? 'null' : bytes === 0 ? 'empty' : size(bytes)}), sent unchanged`
+  )
 }
 
 /** Too large to be stored with each key that is pressed. */

@@ -43,7 +43,7 @@ export function RecordPanel(props: PanelProps) {
         <CopyButton label="Copy link" text={() => location.href} />
         {canChange && record !== undefined ? (
           <button class="button plain small" onClick={() => onSendAgain(record)}>
-            Send again
+            Resend
           </button>
         ) : null}
         <button class="button plain icon" aria-label="Close the record" onClick={onClose}>
@@ -57,7 +57,7 @@ export function RecordPanel(props: PanelProps) {
         )}
         {record === undefined ? (
           error === undefined ? (
-            <p class="empty">Reading …</p>
+            <p class="empty">Loading…</p>
           ) : null
         ) : (
           <>
@@ -106,18 +106,24 @@ function Headers({ headers, onFind }: HeadersProps) {
 }
 
 export const MARKS = {
-  committed: { sign: '', text: 'Written in a transaction, which was committed.' },
+  committed: { sign: '', text: 'This record is part of a committed transaction.' },
   aborted: {
     sign: 'aborted',
-    text: 'Its transaction was aborted: readers of committed records never see it.',
+    text:
+      'This record is part of an aborted transaction. Consumers with read_committed never see ' +
+      'it.',
   },
   open: {
     sign: 'open',
-    text: 'Its transaction is open: readers of committed records wait for its end.',
+    text:
+      'This record is part of an open transaction. Consumers with read_committed wait until ' +
+      'the transaction ends.',
   },
   waiting: {
     sign: 'waiting',
-    text: 'Its transaction has ended. Readers of committed records see it when an earlier one ends.',
+    text:
+      'This record’s transaction has ended, but consumers with read_committed are still ' +
+      'blocked by an earlier open transaction.',
   },
 } as const
 

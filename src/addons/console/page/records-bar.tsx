@@ -45,7 +45,11 @@ export function RecordsBar({ wish, partitions, children }: BarProps) {
         class={`button live ${canBeLive && isLive ? 'on' : ''}`}
         aria-pressed={canBeLive && isLive}
         disabled={!canBeLive}
-        title={canBeLive ? 'New records appear as they come (L)' : 'Only for the newest records'}
+        title={
+          canBeLive
+            ? 'Show new records as they arrive (L)'
+            : 'Live mode requires “Newest first” and no search'
+        }
         onClick={() => change({ live: isLive ? 'off' : null }, { replace: true })}
       >
         <span class="dot" /> Live
@@ -79,8 +83,8 @@ function SearchField({ wish }: { readonly wish: Wish }) {
         class="field mono"
         type="search"
         spellcheck={false}
-        placeholder="Text, or value.amount > 100"
-        aria-label="Search in all records: text, or an expression"
+        placeholder="Search text, or value.amount > 100"
+        aria-label="Search all records by text or expression"
         value={typed}
         onInput={(event) => {
           setTyped(event.currentTarget.value)
@@ -92,7 +96,12 @@ function SearchField({ wish }: { readonly wish: Wish }) {
       />
       {typed === '' ? null : (
         <>
-          <button type="button" class="badge kind" title="Search in the other way" onClick={turn}>
+          <button
+            type="button"
+            class="badge kind"
+            title="Switch between text and expression search"
+            onClick={turn}
+          >
             {kind}
           </button>
           {typed === wish.text ? null : <button class="button small main">Search</button>}
@@ -130,7 +139,7 @@ function PlaceField({ wish }: { readonly wish: Wish }) {
     <>
       <select
         class="field"
-        aria-label="From where"
+        aria-label="Start position"
         value={chosen}
         onChange={(event) => choose(event.currentTarget.value as PlaceName)}
       >
@@ -151,7 +160,7 @@ function PlaceField({ wish }: { readonly wish: Wish }) {
       {chosen === 'time' ? (
         <PlaceInput
           kind="time"
-          label={`Time, ${ZONE_NAME}`}
+          label={`Time (${ZONE_NAME})`}
           value={place.at === 'time' ? localTime(place.time) : ''}
           onDone={setTime}
         />

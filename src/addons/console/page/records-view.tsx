@@ -114,8 +114,8 @@ function Missing({ of: { leaderless, progress } }: { readonly of: Records }) {
   const [one, names] = [leaderless.length === 1, partitionNames(leaderless)]
   return (
     <p class="notice warn" role="status">
-      {names} {one ? 'has' : 'have'} no leader: records are not{' '}
-      {progress === undefined ? 'shown' : 'searched'} there until a node that keeps them is up.
+      {names} {one ? 'has' : 'have'} no leader. {one ? 'Its' : 'Their'} records cannot be{' '}
+      {progress === undefined ? 'shown' : 'searched'} until a broker with a replica is running.
     </p>
   )
 }
@@ -176,8 +176,8 @@ function scrollTo(scroller: HTMLDivElement, index: number): void {
 function Heads() {
   return (
     <>
-      <span role="columnheader" class="zone" title={`All times are those of ${ZONE}`}>
-        Time, {ZONE_NAME}
+      <span role="columnheader" class="zone" title={`Times are shown in the ${ZONE} time zone`}>
+        Time ({ZONE_NAME})
       </span>
       <span role="columnheader">Partition</span>
       <span role="columnheader">Offset</span>
@@ -254,13 +254,13 @@ function Progress({ records }: { readonly records: Records }) {
   const kept = records.rows.length
   return (
     <div class="progress" role="status">
-      {isOver ? null : <progress value={part} aria-label="Searched" />}
+      {isOver ? null : <progress value={part} aria-label="Search progress" />}
       <span>
         {plural(found, 'record')} found
-        {found > kept ? `, the newest ${count(kept)} shown` : ''}
+        {found > kept ? ` (showing the newest ${count(kept)})` : ''}
         {isDone
-          ? ` in ${count(total)}`
-          : `, ${Math.floor(100 * part)} % of ${count(total)} searched`}
+          ? `, ${count(total)} scanned`
+          : `, ${Math.floor(100 * part)}% of ${count(total)} scanned`}
       </span>
       {isOver ? null : (
         <button class="button small" onClick={stop}>
@@ -268,7 +268,7 @@ function Progress({ records }: { readonly records: Records }) {
         </button>
       )}
       {isDone && found === 0 && unknown.length > 0 ? (
-        <span class="warned">No record has {unknown.join(' or ')}.</span>
+        <span class="warned">No record has the field {unknown.join(' or ')}.</span>
       ) : null}
     </div>
   )
@@ -283,28 +283,32 @@ interface FootProps {
 function Foot({ records, wish, produce }: FootProps) {
   const isSearch = wish.text !== ''
   const { isLoading, isAll, rows, error, skipped } = records
-  if (isLoading) return <p class="empty">{isSearch ? 'Searching …' : 'Reading …'}</p>
-  if (wish.kind === 'expression' && error?.startsWith('The expression is wrong') === true) {
+  if (isLoading) return <p class="empty">{isSearch ? 'Searching…' : 'Loading…'}</p>
+  if (wish.kind === 'expression' && error?.startsWith('Invalid expression') === true) {
     return (
       <div class="empty">
         <button class="button" onClick={() => change({ as: 'text' })}>
-          Search for it as text
+          Search as text
         </button>
       </div>
     )
   }
   if (error !== undefined || !isAll) return null
   if (rows.length > 0) {
-    const more = skipped > 0 ? `, and ${count(skipped)} of a burst: reload shows them` : ''
-    return isSearch ? null : <p class="empty">These are all{more}.</p>
+    const more =
+      skipped > 0
+        ? ` Live mode skipped ${plural(skipped, 'record')} during a burst. Reload the page to see ` +
+          'all records.'
+        : ''
+    return isSearch ? null : <p class="empty">No more records.{more}</p>
   }
   if (isSearch) {
     return (
       <div class="empty">
-        <p>Nothing was found.</p>
+        <p>No records match the search.</p>
         {wish.kind === 'text' && mayBeExpression(wish.text) ? (
           <button class="button" onClick={() => change({ as: 'expression' })}>
-            Read it as an expression
+            Search as an expression
           </button>
         ) : null}
       </div>
@@ -312,9 +316,9 @@ function Foot({ records, wish, produce }: FootProps) {
   }
   return (
     <div class="empty">
-      <p>No records here. New ones appear as they come.</p>
+      <p>No records to show. In live mode, new records appear as they arrive.</p>
       <button class="button" onClick={() => produce()}>
-        Produce one
+        Produce a record
       </button>
     </div>
   )

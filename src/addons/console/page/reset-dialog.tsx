@@ -13,11 +13,11 @@ interface ResetProps {
 }
 
 const TARGETS = {
-  earliest: 'the oldest record',
-  latest: 'the end, for new records only',
-  time: 'a time',
-  offset: 'an offset',
-  shift: 'so many records further or back',
+  earliest: 'Earliest offset',
+  latest: 'Latest offset (new records only)',
+  time: 'Timestamp',
+  offset: 'Specific offset',
+  shift: 'Shift by a number of offsets',
 } as const
 
 type TargetName = keyof typeof TARGETS
@@ -61,7 +61,7 @@ export function ResetDialog({ group: facts, onClose }: ResetProps) {
   const moved = changes?.filter(({ before, after }) => before !== after).length ?? 0
   const set = (changed: Partial<Form>): void => setForm({ ...form, ...changed })
   return (
-    <Dialog title={`Reset ${group}`} onClose={onClose} isWide>
+    <Dialog title={`Reset offsets of ${group}`} onClose={onClose} isWide>
       <form
         onSubmit={(event) => {
           event.preventDefault()
@@ -83,7 +83,7 @@ export function ResetDialog({ group: facts, onClose }: ResetProps) {
                 ? `Reset ${plural(moved, 'partition')} of ${form.topic}`
                 : changes === undefined
                   ? 'Reset'
-                  : 'Nothing changes'}
+                  : 'No changes'}
             </span>
           </button>
         </footer>
@@ -120,7 +120,7 @@ function Scope({ form, set, offsets }: PartProps & { offsets: GroupFacts['offset
       <PartitionField
         partitions={own.map(({ partition }) => partition)}
         value={form.partition}
-        whenNone="all"
+        whenNone="All"
         onChange={(partition) => set({ partition })}
       />
     </div>
@@ -131,7 +131,7 @@ function Target({ form: { name, time, number }, set }: PartProps) {
   return (
     <div class="beside">
       <label class="stacked grow">
-        <span>Go on from</span>
+        <span>Reset to</span>
         <select
           class="field"
           value={name}
@@ -146,7 +146,7 @@ function Target({ form: { name, time, number }, set }: PartProps) {
       </label>
       {name === 'time' ? (
         <label class="stacked">
-          <span>Time, {ZONE_NAME}</span>
+          <span>Time ({ZONE_NAME})</span>
           <input
             class="field"
             type="datetime-local"
@@ -158,7 +158,7 @@ function Target({ form: { name, time, number }, set }: PartProps) {
         </label>
       ) : name === 'offset' || name === 'shift' ? (
         <label class="stacked">
-          <span>{name === 'offset' ? 'Offset' : 'Records, back with a minus'}</span>
+          <span>{name === 'offset' ? 'Offset' : 'Shift by (negative to go back)'}</span>
           <input
             class="field"
             type="number"
@@ -185,14 +185,14 @@ function targetOf(name: TargetName, text: string): ResetTarget | undefined {
 
 function LeftOut({ plan: { withoutOffset, leaderless } }: { readonly plan: ResetPlan }) {
   const reasons = [
-    [withoutOffset, 'the group has no offset there to count from'],
-    [leaderless, 'no node that is up has the records'],
+    [withoutOffset, 'the group has no committed offset to shift from'],
+    [leaderless, 'no leader is available'],
   ] as const
   return reasons
     .filter(([partitions]) => partitions.length > 0)
     .map(([partitions, why]) => (
       <p key={why} class="notice warn" role="status">
-        {partitionNames(partitions)} {partitions.length === 1 ? 'is' : 'are'} left out: {why}.
+        {partitionNames(partitions)} {partitions.length === 1 ? 'is' : 'are'} skipped: {why}.
       </p>
     ))
 }
@@ -204,9 +204,9 @@ function Preview({ changes }: { readonly changes: readonly OffsetChange[] }) {
         <thead>
           <tr>
             <th class="number">Partition</th>
-            <th class="number">Now</th>
-            <th class="number">Then</th>
-            <th class="number">Left to read</th>
+            <th class="number">Current offset</th>
+            <th class="number">New offset</th>
+            <th class="number">New lag</th>
           </tr>
         </thead>
         <tbody>

@@ -15,9 +15,9 @@ const EVERY_MS = 2000
 
 const SOURCES: Readonly<Record<SettingSource, readonly [name: string, meaning: string]>> = {
   topic: ['topic', 'Set for this topic.'],
-  node: ['node', 'Set for this node while it ran.'],
-  cluster: ['all nodes', 'Set for all nodes while they ran.'],
-  file: ['file', 'From the file or the command with which the node was started.'],
+  node: ['node', 'Set dynamically for this node.'],
+  cluster: ['all nodes', 'Set dynamically for all nodes.'],
+  file: ['file', 'Set in the configuration file or on the command line when the node started.'],
   default: ['', 'Kafka’s default.'],
 }
 
@@ -41,7 +41,7 @@ export function SettingsView({ of, query }: SettingsProps) {
   return (
     <>
       <div class="bar">
-        <FilterField query={query} by="name or meaning" />
+        <FilterField query={query} by="name or description" />
         {of.node === undefined ? null : (
           <label class="check">
             <input
@@ -49,14 +49,14 @@ export function SettingsView({ of, query }: SettingsProps) {
               checked={isLive}
               onChange={() => change({ live: isLive ? null : 'yes' })}
             />
-            Only what can change now
+            Dynamic settings only
           </label>
         )}
       </div>
       <Failure error={error} />
       <div class="scroll settings">
         {answer !== undefined && settings.length === 0 ? (
-          <p class="empty">No setting has this in its name or meaning.</p>
+          <p class="empty">No settings match the filter.</p>
         ) : null}
         {settings.map((setting) => (
           <SettingRow
@@ -111,8 +111,8 @@ function SettingRow({ setting, edit }: SettingRowProps) {
         <span class="mono">{shown(setting)}</span>
         <span class="faint">{inWords(name, setting.value)}</span>
         {edit === undefined ? null : (
-          <button class="button plain small" aria-label={`Change ${name}`} onClick={edit}>
-            Change
+          <button class="button plain small" aria-label={`Edit ${name}`} onClick={edit}>
+            Edit
           </button>
         )}
       </p>
@@ -170,14 +170,14 @@ function ChangeDialog({ of, setting, onClose }: ChangeProps) {
         {isOfNode ? (
           <label class="check">
             <input type="checkbox" checked={isForAll} onChange={() => setIsForAll(!isForAll)} />
-            For all nodes
+            Apply to all nodes
           </label>
         ) : null}
         <Failure error={error} />
         <footer>
           {isSetHere ? (
             <button type="button" class="button" disabled={isBusy} onClick={() => start(null)}>
-              Back to {inherited ?? 'the default'}
+              Reset to {inherited ?? 'default'}
             </button>
           ) : null}
           <span class="grow" />
@@ -185,7 +185,7 @@ function ChangeDialog({ of, setting, onClose }: ChangeProps) {
             Cancel
           </button>
           <button class="button main" disabled={isBusy || (text === value && !isSecret)}>
-            Set
+            Save
           </button>
         </footer>
       </form>

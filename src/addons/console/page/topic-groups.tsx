@@ -16,8 +16,8 @@ export function TopicGroups({ topic }: { readonly topic: string }) {
   if (answer?.length === 0) {
     return (
       <div class="empty">
-        <p>No group has committed an offset of this topic.</p>
-        <p>Consumers without a group, such as this page, are not listed.</p>
+        <p>No group has committed an offset for this topic.</p>
+        <p>Consumers without a group, such as this console, are not listed.</p>
         <MissingCoordinators of="groups" />
       </div>
     )

@@ -63,14 +63,14 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
         <Menu
           label="More"
           items={[
-            ['Export records …', () => setDoing({ what: 'export' })],
+            ['Export records…', () => setDoing({ what: 'export' })],
             ...(canChange
               ? ([
-                  ['Import records …', () => setDoing({ what: 'import' })],
-                  ['Add partitions …', () => setDoing({ what: 'grow' })],
-                  ['Clone topic …', () => setDoing({ what: 'clone' })],
-                  ['Delete all records …', () => setDoing({ what: 'empty' })],
-                  ['Delete topic …', () => setDoing({ what: 'delete' })],
+                  ['Import records…', () => setDoing({ what: 'import' })],
+                  ['Add partitions…', () => setDoing({ what: 'grow' })],
+                  ['Clone topic…', () => setDoing({ what: 'clone' })],
+                  ['Delete all records…', () => setDoing({ what: 'empty' })],
+                  ['Delete topic…', () => setDoing({ what: 'delete' })],
                 ] as const)
               : []),
           ]}
@@ -148,7 +148,7 @@ function Doings({ topic, facts, query, decoders, doing, done }: DoingsProps) {
       return (
         <Confirm
           title={`Delete all records of ${topic}`}
-          text="They cannot be brought back. The topic stays, and its offsets go on."
+          text="This cannot be undone. The topic is kept, and new records continue from the current end offsets."
           action="Delete all records"
           onClose={done}
           run={() => ask('emptyTopic', { topic })}
@@ -158,7 +158,7 @@ function Doings({ topic, facts, query, decoders, doing, done }: DoingsProps) {
       return (
         <Confirm
           title={`Delete ${topic}`}
-          text="The topic and its records cannot be brought back."
+          text="This permanently deletes the topic and all its records."
           action="Delete topic"
           name={topic}
           onClose={done}

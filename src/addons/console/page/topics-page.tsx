@@ -117,7 +117,7 @@ function TopicsBar({ count: length, first, query, hasInternal, create }: TopicsB
             checked={withInternal}
             onChange={() => change({ internal: withInternal ? null : 'yes' })}
           />
-          Internal
+          Show internal topics
         </label>
       ) : null}
       {canChange ? (
@@ -139,7 +139,7 @@ function Heads(order: Order<Sort>) {
       ))}
       <span role="columnheader">
         <Term name="cleanup policy" side="end">
-          Policy
+          Cleanup policy
         </Term>
       </span>
     </>
@@ -161,9 +161,9 @@ function TopicRow({ topic, figures }: TopicRowProps) {
           {name}
         </a>
         {leaderless > 0 ? (
-          <span class="badge bad">{plural(leaderless, 'partition')} without a leader</span>
+          <span class="badge bad">{plural(leaderless, 'offline partition')}</span>
         ) : behind > 0 ? (
-          <span class="badge warn">{plural(behind, 'partition')} behind</span>
+          <span class="badge warn">{plural(behind, 'under-replicated partition')}</span>
         ) : null}
       </span>
       <span role="cell" class="number">
@@ -219,10 +219,10 @@ interface NothingProps {
 function Nothing({ isFiltered, create }: NothingProps) {
   const canChange = useCanChange()
   const cluster = useContext(ClusterContext)
-  if (isFiltered) return <p class="empty">No topic has this in its name.</p>
+  if (isFiltered) return <p class="empty">No topics match the filter.</p>
   return (
     <div class="empty">
-      <p>This cluster has no topics yet. Producing to one creates it:</p>
+      <p>This cluster has no topics yet. Produce a record to create one:</p>
       <pre>{cluster?.firstRecord}</pre>
       {canChange ? (
         <button class="button" onClick={create}>

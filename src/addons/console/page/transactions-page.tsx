@@ -28,8 +28,11 @@ export function TransactionsPage() {
       <div class="scroll">
         {answer?.length === 0 ? (
           <div class="empty">
-            <p>No transaction is open.</p>
-            <p>One that stays open holds up all readers of committed records. It appears here.</p>
+            <p>No open transactions.</p>
+            <p>
+              An open transaction blocks consumers with isolation.level=read_committed until it
+              ends.
+            </p>
           </div>
         ) : (
           <ul class="cards">
@@ -52,7 +55,7 @@ export function TransactionsPage() {
       {aborted === undefined ? null : (
         <Confirm
           title={`Abort the transaction of ${aborted}`}
-          text="Readers of committed records never see it, and its producer has to begin anew."
+          text="Consumers with read_committed will never see the transaction’s records, and its producer must be restarted."
           action="Abort transaction"
           onClose={() => {
             setAborted(undefined)
@@ -79,26 +82,32 @@ function Transaction({ of }: { readonly of: TransactionFacts }) {
         </span>
       </p>
       <p>{sentenceOn(of)}</p>
-      <p class="faint">{places.length === 0 ? 'It has written nothing yet.' : places.map(Place)}</p>
+      <p class="faint">
+        {places.length === 0
+          ? 'The transaction has not written any records yet.'
+          : places.map(Place)}
+      </p>
     </div>
   )
 }
 
 function sentenceOn({ state, startedAt, timeoutMs }: TransactionFacts): string {
-  if (state === 'PrepareCommit') return 'Committed: it waits until all its partitions know.'
-  if (state === 'PrepareAbort') return 'Aborted: it waits until all its partitions know.'
+  if (state === 'PrepareCommit')
+    return 'The transaction is being committed. Commit markers are being written to its partitions.'
+  if (state === 'PrepareAbort')
+    return 'The transaction is being aborted. Abort markers are being written to its partitions.'
   const left = timeoutMs - (Date.now() - startedAt)
-  const end = left > 0 ? `is aborted in ${age(left)}` : 'is about to be aborted'
-  return `It waits for its producer to commit or abort, and ${end} otherwise.`
+  const end = left > 0 ? `will time out in ${age(left)}` : 'is about to time out'
+  return `Waiting for the producer to commit or abort. The transaction ${end}.`
 }
 
 function Place({ topic, partition, startOffset }: TransactionPlace) {
   return (
     <span class="place" key={`${topic} ${partition}`}>
       <a href={pathTo('topics', topic, 'log')}>
-        {topic} {partition}
+        {topic}-{partition}
       </a>
-      {startOffset === null ? '' : ` holds readers at ${count(startOffset)}`}
+      {startOffset === null ? '' : ` (blocks consumers at offset ${count(startOffset)})`}
     </span>
   )
 }

@@ -20,7 +20,10 @@ export function UserDialog({ of, others = [], onClose }: UserProps) {
   const [mechanisms, setMechanisms] = useState(of?.mechanisms ?? MECHANISMS)
   const action = useAction(async () => {
     if (others.some((other) => other.user === user)) {
-      throw new Error(`There is a user ${user} already: "Password" beside it sets a new one.`)
+      throw new Error(
+        `User ${user} already exists. To change the password, click "Set password" in the ` +
+          'list of users.',
+      )
     }
     await ask('setPassword', { user, password, mechanisms })
     onClose()
@@ -29,10 +32,10 @@ export function UserDialog({ of, others = [], onClose }: UserProps) {
     setMechanisms(MECHANISMS.filter((each) => mechanisms.includes(each) !== (each === name)))
   }
   return (
-    <Dialog title={of === undefined ? 'New user' : `Password of ${user}`} onClose={onClose}>
+    <Dialog title={of === undefined ? 'New user' : `Set password for ${user}`} onClose={onClose}>
       <Form
         action={action}
-        title={of === undefined ? 'Create' : 'Set'}
+        title={of === undefined ? 'Create' : 'Save'}
         isReady={user !== '' && password !== '' && mechanisms.length > 0}
         onClose={onClose}
       >
