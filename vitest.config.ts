@@ -24,7 +24,7 @@ const ON_WINDOWS_FILES = [
   'test/broker/one-node/restart.test.ts',
   'test/broker/partition/checkpoints.test.ts',
   'test/broker/partition/log-cleaner.test.ts',
-  'test/broker/partition/partitions.test.ts',
+  'test/broker/partition/replica-manager.test.ts',
   'test/broker/partition/retention.test.ts',
   'test/broker/partition/truncations.test.ts',
   'test/broker/raft/quorum-state.test.ts',

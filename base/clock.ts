@@ -29,7 +29,7 @@ export interface Clock {
 }
 
 /** Node treats a longer timeout as 1 ms. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1
+const MAX_TIMER_MS = 2 ** 31 - 1
 
 const setTimeout = real(timers, 'setTimeout')
 const clearTimeout = real(timers, 'clearTimeout')
@@ -51,12 +51,12 @@ export function monotonicOf(source: { readonly now: () => number }): () => numbe
  * Returns the real version of a timer function or of Date. If a setup file has already installed
  * Sinon's fake timers, which Vitest and Jest use, the original is stored on their clock.
  */
-function real<Place extends object, Name extends keyof Place & string>(
-  place: Place,
+function real<Owner extends object, Name extends keyof Owner & string>(
+  owner: Owner,
   name: Name,
-): Place[Name] {
-  const found = place[name] as Place[Name] & { readonly clock?: Readonly<Record<string, unknown>> }
-  return (found.clock?.[`_${name}`] as Place[Name] | undefined) ?? found
+): Owner[Name] {
+  const found = owner[name] as Owner[Name] & { readonly clock?: Readonly<Record<string, unknown>> }
+  return (found.clock?.[`_${name}`] as Owner[Name] | undefined) ?? found
 }
 
 /** Resolves after `ms`. Unlike a Clock alarm, it keeps the process alive until then. */
@@ -70,14 +70,14 @@ export function pause(ms: number): Promise<void> {
  * Runs `run` after `ms`. Unlike a Clock alarm, it keeps the process alive until it fires or is
  * cancelled.
  */
-export function holdingAlarm(ms: number, run: () => void): Alarm {
-  const timer = setTimeout(run, Math.min(ms, LONGEST_TIMER_MS))
+export function keepAliveAlarm(ms: number, run: () => void): Alarm {
+  const timer = setTimeout(run, Math.min(ms, MAX_TIMER_MS))
   return { cancel: () => clearTimeout(timer) }
 }
 
 /** Keeps the process alive until the promise returned by `run` has settled. */
-export async function staysAwake<Result>(run: () => Promise<Result>): Promise<Result> {
-  const alarm = holdingAlarm(LONGEST_TIMER_MS, () => undefined)
+export async function keepProcessAlive<Result>(run: () => Promise<Result>): Promise<Result> {
+  const alarm = keepAliveAlarm(MAX_TIMER_MS, () => undefined)
   try {
     return await run()
   } finally {
@@ -110,7 +110,7 @@ export function systemClock({ now, monotonic, setImmediate } = MACHINE): Clock {
     now,
     monotonic,
     at(deadline, run) {
-      const delay = Math.min(Math.max(0, Math.ceil(deadline - monotonic())), LONGEST_TIMER_MS)
+      const delay = Math.min(Math.max(0, Math.ceil(deadline - monotonic())), MAX_TIMER_MS)
       const timer = setTimeout(run, delay)
       timer.unref()
       return { cancel: () => clearTimeout(timer) }

@@ -27,7 +27,7 @@ export class Deadline {
 
 export class Deadlines {
   readonly #clock: Clock
-  readonly #unexpected: ((error: unknown) => void) | undefined
+  readonly #onError: ((error: unknown) => void) | undefined
   readonly #origin: number
   /** The heads of circular lists, created when a slot is first used. */
   readonly #slots: (Deadline | undefined)[] = Array<undefined>(SLOTS).fill(undefined)
@@ -45,9 +45,9 @@ export class Deadlines {
    * The optional callback receives errors thrown by deadline callbacks. Without it they are
    * rethrown once the wheel is consistent again.
    */
-  constructor(clock: Clock, unexpected?: (error: unknown) => void) {
+  constructor(clock: Clock, onError?: (error: unknown) => void) {
     this.#clock = clock
-    this.#unexpected = unexpected
+    this.#onError = onError
     this.#origin = clock.monotonic()
   }
 
@@ -157,8 +157,8 @@ export class Deadlines {
     try {
       run()
     } catch (error) {
-      if (this.#unexpected === undefined) throw error
-      this.#unexpected(error)
+      if (this.#onError === undefined) throw error
+      this.#onError(error)
     }
   }
 

@@ -108,9 +108,9 @@ class Parser {
     const body = this.#atom()
     const found = this.#take(/(?:([?*+])|\{(\d{1,9})(,(\d{1,9})?)?\})([?+]?)/y)
     if (!found) return body
-    const [text, sign, least, comma, most, manner] = found
-    const counted = comma === undefined ? Number(least) : Number(most ?? Infinity)
-    const min = sign === undefined ? Number(least) : Number(sign === '+')
+    const [text, sign, minText, comma, maxText, manner] = found
+    const counted = comma === undefined ? Number(minText) : Number(maxText ?? Infinity)
+    const min = sign === undefined ? Number(minText) : Number(sign === '+')
     const max = sign === undefined ? counted : sign === '?' ? 1 : Infinity
     if (max < min) throw new PatternError(`the maximum of ${text} is less than its minimum`)
     // Whether Java fills such a group depends on which of its optimizations it chooses.
@@ -211,8 +211,8 @@ class Parser {
   }
 
   #setFlags([, on = '', off = '']: RegExpExecArray): void {
-    const strange = /[^dimsu]/.exec(on + off)
-    if (strange !== null) throw unknown(`the flag ${strange[0]}`)
+    const unsupported = /[^dimsu]/.exec(on + off)
+    if (unsupported !== null) throw unknown(`the flag ${unsupported[0]}`)
     const flags = [...new Set(this.#flags + on)]
     this.#flags = flags.filter((flag) => !off.includes(flag)).join('')
   }

@@ -144,7 +144,7 @@ class Search {
         return end !== undefined && rest(end)
       }
       case 'look':
-        return this.#sees(term, at) !== term.isNegative && rest(at)
+        return this.#matchLookaround(term, at) !== term.isNegative && rest(at)
       case 'reference': {
         const span = this.captures[term.index]
         if (span === undefined) return false
@@ -182,7 +182,7 @@ class Search {
     return false
   }
 
-  #sees({ body, behind }: Look, at: number): boolean {
+  #matchLookaround({ body, behind }: Look, at: number): boolean {
     if (behind === undefined) return this.#firstEnd(body, at) !== undefined
     for (let start = at - behind[0]; start >= Math.max(0, at - behind[1]); start--) {
       if (this.match(body, start, (end) => end === at)) return true

@@ -37,7 +37,7 @@ const NO_STEPS: Iterator<unknown> = { next: () => ({ done: true, value: undefine
 export class SliceQueue {
   readonly #clock: Clock
   readonly #failed: (error: unknown) => void
-  readonly #works: Iterator<unknown>[] = []
+  readonly #tasks: Iterator<unknown>[] = []
   readonly #waiting: (() => void)[] = []
   #running = false
 
@@ -52,7 +52,7 @@ export class SliceQueue {
   }
 
   add(steps: Iterator<unknown>): void {
-    this.#works.push(steps)
+    this.#tasks.push(steps)
     if (this.#running) return
     this.#running = true
     this.#next()
@@ -65,7 +65,7 @@ export class SliceQueue {
   }
 
   #next(): void {
-    const work = this.#works.shift()
+    const work = this.#tasks.shift()
     if (work === undefined) {
       this.#running = false
       for (const done of this.#waiting.splice(0)) done()

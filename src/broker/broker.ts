@@ -39,7 +39,7 @@ import {
   TRANSACTION_STATE_TOPIC,
 } from './handlers/internal-topics.ts'
 import type { Node } from './handlers/node.ts'
-import type { Replication } from './partition/replication.ts'
+import type { ReplicationManager } from './partition/replication-manager.ts'
 
 export type { BrokerOptions, Seams } from './assembly/broker-options.ts'
 export type { BoundListener, RunningBroker } from './assembly/running.ts'
@@ -149,7 +149,7 @@ interface Broker {
   readonly metadata: Metadata
   readonly member: Membership
   /** Undefined for a standalone node, which has no leaders to follow. */
-  readonly replicas: Replication | undefined
+  readonly replicas: ReplicationManager | undefined
   readonly coordinators: CoordinatorShards
   readonly care: LogCare
   readonly directories: DirectoryWatch
@@ -201,7 +201,7 @@ function makeBroker(
     metadata,
     controllers,
     endpoints: listeners.endpoints(false, ownHost(controllers, nodeId, on.network)),
-    lacksReplica: () => partitions.lacksReplica(),
+    lacksReplica: () => partitions.hasFencedReplica(),
     controllerFailure: () => failure ?? metadata.failure(),
     replaced: () => fail(new Error(replacedLine(nodeId))),
   })

@@ -1,6 +1,6 @@
 // The fixture that a test holds: one in-memory broker and everything that a test asks of it. Its
 // questions go through memory, so that they neither take a port nor show up among the requests.
-import { staysAwake } from '../../base/clock.ts'
+import { keepProcessAlive } from '../../base/clock.ts'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { createTopics, deleteGroup, deleteTopics, listGroups } from '../client/admin.ts'
@@ -72,7 +72,7 @@ export class TestKafka {
   /** Resolves when clients can connect. `startKafka` has called it. */
   async start(): Promise<void> {
     if (this.#started !== undefined) return
-    await staysAwake(async () => {
+    await keepProcessAlive(async () => {
       this.#started = await this.#start()
       this.#client = this.#connect()
       await this.#started.access?.addUsers(this.#client)
@@ -361,7 +361,7 @@ export class TestKafka {
     const started = this.#started
     if (started === undefined) return
     this.#started = undefined
-    await staysAwake(async () => {
+    await keepProcessAlive(async () => {
       await this.#client?.close()
       this.#client = undefined
       await started.registry?.stop()
@@ -380,7 +380,7 @@ export class TestKafka {
     const started = this.#running()
     const place = new Error(call)
     try {
-      return await staysAwake(async () => {
+      return await keepProcessAlive(async () => {
         // With several brokers a call sees what clients did before it, and they see what it did.
         if (started.nodes !== undefined) await started.nodes.agree()
         const result = await run()

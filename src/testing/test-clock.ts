@@ -1,5 +1,5 @@
 // The time of a broker under test, as the test sees and moves it.
-import { staysAwake } from '../../base/clock.ts'
+import { keepProcessAlive } from '../../base/clock.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { checkFields, refuseValue } from './arguments.ts'
 import { type Duration, milliseconds } from './duration.ts'
@@ -39,7 +39,7 @@ export class TestClock {
     checkFields('The options of advance', options, ['sessions'])
     const { sessions = false } = options
     if (typeof sessions !== 'boolean') refuseValue('sessions', sessions, 'true or false')
-    await staysAwake(() => this.#advance(ms, sessions))
+    await keepProcessAlive(() => this.#advance(ms, sessions))
   }
 
   async #advance(ms: number, sessions: boolean): Promise<void> {

@@ -1,6 +1,6 @@
 // Waiting for what the code under test does: bounded, and with a message that says what was there
 // instead. A wait keeps the process alive, for a test that waits is not over.
-import { holdingAlarm } from '../../base/clock.ts'
+import { keepAliveAlarm } from '../../base/clock.ts'
 
 /** A wait was over before what it waited for had come. */
 export class WaitTimeout extends Error {
@@ -32,7 +32,7 @@ export class Patience {
   constructor({ timeoutMs = USUAL_TIMEOUT_MS, signal }: WaitOptions = {}) {
     signal?.throwIfAborted()
     this.timeoutMs = timeoutMs
-    this.#alarm = holdingAlarm(timeoutMs, this.#over)
+    this.#alarm = keepAliveAlarm(timeoutMs, this.#over)
     this.#signal = signal
     signal?.addEventListener('abort', this.#over)
   }
@@ -62,7 +62,7 @@ export async function until<Answer>(
       const answer = await ask()
       if (answer !== undefined || patience.isOver) return answer
       await new Promise<void>((resolve) => {
-        holdingAlarm(LOOK_AGAIN_MS, resolve)
+        keepAliveAlarm(LOOK_AGAIN_MS, resolve)
       })
     }
   } finally {

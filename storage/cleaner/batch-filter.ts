@@ -12,11 +12,11 @@ import type { Producers } from '../producers/producers.ts'
 import type { TxnIndex } from '../segment/txn-index.ts'
 import type { OffsetMap } from './offset-map.ts'
 import { attributesWith, emptyBatch, KeptRecords } from './rewrite.ts'
-import type { CleanedTransactions } from './transactions.ts'
+import type { CleanedTransactionMetadata } from './transactions.ts'
 
 export interface FilterRules {
   readonly map: OffsetMap
-  readonly transactions: CleanedTransactions
+  readonly transactions: CleanedTransactionMetadata
   readonly producers: Producers
   readonly highWatermark: () => number
   /**
@@ -53,7 +53,7 @@ export class BatchFilter {
    * batches are added to `index`.
    */
   filter(batch: BatchView, index: TxnIndex): Uint8Array | string | undefined {
-    const { isOver, horizon, dropsAll } = this.#fateOf(batch, index)
+    const { isOver, horizon, dropsAll } = this.#transactionStatus(batch, index)
     const kept = this.#kept
     kept.clear()
     if (!dropsAll) {
@@ -70,12 +70,12 @@ export class BatchFilter {
   }
 
   /** Like `filter`, but processes one chunk of records per step. */
-  *filterInPieces(
+  *filterInChunks(
     batch: BatchView,
     index: TxnIndex,
   ): Generator<void, Uint8Array | string | undefined> {
     const { maxDecompressedBytes: maxBytes } = this.#rules
-    const { horizon, dropsAll } = this.#fateOf(batch, index)
+    const { horizon, dropsAll } = this.#transactionStatus(batch, index)
     const kept = { count: 0, hasTombstone: false, earliest: Infinity, latest: -Infinity, first: -1 }
     const cursor = new RecordCursor()
     const look = (): boolean => {
@@ -119,7 +119,7 @@ export class BatchFilter {
   }
 
   /** Determines whether the batch's transaction, if any, allows it to be dropped. */
-  #fateOf(
+  #transactionStatus(
     batch: BatchView,
     index: TxnIndex,
   ): {
@@ -129,7 +129,7 @@ export class BatchFilter {
   } {
     const { transactions, now } = this.#rules
     const isOver = batch.isControl
-      ? transactions.endsNothing(batch, index)
+      ? transactions.isObsoleteMarker(batch, index)
       : transactions.isAborted(batch)
     const horizon = batch.hasDeleteHorizon ? batch.baseTimestamp : undefined
     this.#counts.recordsRead += batch.recordCount

@@ -78,8 +78,8 @@ export class BatchReader {
     })
   }
 
-  fault(reason: string): CleaningFault {
-    return new CleaningFault(this.segment.path, reason, this.position)
+  fault(reason: string): LogCleaningError {
+    return new LogCleaningError(this.segment.path, reason, this.position)
   }
 
   #sizeAt(at: number, left: number): number {
@@ -100,8 +100,8 @@ export class BatchReader {
 }
 
 /** Thrown when a log cannot be cleaned. `position` is set if the cleaner found corruption. */
-export class CleaningFault extends Error {
-  override readonly name = 'CleaningFault'
+export class LogCleaningError extends Error {
+  override readonly name = 'LogCleaningError'
   readonly file: string
   readonly position: number | undefined
 

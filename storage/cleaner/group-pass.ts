@@ -4,15 +4,15 @@ import { isHeldWhole } from '../../protocol/records/record-pieces.ts'
 import type { Log } from '../log/log.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { BatchFilter } from './batch-filter.ts'
-import { BatchReader, CleaningFault } from './batch-reader.ts'
+import { BatchReader, LogCleaningError } from './batch-reader.ts'
 import { CleanedSegment } from '../segment/cleaned-segment.ts'
 import type { SegmentSwap } from '../segment/segment-swap.ts'
-import type { CleanedTransactions } from './transactions.ts'
+import type { CleanedTransactionMetadata } from './transactions.ts'
 
 /** The extra work counted for each record, because its key must be hashed. */
 const RECORD_WORK_BYTES = 100
 /** The work counted for one chunk of a large batch. */
-const PIECE_WORK_BYTES = 128 * 1024
+const CHUNK_WORK_BYTES = 128 * 1024
 
 export interface GroupPassOptions {
   readonly log: Log
@@ -20,7 +20,7 @@ export interface GroupPassOptions {
   /** The base offset of the segment after the group. */
   readonly end: number
   readonly filter: BatchFilter
-  readonly transactions: CleanedTransactions
+  readonly transactions: CleanedTransactionMetadata
   readonly bufferBytes: number
 }
 
@@ -84,7 +84,7 @@ export class GroupPass {
       this.#swap ??= log.beginSwap(this.#cleaned, group)
       return this.#swap.step(resume)
     } catch (cause) {
-      throw new CleaningFault(group[0]!.path, cause)
+      throw new LogCleaningError(group[0]!.path, cause)
     }
   }
 
@@ -112,7 +112,7 @@ export class GroupPass {
         this.#large = undefined
         this.#put(reader, step.value)
       }
-      return PIECE_WORK_BYTES
+      return CHUNK_WORK_BYTES
     }
     const batch = reader.next()
     if (batch === 'loading') return batch
@@ -121,7 +121,7 @@ export class GroupPass {
     const { filter } = this.#options
     this.bytesRead += sizeInBytes
     if (!isHeldWhole(batch)) {
-      this.#large = filter.filterInPieces(batch, this.#cleaned.txnIndex())
+      this.#large = filter.filterInChunks(batch, this.#cleaned.txnIndex())
       return sizeInBytes
     }
     this.#put(reader, filter.filter(batch, this.#cleaned.txnIndex()))

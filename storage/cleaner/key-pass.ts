@@ -10,12 +10,12 @@ import type { Log } from '../log/log.ts'
 import type { Segment } from '../segment/segment.ts'
 import { BatchReader } from './batch-reader.ts'
 import type { OffsetMap } from './offset-map.ts'
-import { CleanedTransactions } from './transactions.ts'
+import { CleanedTransactionMetadata } from './transactions.ts'
 
 /** The extra work counted for each record, because its key must be hashed. */
 const RECORD_WORK_BYTES = 100
 /** The work counted for one chunk of a large batch. */
-const PIECE_WORK_BYTES = 128 * 1024
+const CHUNK_WORK_BYTES = 128 * 1024
 
 export interface KeyPassOptions {
   readonly log: Log
@@ -39,7 +39,7 @@ interface LargeBatch {
 export class KeyPass {
   bytesRead = 0
   readonly #options: KeyPassOptions
-  readonly #transactions = new CleanedTransactions()
+  readonly #transactions = new CleanedTransactionMetadata()
   readonly #cursor = new RecordCursor()
   /** The segments that remain to be read. The next one is at the end. */
   readonly #ahead: Segment[] = []
@@ -60,7 +60,7 @@ export class KeyPass {
     for (let left = workBytes; left > 0 && this.#state === 'reading';) {
       if (this.#large !== undefined) {
         this.#noteOn(this.#large)
-        left -= PIECE_WORK_BYTES
+        left -= CHUNK_WORK_BYTES
         continue
       }
       this.#reader ??= this.#nextReader()
@@ -120,7 +120,7 @@ export class KeyPass {
     this.bytesRead += batch.sizeInBytes
     const { lastOffset } = batch
     let work = 0
-    if (batch.isControl) this.#transactions.endsNothing(batch)
+    if (batch.isControl) this.#transactions.isObsoleteMarker(batch)
     else if (!this.#transactions.isAborted(batch)) {
       if (!isHeldWhole(batch)) {
         this.#large = { lastOffset, steps: this.#noteInPieces(batch) }

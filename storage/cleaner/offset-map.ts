@@ -10,9 +10,9 @@ const OFFSET_MAP_ENTRY_BYTES = 24
 const WORDS = OFFSET_MAP_ENTRY_BYTES / 4
 const TWO_32 = 0x1_0000_0000
 /** As in Apache Kafka, any buffer space beyond this is unused. */
-const MOST_BYTES = 0x7fff_ffff
+const MAX_BYTES = 0x7fff_ffff
 /** The preferred load factor if memory allows it, because a sparser table has faster lookups. */
-const EASY_LOAD = 0.6
+const PREFERRED_LOAD_FACTOR = 0.6
 /** At these table sizes, every range of this many numbers contains a prime. */
 const PRIME_GAP = 320
 
@@ -34,13 +34,14 @@ export class OffsetMap {
   readonly #wanted = new Int32Array(4)
 
   /** The last parameter is an upper bound on the number of keys, which limits the memory used. */
-  constructor(hash: KeyHash, limits: OffsetMapLimits, mostKeys: number) {
-    const limit = Math.floor(Math.min(limits.bytes, MOST_BYTES) / OFFSET_MAP_ENTRY_BYTES)
-    const wanted = Math.ceil(mostKeys / Math.min(EASY_LOAD, limits.loadFactor)) + PRIME_GAP
+  constructor(hash: KeyHash, limits: OffsetMapLimits, maxKeys: number) {
+    const limit = Math.floor(Math.min(limits.bytes, MAX_BYTES) / OFFSET_MAP_ENTRY_BYTES)
+    const wanted =
+      Math.ceil(maxKeys / Math.min(PREFERRED_LOAD_FACTOR, limits.loadFactor)) + PRIME_GAP
     this.#hash = hash
     this.slots = primeUpTo(Math.max(3, Math.min(limit, wanted)))
-    const most = Math.floor(this.slots * limits.loadFactor)
-    this.capacity = Math.max(1, Math.min(this.slots - 1, most))
+    const maxEntries = Math.floor(this.slots * limits.loadFactor)
+    this.capacity = Math.max(1, Math.min(this.slots - 1, maxEntries))
     this.#words = new Int32Array(this.slots * WORDS)
   }
 

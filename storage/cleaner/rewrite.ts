@@ -27,7 +27,7 @@ import {
 } from '../../protocol/records/varint.ts'
 
 /** Larger buffers are not kept for reuse. */
-const MOST_SCRATCH_BYTES = 1024 * 1024
+const MAX_SCRATCH_BYTES = 1024 * 1024
 
 /** Collects the surviving records of one batch. One instance is reused for all batches. */
 export class KeptRecords {
@@ -55,8 +55,8 @@ export class KeptRecords {
   add(cursor: RecordCursor, timestamp: number): void {
     const { bytes, start, sizeInBytes } = cursor
     this.#bytes = bytes
-    const attributes = behindVarint(bytes, start)
-    this.#restStarts.push(behindVarint(bytes, attributes + 1))
+    const attributes = skipVarint(bytes, start)
+    this.#restStarts.push(skipVarint(bytes, attributes + 1))
     this.#ends.push(start + sizeInBytes)
     this.#timestamps.push(timestamp)
     if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp
@@ -87,7 +87,7 @@ export class KeptRecords {
   }
 
   #buffer(bytes: number): Buffer {
-    if (bytes > MOST_SCRATCH_BYTES) return Buffer.allocUnsafe(bytes)
+    if (bytes > MAX_SCRATCH_BYTES) return Buffer.allocUnsafe(bytes)
     if (bytes > this.#scratch.length) this.#scratch = Buffer.allocUnsafe(2 * bytes)
     return this.#scratch.subarray(0, bytes)
   }
@@ -142,7 +142,7 @@ function sealed(batch: Buffer): Buffer {
   return batch
 }
 
-function behindVarint(bytes: Uint8Array, start: number): number {
+function skipVarint(bytes: Uint8Array, start: number): number {
   let at = start
   while (bytes[at]! >= 0x80) at++
   return at + 1

@@ -12,7 +12,7 @@ interface OngoingAbort {
   hasBatch: boolean
 }
 
-export class CleanedTransactions {
+export class CleanedTransactionMetadata {
   /** Producers that have batches in a current transaction that is not aborted. */
   readonly #committing = new Set<number>()
   /** The aborted transactions in progress at the read position, by producer id. */
@@ -44,7 +44,7 @@ export class CleanedTransactions {
    * Processes a control batch. Returns true if it is empty or no batch of its transaction is left.
    * An aborted transaction that still has batches is added to `index`.
    */
-  endsNothing(batch: BatchView, index?: TxnIndex): boolean {
+  isObsoleteMarker(batch: BatchView, index?: TxnIndex): boolean {
     this.#begin(batch.lastOffset)
     if (batch.recordCount === 0) return true
     const type = controlType(batch)

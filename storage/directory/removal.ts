@@ -5,7 +5,7 @@ import type { FileSystem } from '../fs/fs.ts'
 import { join, nameOf, parentOf } from '../fs/path.ts'
 import { removeFilesInOrder } from '../fs/whole-file.ts'
 
-const LONGEST_NAME = 255
+const MAX_NAME_LENGTH = 255
 
 /**
  * Renames a partition's directory with the `-delete` suffix and returns the new path. `uniqueId` is
@@ -29,7 +29,7 @@ export function futureName(topic: string, index: number, uniqueId: string): stri
  * Whether the future replica's name fits. It cannot be shortened, because it identifies the topic.
  */
 export function hasFutureName(topic: string, index: number): boolean {
-  return futureName(topic, index, '0'.repeat(32)).length <= LONGEST_NAME
+  return futureName(topic, index, '0'.repeat(32)).length <= MAX_NAME_LENGTH
 }
 
 function renameWithMark(fs: FileSystem, directory: string, mark: string): string {
@@ -39,7 +39,7 @@ function renameWithMark(fs: FileSystem, directory: string, mark: string): string
   const suffix = `${name.slice(cut)}.${mark}`
   const target = join(
     parentOf(directory),
-    name.slice(0, cut).slice(0, LONGEST_NAME - suffix.length) + suffix,
+    name.slice(0, cut).slice(0, MAX_NAME_LENGTH - suffix.length) + suffix,
   )
   fs.rename(directory, target)
   return target

@@ -9,9 +9,9 @@ export const RESERVE_FILE = '.samsa-reserve'
 /**
  * The free space needed to create the file, so that a nearly full disk keeps the released space.
  */
-const LEAST_FREE_BYTES = 1024 * 1024
+const MIN_FREE_BYTES = 1024 * 1024
 
-export class Reserve {
+export class DiskReserve {
   readonly #fs: FileSystem
   readonly #path: string
   readonly #bytes: number
@@ -26,7 +26,7 @@ export class Reserve {
   keep(): boolean {
     try {
       if (this.#fs.stat(this.#path)?.size === this.#bytes) return true
-      if (this.#fs.space(parentOf(this.#path)).usableBytes < LEAST_FREE_BYTES) return false
+      if (this.#fs.space(parentOf(this.#path)).usableBytes < MIN_FREE_BYTES) return false
       // Not zeros, because some file systems store those without using space.
       writeFile(this.#fs, this.#path, Buffer.alloc(this.#bytes, 'samsa '))
       return true

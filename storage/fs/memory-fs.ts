@@ -20,7 +20,7 @@ export interface MemoryFileSystemOptions {
   readonly windows?: WindowsMode
 }
 
-/** What a power loss leaves of a file that was written after its last sync. */
+/** How much of a file's unsynced data survives a power loss. */
 export type Survival =
   /** Only what was synced. */
   | 'synced'

@@ -31,7 +31,7 @@ const NAME = '.samsa-lock'
 /** Node silently truncates long socket paths. The limit is 107 bytes on Linux and 103 on macOS. */
 const MAX_PATH_BYTES = 100
 /** The most bytes that `replace` adds to the name. */
-const LONGEST_SUFFIX = 12
+const MAX_SUFFIX_BYTES = 12
 const MAX_ATTEMPTS = 5
 
 export async function lockDirectory(
@@ -40,24 +40,25 @@ export async function lockDirectory(
 ): Promise<DirectoryLock | undefined> {
   if (platform === 'win32') return lockByPipe(directory)
   if (isHeldByKafka(directory)) return undefined
-  const place = openPlace(directory, platform)
+  const lockSocket = locateSocket(directory, platform)
   try {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      const inode = inodeOf(place.file)
-      if (inode !== undefined && (await answers(place.socket))) break
-      const lock = inode === undefined ? await take(place) : await replace(place, inode, attempt)
+      const inode = inodeOf(lockSocket.file)
+      if (inode !== undefined && (await acceptsConnections(lockSocket.socket))) break
+      const lock =
+        inode === undefined ? await take(lockSocket) : await replace(lockSocket, inode, attempt)
       if (lock === undefined) continue
       // On Linux the directory stays open, because closing the socket unlinks its name through that
       // descriptor.
-      if (platform !== 'linux') place.close()
+      if (platform !== 'linux') lockSocket.close()
       return lock
     }
   } catch (error) {
-    place.close()
+    lockSocket.close()
     if (shortageOf(error) !== undefined) throw error
     return lockByKernel(directory)
   }
-  place.close()
+  lockSocket.close()
   return undefined
 }
 
@@ -65,34 +66,35 @@ export async function lockDirectory(
 export async function isDirectoryHeld(directory: string): Promise<boolean> {
   if (process.platform === 'win32') {
     if (!existsSync(directory)) return false
-    return (await answers(lockPipeName(directory))) || isHeldByEarlierRelease(directory)
+    return (await acceptsConnections(lockPipeName(directory))) || isHeldByEarlierRelease(directory)
   }
   if (isHeldByKafka(directory)) return true
-  const place = openPlace(directory, process.platform)
+  const lockSocket = locateSocket(directory, process.platform)
   try {
-    if (inodeOf(place.file) !== undefined && (await answers(place.socket))) return true
+    if (inodeOf(lockSocket.file) !== undefined && (await acceptsConnections(lockSocket.socket)))
+      return true
   } finally {
-    place.close()
+    lockSocket.close()
   }
   return isHeldByKernelLock(directory)
 }
 
 /** The location of the lock socket. `close` releases the resources behind its paths. */
-interface Place {
+interface LockSocket {
   readonly file: string
   /** A path to the same file that is short enough to bind and connect to. */
   readonly socket: string
   close(): void
 }
 
-function openPlace(directory: string, platform: NodeJS.Platform): Place {
+function locateSocket(directory: string, platform: NodeJS.Platform): LockSocket {
   if (platform === 'linux') {
     const descriptor = openSync(directory, 'r')
     const socket = `/proc/self/fd/${descriptor}/${NAME}`
     return { file: socket, socket, close: () => closeSync(descriptor) }
   }
   const file = `${directory}/${NAME}`
-  const isShort = Buffer.byteLength(file) + LONGEST_SUFFIX <= MAX_PATH_BYTES
+  const isShort = Buffer.byteLength(file) + MAX_SUFFIX_BYTES <= MAX_PATH_BYTES
   if (isShort) return { file, socket: file, close: () => undefined }
   const shortcut = mkdtempSync('/tmp/samsa-')
   symlinkSync(path.resolve(directory), `${shortcut}/d`)
@@ -104,9 +106,9 @@ function openPlace(directory: string, platform: NodeJS.Platform): Place {
 }
 
 /** Takes a free lock by binding its name, which is atomic. Returns undefined if it loses a race. */
-async function take(place: Place): Promise<DirectoryLock | undefined> {
-  const server = await listen(place.socket)
-  return server === undefined ? undefined : held(place, server, inodeOf(place.file))
+async function take(lockSocket: LockSocket): Promise<DirectoryLock | undefined> {
+  const server = await listen(lockSocket.socket)
+  return server === undefined ? undefined : held(lockSocket, server, inodeOf(lockSocket.file))
 }
 
 /**
@@ -115,29 +117,29 @@ async function take(place: Place): Promise<DirectoryLock | undefined> {
  * the meantime is not replaced.
  */
 async function replace(
-  place: Place,
+  lockSocket: LockSocket,
   stale: bigint,
   attempt: number,
 ): Promise<DirectoryLock | undefined> {
   const suffix = `.${process.pid % 100_000}${attempt}`
-  const beside = place.file + suffix
+  const beside = lockSocket.file + suffix
   if (inodeOf(beside) !== undefined) unlinkSync(beside)
-  const server = await listen(place.socket + suffix)
+  const server = await listen(lockSocket.socket + suffix)
   if (server === undefined) return undefined
   const ours = inodeOf(beside)
-  if (inodeOf(place.file) !== stale) {
+  if (inodeOf(lockSocket.file) !== stale) {
     server.close()
     return undefined
   }
-  renameSync(beside, place.file)
-  if ((await answers(place.socket)) && inodeOf(place.file) === ours) {
-    return held(place, server, ours)
+  renameSync(beside, lockSocket.file)
+  if ((await acceptsConnections(lockSocket.socket)) && inodeOf(lockSocket.file) === ours) {
+    return held(lockSocket, server, ours)
   }
   server.close()
   return undefined
 }
 
-function held(place: Place, server: Server, inode: bigint | undefined): DirectoryLock {
+function held(lockSocket: LockSocket, server: Server, inode: bigint | undefined): DirectoryLock {
   let released = false
   return {
     release() {
@@ -145,8 +147,8 @@ function held(place: Place, server: Server, inode: bigint | undefined): Director
       released = true
       // Closing synchronously unlinks the bound path. After a rename, the final name must be
       // removed too.
-      server.close(() => place.close())
-      if (inodeOf(place.file) === inode) unlinkSync(place.file)
+      server.close(() => lockSocket.close())
+      if (inodeOf(lockSocket.file) === inode) unlinkSync(lockSocket.file)
     },
   }
 }
@@ -178,7 +180,7 @@ function listen(name: string): Promise<Server | undefined> {
 /** These errors (no permission, full backlog) count as a live owner. */
 const ALIVE = new Set(['EACCES', 'EPERM', 'EAGAIN'])
 
-function answers(name: string): Promise<boolean> {
+function acceptsConnections(name: string): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const socket = connect(name)
     socket.once('connect', () => {
@@ -243,7 +245,7 @@ export function lockPipeName(directory: string): string {
 
 /** Earlier releases named the pipe after the path as it was given. */
 function isHeldByEarlierRelease(directory: string): Promise<boolean> {
-  return answers(pipeName(directory))
+  return acceptsConnections(pipeName(directory))
 }
 
 function pipeName(path: string): string {

@@ -14,12 +14,12 @@ const SHORTAGES: Readonly<Record<string, Shortage>> = {
 }
 
 /** How far to follow `cause` chains. No error here is wrapped this deeply. */
-const MOST_CAUSES = 8
+const MAX_CAUSE_DEPTH = 8
 
 /** Returns the resource that ran out according to the error or its causes, if any. */
 export function shortageOf(error: unknown): Shortage | undefined {
   let at = error
-  for (let depth = 0; depth < MOST_CAUSES && isError(at); depth++) {
+  for (let depth = 0; depth < MAX_CAUSE_DEPTH && isError(at); depth++) {
     const shortage = SHORTAGES[codeOf(at)]
     if (shortage !== undefined) return losesBytes(at) ? undefined : shortage
     at = at.cause

@@ -15,9 +15,9 @@ import { isZero } from '../segment/offset-index.ts'
 
 const WINDOW_BYTES = 1024 * 1024
 /** A larger length is treated as corruption, which keeps memory use bounded. */
-const MOST_BATCH_BYTES = 256 * 1024 * 1024
+const MAX_BATCH_BYTES = 256 * 1024 * 1024
 /** Limits the check for legacy messages, because their checksum is slow to compute. */
-const MOST_LEGACY_BYTES = 16 * 1024 * 1024
+const MAX_LEGACY_BYTES = 16 * 1024 * 1024
 
 export interface Fault {
   readonly kind: 'cut' | 'zeros' | 'checksum' | 'legacy' | 'no batch'
@@ -71,8 +71,8 @@ export class BatchWalk {
     if (fault.kind === 'zeros') return this.size
     if (fault.kind === 'checksum') {
       // The batch's length may still be correct.
-      const behind = position + this.batch.sizeInBytes
-      if (behind === this.size || this.#look(behind).fault === undefined) return behind
+      const after = position + this.batch.sizeInBytes
+      if (after === this.size || this.#look(after).fault === undefined) return after
     }
     // Limits the work to a few passes over the file, even if many positions look like batches.
     let budget = 4 * this.size
@@ -115,7 +115,7 @@ export class BatchWalk {
     }
     const magic = header[MAGIC_AT]
     if (magic !== undefined && magic < MAGIC_V2) {
-      const to = Math.min(this.size, position + MOST_LEGACY_BYTES)
+      const to = Math.min(this.size, position + MAX_LEGACY_BYTES)
       if (isLegacyMessage(this.#file, { from: position, to })) return legacyFault(magic)
     }
     if (left < RECORD_BATCH_OVERHEAD) {
@@ -132,7 +132,7 @@ export class BatchWalk {
         what: `incomplete batch: the file has only ${left} of its ${bytes} bytes`,
       }
     }
-    return bytes <= MOST_BATCH_BYTES ? undefined : noBatch(`invalid length ${bytes}`)
+    return bytes <= MAX_BATCH_BYTES ? undefined : noBatch(`invalid length ${bytes}`)
   }
 
   /** Whether the bytes at this window index look enough like a batch to compute their checksum. */
@@ -141,7 +141,7 @@ export class BatchWalk {
     if (window[at + MAGIC_AT] !== MAGIC_V2 || window[at] !== 0 || window[at + 21] !== 0)
       return false
     const bytes = int32At(window, at + 8) + LOG_OVERHEAD
-    if (bytes < RECORD_BATCH_OVERHEAD || bytes > MOST_BATCH_BYTES) return false
+    if (bytes < RECORD_BATCH_OVERHEAD || bytes > MAX_BATCH_BYTES) return false
     if (bytes > this.size - this.#windowStart - at) return false
     const lastDelta = int32At(window, at + 23)
     const count = int32At(window, at + 57)

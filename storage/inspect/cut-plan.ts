@@ -21,7 +21,11 @@ export interface Loss {
 }
 
 /** Returns undefined if all batches are valid and the log reaches `syncedEnd`. */
-export function planCut(fs: FileSystem, directory: string, syncedEnd: number): Loss | undefined {
+export function planTruncation(
+  fs: FileSystem,
+  directory: string,
+  syncedEnd: number,
+): Loss | undefined {
   const bases = offsetsInNames(fs.readdir(directory), LOG_SUFFIX)
   const plan = new Plan(bases[0] ?? 0, syncedEnd)
   for (const base of bases) {

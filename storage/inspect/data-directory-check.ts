@@ -52,7 +52,7 @@ export function* checkDataDirectory(
     check.compareEnds(name, verdict)
     yield { kind: 'partition', name, verdict }
   }
-  if (isWhole) check.strangers(found)
+  if (isWhole) check.reportMissingPartitions(found)
   yield { kind: 'directory', findings: check.take() }
 }
 
@@ -173,7 +173,7 @@ class DirectoryCheck {
   }
 
   /** Reports checkpoint entries of missing partitions. The next startup rewrites the files. */
-  strangers(found: ReadonlySet<string>): void {
+  reportMissingPartitions(found: ReadonlySet<string>): void {
     for (const [file, entries] of this.#known) {
       for (const [name, { position }] of entries) {
         if (found.has(name)) continue

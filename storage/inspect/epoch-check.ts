@@ -4,7 +4,7 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Report } from './finding.ts'
 import { readCheckpoint } from './text-files.ts'
 
-interface Stretch {
+interface EpochRun {
   readonly epoch: number
   readonly firstOffset: number
   /** Base offset of its last batch. */
@@ -23,7 +23,7 @@ export class EpochCheck {
   readonly #entries: readonly Entry[] | undefined
   readonly #isThere: boolean
   /** Runs of consecutive batches with the same epoch. */
-  readonly #stretches: Stretch[] = []
+  readonly #runs: EpochRun[] = []
 
   /** `bytes` is the file's content, or undefined if it is missing. */
   constructor(bytes: Uint8Array | undefined, report: Report) {
@@ -39,23 +39,23 @@ export class EpochCheck {
 
   batch(batch: BatchView): void {
     const epoch = batch.partitionLeaderEpoch
-    const last = this.#stretches.at(-1)
+    const last = this.#runs.at(-1)
     if (last?.epoch === epoch) last.lastOffset = batch.baseOffset
     else if (epoch >= 0) {
       const { baseOffset } = batch
-      this.#stretches.push({ epoch, firstOffset: baseOffset, lastOffset: baseOffset })
+      this.#runs.push({ epoch, firstOffset: baseOffset, lastOffset: baseOffset })
     }
   }
 
   /** Discards the latest run, because its batch turned out to have a wrong epoch. */
   retract(): void {
-    this.#stretches.pop()
+    this.#runs.pop()
   }
 
   /** Finishes the check. `log.startOffset` is undefined if the log start offset is unknown. */
   end(log: { readonly startOffset: number | undefined; readonly endOffset: number }): void {
     const entries = this.#entries
-    if (!this.#isThere && this.#stretches.length > 0) {
+    if (!this.#isThere && this.#runs.length > 0) {
       this.#report({
         position: 0,
         severity: 'warning',
@@ -65,7 +65,7 @@ export class EpochCheck {
     }
     if (entries === undefined) return
     this.#compare(entries, log.startOffset)
-    const [first] = this.#stretches
+    const [first] = this.#runs
     if (first !== undefined && entries.length > 0 && first.firstOffset < entries[0]!.startOffset) {
       const what = `has no epoch for offsets below ${entries[0]!.startOffset}`
       const { position } = entries[0]!
@@ -81,7 +81,7 @@ export class EpochCheck {
   #compare(entries: readonly Entry[], startOffset: number | undefined): void {
     const from = startOffset ?? this.startOffset ?? 0
     const wrong = new Set<number>()
-    for (const { epoch, firstOffset, lastOffset } of this.#stretches) {
+    for (const { epoch, firstOffset, lastOffset } of this.#runs) {
       for (const offset of [firstOffset, lastOffset]) {
         const covering = entries.findLast((entry) => entry.startOffset <= offset)
         const position = covering?.position ?? 0

@@ -35,7 +35,7 @@ export interface Finding {
 export type Report = (finding: Omit<Finding, 'file'>) => void
 
 /** Further findings in the same file are summarized in one line. */
-const MOST_PER_FILE = 20
+const MAX_FINDINGS_PER_FILE = 20
 
 const RANKS: Readonly<Record<Severity, number>> = { error: 2, warning: 1, note: 0 }
 
@@ -50,7 +50,7 @@ export class Findings {
   add(finding: Finding): void {
     const count = (this.#counts.get(finding.file) ?? 0) + 1
     this.#counts.set(finding.file, count)
-    if (count <= MOST_PER_FILE) {
+    if (count <= MAX_FINDINGS_PER_FILE) {
       this.#found.push(finding)
       return
     }
@@ -97,7 +97,7 @@ export function guarded<T>(
     return use()
   } catch (error) {
     const code = codeOf(error)
-    if (!isRefusal(code)) throw error
+    if (!isSystemErrorCode(code)) throw error
     if (code === 'ENOENT' && mayBeGone) return undefined
     const what = `cannot be read: ${code}`
     findings.add({ file, position: 0, severity: 'error', remedy: 'none', what })
@@ -106,6 +106,6 @@ export function guarded<T>(
 }
 
 /** Whether this is an operating system error code. Node's own codes start with ERR_. */
-export function isRefusal(code: string): boolean {
+export function isSystemErrorCode(code: string): boolean {
   return /^E[A-Z0-9]+$/.test(code)
 }

@@ -5,18 +5,18 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import { MAX_RELATIVE_OFFSET } from '../segment/offset-index.ts'
 import type { Report } from './finding.ts'
 
-interface Place {
+interface ReportPosition {
   readonly position: number
   readonly report: Report
 }
 
-export interface BatchPlace extends Place {
+export interface BatchLocation extends ReportPosition {
   /** The base offset of the batch's segment. */
   readonly base: number
   /** The base offset of the next segment, if there is one. */
   readonly nextBase: number | undefined
   /** True if the batch follows corrupt bytes, so the previous offset is unknown. */
-  readonly isBehindDamage: boolean
+  readonly isAfterDamage: boolean
 }
 
 export type Judgement = 'right' | 'wrong' | 'the one before was wrong'
@@ -26,14 +26,14 @@ export class OrderCheck {
   nextOffset = 0
   /** The number of offset gaps inside segments, which indicate compaction. */
   gaps = 0
-  #firstGap: (Place & { readonly what: string }) | undefined
+  #firstGap: (ReportPosition & { readonly what: string }) | undefined
   #epoch = -1
   /** The previous batch, if it followed an offset gap. */
-  #jump: (Place & { readonly offset: number; readonly next: number }) | undefined
+  #jump: (ReportPosition & { readonly offset: number; readonly next: number }) | undefined
   /** The previous batch, if it was the first of its epoch. */
-  #rise: (Place & { readonly from: number }) | undefined
+  #rise: (ReportPosition & { readonly from: number }) | undefined
 
-  batch(batch: BatchView, place: BatchPlace): { offsets: Judgement; epoch: Judgement } {
+  batch(batch: BatchView, place: BatchLocation): { offsets: Judgement; epoch: Judgement } {
     return { offsets: this.#offsets(batch, place), epoch: this.#epochs(batch, place) }
   }
 
@@ -46,7 +46,7 @@ export class OrderCheck {
     report({ position, severity: 'note', remedy: 'none', what: `${what}${more}: ${reason}` })
   }
 
-  #offsets(batch: BatchView, place: BatchPlace): Judgement {
+  #offsets(batch: BatchView, place: BatchLocation): Judgement {
     const expected = Math.max(this.nextOffset, place.base)
     const { baseOffset, lastOffsetDelta, recordCount } = batch
     const fault = this.#offsetFault(batch, place)
@@ -67,7 +67,7 @@ export class OrderCheck {
       this.#jump = undefined
       return 'wrong'
     }
-    if (!isBefore && !place.isBehindDamage && baseOffset > expected) {
+    if (!isBefore && !place.isAfterDamage && baseOffset > expected) {
       this.#gap(place, `offsets ${expected} to ${baseOffset - 1} are not in any batch`)
     } else if (recordCount - 1 !== lastOffsetDelta) {
       this.#gap(
@@ -79,7 +79,7 @@ export class OrderCheck {
     return isBefore ? 'the one before was wrong' : 'right'
   }
 
-  #offsetFault(batch: BatchView, { base, nextBase }: BatchPlace): string | undefined {
+  #offsetFault(batch: BatchView, { base, nextBase }: BatchLocation): string | undefined {
     const { baseOffset, lastOffset } = batch
     if (baseOffset < base) return `offset ${baseOffset} is below the segment's base ${base}`
     if (lastOffset - base > MAX_RELATIVE_OFFSET)
@@ -91,7 +91,7 @@ export class OrderCheck {
     return `offset ${baseOffset} is out of order: the previous batch ends at ${this.nextOffset - 1}`
   }
 
-  #epochs(batch: BatchView, place: BatchPlace): Judgement {
+  #epochs(batch: BatchView, place: BatchLocation): Judgement {
     const epoch = batch.partitionLeaderEpoch
     if (epoch < -1) {
       wrongAt(place, `invalid leader epoch ${epoch}`)
@@ -116,12 +116,12 @@ export class OrderCheck {
     return 'the one before was wrong'
   }
 
-  #gap({ position, report }: Place, what: string): void {
+  #gap({ position, report }: ReportPosition, what: string): void {
     this.gaps++
     this.#firstGap ??= { position, report, what }
   }
 }
 
-function wrongAt({ position, report }: Place, what: string): void {
+function wrongAt({ position, report }: ReportPosition, what: string): void {
   report({ position, severity: 'error', remedy: 'restore', what })
 }

@@ -74,7 +74,7 @@ class PartitionCheck {
   /** The log start offset, as far as it is known. Records below it are deleted. */
   startOffset = 0
   /** True if the previous segment's end was corrupt, so missing offsets after it are expected. */
-  isBehindDamage = false
+  isAfterDamage = false
   batches = 0
   records = 0
   bytes = 0
@@ -156,7 +156,7 @@ class PartitionCheck {
   #meetHole(base: number, before: number): void {
     if (base <= this.order.nextOffset) return
     // Segments below the log start are being deleted, and a power loss may bring only some back.
-    if (this.isBehindDamage || base <= (this.options.logStartOffset ?? -1)) return
+    if (this.isAfterDamage || base <= (this.options.logStartOffset ?? -1)) return
     this.replay.lose()
     const isEmpty = before >= this.order.nextOffset
     const file = this.path(names.segmentFileName(isEmpty ? before : base, names.LOG_SUFFIX))
@@ -215,7 +215,7 @@ class PartitionCheck {
 }
 
 /** No valid index file is this large, so a larger one is not read into memory. */
-const MOST_INDEX_BYTES = 64 * 1024 * 1024
+const MAX_INDEX_BYTES = 64 * 1024 * 1024
 
 function checkSegment(check: PartitionCheck, base: number, nextBase: number | undefined): void {
   const name = names.segmentFileName(base, names.LOG_SUFFIX)
@@ -247,7 +247,7 @@ class SegmentCheck {
   #isWhole = true
   #count = 0
   /** True if the previous batch was corrupt, so its offsets are unknown. */
-  #isBehindDamage = false
+  #isAfterDamage = false
 
   constructor(check: PartitionCheck, options: SegmentOptions) {
     this.#check = check
@@ -271,7 +271,7 @@ class SegmentCheck {
       this.#damage(walk)
     }
     this.#check.bytes += walk.size
-    this.#check.isBehindDamage = this.#isBehindDamage
+    this.#check.isAfterDamage = this.#isAfterDamage
     this.#offsets?.end(walk.size)
     this.#times?.end(Math.max(this.#check.order.nextOffset, this.#options.base), {
       sealed: this.#isComplete() && this.#isWhole,
@@ -283,10 +283,10 @@ class SegmentCheck {
   #batch(batch: BatchView, position: number): void {
     const check = this.#check
     const { report, base, nextBase } = this.#options
-    const isBehindDamage = this.#isBehindDamage
+    const isAfterDamage = this.#isAfterDamage
     this.#count++
-    this.#isBehindDamage = false
-    const place = { position, report, base, nextBase, isBehindDamage }
+    this.#isAfterDamage = false
+    const place = { position, report, base, nextBase, isAfterDamage }
     const { offsets, epoch } = check.order.batch(batch, place)
     if (epoch === 'the one before was wrong') check.epochs.retract()
     if (epoch !== 'wrong') check.epochs.batch(batch)
@@ -322,7 +322,7 @@ class SegmentCheck {
       what: `${what}${legacy}${isUsual ? '' : `; ${behind}`}`,
     })
     this.#isWhole = false
-    this.#isBehindDamage = true
+    this.#isAfterDamage = true
     this.#check.replay.lose()
     this.#offsets?.skip(to)
     if (to === walk.size) this.#times?.skip(Infinity)
@@ -371,7 +371,7 @@ class SegmentCheck {
     if (!check.files.names.has(name)) return undefined
     const bytes = check.guarded(name, () => check.fs.stat(check.path(name))?.size ?? 0)
     if (bytes === undefined) return undefined
-    if (bytes <= MOST_INDEX_BYTES) return check.read(name)
+    if (bytes <= MAX_INDEX_BYTES) return check.read(name)
     const what = `the file is too large for an index (${bytes} bytes)`
     check.reporter(name)({ position: 0, severity: 'error', remedy: 'remove', what })
     return undefined

@@ -40,7 +40,7 @@ export class BackgroundSync {
     else this.#slots.pass(this.#turn(next))
   }
 
-  #turn(begin: () => void): SyncTurn {
+  #turn(begin: () => void): SlotRequest {
     const isUrgent = (): boolean =>
       this.#waiters.some((one) => one.isUrgent) || this.#served.some((one) => one.isUrgent)
     return { begin, isUrgent }
@@ -67,7 +67,7 @@ export class BackgroundSync {
 }
 
 /** A sync that is waiting for a slot. */
-export interface SyncTurn {
+export interface SlotRequest {
   readonly begin: () => void
   isUrgent(): boolean
 }
@@ -77,20 +77,20 @@ export interface SyncTurn {
  * which reads of old records also need (docs/durability.md).
  */
 export class SyncSlots {
-  readonly #most: number
+  readonly #maxSlots: number
   #taken = 0
   /** The syncs that are waiting for a slot, oldest first. */
-  readonly #waiting: SyncTurn[] = []
+  readonly #waiting: SlotRequest[] = []
   #wasUrgent = false
 
-  constructor(most: number) {
-    assert(most >= 1, 'at least one sync can run')
-    this.#most = most
+  constructor(maxSlots: number) {
+    assert(maxSlots >= 1, 'at least one sync can run')
+    this.#maxSlots = maxSlots
   }
 
   /** Runs `begin` now or when a slot becomes free. Each `begin` must be followed by `giveBack`. */
-  take(turn: SyncTurn): void {
-    if (this.#taken === this.#most) {
+  take(turn: SlotRequest): void {
+    if (this.#taken === this.#maxSlots) {
       this.#waiting.push(turn)
       return
     }
@@ -99,7 +99,7 @@ export class SyncSlots {
   }
 
   /** Yields the slot to a waiting sync, if any. `begin` is called when the caller has it again. */
-  pass(turn: SyncTurn): void {
+  pass(turn: SlotRequest): void {
     this.#waiting.push(turn)
     this.#next()!.begin()
   }
@@ -112,7 +112,7 @@ export class SyncSlots {
   }
 
   /** Picks the next sync. Urgent ones get every second turn, so that no sync starves. */
-  #next(): SyncTurn | undefined {
+  #next(): SlotRequest | undefined {
     const urgent = this.#wasUrgent ? -1 : this.#waiting.findIndex((turn) => turn.isUrgent())
     this.#wasUrgent = urgent >= 0
     return this.#waiting.splice(Math.max(urgent, 0), 1)[0]

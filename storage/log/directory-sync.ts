@@ -5,7 +5,7 @@ import type { Uuid } from '../../base/uuid.ts'
 import { PARTITION_METADATA, writePartitionMetadata } from '../directory/identity.ts'
 import { join, parentOf } from '../fs/path.ts'
 import { syncFileIfThere, syncFilesLater, writeFile } from '../fs/whole-file.ts'
-import type { ProducerState } from '../producers/producer-state.ts'
+import type { ProducerStateManager } from '../producers/producer-state.ts'
 import type { LogContext } from '../segment/log-context.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -22,7 +22,7 @@ interface UnsyncedNames {
 
 interface Parts {
   readonly loaded: LoadedLog
-  readonly producerState: ProducerState
+  readonly producerState: ProducerStateManager
   readonly roller: SegmentRoller
 }
 
@@ -31,7 +31,7 @@ export class DirectorySync {
   readonly #topicId: Uuid | undefined
   readonly #segments: SegmentList
   readonly #epochs: LeaderEpochs
-  readonly #producerState: ProducerState
+  readonly #producerState: ProducerStateManager
   readonly #roller: SegmentRoller
   /** True if the directory and its partition.metadata exist. */
   #isMade: boolean

@@ -1,7 +1,7 @@
 // The components of one log and its start, end and durability offsets. Log (log.ts) owns them.
 // truncation.ts and undo.ts modify them on its behalf.
 import type { Uuid } from '../../base/uuid.ts'
-import { ProducerState } from '../producers/producer-state.ts'
+import { ProducerStateManager } from '../producers/producer-state.ts'
 import { contextOf, type LogContext, type LogSettings } from '../segment/log-context.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
 import { CleanedPart } from './cleaned-part.ts'
@@ -43,7 +43,7 @@ export interface LogParts {
   readonly segments: SegmentList
   readonly offsets: LogOffsets
   readonly leaderEpochs: LeaderEpochs
-  readonly producerState: ProducerState
+  readonly producerState: ProducerStateManager
   /** The newest batches, in memory. */
   readonly arena: TailArena
   readonly roller: SegmentRoller
@@ -65,7 +65,7 @@ export interface PartsOptions extends LogSettings, StopState {
  */
 export function openParts(options: PartsOptions): LogParts & { readonly isChanged: boolean } {
   const context = contextOf(options)
-  const producerState = new ProducerState(context, options.producerIdExpirationMs)
+  const producerState = new ProducerStateManager(context, options.producerIdExpirationMs)
   const loaded = loadLog(context, options, producerState)
   const { segments, epochs, logStartOffset, logEndOffset, recoveryPoint } = loaded
   const roller = new SegmentRoller(context, segments, producerState)

@@ -120,12 +120,12 @@ function regionSlice(segment: Segment, position: number, segmentEnd: number, spa
     : segmentEnd
   if (baseOffset < segment.baseOffset || lastOffset >= limitOffset) throw segment.damageAt(position)
   if (lastOffset >= span.end) return EMPTY_SLICE
-  const most = span.minOneMessage ? Math.max(span.maxBytes, bytes) : span.maxBytes
+  const maxLength = span.minOneMessage ? Math.max(span.maxBytes, bytes) : span.maxBytes
   const limit = span.end >= segmentEnd ? segment.writtenSize : segment.positionOf(span.end)
-  const length = Math.min(limit - position, most)
+  const length = Math.min(limit - position, maxLength)
   if (length <= 0) return { ...EMPTY_SLICE, firstOffset: baseOffset, firstBatchCut: true }
   const { file, region } = segment.region(position, length, span.isFinal)
-  return new RegionSlice(file, region, baseOffset, most < bytes)
+  return new RegionSlice(file, region, baseOffset, maxLength < bytes)
 }
 
 class ArenaSlice implements LogSlice {

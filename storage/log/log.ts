@@ -10,13 +10,13 @@
 import { assert } from '../../base/assert.ts'
 import { BatchView, MAGIC_V2, nextBatch } from '../../protocol/records/batch.ts'
 import { shortageOf } from '../fs/shortage.ts'
-import type { ProducerState } from '../producers/producer-state.ts'
+import type { ProducerStateManager } from '../producers/producer-state.ts'
 import type { Producers } from '../producers/producers.ts'
 import type { CleanedSegment } from '../segment/cleaned-segment.ts'
 import type { LogContext, LogLimits } from '../segment/log-context.ts'
 import { LogDamage, LogFailure, type LogOperation } from '../segment/log-failure.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
-import { HalfSwapped, SegmentSwap } from '../segment/segment-swap.ts'
+import { IncompleteSwapError, SegmentSwap } from '../segment/segment-swap.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { KeptMemory } from '../segment/tail-cache.ts'
 import type { AbortedTxn } from '../segment/txn-index.ts'
@@ -64,7 +64,7 @@ export class Log {
   readonly #segments: SegmentList
   readonly #offsets: LogOffsets
   readonly #arena: TailArena
-  readonly #producerState: ProducerState
+  readonly #producerState: ProducerStateManager
   readonly #roller: SegmentRoller
   readonly #directory: DirectorySync
 
@@ -74,16 +74,14 @@ export class Log {
   #undo: AppendUndo | undefined
   /** True if `resume` was called while the rollback was running. */
   #isResumeDue = false
-  /**
-   * True if the index files, producer snapshot and leader epochs on disk are older than the log.
-   */
+  /** True if the indexes, producer snapshot and leader epochs on disk are older than the log. */
   #isChanged: boolean
 
   /** Created by the first background fsync. */
   #background: BackgroundSync | undefined
   readonly #flushAlarm: FlushAlarm
   /** True while a background fsync that will advance promisedEndOffset is pending. */
-  #isPromiseDue = false
+  #isAckSyncPending = false
   /** Set while a cleaned segment is replacing older ones. */
   #swap: SegmentSwap | undefined
   /** The latest truncation. It stays set until the producer state has been rebuilt. */
@@ -110,9 +108,9 @@ export class Log {
     this.cleaned = parts.cleaned
     this.#isChanged = parts.isChanged
     this.#flushAlarm = new FlushAlarm(context, () => {
-      if (this.#isUp()) this.syncLater(() => undefined)
+      if (this.#isUsable()) this.syncLater(() => undefined)
     })
-    this.#promise()
+    this.#advancePromisedEnd()
   }
 
   get directory(): string {
@@ -144,10 +142,8 @@ export class Log {
   get recoveryPoint(): number {
     return this.#offsets.recoveryPoint
   }
-  /**
-   * The end offset of the records that may be acknowledged and read by consumers. With
-   * flush.messages=N, fewer than N records below it are unsynced.
-   */
+  /** The end offset of the records that may be acknowledged and read by consumers. With
+   * flush.messages=N, fewer than N records below it are unsynced. */
   get promisedEndOffset(): number {
     return this.#offsets.promisedEndOffset
   }
@@ -166,10 +162,8 @@ export class Log {
     return this.#segments.sizeInBytes()
   }
 
-  /**
-   * Returns the value for recovery-point-offset-checkpoint. Segments that start below it must have
-   * index files, and a reopened log must not end before it. Apache Kafka expects the same.
-   */
+  /** Returns the value for recovery-point-offset-checkpoint. Segments that start below it must have
+   * index files, and a reopened log must not end before it. Apache Kafka expects the same. */
   checkpointableRecoveryPoint(): number {
     const point = Math.min(this.#offsets.recoveryPoint, this.#offsets.lastBatchEnd)
     // A clean close has written the index files of the active segment.
@@ -205,11 +199,9 @@ export class Log {
 
   // Append and write
 
-  /**
-   * Copies the batches in [start, end) into memory, for flushWrites to write. They must already
+  /** Copies the batches in [start, end) into memory, for flushWrites to write. They must already
    * have their offsets and leader epochs (at most `leaderEpoch`) and have passed producer
-   * validation. Throws LogFailure if an index of the active segment cannot be read.
-   */
+   * validation. Throws LogFailure if an index of the active segment cannot be read. */
   append(batches: Uint8Array, start: number, end: number, leaderEpoch: number): void {
     for (let at = start; at < end;) {
       const bytes = nextBatch(batches, at, end)
@@ -218,10 +210,8 @@ export class Log {
     }
   }
 
-  /**
-   * Like `append` for a single batch, but takes ownership of the buffer that it was received in
-   * instead of copying it.
-   */
+  /** Like `append` for a single batch, but takes ownership of the buffer that it was received in
+   * instead of copying it. */
   appendKept(bytes: Uint8Array, leaderEpoch: number, memory: KeptMemory): void {
     const size = nextBatch(bytes, 0, bytes.length)
     assert(size === bytes.length, 'the memory of exactly one batch is kept')
@@ -262,10 +252,8 @@ export class Log {
     this.#offsets.logEndOffset = this.#offsets.lastBatchEnd = batch.nextOffset
   }
 
-  /**
-   * Writes the appended batches, with one write per memory block, and the index files of rolled
-   * segments. Starts an fsync if flush.messages or flush.ms requires one.
-   */
+  /** Writes the appended batches, with one write per memory block, and the index files of rolled
+   * segments. Starts an fsync if flush.messages or flush.ms requires one. */
   flushWrites(): LogFailure | undefined {
     if (!this.dirty) return this.#failure
     try {
@@ -276,7 +264,7 @@ export class Log {
     } catch (error) {
       return this.#fail('write', error)
     }
-    this.#promise()
+    this.#advancePromisedEnd()
     this.#flushAlarm.start()
     return this.#failure
   }
@@ -326,11 +314,11 @@ export class Log {
     const failure = this.flushWrites()
     const target = this.#offsets.writtenEndOffset
     const { cuts } = this.cleaned
-    const segments = this.#isUp() ? this.#segments.unsynced() : []
+    const segments = this.#isUsable() ? this.#segments.unsynced() : []
     const next = (error: Error | null): void => {
       if (failure !== undefined) return done(failure)
       if (error !== null) return done(this.#failSync(error))
-      if (!this.#isUp()) return done(this.#failure)
+      if (!this.#isUsable()) return done(this.#failure)
       const segment = segments.shift()
       if (segment === undefined) this.#syncDirectoryLater(finish)
       // The segment was deleted in the meantime.
@@ -343,7 +331,7 @@ export class Log {
       else next(error)
     }
     const finish = (error: Error | null): void => {
-      if (!this.#isUp()) return done(this.#failure)
+      if (!this.#isUsable()) return done(this.#failure)
       if (error !== null) return done(this.#failSync(error))
       // Skip this if the log was truncated in the meantime, perhaps to below `target`.
       if (cuts === this.cleaned.cuts) this.#synced(target)
@@ -377,11 +365,10 @@ export class Log {
     if (this.#offsets.recoveryPoint >= this.#offsets.writtenEndOffset) this.#flushAlarm.stop()
   }
 
-  /**
-   * Advances promisedEndOffset to writtenEndOffset. If flush.messages or more records are unsynced,
-   * that waits for a background fsync, which all records written in the meantime share.
-   */
-  #promise(): void {
+  /** Advances promisedEndOffset to writtenEndOffset. If flush.messages or more records are
+   * unsynced, that waits for a background fsync, which all records written in the meantime
+   * share. */
+  #advancePromisedEnd(): void {
     const { flushMessages } = this.#context.limits
     if (this.#offsets.writtenEndOffset - this.#offsets.recoveryPoint < flushMessages) {
       this.#offsets.promisedEndOffset = this.#offsets.writtenEndOffset
@@ -391,11 +378,11 @@ export class Log {
       this.#offsets.promisedEndOffset,
       this.#offsets.recoveryPoint,
     )
-    if (this.#isPromiseDue) return
-    this.#isPromiseDue = true
+    if (this.#isAckSyncPending) return
+    this.#isAckSyncPending = true
     const synced = (): void => {
-      this.#isPromiseDue = false
-      if (this.#state === 'open') this.#promise()
+      this.#isAckSyncPending = false
+      if (this.#state === 'open') this.#advancePromisedEnd()
       this.#options.onSynced?.()
     }
     this.#syncSoon(synced, true)
@@ -418,11 +405,9 @@ export class Log {
 
   // Read
 
-  /**
-   * Reads up to `maxBytes` from one segment, starting with the batch that contains `offset`.
+  /** Reads up to `maxBytes` from one segment, starting with the batch that contains `offset`.
    * Returns nothing at or above min(upTo, writtenEndOffset). Release the slice once its bytes are
-   * sent.
-   */
+   * sent. */
   read(offset: number, maxBytes: number, options: ReadOptions): LogSlice | 'OFFSET_OUT_OF_RANGE' {
     if (offset < this.#offsets.logStartOffset || offset > this.#offsets.logEndOffset)
       return 'OFFSET_OUT_OF_RANGE'
@@ -440,21 +425,17 @@ export class Log {
     }
   }
 
-  /**
-   * Returns the error to throw for a failed read. Corruption fails the whole log, because any other
-   * response could silently omit records.
-   */
+  /** Returns the error to throw for a failed read. Corruption fails the whole log, because any
+   * other response could silently omit records. */
   failedRead(cause: unknown): LogFailure {
     if (cause instanceof LogFailure) return cause
     if (cause instanceof LogDamage) return this.#fail('read', cause)
     return new LogFailure(this.directory, 'read', cause)
   }
 
-  /**
-   * Visits whole written batches, starting with the one that contains `from`. Stops after
+  /** Visits whole written batches, starting with the one that contains `from`. Stops after
    * `maxBytes` or when `visit` returns false. Returns the offset to continue from, which is
-   * writtenEndOffset at the end of the log.
-   */
+   * writtenEndOffset at the end of the log. */
   forEachBatch(
     from: number,
     visit: (batch: BatchView) => boolean | void,
@@ -495,11 +476,9 @@ export class Log {
     this.leaderEpochs.truncateFromStart(offset)
   }
 
-  /**
-   * Deletes at most `maxSegments` segments below logStartOffset, oldest first. `isStartDurable`
+  /** Deletes at most `maxSegments` segments below logStartOffset, oldest first. `isStartDurable`
    * means that logStartOffset is checkpointed. If it is not, recovery takes the log start from the
-   * name of the first remaining segment, so that name is synced first.
-   */
+   * name of the first remaining segment, so that name is synced first. */
   dropBelowStart(maxSegments: number, isStartDurable = false): 'more' | 'done' | LogFailure {
     if (this.#state !== 'open') return this.#failure ?? 'done'
     if (this.#segments.floor(this.#offsets.logStartOffset) === 0) return 'done'
@@ -522,9 +501,7 @@ export class Log {
     }
   }
 
-  /**
-   * Combines moveStartTo and dropBelowStart, for callers that do not checkpoint the start offset.
-   */
+  /** Combines moveStartTo and dropBelowStart, for callers that do not checkpoint the start. */
   deleteRecordsBefore(offset: number): LogFailure | undefined {
     if (this.#state !== 'open') return this.#failure
     this.moveStartTo(offset)
@@ -560,11 +537,9 @@ export class Log {
     return undefined
   }
 
-  /**
-   * Runs one step of a truncation. After 'waiting', `resume` is called once, later. After 'cut',
+  /** Runs one step of a truncation. After 'waiting', `resume` is called once, later. After 'cut',
    * the caller must rewrite the recovery point checkpoint before the next step. 'over' means that
-   * the log is open again, has failed, or was closed.
-   */
+   * the log is open again, has failed, or was closed. */
   truncationStep(resume: () => void): 'more' | 'cut' | 'waiting' | 'over' {
     if (this.#state !== 'truncating') return 'over'
     try {
@@ -577,10 +552,8 @@ export class Log {
     return 'over'
   }
 
-  /**
-   * Finishes a truncation synchronously. With 'cut' it skips rebuilding the producer state, which
-   * is enough before a close, because the next open rebuilds it.
-   */
+  /** Finishes a truncation synchronously. With 'cut' it skips rebuilding the producer state, which
+   * is enough before a close, because the next open rebuilds it. */
   #endTruncation(upTo: 'cut' | 'done' = 'done'): LogFailure | undefined {
     if (this.#state !== 'truncating') return undefined
     try {
@@ -595,15 +568,13 @@ export class Log {
   #truncated(upTo: 'cut' | 'done'): void {
     if (upTo === 'done') this.#truncation = undefined
     this.#state = 'open'
-    this.#promise()
+    this.#advancePromisedEnd()
   }
 
   // Replace segments with a cleaned one
 
-  /**
-   * Starts replacing sealed segments with the cleaned segment built from them, which must be on
-   * disk. On failure the log is either unchanged or failed. Reads in flight continue.
-   */
+  /** Starts replacing sealed segments with the cleaned segment built from them, which must be on
+   * disk. On failure the log is either unchanged or failed. Reads in flight continue. */
   beginSwap(cleaned: CleanedSegment, old: readonly Segment[]): SegmentSwap {
     this.#assertOpen('clean')
     assert(this.#swap === undefined, 'one swap at a time')
@@ -618,9 +589,7 @@ export class Log {
     return this.#swap
   }
 
-  /**
-   * Finishes a running swap synchronously, so that it cannot overlap other segment file changes.
-   */
+  /** Finishes a running swap synchronously, before any other change to segment files. */
   endSwap(): void {
     if (this.#state === 'open') this.#finishSwap()
   }
@@ -636,7 +605,7 @@ export class Log {
 
   #swapEnded(old: readonly Segment[], cause: unknown): void {
     this.#swap = undefined
-    if (cause instanceof HalfSwapped) {
+    if (cause instanceof IncompleteSwapError) {
       this.#fail('clean', cause)
       // Overwrite any earlier failure, because this one must prevent `resume`.
       this.#failure = new LogFailure(this.directory, 'clean', cause)
@@ -660,7 +629,7 @@ export class Log {
   }
 
   /** Whether the log has neither failed nor been closed. */
-  #isUp(): boolean {
+  #isUsable(): boolean {
     return this.#state === 'open' || this.#state === 'truncating'
   }
 
@@ -682,7 +651,7 @@ export class Log {
     const during = this.#state === 'truncating' ? 'truncate' : operation
     const failure = new LogFailure(this.directory, during, cause)
     this.#failure ??= failure
-    if (!this.#isUp()) return this.#failure
+    if (!this.#isUsable()) return this.#failure
     this.#truncation?.abandon()
     this.#state = 'failed'
     this.#flushAlarm.stop()
@@ -719,10 +688,8 @@ export class Log {
     return operation === 'truncate' || operation === 'delete' || operation === 'clean'
   }
 
-  /**
-   * Accepts writes again after a shortage of disk space or file descriptors, without recovering the
-   * log from disk. Returns a failure if that is not possible, or not yet.
-   */
+  /** Accepts writes again after a shortage of disk space or file descriptors, without recovering
+   * the log from disk. Returns a failure if that is not possible, or not yet. */
   resume(): LogFailure | undefined {
     if (this.#state !== 'failed') return this.#failure
     this.#finishSwap()
@@ -746,16 +713,14 @@ export class Log {
     this.#state = 'open'
     this.#failure = undefined
     this.#isChanged = true
-    this.#promise()
+    this.#advancePromisedEnd()
     return undefined
   }
 
   // Close
 
-  /**
-   * Starts the fsyncs of `close` in the background, for a shutdown that closes many logs. Nothing
-   * may be appended afterwards. Calls `done` once. `close` retries and reports any failure.
-   */
+  /** Starts the fsyncs of `close` in the background, for a shutdown that closes many logs. Nothing
+   * may be appended afterwards. Calls `done` once. `close` retries and reports any failure. */
   syncAhead(done: () => void): void {
     if (this.#state !== 'open' || this.flushWrites() !== undefined) return done()
     const segments = this.#segments.unsynced()
@@ -768,9 +733,7 @@ export class Log {
     this.#syncDirectoryLater(finish)
   }
 
-  /**
-   * Writes the files of a clean close without a full sync. `close` retries after a returned error.
-   */
+  /** Writes the files of a clean close without a full sync. On an error, `close` tries again. */
   finish(): unknown {
     this.endSwap()
     const failure = this.#endTruncation('cut') ?? this.flushWrites()
@@ -808,9 +771,7 @@ export class Log {
     }
   }
 
-  /**
-   * Closes cleanly: writes and syncs everything that cannot be rebuilt. Reads in flight stay valid.
-   */
+  /** Closes cleanly: writes and syncs what cannot be rebuilt. Reads in flight stay valid. */
   close(): LogFailure | undefined {
     if (this.#state === 'closed') return this.#failure
     const unwritten = this.finish()

@@ -16,7 +16,7 @@ export class RecoveredEpochs {
   readonly #context: LogContext
   readonly #logStartOffset: number
   /** The reason why the file cannot be used, if there is one. */
-  #refuted: string | undefined
+  #invalidReason: string | undefined
   /** True until the first batch has been seen. */
   #isFirst = true
 
@@ -30,7 +30,7 @@ export class RecoveredEpochs {
     const bytes = isThere ? readFile(this.#context.fs, this.#path()) : undefined
     const parsed = bytes === undefined ? undefined : LeaderEpochs.parse(bytes.toString())
     if (parsed !== undefined) this.epochs = parsed
-    else this.#refuted = bytes === undefined ? 'the file is missing' : 'the file is corrupt'
+    else this.#invalidReason = bytes === undefined ? 'the file is missing' : 'the file is corrupt'
   }
 
   /**
@@ -43,23 +43,23 @@ export class RecoveredEpochs {
     if (lastOffset < this.#logStartOffset) return
     const isFirst = this.#isFirst
     this.#isFirst = false
-    if (epoch < 0 || this.#refuted !== undefined) return
+    if (epoch < 0 || this.#invalidReason !== undefined) return
     const latest = this.epochs.latest()
     if (latest === undefined || epoch > latest.epoch) {
-      if (isFirst && !isContinued) this.#refuted = 'the file is older than the log'
+      if (isFirst && !isContinued) this.#invalidReason = 'the file is older than the log'
       else this.epochs.assign(epoch, baseOffset)
     } else {
       const known = this.epochs.epochFor(Math.max(baseOffset, this.#logStartOffset))
-      if (known !== epoch) this.#refuted = 'the file does not match the batches'
+      if (known !== epoch) this.#invalidReason = 'the file does not match the batches'
     }
   }
 
   /** Returns the correct epochs. Call it once the end of the log is known. */
   settle(segments: SegmentList, end: number): LeaderEpochs {
-    if (this.#refuted === undefined && this.#beginsLate(segments)) {
-      this.#refuted = 'the first epoch in the file starts after the start of the log'
+    if (this.#invalidReason === undefined && this.#beginsLate(segments)) {
+      this.#invalidReason = 'the first epoch in the file starts after the start of the log'
     }
-    if (this.#refuted !== undefined) this.#rebuild(segments, this.#refuted)
+    if (this.#invalidReason !== undefined) this.#rebuild(segments, this.#invalidReason)
     this.epochs.truncateFromEnd(end)
     return this.epochs
   }

@@ -10,7 +10,7 @@ import { join } from '../fs/path.ts'
 import { readFile, removeFile } from '../fs/whole-file.ts'
 import { PARTITION_METADATA } from '../directory/identity.ts'
 import { LogDamage, LogFailure, type LogReport } from '../segment/log-failure.ts'
-import type { ProducerState } from '../producers/producer-state.ts'
+import type { ProducerStateManager } from '../producers/producer-state.ts'
 import { RecoveredEpochs } from './recovered-epochs.ts'
 import { removeSegmentsLater } from '../segment/segment-removal.ts'
 import type { LogContext } from '../segment/log-context.ts'
@@ -43,12 +43,16 @@ export interface LoadedLog {
  * Loads a log. Throws LogFailure if its files cannot be read, or if they are corrupt at a point
  * where truncating could lose synced records.
  */
-export function loadLog(context: LogContext, stop: StopState, producers: ProducerState): LoadedLog {
-  let loader: Loader | undefined
+export function loadLog(
+  context: LogContext,
+  stop: StopState,
+  producers: ProducerStateManager,
+): LoadedLog {
+  let loader: LogLoader | undefined
   try {
     const listed = stop.isNew === true ? undefined : list(context.fs, context.directory)
     const files = listed === undefined ? [] : settleSwaps(context, listed)
-    loader = new Loader(context, stop)
+    loader = new LogLoader(context, stop)
     return open(loader, {
       stop,
       files,
@@ -68,14 +72,14 @@ interface Found {
   readonly files: readonly string[]
   /** Names in the directory as they were found. */
   readonly listed: readonly string[]
-  readonly producers: ProducerState
+  readonly producers: ProducerStateManager
   readonly hasDirectory: boolean
 }
 
-function open(loader: Loader, found: Found): LoadedLog {
+function open(loader: LogLoader, found: Found): LoadedLog {
   const { stop, files, listed, producers, hasDirectory } = found
   const end = loader.load(files)
-  if (listed.some((name) => isCutOff(name, end))) loader.keepNames()
+  if (listed.some((name) => isCutOff(name, end))) loader.syncDirectory()
   const { segments, epochs } = loader
   const logStartOffset = Math.max(stop.logStartOffset, segments.first().baseOffset)
   epochs.truncateFromStart(logStartOffset)
@@ -110,7 +114,7 @@ function isCutOff(name: string, end: number): boolean {
   return (names.offsetInName(name, names.LOG_SUFFIX + names.DELETED_SUFFIX) ?? -1) >= end
 }
 
-class Loader {
+class LogLoader {
   segments: SegmentList
   readonly recovery: SegmentRecovery
   /**
@@ -142,7 +146,7 @@ class Loader {
     this.#dropBelowStart()
     this.#epochs.read(listed.has(LEADER_EPOCH_CHECKPOINT))
     let end = bases.length > 0 ? this.#findEnd() : this.segments.active().baseOffset
-    this.#meetRecoveryPoint(end)
+    this.#checkRecoveryPoint(end)
     this.#removeOrphans(files, new Set(bases))
     if (end < this.#stop.logStartOffset) end = this.#startOver(end)
     this.#completeIndexes(listed)
@@ -165,7 +169,9 @@ class Loader {
   #findEnd(): number {
     const { cleanShutdown, recoveryPoint, repair = false } = this.#stop
     const damaged = this.#damagedTxnIndex()
-    let first = cleanShutdown ? Infinity : this.#firstUnsure(repair ? 0 : (recoveryPoint ?? 0))
+    let first = cleanShutdown
+      ? Infinity
+      : this.#firstSegmentToRecover(repair ? 0 : (recoveryPoint ?? 0))
     first = Math.min(first, damaged ?? Infinity)
     if (first === Infinity) return this.#checkTail()
     return this.recovery.recoverFrom(this.segments, first)
@@ -176,7 +182,7 @@ class Loader {
    * point. If the previous segment extends past that segment's base offset, a roll was undone and a
    * power loss brought the removed file back, so checking starts at the previous segment.
    */
-  #firstUnsure(recoveryPoint: number): number {
+  #firstSegmentToRecover(recoveryPoint: number): number {
     const index = this.segments.floor(recoveryPoint)
     const before = this.segments.at(index - 1)
     if (before === undefined) return index
@@ -204,7 +210,7 @@ class Loader {
     const active = this.segments.active()
     let end: number | undefined
     try {
-      end = this.#soundTail(active)
+      end = this.#verifyTail(active)
     } catch (error) {
       if (!(error instanceof LogDamage)) throw error
       this.#report({
@@ -216,7 +222,7 @@ class Loader {
     return end ?? this.recovery.recoverFrom(this.segments, this.segments.length - 1)
   }
 
-  #soundTail(active: Segment): number | undefined {
+  #verifyTail(active: Segment): number | undefined {
     const { offset } = active.indexes()
     const entry = offset.count - 1
     const from = entry < 0 ? 0 : offset.positionAt(entry)
@@ -272,7 +278,7 @@ class Loader {
    * This is fatal only after a clean shutdown. After an unclean one, the log may have been
    * truncated before a new checkpoint was written.
    */
-  #meetRecoveryPoint(end: number): void {
+  #checkRecoveryPoint(end: number): void {
     const { cleanShutdown, recoveryPoint = 0, repair = false, logStartOffset } = this.#stop
     // Records below logStartOffset were deleted.
     if (Math.max(end, logStartOffset) >= recoveryPoint) return
@@ -328,7 +334,7 @@ class Loader {
    * Syncs the directory before any append. Otherwise a power loss could bring truncated segments
    * back after newer records.
    */
-  keepNames(): void {
+  syncDirectory(): void {
     this.#context.fs.syncDirectory(this.#context.directory)
   }
 

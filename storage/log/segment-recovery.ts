@@ -4,7 +4,7 @@
 // which segments to read.
 import { type BatchView, checkBatch } from '../../protocol/records/batch.ts'
 import { isLegacyMessage } from '../segment/batch-scan.ts'
-import { judgeDamage, type Verdict } from '../segment/damage.ts'
+import { classifyDamage, type DamageKind } from '../segment/damage.ts'
 import type { LogContext } from '../segment/log-context.ts'
 import { LogDamage, LogFailure, type LogReport } from '../segment/log-failure.ts'
 import { MAX_RELATIVE_OFFSET } from '../segment/offset-index.ts'
@@ -15,7 +15,7 @@ import type { SegmentList } from '../segment/segment-list.ts'
 
 const CHECK_WINDOW_BYTES = 1024 * 1024
 
-/** What is known about the last shutdown. */
+/** The state in which the last shutdown left the log. */
 export interface StopState {
   /** True if the clean shutdown marker was written. The last batches are checked even then. */
   readonly cleanShutdown: boolean
@@ -105,12 +105,12 @@ export class SegmentRecovery {
       end = batch.nextOffset
       return true
     })
-    if (reached < bytes) this.#meetDamage(segments, index, { position: reached, end, why })
+    if (reached < bytes) this.#handleDamage(segments, index, { position: reached, end, why })
     return end
   }
 
   /** Handles invalid bytes at `position`: truncates the log there, or throws LogDamage. */
-  #meetDamage(
+  #handleDamage(
     segments: SegmentList,
     index: number,
     { position, end, why }: { position: number; end: number; why: string },
@@ -132,7 +132,7 @@ export class SegmentRecovery {
     segments: SegmentList,
     index: number,
     { position: from, end }: { position: number; end: number },
-  ): Verdict {
+  ): DamageKind {
     const segment = segments.at(index)!
     const range = { from, to: segment.writtenSize }
     const { handle } = segment.file()
@@ -145,7 +145,7 @@ export class SegmentRecovery {
     let next = index + 1
     while (segments.at(next)?.writtenSize === 0) next++
     const nextBase = segments.at(next)?.baseOffset
-    return judgeDamage(handle, range, { end, flushed: this.#stop.recoveryPoint, nextBase })
+    return classifyDamage(handle, range, { end, flushed: this.#stop.recoveryPoint, nextBase })
   }
 
   #dropAfter(segments: SegmentList, index: number): void {

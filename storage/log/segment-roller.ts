@@ -3,7 +3,7 @@
 // the next write. This file tracks which of those files are still unwritten or unsynced.
 import { pushAll } from '../../base/arrays.ts'
 import { removeFile } from '../fs/whole-file.ts'
-import type { ProducerState } from '../producers/producer-state.ts'
+import type { ProducerStateManager } from '../producers/producer-state.ts'
 import type { LogContext } from '../segment/log-context.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
 import { Segment } from '../segment/segment.ts'
@@ -11,7 +11,7 @@ import { Segment } from '../segment/segment.ts'
 export class SegmentRoller {
   readonly #context: LogContext
   readonly #segments: SegmentList
-  readonly #producerState: ProducerState
+  readonly #producerState: ProducerStateManager
   /** Sealed segments without index files. */
   readonly #sealed: Segment[] = []
   /** Sealed segments whose index files are not synced. */
@@ -24,7 +24,7 @@ export class SegmentRoller {
    */
   #expired: readonly Segment[] = NONE
 
-  constructor(context: LogContext, segments: SegmentList, producerState: ProducerState) {
+  constructor(context: LogContext, segments: SegmentList, producerState: ProducerStateManager) {
     this.#context = context
     this.#segments = segments
     this.#producerState = producerState

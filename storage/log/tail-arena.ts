@@ -5,7 +5,7 @@ import { assert } from '../../base/assert.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type {
   BlockOwner,
-  BlockPlace,
+  BlockLocation,
   KeptMemory,
   TailBlock,
   TailCache,
@@ -35,7 +35,7 @@ export class TailArena implements BlockOwner {
       block.nextOffset !== logEndOffset ||
       block.buffer.length - block.used < bytes
     ) {
-      block = this.#tail.take(this, bytes, placeIn(segment, logEndOffset), block)
+      block = this.#tail.take(this, bytes, locationIn(segment, logEndOffset), block)
       this.#blocks.push(block)
     }
     const { buffer, start } = batch
@@ -49,7 +49,7 @@ export class TailArena implements BlockOwner {
   /** Like `append`, but leaves the batch in `memory` instead of copying it. */
   keep(batch: BatchView, memory: KeptMemory, segment: Destination, logEndOffset: number): void {
     const bytes = batch.buffer.subarray(batch.start, batch.end)
-    const block = this.#tail.keep(this, bytes, placeIn(segment, logEndOffset), memory)
+    const block = this.#tail.keep(this, bytes, locationIn(segment, logEndOffset), memory)
     this.#blocks.push(block)
     block.starts.push(0)
     block.lastOffsets.push(batch.lastOffset)
@@ -118,6 +118,6 @@ export class TailArena implements BlockOwner {
   }
 }
 
-function placeIn({ baseOffset, size }: Destination, firstOffset: number): BlockPlace {
+function locationIn({ baseOffset, size }: Destination, firstOffset: number): BlockLocation {
   return { segmentBaseOffset: baseOffset, filePosition: size, firstOffset }
 }

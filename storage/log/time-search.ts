@@ -43,15 +43,15 @@ export function offsetForTimestamp(
   target: number,
   decompression: Decompression,
 ): TimeSearch {
-  return untilThere(log, () => firstReaching(log, target, decompression))
+  return retryIfSegmentRemoved(log, () => firstReaching(log, target, decompression))
 }
 
 /** The first record with the largest timestamp of the log (ListOffsets -3). */
 export function maxTimestampOffset(log: Log, decompression: Decompression): TimeSearch {
-  return untilThere(log, () => latestIn(log, decompression))
+  return retryIfSegmentRemoved(log, () => latestIn(log, decompression))
 }
 
-function* untilThere(log: Log, search: () => Generator<void, Found>): TimeSearch {
+function* retryIfSegmentRemoved(log: Log, search: () => Generator<void, Found>): TimeSearch {
   try {
     for (;;) {
       const found = yield* search()
@@ -156,7 +156,7 @@ function* firstIn(segment: Segment, from: number, search: Search): Generator<voi
       return undefined
     }
     const { sizeInBytes } = large
-    const inLarge = yield* inPieces(large, search)
+    const inLarge = yield* inChunks(large, search)
     if (inLarge !== undefined) return inLarge
     if (segment.closed) return GONE
     position += sizeInBytes
@@ -173,7 +173,7 @@ function inWhole(batch: BatchView, search: Search): TimestampOffset | undefined 
 }
 
 /** Searches a large batch in chunks. Its buffer must not be reused between the steps. */
-function* inPieces(batch: BatchView, search: Search): Generator<void, TimestampOffset | undefined> {
+function* inChunks(batch: BatchView, search: Search): Generator<void, TimestampOffset | undefined> {
   const { maxDecompressedBytes: maxBytes } = search.decompression
   const cursor = new RecordCursor()
   let found: TimestampOffset | undefined

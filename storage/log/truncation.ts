@@ -25,9 +25,9 @@ interface DueSync {
 }
 
 /** A point where a truncation can pause. 'cut' means that the files are final and step 3 is due. */
-type Rest = 'more' | 'cut' | DueSync
+type PausePoint = 'more' | 'cut' | DueSync
 
-export type TruncationSteps = Generator<Rest, void>
+export type TruncationSteps = Generator<PausePoint, void>
 
 export class Truncation {
   readonly #steps: TruncationSteps
@@ -48,14 +48,14 @@ export class Truncation {
   /** Runs one step, or throws. After 'waiting', `resume` is called once, later. */
   step(resume: () => void): 'more' | 'cut' | 'waiting' | 'done' {
     if (this.#sync !== undefined) return 'waiting'
-    const rest = this.#advance()
-    if (typeof rest === 'string') return rest
-    this.#sync = rest
-    if (this.#slots === undefined) this.#syncLater(rest, resume)
+    const pausePoint = this.#advance()
+    if (typeof pausePoint === 'string') return pausePoint
+    this.#sync = pausePoint
+    if (this.#slots === undefined) this.#syncLater(pausePoint, resume)
     else {
       // The sync is urgent, because the follower cannot fetch until it is done.
       const isUrgent = (): boolean => true
-      this.#slots.take({ begin: () => this.#syncLater(rest, resume), isUrgent })
+      this.#slots.take({ begin: () => this.#syncLater(pausePoint, resume), isUrgent })
     }
     return 'waiting'
   }
@@ -66,9 +66,9 @@ export class Truncation {
     for (;;) {
       this.#sync?.now()
       this.#sync = undefined
-      const rest = this.#advance()
-      if (rest === 'done' || rest === upTo) return
-      if (typeof rest !== 'string') this.#sync = rest
+      const pausePoint = this.#advance()
+      if (pausePoint === 'done' || pausePoint === upTo) return
+      if (typeof pausePoint !== 'string') this.#sync = pausePoint
     }
   }
 
@@ -91,7 +91,7 @@ export class Truncation {
     else this.#clock.endOfTurn(() => done(null))
   }
 
-  #advance(): Rest | 'done' {
+  #advance(): PausePoint | 'done' {
     const error = this.#syncError
     this.#syncError = null
     if (error !== null) throw error
@@ -127,7 +127,7 @@ function* cutting(parts: LogParts, offset: number): TruncationSteps {
   const active = segments.active()
   const position = active.positionOf(offset)
   active.removeIndexFiles()
-  producerState.dropSnapshotsBehind(offset)
+  producerState.dropSnapshotsAfter(offset)
   yield syncOfNames(context)
   active.truncateTo(position, offset)
   yield { now: () => active.sync(), later: (done) => active.syncLater(done) }

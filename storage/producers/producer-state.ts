@@ -26,7 +26,7 @@ interface RebuildLimits {
   readonly silent?: number
 }
 
-export class ProducerState {
+export class ProducerStateManager {
   readonly producers = new Producers()
   readonly #context: LogContext
   readonly #expirationMs: number
@@ -77,7 +77,7 @@ export class ProducerState {
   }
 
   /** Removes the snapshots after `end`, which is the new end of the log. */
-  dropSnapshotsBehind(end: number): void {
+  dropSnapshotsAfter(end: number): void {
     this.#dropSnapshots((offset) => offset > end)
   }
 
@@ -155,15 +155,16 @@ export class ProducerState {
    */
   txnIndexOf(segments: SegmentList, index: number): TxnIndex {
     const segment = segments.at(index)!
-    const told = segment.indexes().txn
-    if (told.unchecked === 0) return told
+    const stored = segment.indexes().txn
+    if (stored.unchecked === 0) return stored
     const isSmall = segment.writtenSize <= EXACT_CHECK_BYTES
     const start = isSmall ? this.#producersAt(segments, segment.baseOffset) : undefined
-    const truth = start === undefined ? undefined : abortedIn(segment, start)
+    const replayed = start === undefined ? undefined : abortedIn(segment, start)
     const place = { segments, segment }
-    const isTrue = truth === undefined ? isPossible(told, place) : agrees(told, truth, place)
+    const isTrue =
+      replayed === undefined ? isPossible(stored, place) : agrees(stored, replayed, place)
     if (!isTrue)
-      segment.replaceTxnIndex(truth ?? this.#abortedOf(segments, [segment]).get(segment)!)
+      segment.replaceTxnIndex(replayed ?? this.#abortedOf(segments, [segment]).get(segment)!)
     const { txn } = segment.indexes()
     txn.unchecked = 0
     return txn
@@ -174,10 +175,10 @@ export class ProducerState {
    * order. Each is replayed, because a missing file does not show whether one ever existed.
    */
   restoreAborted(segments: SegmentList, lost: readonly Segment[]): void {
-    for (const [segment, truth] of this.#abortedOf(segments, lost)) {
+    for (const [segment, replayed] of this.#abortedOf(segments, lost)) {
       const { txn } = segment.indexes()
-      if (agrees(txn, truth, { segments, segment })) txn.unchecked = 0
-      else segment.replaceTxnIndex(truth)
+      if (agrees(txn, replayed, { segments, segment })) txn.unchecked = 0
+      else segment.replaceTxnIndex(replayed)
     }
   }
 
@@ -347,7 +348,7 @@ function abortedIn(segment: Segment, producers: Producers): TxnIndex {
 }
 
 /** The segment that an index belongs to, and all segments of its log. */
-interface IndexPlace {
+interface IndexOwnerSegment {
   readonly segments: SegmentList
   readonly segment: Segment
 }
@@ -356,14 +357,14 @@ interface IndexPlace {
  * Whether the stored index hides the same records as the replayed one. Entries whose batches were
  * removed by compaction are accepted, because they hide nothing.
  */
-function agrees(told: TxnIndex, truth: TxnIndex, place: IndexPlace): boolean {
-  const byMarker = new Map(told.entries().map((entry) => [entry.lastOffset, entry]))
-  for (const entry of truth.entries()) {
+function agrees(stored: TxnIndex, replayed: TxnIndex, place: IndexOwnerSegment): boolean {
+  const byMarker = new Map(stored.entries().map((entry) => [entry.lastOffset, entry]))
+  for (const entry of replayed.entries()) {
     const found = byMarker.get(entry.lastOffset)
-    if (found === undefined || !saysTheSame(found, entry, place.segments)) return false
+    if (found === undefined || !isEquivalent(found, entry, place.segments)) return false
     byMarker.delete(entry.lastOffset)
   }
-  return fromFile(told).every(
+  return fromFile(stored).every(
     (each) => !byMarker.has(each.lastOffset) || isEntryPossible(each, place),
   )
 }
@@ -372,15 +373,15 @@ function agrees(told: TxnIndex, truth: TxnIndex, place: IndexPlace): boolean {
  * Whether the entries match aborted transactions, as far as their batches still exist. Used for
  * segments that are too large to replay or have no snapshot.
  */
-function isPossible(told: TxnIndex, place: IndexPlace): boolean {
-  return fromFile(told).every((entry) => isEntryPossible(entry, place))
+function isPossible(stored: TxnIndex, place: IndexOwnerSegment): boolean {
+  return fromFile(stored).every((entry) => isEntryPossible(entry, place))
 }
 
-function fromFile(told: TxnIndex): readonly AbortedTxn[] {
-  return told.entries().slice(0, told.unchecked)
+function fromFile(stored: TxnIndex): readonly AbortedTxn[] {
+  return stored.entries().slice(0, stored.unchecked)
 }
 
-function isEntryPossible(entry: AbortedTxn, { segments, segment }: IndexPlace): boolean {
+function isEntryPossible(entry: AbortedTxn, { segments, segment }: IndexOwnerSegment): boolean {
   const { producerId, firstOffset, lastOffset, lastStableOffset } = entry
   if (lastStableOffset > lastOffset + 1) return false
   if (segment.positionOf(lastOffset) >= segment.writtenSize) return false
@@ -396,12 +397,12 @@ function isEntryPossible(entry: AbortedTxn, { segments, segment }: IndexPlace): 
 }
 
 /** Compares two entries. A lower stored last stable offset is fine: readers only search further. */
-function saysTheSame(told: AbortedTxn, truth: AbortedTxn, segments: SegmentList): boolean {
-  if (told.producerId !== truth.producerId) return false
-  if (told.lastStableOffset > truth.lastStableOffset) return false
-  if (told.firstOffset === truth.firstOffset) return true
-  if (told.firstOffset > truth.firstOffset) return false
-  return isAt(segments, told.firstOffset, () => true) === undefined
+function isEquivalent(stored: AbortedTxn, replayed: AbortedTxn, segments: SegmentList): boolean {
+  if (stored.producerId !== replayed.producerId) return false
+  if (stored.lastStableOffset > replayed.lastStableOffset) return false
+  if (stored.firstOffset === replayed.firstOffset) return true
+  if (stored.firstOffset > replayed.firstOffset) return false
+  return isAt(segments, stored.firstOffset, () => true) === undefined
 }
 
 /**

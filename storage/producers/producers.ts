@@ -9,8 +9,8 @@ import { addTimestamp, RecordCursor } from '../../protocol/records/record.ts'
 
 const BATCHES_TO_RETAIN = 5
 const NO_EPOCH = -1
-const LARGEST_EPOCH = 0x7fff
-const LARGEST_SEQUENCE = 0x7fff_ffff
+const MAX_EPOCH = 0x7fff
+const MAX_SEQUENCE = 0x7fff_ffff
 
 export interface ProducerBatch {
   readonly lastSequence: number
@@ -139,7 +139,7 @@ export class Producers {
     if (entry === undefined) return ACCEPTED
     if (producerEpoch < entry.epoch) return STALE_EPOCH
     if (marker.transactionVersion >= 2 && producerEpoch === entry.epoch) {
-      const isRetry = entry.currentTxnFirstOffset === undefined || producerEpoch === LARGEST_EPOCH
+      const isRetry = entry.currentTxnFirstOffset === undefined || producerEpoch === MAX_EPOCH
       if (!isRetry) return STALE_EPOCH
     }
     return entry.coordinatorEpoch > marker.coordinatorEpoch ? FENCED : ACCEPTED
@@ -307,7 +307,7 @@ export class Producers {
 /** The first sequence number of a retained batch; sequence numbers wrap to 0. */
 export function firstSequenceOf(batch: ProducerBatch): number {
   const first = batch.lastSequence - batch.offsetDelta
-  return first >= 0 ? first : first + LARGEST_SEQUENCE + 1
+  return first >= 0 ? first : first + MAX_SEQUENCE + 1
 }
 
 function findDuplicate(entry: ProducerEntry, batch: BatchView): ProducerBatch | undefined {
@@ -346,7 +346,7 @@ function isNextSequence(
   if (epoch === NO_EPOCH) return true
   if (batch.producerEpoch !== epoch) return first === 0
   const last = lastBatch?.lastSequence ?? -1
-  return first === last + 1 || (first === 0 && last === LARGEST_SEQUENCE)
+  return first === last + 1 || (first === 0 && last === MAX_SEQUENCE)
 }
 
 function isExpired(entry: ProducerEntry, now: number, expirationMs: number): boolean {

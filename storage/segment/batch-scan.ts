@@ -16,7 +16,7 @@ const HEAD_BYTES = RECORD_BATCH_OVERHEAD + 48
 const ZERO_WINDOW_BYTES = 64 * 1024
 
 /** The smallest legacy message: offset, length, CRC, magic, attributes, null key and null value. */
-const LEGACY_LEAST_BYTES = 26
+const MIN_LEGACY_BYTES = 26
 const LEGACY_CRC_AT = 12
 
 export interface ByteRange {
@@ -95,7 +95,7 @@ export function isLegacyMessage(file: FileHandle, { from, to }: ByteRange): bool
   const head = Buffer.alloc(MAGIC_AT + 1)
   if (readFully(file, head, head.length, from) < head.length) return false
   const size = int32At(head, 8) + LOG_OVERHEAD
-  if (head[MAGIC_AT]! >= MAGIC_V2 || size < LEGACY_LEAST_BYTES || size > to - from) return false
+  if (head[MAGIC_AT]! >= MAGIC_V2 || size < MIN_LEGACY_BYTES || size > to - from) return false
   const message = Buffer.allocUnsafe(size)
   if (readFully(file, message, size, from) < size) return false
   return crc32(message.subarray(LEGACY_CRC_AT + 4)) === message.readUInt32BE(LEGACY_CRC_AT)

@@ -1,5 +1,5 @@
 // The segment that a compaction writes: a `.log.cleaned` file and its indexes. A swap makes it part
-// of the log (segment-swap.ts); until then it is not read.
+// of the log (segment-swap.ts). It is not read before that.
 import { assert } from '../../base/assert.ts'
 import { BatchView } from '../../protocol/records/batch.ts'
 import { renameIfThere, syncFileLater } from '../fs/whole-file.ts'
@@ -16,7 +16,7 @@ import {
 import type { TxnIndex } from './txn-index.ts'
 
 /** Positions in an index have 31 bits, which limits the size of a segment. */
-const MOST_BYTES = 0x7fff_ffff
+const MAX_SEGMENT_BYTES = 0x7fff_ffff
 
 export class CleanedSegment {
   readonly baseOffset: number
@@ -58,7 +58,7 @@ export class CleanedSegment {
   /** Copies one batch. Returns false when the buffer is full: call `write` next. */
   append(batch: Uint8Array): boolean {
     const end = this.#pendingBytes + batch.length
-    assert(this.size + batch.length <= MOST_BYTES, 'a cleaned segment is not too large')
+    assert(this.size + batch.length <= MAX_SEGMENT_BYTES, 'a cleaned segment is not too large')
     this.#segment.noteBatch(this.#view.at(batch, 0))
     if (end > this.#pending.length) {
       const longer = Buffer.allocUnsafe(end)

@@ -25,9 +25,9 @@ const TORN_BYTES = 16
  * - torn: an incomplete last write, or a range that a power loss dropped before it was synced.
  * - inside: corruption of records that were synced or that are followed by valid ones.
  */
-export type Verdict = 'padding' | 'torn' | 'inside'
+export type DamageKind = 'padding' | 'torn' | 'inside'
 
-export interface Surroundings {
+export interface DamageContext {
   /** The offset after the last valid batch. */
   readonly end: number
   /** The recovery point, or undefined if it is unknown. */
@@ -37,8 +37,12 @@ export interface Surroundings {
 }
 
 /** Classifies `range`, which runs from the first invalid byte to the end of the file. */
-export function judgeDamage(file: FileHandle, range: ByteRange, around: Surroundings): Verdict {
-  const { end, flushed, nextBase } = around
+export function classifyDamage(
+  file: FileHandle,
+  range: ByteRange,
+  context: DamageContext,
+): DamageKind {
+  const { end, flushed, nextBase } = context
   const isFlushed = flushed !== undefined && end < flushed
   // Only both ends are checked, because preallocated space can be a gigabyte long. Anything in the
   // middle would be truncated too.
@@ -48,8 +52,8 @@ export function judgeDamage(file: FileHandle, range: ByteRange, around: Surround
   const isPadding = zeros.trailing === range.to - range.from
   if (isPadding && (nextBase === undefined ? !isFlushed : nextBase === end)) return 'padding'
   // An intact batch here has unexpected offsets, so its header or the previous one is corrupt.
-  if (isFlushed || startsSoundly(file, range)) return 'inside'
-  const sound = soundBatchBehind(file, range, end)
+  if (isFlushed || startsWithValidBatch(file, range)) return 'inside'
+  const sound = findNextValidBatch(file, range, end)
   if (sound === undefined && nextBase === undefined) return 'torn'
   if (flushed === undefined) return 'inside'
   if (sound !== undefined) {
@@ -69,7 +73,11 @@ function isCutShort(file: FileHandle, { from, to }: ByteRange): boolean {
 }
 
 /** Searches the range byte by byte for the next valid batch with a base offset above `offset`. */
-function soundBatchBehind(file: FileHandle, range: ByteRange, offset: number): number | undefined {
+function findNextValidBatch(
+  file: FileHandle,
+  range: ByteRange,
+  offset: number,
+): number | undefined {
   const window = Buffer.allocUnsafe(Math.min(WINDOW_BYTES, range.to - range.from))
   let start = range.from + 1
   while (range.to - start >= RECORD_BATCH_OVERHEAD) {
@@ -81,7 +89,7 @@ function soundBatchBehind(file: FileHandle, range: ByteRange, offset: number): n
       if (base <= offset || base - offset > MAX_RELATIVE_OFFSET) continue
       const size = int32At(window, at + 8) + LOG_OVERHEAD
       if (size < RECORD_BATCH_OVERHEAD || size > range.to - start - at) continue
-      if (isSound(file, start + at, size)) return start + at
+      if (isValidBatch(file, start + at, size)) return start + at
     }
     if (last < 0) return undefined
     start += last + 1
@@ -89,14 +97,14 @@ function soundBatchBehind(file: FileHandle, range: ByteRange, offset: number): n
   return undefined
 }
 
-function startsSoundly(file: FileHandle, { from, to }: ByteRange): boolean {
+function startsWithValidBatch(file: FileHandle, { from, to }: ByteRange): boolean {
   const head = Buffer.alloc(LOG_OVERHEAD)
   if (readFully(file, head, head.length, from) < head.length) return false
   const size = int32At(head, 8) + LOG_OVERHEAD
-  return size >= RECORD_BATCH_OVERHEAD && size <= to - from && isSound(file, from, size)
+  return size >= RECORD_BATCH_OVERHEAD && size <= to - from && isValidBatch(file, from, size)
 }
 
-function isSound(file: FileHandle, position: number, size: number): boolean {
+function isValidBatch(file: FileHandle, position: number, size: number): boolean {
   const batch = Buffer.allocUnsafe(size)
   return readFully(file, batch, size, position) === size && checkBatch(batch, 0, size) === undefined
 }

@@ -52,12 +52,12 @@ export class FileRemovals {
   }
 
   /** Runs up to the given number of due removals, one after the other. */
-  #removeNext(most: number): void {
+  #removeNext(maxRemovals: number): void {
     const next = this.#waiting[0]
     const now = this.#clock.monotonic()
-    if (most > 0 && next !== undefined && next.due <= now) {
+    if (maxRemovals > 0 && next !== undefined && next.due <= now) {
       this.#waiting.shift()
-      next.remove(() => this.#removeNext(most - 1))
+      next.remove(() => this.#removeNext(maxRemovals - 1))
       return
     }
     this.#isRemoving = false

@@ -9,7 +9,7 @@
 // make every append over the budget wait for the disk, which no Kafka setting asks for.
 import { assert } from '../../base/assert.ts'
 import type { FileHandle, FileSystem } from '../fs/fs.ts'
-import { SparingFileSystem } from '../fs/sparing-fs.ts'
+import { DescriptorRetryFileSystem } from '../fs/descriptor-retry-fs.ts'
 import { type Evictable, SecondChance } from './second-chance.ts'
 
 /** An eviction closes one in this many open files, because finding them costs more than closing. */
@@ -22,7 +22,7 @@ export class OpenFiles {
   readonly #files = new SecondChance<SharedFile>()
 
   constructor(fs: FileSystem, budget = Infinity) {
-    this.fs = new SparingFileSystem(fs, () => this.#evict())
+    this.fs = new DescriptorRetryFileSystem(fs, () => this.#evict())
     this.budget = budget
   }
 
@@ -89,8 +89,8 @@ export class SharedFile implements Evictable {
   }
 
   /** Closes the file unless someone besides its owner uses it. */
-  evict(insists: boolean): boolean {
-    if (this.#references > 1 || (this.#owner.hasUnsyncedBytes && !insists)) return false
+  evict(force: boolean): boolean {
+    if (this.#references > 1 || (this.#owner.hasUnsyncedBytes && !force)) return false
     this.#references = 0
     this.#owner.fileClosed(this.#close())
     return true

@@ -8,7 +8,7 @@ export interface Evictable {
    * Frees the item if possible and returns whether it did. Unless forced, it may keep an item that
    * is expensive to lose.
    */
-  evict(insists: boolean): boolean
+  evict(force: boolean): boolean
 }
 
 export class SecondChance<Item extends Evictable> {
@@ -31,20 +31,20 @@ export class SecondChance<Item extends Evictable> {
    * those that are cheap to lose, then any. Returns how many were evicted. */
   evict(wanted: number): number {
     let gone = 0
-    for (const insists of [false, false, true]) {
-      if (gone < wanted) gone += this.#round(wanted - gone, insists)
+    for (const force of [false, false, true]) {
+      if (gone < wanted) gone += this.#round(wanted - gone, force)
     }
     return gone
   }
 
   /** Passes every item once. Items that stay move to the end. */
-  #round(wanted: number, insists: boolean): number {
+  #round(wanted: number, force: boolean): number {
     let gone = 0
     let left = this.#items.size
     for (const item of this.#items) {
       if (left-- === 0 || gone === wanted) break
       this.#items.delete(item)
-      const stays = item.used || !item.evict(insists)
+      const stays = item.used || !item.evict(force)
       item.used = false
       if (stays) this.#items.add(item)
       else gone++

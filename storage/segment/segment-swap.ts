@@ -27,8 +27,8 @@ import type { CleanedSegment } from './cleaned-segment.ts'
  * Thrown when a swap failed and could not be rolled back, so the log must be reopened. It has no
  * `cause`, so that a full disk is not mistaken for a failure that the log can resume from.
  */
-export class HalfSwapped extends Error {
-  override readonly name = 'HalfSwapped'
+export class IncompleteSwapError extends Error {
+  override readonly name = 'IncompleteSwapError'
 }
 
 /** The callbacks through which a swap updates its log. */
@@ -36,7 +36,8 @@ export interface SwappedLog {
   /** Readers get `to` in place of `from` from now on. */
   exchange(from: readonly Segment[], to: readonly Segment[]): void
   /**
-   * Called once at the end. A cause means that the swap was rolled back, unless it is HalfSwapped.
+   * Called once at the end. A cause means that the swap was rolled back, unless it is an
+   * IncompleteSwapError.
    */
   ended(cause?: unknown): void
 }
@@ -44,14 +45,14 @@ export interface SwappedLog {
 /**
  * A point where a swap can pause. After 'sync', the directory must be synced before it continues.
  */
-type Rest = 'more' | 'sync'
+type PausePoint = 'more' | 'sync'
 
 export class SegmentSwap {
   readonly #context: LogContext
   readonly #cleaned: CleanedSegment
   readonly #old: readonly Segment[]
   readonly #log: SwappedLog
-  readonly #steps: Generator<Rest, void>
+  readonly #steps: Generator<PausePoint, void>
   #state: 'going' | 'syncing' | 'done' | 'undone' | 'stuck' = 'going'
   /** The new segment, once readers get it. */
   #segment: Segment | undefined
@@ -125,7 +126,7 @@ export class SegmentSwap {
     }
   }
 
-  #advance(): Rest | 'done' {
+  #advance(): PausePoint | 'done' {
     assert(this.#state === 'going', 'a finished swap takes no more steps')
     const error = this.#syncError
     this.#syncError = null
@@ -133,7 +134,7 @@ export class SegmentSwap {
       const step = error === null ? this.#steps.next() : this.#steps.throw(error)
       if (step.done !== true) return step.value
     } catch (cause) {
-      this.#state = cause instanceof HalfSwapped ? 'stuck' : 'undone'
+      this.#state = cause instanceof IncompleteSwapError ? 'stuck' : 'undone'
       this.#log.ended(cause)
       throw cause
     }
@@ -143,7 +144,7 @@ export class SegmentSwap {
     return 'done'
   }
 
-  *#run(): Generator<Rest, void> {
+  *#run(): Generator<PausePoint, void> {
     const { fs } = this.#context
     const cleaned = this.#cleaned
     const old = this.#old
@@ -191,7 +192,7 @@ export class SegmentSwap {
    * Reverts the renames, syncing the directory in between. The old files must have their names back
    * before the new ones get a suffix that makes a restart delete them.
    */
-  *#undo(renames: readonly Renames[], cause: unknown): Generator<Rest, void> {
+  *#undo(renames: readonly Renames[], cause: unknown): Generator<PausePoint, void> {
     try {
       for (const done of renames) {
         done.undo()
@@ -199,7 +200,9 @@ export class SegmentSwap {
         yield 'sync'
       }
     } catch {
-      throw new HalfSwapped(`Failed to roll back a segment swap after this error: ${String(cause)}`)
+      throw new IncompleteSwapError(
+        `Failed to roll back a segment swap after this error: ${String(cause)}`,
+      )
     }
   }
 

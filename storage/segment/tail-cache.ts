@@ -17,7 +17,7 @@ export interface BlockOwner {
   blockEvicted(block: TailBlock): void
 }
 
-export interface BlockPlace {
+export interface BlockLocation {
   readonly segmentBaseOffset: number
   readonly filePosition: number
   readonly firstOffset: number
@@ -50,13 +50,13 @@ export class TailBlock {
   references = 1
   evicted = false
 
-  constructor(owner: BlockOwner, buffer: Uint8Array, place: BlockPlace, kept?: KeptMemory) {
+  constructor(owner: BlockOwner, buffer: Uint8Array, location: BlockLocation, kept?: KeptMemory) {
     this.owner = owner
     this.buffer = buffer
     this.kept = kept
-    this.segmentBaseOffset = place.segmentBaseOffset
-    this.filePosition = place.filePosition
-    this.firstOffset = place.firstOffset
+    this.segmentBaseOffset = location.segmentBaseOffset
+    this.filePosition = location.filePosition
+    this.firstOffset = location.firstOffset
   }
 
   /** Bytes of memory that the block holds. */
@@ -116,17 +116,22 @@ export class TailCache {
   take(
     owner: BlockOwner,
     bytes: number,
-    place: BlockPlace,
+    location: BlockLocation,
     previous: TailBlock | undefined,
   ): TailBlock {
     const size = blockBytesFor(bytes, previous, this.budgetBytes)
     const buffer = this.#free.get(size)?.pop() ?? Buffer.allocUnsafeSlow(size)
-    return this.#add(new TailBlock(owner, buffer, place))
+    return this.#add(new TailBlock(owner, buffer, location))
   }
 
   /** Wraps `batch` as a block in the buffer that it was received in. Nothing more fits into it. */
-  keep(owner: BlockOwner, batch: Uint8Array, place: BlockPlace, memory: KeptMemory): TailBlock {
-    return this.#add(new TailBlock(owner, batch, place, memory))
+  keep(
+    owner: BlockOwner,
+    batch: Uint8Array,
+    location: BlockLocation,
+    memory: KeptMemory,
+  ): TailBlock {
+    return this.#add(new TailBlock(owner, batch, location, memory))
   }
 
   #add(block: TailBlock): TailBlock {

@@ -48,12 +48,12 @@ const FAKED = [
   'Date',
 ] as const
 
-async function runsOn({ systemClock, holdingAlarm, isoTime }) {
+async function runsOn({ systemClock, keepAliveAlarm, isoTime }) {
   const clock = systemClock()
   const from = clock.monotonic()
   await new Promise<void>((resolve) => clock.endOfTurn(resolve))
   await new Promise<void>((resolve) => clock.at(from + 2, resolve))
-  await new Promise<void>((resolve) => holdingAlarm(1, resolve))
+  await new Promise<void>((resolve) => keepAliveAlarm(1, resolve))
   expect(clock.monotonic()).toBeGreaterThan(from)
   expect(isoTime(clock.now())).not.toMatch(/^2035/)
 }

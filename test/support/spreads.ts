@@ -5,7 +5,7 @@ export const BOUNDED_SPREADS: Readonly<Record<string, number>> = {
   'base/arrays.ts': 1,
   'protocol/schema/compare.ts': 1,
   'src/broker/controller/acls.ts': 2,
-  'src/broker/partition/upkeep.ts': 1,
+  'src/broker/partition/periodic-log-tasks.ts': 1,
   'src/broker/quotas/connection-rates.ts': 1,
   'src/cli/kafka-tools/cluster.ts': 1,
   'src/cli/kafka-tools/metadata-quorum.ts': 1,

@@ -2,7 +2,7 @@
 // consumer group and share the partitions. One loop polls the consumer and has the worker process
 // what came.
 import { isError } from '../../../base/built-in-types.ts'
-import { type Alarm, type Clock, staysAwake, systemClock } from '../../../base/clock.ts'
+import { type Alarm, type Clock, keepProcessAlive, systemClock } from '../../../base/clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import {
@@ -208,7 +208,7 @@ export class KafkaStreams {
     try {
       await new Promise<void>((resolve, reject) => {
         this.#started = resolve
-        staysAwake(() => this.#open()).catch(reject)
+        keepProcessAlive(() => this.#open()).catch(reject)
       })
     } catch (error) {
       const wasClosed = this.#stopped.signal.aborted
@@ -220,7 +220,7 @@ export class KafkaStreams {
   /** Finishes and commits the current batch, then leaves the group. Takes `closeTimeoutMs` at
    * most. */
   close(): Promise<void> {
-    return (this.#closing ??= staysAwake(() => this.#close()))
+    return (this.#closing ??= keepProcessAlive(() => this.#close()))
   }
 
   async #close(): Promise<void> {
@@ -369,7 +369,7 @@ export class KafkaStreams {
         this.#interrupt.abort()
       },
     })
-    this.#loop = staysAwake(() => this.#run(running))
+    this.#loop = keepProcessAlive(() => this.#run(running))
     if (watched.length > 0) this.#watchLater()
   }
 

@@ -1,17 +1,17 @@
 // Manages the shards of a broker's coordinators. Each coordinator has an internal topic with one
 // shard per partition, and a shard runs on the leader of its partition.
 import type { Partition } from '../partition/partition.ts'
-import type { Partitions } from '../partition/partitions.ts'
+import type { ReplicaManager } from '../partition/replica-manager.ts'
 import { type ElectionParts, ShardElections } from './shard-elections.ts'
 import type { Surroundings } from './surroundings.ts'
 
 export class CoordinatorShards {
   readonly #on: Surroundings
-  readonly #partitions: Partitions
+  readonly #partitions: ReplicaManager
   /** The shard elections of each coordinator, keyed by the name of its internal topic. */
   readonly #elections = new Map<string, ShardElections>()
 
-  constructor(on: Surroundings, partitions: Partitions) {
+  constructor(on: Surroundings, partitions: ReplicaManager) {
     this.#on = on
     this.#partitions = partitions
   }

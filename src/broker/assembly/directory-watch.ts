@@ -10,14 +10,14 @@ import { directoryIn, LOST } from '../controller/replica-directories.ts'
 import type { MoveRules } from '../partition/directory-moves.ts'
 import { DirectoryReports } from '../partition/directory-reports.ts'
 import type { LogDirectory } from '../partition/log-directory.ts'
-import type { Partitions } from '../partition/partitions.ts'
+import type { ReplicaManager } from '../partition/replica-manager.ts'
 import type { Part } from './parts.ts'
 import type { Surroundings } from './surroundings.ts'
 
 export interface DirectoryWatchParts extends Surroundings {
   readonly nodeId: number
   readonly metadata: Metadata
-  readonly partitions: Partitions
+  readonly partitions: ReplicaManager
   layers(): ConfigLayers
   /** Sends the next heartbeat immediately. */
   beatNow(): void
@@ -79,7 +79,7 @@ export function directoryWatch(parts: DirectoryWatchParts): DirectoryWatch {
       directory.isFailureHeldBack = staying.length > 0
       // Defer the report so that it does not run inside the operation that failed.
       clock.endOfTurn(() =>
-        reports.insist(staying, () => {
+        reports.forceReport(staying, () => {
           directory.isFailureHeldBack = false
           metadata.self.directoriesMayHaveChanged()
           parts.beatNow()

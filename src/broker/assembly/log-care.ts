@@ -4,14 +4,14 @@ import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { cleanerSettings } from '../partition/cleaner-settings.ts'
 import { LogCleaner } from '../partition/log-cleaner.ts'
 import type { Partition } from '../partition/partition.ts'
-import type { Partitions } from '../partition/partitions.ts'
+import type { ReplicaManager } from '../partition/replica-manager.ts'
 import { Retention } from '../partition/retention.ts'
-import { Upkeep } from '../partition/upkeep.ts'
+import { PeriodicLogTasks } from '../partition/periodic-log-tasks.ts'
 import type { Surroundings } from './surroundings.ts'
 import { upkeepIntervals } from './upkeep-intervals.ts'
 
 export interface LogCareOptions extends Surroundings {
-  readonly partitions: Partitions
+  readonly partitions: ReplicaManager
   /** Returns the current configuration, including dynamic changes. */
   layers(): ConfigLayers
 }
@@ -19,7 +19,7 @@ export interface LogCareOptions extends Surroundings {
 export interface LogCare {
   readonly retention: Retention
   readonly cleaner: LogCleaner
-  readonly upkeep: Upkeep
+  readonly upkeep: PeriodicLogTasks
   start(): void
   stop(): void
 }
@@ -37,9 +37,9 @@ export function careForLogs(options: LogCareOptions): LogCare {
     ...options,
     touched,
     settings: () => cleanerSettings(options.layers()),
-    retain: (partitions) => retention.patrol('compacted', partitions),
+    retain: (partitions) => retention.runInBackground('compacted', partitions),
   })
-  const upkeep = new Upkeep({
+  const upkeep = new PeriodicLogTasks({
     ...options,
     producerIdExpirationMs: () => effectiveValue(options.layers(), 'producer.id.expiration.ms'),
     ...upkeepIntervals(config),

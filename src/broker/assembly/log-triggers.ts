@@ -7,12 +7,12 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import { isInternalTopic } from '../handlers/internal-topics.ts'
 import type { LogCleaner } from '../partition/log-cleaner.ts'
 import type { Partition } from '../partition/partition.ts'
-import type { Partitions } from '../partition/partitions.ts'
+import type { ReplicaManager } from '../partition/replica-manager.ts'
 import type { Retention } from '../partition/retention.ts'
 import type { LogTriggers } from './running.ts'
 
 export interface TriggeredParts {
-  readonly partitions: Partitions
+  readonly partitions: ReplicaManager
   readonly care: { readonly retention: Retention; readonly cleaner: LogCleaner }
   isRunning(): boolean
   /** Called after a write or a failed write: wakes requests that wait for the partition. */

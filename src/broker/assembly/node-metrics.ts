@@ -6,7 +6,7 @@ import { maxOf, minOf } from '../../../base/arrays.ts'
 import type { MetadataImage, PartitionImage } from '../controller/image.ts'
 import type { Node } from '../handlers/node.ts'
 import type { Partition } from '../partition/partition.ts'
-import type { Replication } from '../partition/replication.ts'
+import type { ReplicationManager } from '../partition/replication-manager.ts'
 import { lacksReplicas } from '../partition/settings.ts'
 import { counter, gauge } from '../../telemetry/families.ts'
 import type { ApiTotal, Telemetry, TopicTraffic } from '../../telemetry/telemetry.ts'
@@ -15,7 +15,7 @@ import type { MetricFamily, Sample } from '../../telemetry/report.ts'
 export interface Measured {
   readonly node: Node
   readonly telemetry: Telemetry
-  readonly replicas: Replication | undefined
+  readonly replicas: ReplicationManager | undefined
 }
 
 export async function nodeMetrics(of: Measured): Promise<MetricFamily[]> {
@@ -256,7 +256,7 @@ function ofRequests(telemetry: Telemetry): MetricFamily[] {
 /** Returns the lowest rate at which this node fetches from any leader. */
 function leastFetches(
   { rates }: Telemetry,
-  replicas: Replication | undefined,
+  replicas: ReplicationManager | undefined,
   now: number,
 ): number {
   const found = Array.from(replicas?.fetches() ?? [], ([leader, count]) => {

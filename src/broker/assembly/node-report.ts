@@ -4,7 +4,7 @@ import type { Node } from '../handlers/node.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { Segment } from '../../../storage/segment/segment.ts'
 import type { Connection } from '../../net/connection.ts'
-import type { Replication } from '../partition/replication.ts'
+import type { ReplicationManager } from '../partition/replication-manager.ts'
 import { softwareOf, type Telemetry } from '../../telemetry/telemetry.ts'
 import { isOwn } from '../../telemetry/own-clients.ts'
 import type {
@@ -22,7 +22,7 @@ export interface Reported {
   readonly fs: FileSystem
   readonly telemetry: Telemetry
   /** Undefined for a standalone node. */
-  readonly replicas: Replication | undefined
+  readonly replicas: ReplicationManager | undefined
 }
 
 export async function reportOf<About extends keyof Reports>(

@@ -10,9 +10,9 @@ import { controllerHandlers, handlers, handlersWithMetrics } from '../handlers/i
 import type { Node, Parked } from '../handlers/node.ts'
 import { ProducerIds } from '../handlers/producer-ids.ts'
 import { Verifications } from '../handlers/verifications.ts'
-import { FetchSessions } from '../partition/fetch-session.ts'
-import type { Partitions } from '../partition/partitions.ts'
-import type { Replication } from '../partition/replication.ts'
+import { FetchSessionCache } from '../partition/fetch-session.ts'
+import type { ReplicaManager } from '../partition/replica-manager.ts'
+import type { ReplicationManager } from '../partition/replication-manager.ts'
 import { authorizerOf } from './authorizer.ts'
 import type { ClaimedNode } from './claimed-node.ts'
 import type { LogCare } from './log-care.ts'
@@ -24,7 +24,7 @@ import { shareGroups } from './share-groups.ts'
 import type { Surroundings } from './surroundings.ts'
 
 export interface NodeParts {
-  readonly partitions: Partitions
+  readonly partitions: ReplicaManager
   readonly metadata: Metadata
   readonly groups: GroupCoordinator
   /** A getter, because the transaction coordinator needs the `Node` and is created after it. */
@@ -32,7 +32,7 @@ export interface NodeParts {
   readonly shareStates: ShareCoordinator
   /** A getter for the same reason as `transactions`. */
   readonly shareCalls: () => ShareStateCalls
-  readonly replicas: Replication | undefined
+  readonly replicas: ReplicationManager | undefined
   readonly care: LogCare
   readonly links: Node['brokers']
 }
@@ -83,7 +83,7 @@ export function nodeOf(
     producerIds: new ProducerIds((done) =>
       allocateProducerIds({ id, metadata }, parts.metadata.brokerEpoch(), done),
     ),
-    fetchSessions: new FetchSessions(
+    fetchSessions: new FetchSessionCache(
       {
         slots: config.get('max.incremental.fetch.session.cache.slots'),
         evictionMs: FETCH_SESSION_EVICTION_MS,

@@ -7,8 +7,8 @@ import { ALL_RIGHTS } from '../controller/active-controller.ts'
 import { Metadata } from '../controller/metadata.ts'
 import type { Node } from '../handlers/node.ts'
 import { topicLimits } from '../partition/limits.ts'
-import type { Partitions } from '../partition/partitions.ts'
-import type { Turn } from '../partition/turn.ts'
+import type { ReplicaManager } from '../partition/replica-manager.ts'
+import type { TickScheduler } from '../partition/tick-scheduler.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { ClaimedNode } from './claimed-node.ts'
 import { clusterOptions, isBroker, ownHost } from './cluster.ts'
@@ -25,7 +25,7 @@ const MAX_OPEN_REQUESTS = 10_000
 export function openMetadata(
   on: Surroundings,
   { identity, controllers, listeners, toControllers, takeLoaded }: ClaimedNode,
-  partitions: Partitions,
+  partitions: ReplicaManager,
   failed: (error: unknown) => void,
 ): Metadata {
   const { config } = on
@@ -68,7 +68,7 @@ export function openMetadata(
     ),
     voterEndpoints: listeners.endpoints(true, on.network.hostName ?? 'localhost'),
     failed,
-    starved: (log, failure) => partitions.reopening.add(log, failure),
+    starved: (log, failure) => partitions.resourceWaiter.add(log, failure),
     report: (report) => on.log.warn(`${report.what}: ${report.file}`),
   })
   return metadata
@@ -101,7 +101,7 @@ export function layersOf(
 }
 
 /** Returns the interface through which request handlers use the metadata and the controller. */
-export function askedMetadata(metadata: Metadata, turn: Turn): Node['metadata'] {
+export function askedMetadata(metadata: Metadata, turn: TickScheduler): Node['metadata'] {
   return {
     image: () => metadata.image(),
     isActive: () => metadata.controller.isHere(),

@@ -21,7 +21,7 @@ import {
   type OpenedIdentity,
   refuseForeignFiles,
 } from '../controller/format.ts'
-import { type ConfiguredDirectory, isOfDisk } from '../partition/log-directories.ts'
+import { type ConfiguredDirectory, isDiskFailure } from '../partition/log-directories.ts'
 import type { Parts } from './parts.ts'
 import type { Surroundings } from './surroundings.ts'
 
@@ -211,7 +211,7 @@ export class OtherDirectories {
   }
 
   #failed(path: string, error: unknown): void {
-    if (!isOfDisk(error)) throw error
+    if (!isDiskFailure(error)) throw error
     this.#found.delete(path)
     this.#hasOffline = true
     const { message } = (error instanceof StartFailure ? error.cause : error) as Error

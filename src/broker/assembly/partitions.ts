@@ -4,7 +4,7 @@ import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { topicConfig } from '../../config/topic.ts'
 import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
 import { topicLimits } from '../partition/limits.ts'
-import { Partitions, type PartitionsOptions } from '../partition/partitions.ts'
+import { ReplicaManager, type ReplicaManagerOptions } from '../partition/replica-manager.ts'
 import { isrLimits } from './replication.ts'
 import { brokerLimits, type Surroundings } from './surroundings.ts'
 
@@ -17,7 +17,7 @@ interface Around extends Surroundings {
 export function partitionsOf(
   around: Around,
   told: Pick<
-    PartitionsOptions,
+    ReplicaManagerOptions,
     | 'logDirectories'
     | 'moves'
     | 'directoryFailed'
@@ -28,12 +28,13 @@ export function partitionsOf(
   > & {
     isRegistered(): boolean
   },
-): Partitions {
+): ReplicaManager {
   const { config, clock, turn, budgets } = around
   const limits = brokerLimits(config)
-  return new Partitions({
+  return new ReplicaManager({
     ...around,
     ...told,
+    onError: around.unexpected,
     tail: budgets.tail,
     shared: budgets.logs,
     producerIdExpirationMs: () => effectiveValue(around.layers(), 'producer.id.expiration.ms'),

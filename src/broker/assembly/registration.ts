@@ -11,7 +11,7 @@ import type { EndpointImage } from '../controller/image.ts'
 import { BrokerLifecycle } from '../controller/broker-lifecycle.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
-import type { Turn } from '../partition/turn.ts'
+import type { TickScheduler } from '../partition/tick-scheduler.ts'
 import { type Controllers, isBroker, isFirstAlone, PATIENCE_MS, waitingFor } from './cluster.ts'
 import { registrationFailure } from './start-failures.ts'
 
@@ -35,7 +35,7 @@ const STAY_MS = 30_000
 
 export interface MembershipOptions {
   readonly metadata: Metadata
-  readonly turn: Turn
+  readonly turn: TickScheduler
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly config: BrokerConfig

@@ -11,21 +11,21 @@ import { interBrokerListener } from '../../config/inter-broker.ts'
 import { Link } from '../../net/link.ts'
 import { BufferPool } from '../../net/buffer-pool.ts'
 import type { Network } from '../../net/network.ts'
-import type { Partitions } from '../partition/partitions.ts'
-import { type IsrLimits, liveEpochIn } from '../partition/replicas.ts'
-import { Replication } from '../partition/replication.ts'
-import type { Turn } from '../partition/turn.ts'
+import type { ReplicaManager } from '../partition/replica-manager.ts'
+import { type IsrLimits, liveEpochIn } from '../partition/replica-tracker.ts'
+import { ReplicationManager } from '../partition/replication-manager.ts'
+import type { TickScheduler } from '../partition/tick-scheduler.ts'
 import { replicationThrottle } from './quotas.ts'
 
 export interface ReplicationParts {
   readonly nodeId: number
   readonly metadata: Metadata
-  readonly partitions: Partitions
+  readonly partitions: ReplicaManager
   readonly config: BrokerConfig
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly network: Network
-  readonly turn: Turn
+  readonly turn: TickScheduler
   readonly layers: () => ConfigLayers
   note(line: string): void
 }
@@ -38,12 +38,12 @@ export function isrLimits(image: MetadataImage, config: BrokerConfig): IsrLimits
   return { lagMaxMs: config.get('replica.lag.time.max.ms'), liveEpoch: liveEpochIn(image.brokers) }
 }
 
-export function replication(parts: ReplicationParts): Replication | undefined {
+export function replication(parts: ReplicationParts): ReplicationManager | undefined {
   const { metadata, partitions, config, clock, deadlines, network, turn } = parts
   if (!metadata.controller.hasOthers()) return undefined
   const pool = new BufferPool()
   const listener = interBrokerListener(config)
-  return new Replication({
+  return new ReplicationManager({
     clock,
     deadlines,
     partitions,
@@ -56,7 +56,7 @@ export function replication(parts: ReplicationParts): Replication | undefined {
     backoffMs: config.get('replica.fetch.backoff.ms'),
     throttle: replicationThrottle('follower', parts),
     lagMaxMs: config.get('replica.lag.time.max.ms'),
-    took: (partition) => turn.dirty(partition),
+    settleSoon: (partition) => turn.dirty(partition),
     truncate: (partition, offset, removed) =>
       partitions.truncations.add(partition, offset, removed),
     note: (line) => parts.note(line),

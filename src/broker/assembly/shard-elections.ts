@@ -7,7 +7,7 @@ import type { Deadlines } from '../../../base/deadlines.ts'
 import type { ShardLog } from '../coordinator/shard-log.ts'
 import type { Partition } from '../partition/partition.ts'
 import { PartitionShardLog } from '../partition/shard-log.ts'
-import type { Turn } from '../partition/turn.ts'
+import type { TickScheduler } from '../partition/tick-scheduler.ts'
 
 interface Led {
   readonly partition: Partition
@@ -30,7 +30,7 @@ export interface ElectionParts {
     goOn(partition: number): void
     resign(partition: number): void
   }
-  readonly turn: Turn
+  readonly turn: TickScheduler
   readonly clock: Clock
   readonly deadlines: Deadlines
 }

@@ -5,12 +5,12 @@ import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
 import { ShareCoordinator } from '../coordinator/share-states.ts'
 import type { ShareImage } from '../coordinator/share/shard-state.ts'
 import { SHARE_GROUP_STATE_TOPIC } from '../handlers/internal-topics.ts'
-import type { Partitions } from '../partition/partitions.ts'
+import type { ReplicaManager } from '../partition/replica-manager.ts'
 import type { Retention } from '../partition/retention.ts'
 import type { GroupParts } from './groups.ts'
 
 export interface ShareParts extends GroupParts {
-  readonly partitions: Partitions
+  readonly partitions: ReplicaManager
   readonly retention: Retention
 }
 

@@ -7,7 +7,7 @@ import { Notices } from '../handlers/notices.ts'
 import { FlushQueue } from '../../net/flush-queue.ts'
 import { type LogLine, PeerLog } from '../../net/peer-log.ts'
 import type { BrokerLimits } from '../partition/limits.ts'
-import { Turn } from '../partition/turn.ts'
+import { TickScheduler } from '../partition/tick-scheduler.ts'
 import { RootLogger } from '../../telemetry/root-logger.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import { type Budgets, budgets } from './budgets.ts'
@@ -20,7 +20,7 @@ export interface Surroundings extends Seams {
   /** The directory that holds the metadata log. It is usually one of the log directories. */
   readonly directory: string
   readonly deadlines: Deadlines
-  readonly turn: Turn
+  readonly turn: TickScheduler
   readonly codecs: Codecs
   readonly budgets: Budgets
   readonly flushQueue: FlushQueue
@@ -44,7 +44,7 @@ export function surroundingsOf(seams: Seams, options: BrokerOptions): Surroundin
   const log = new RootLogger(options.log)
   const note: LogLine = (level, line) => log[level](line)
   const unexpected = faultReport(clock, note)
-  const turn = new Turn(clock, unexpected)
+  const turn = new TickScheduler(clock, unexpected)
   const shares = budgets(seams.fs, config)
   const ended = givenUp?.then(() => Promise.reject(new StartGivenUp()))
   // Nothing awaits this promise once the broker is running, so prevent an unhandled rejection.

@@ -1,10 +1,10 @@
 // Reads the configured intervals for checkpoints and producer ID expiration.
 import type { BrokerConfig } from '../../config/load.ts'
-import type { UpkeepOptions } from '../partition/upkeep.ts'
+import type { PeriodicLogTasksOptions } from '../partition/periodic-log-tasks.ts'
 
 export function upkeepIntervals(
   config: BrokerConfig,
-): Pick<UpkeepOptions, 'expirationCheckMs' | 'checkpointMs'> {
+): Pick<PeriodicLogTasksOptions, 'expirationCheckMs' | 'checkpointMs'> {
   return {
     expirationCheckMs: config.get('producer.id.expiration.check.interval.ms'),
     checkpointMs: [

@@ -10,7 +10,7 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { ignoresCase, removeCleanShutdown } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
 import type { LogFailure, LogReport } from '../../../storage/segment/log-failure.ts'
-import { Reserve, RESERVE_FILE } from '../../../storage/directory/reserve.ts'
+import { DiskReserve, RESERVE_FILE } from '../../../storage/directory/reserve.ts'
 import type { LogLimits } from '../../../storage/segment/log-context.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { TailCache } from '../../../storage/segment/tail-cache.ts'
@@ -142,7 +142,7 @@ export class Metadata {
   readonly server: RaftServer
   readonly #listeners: ImageListener[] = []
   readonly #deleted = new Set<Uuid>()
-  readonly #reserve: Reserve
+  readonly #reserve: DiskReserve
   #hasReserve = false
   #state: 'open' | 'starved' | 'failed' | 'closed' = 'open'
   readonly #settled: Alarm
@@ -261,7 +261,7 @@ export class Metadata {
       heartbeat: (request, answer) => this.controller.heartbeat(request, answer),
       flushNow: () => this.#flushNow(),
     })
-    this.#reserve = new Reserve(fs, join(options.directory, RESERVE_FILE), RESERVE_BYTES)
+    this.#reserve = new DiskReserve(fs, join(options.directory, RESERVE_FILE), RESERVE_BYTES)
     if (fs.space(options.directory).usableBytes < RESERVE_BYTES) this.#reserve.giveUp()
     this.#start()
     this.#hasReserve = this.#reserve.keep()

@@ -18,14 +18,14 @@ import type { Deadline } from '../../../base/deadlines.ts'
 import { inSlices } from '../../../base/slices.ts'
 import {
   type AppendResult,
-  checkForm,
-  type Examined,
+  checkFraming,
+  type PrevalidatedBatch,
   isLarge,
-  needsExamination,
+  needsPrevalidation,
   type RecordError,
 } from '../partition/append.ts'
 import type { Partition } from '../partition/partition.ts'
-import type { AppendWaiter } from '../partition/waiters.ts'
+import type { AppendWaiter } from '../partition/purgatory.ts'
 import { lacksReplicas } from '../partition/settings.ts'
 import { type Admission, admitWrites, COORDINATOR_IS_BUSY, type TxnWrite } from './admit-writes.ts'
 import { copyOf } from './frame-copy.ts'
@@ -60,7 +60,7 @@ function serve(context: RequestContext<Reply>, request: Request): Reply | Later<
     for (const { index, records } of topic.partitionData) {
       if (records === null || !isLarge(records)) continue
       const settings = partitionOf(context, topic, index)?.settings
-      if (settings !== undefined && needsExamination(records, settings)) {
+      if (settings !== undefined && needsPrevalidation(records, settings)) {
         return pending.runExamined(request)
       }
     }
@@ -174,7 +174,7 @@ class PendingProduce {
   #later: Later<Reply> | null = null
   #timeout: Deadline | null = null
   /** By the batches that were looked at before. */
-  #examined: Map<Uint8Array, Examined> | undefined
+  #examined: Map<Uint8Array, PrevalidatedBatch> | undefined
   /** Of a transactional request. */
   #admission: Admission | undefined
 
@@ -200,7 +200,7 @@ class PendingProduce {
         records: partition.records === null ? null : copied(partition.records),
       })),
     }))
-    node.partitions.examinations.add(this.#examineAndRun({ ...request, topicData }, later))
+    node.partitions.prevalidations.add(this.#examineAndRun({ ...request, topicData }, later))
     return later
   }
 
@@ -212,9 +212,9 @@ class PendingProduce {
         for (const { index, records } of topic.partitionData) {
           const partition = partitionOf(this.#context, topic, index)
           if (partition === undefined || records === null || !isLarge(records)) continue
-          if (!needsExamination(records, partition.settings)) continue
+          if (!needsPrevalidation(records, partition.settings)) continue
           const draft = { bytes: records, version, origin: 'client' } as const
-          const examined = yield* partition.examine(draft)
+          const examined = yield* partition.prevalidate(draft)
           if (examined !== undefined) this.#examined.set(records, examined)
         }
       }
@@ -339,7 +339,7 @@ class PendingProduce {
     }
     const partition = node.partitions.get(topic, index, image.topicId)
     if (partition === undefined) {
-      reply.refuse(node.partitions.absence(topic, index))
+      reply.refuse(node.partitions.errorForMissing(topic, index))
       node.telemetry?.produced(topic, reply.errorCode)
       if (version >= 10 && reply.errorCode === errors.NOT_LEADER_OR_FOLLOWER) {
         reply.currentLeader = { leaderId: image.leader, leaderEpoch: image.leaderEpoch }
@@ -356,7 +356,7 @@ class PendingProduce {
     }
     const bytes = records ?? EMPTY
     if (this.#acks < -1 || this.#acks > 1) {
-      const fault = checkForm({ bytes, version })
+      const fault = checkFraming({ bytes, version })
       return fault === undefined ? reply.refuse(errors.INVALID_REQUIRED_ACKS) : reply.take(fault)
     }
     const verification = this.#admission?.of(topic, index)
@@ -364,7 +364,14 @@ class PendingProduce {
     const received = this.#context.connection
     const examined = this.#examined?.get(bytes)
     const origin = 'client'
-    const result = partition.append({ bytes, version, origin, received, verification, examined })
+    const result = partition.append({
+      bytes,
+      version,
+      origin,
+      received,
+      verification,
+      prevalidated: examined,
+    })
     reply.take(result)
     node.telemetry?.produced(topic, result.errorCode)
     if (result.errorCode !== errors.NONE) return

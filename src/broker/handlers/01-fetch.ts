@@ -9,7 +9,7 @@ import type { LogSlice } from '../../../storage/log/log-slice.ts'
 import type { AbortedTxn } from '../../../storage/segment/txn-index.ts'
 import { fetchKey, type FetchContext, type FetchPartition } from '../partition/fetch-session.ts'
 import type { Isolation, Partition } from '../partition/partition.ts'
-import type { ReadWaiter } from '../partition/waiters.ts'
+import type { ReadWaiter } from '../partition/purgatory.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import type { ReplicationThrottle } from '../quotas/replication-throttle.ts'
 import { type Filling, handle, type Later, type RequestContext } from './handler.ts'
@@ -50,8 +50,8 @@ function openSession(context: Context, request: Request): FetchContext {
         currentLeaderEpoch: asked.currentLeaderEpoch,
         logStartOffset: asked.logStartOffset,
         lastFetchedEpoch: asked.lastFetchedEpoch,
-        toldHighWatermark: -1,
-        toldLogStartOffset: -1,
+        sentHighWatermark: -1,
+        sentLogStartOffset: -1,
       }
     }),
   )
@@ -262,7 +262,7 @@ class PendingFetch implements ReadWaiter {
       ? partitions.held(asked.topic, asked.partition, image.id)
       : partitions.get(asked.topic, asked.partition, image.id)
     if (partition === undefined) {
-      return failed(partitions.absenceForReading(asked.topic, asked.partition))
+      return failed(partitions.errorForMissingOnRead(asked.topic, asked.partition))
     }
     this.#watched.add(partition)
     // Here, unlike in ListOffsets, every negative epoch means that none is given.
@@ -306,7 +306,7 @@ class PendingFetch implements ReadWaiter {
       abortedTransactions,
       records: records === null ? EMPTY : partsOf(records),
     }
-    const goesOn = partition.goesOnBehindSegment(asked.fetchOffset, this.#isolation)
+    const goesOn = partition.continuesInLaterSegment(asked.fetchOffset, this.#isolation)
     return { asked, reply, records, goesOn }
   }
 

@@ -60,7 +60,7 @@ export const listOffsets = handle(ListOffsets, '1-11', (context: Context, reques
   const step = steps.next()
   if (step.done === true) return step.value
   const later = context.later()
-  context.node.partitions.examinations.add(answered(context, steps, later))
+  context.node.partitions.prevalidations.add(answered(context, steps, later))
   return later
 })
 
@@ -130,7 +130,7 @@ function* lookUp(
       ? node.partitions.get(topic, asked.partitionIndex)
       : node.partitions.held(topic, asked.partitionIndex)
   if (partition === undefined) {
-    return refused(asked, node.partitions.absenceForReading(topic, asked.partitionIndex))
+    return refused(asked, node.partitions.errorForMissingOnRead(topic, asked.partitionIndex))
   }
   const failure = partition.checkForReading(asked.currentLeaderEpoch, servedBy)
   if (failure !== errors.NONE) return refused(asked, failure)

@@ -117,7 +117,7 @@ function deleteBefore(
   if (image?.partitions[partitionIndex] === undefined) return errors.UNKNOWN_TOPIC_OR_PARTITION
   if (isInternalTopic(topic)) return errors.INVALID_TOPIC_EXCEPTION
   const partition = context.node.partitions.get(topic, partitionIndex)
-  if (partition === undefined) return context.node.partitions.absence(topic, partitionIndex)
+  if (partition === undefined) return context.node.partitions.errorForMissing(topic, partitionIndex)
   const failure = partition.check(-1)
   if (failure !== errors.NONE) return failure
   const { compacted, deletes } = partition.settings

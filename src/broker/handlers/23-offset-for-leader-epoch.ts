@@ -47,7 +47,7 @@ function endOffset(context: RequestContext<Reply>, topic: string, asked: Asked):
   }
   const partition = node.partitions.get(topic, asked.partition)
   if (partition === undefined)
-    return refused(node.partitions.absenceForReading(topic, asked.partition))
+    return refused(node.partitions.errorForMissingOnRead(topic, asked.partition))
   const failure = partition.checkForReading(asked.currentLeaderEpoch)
   if (failure !== errors.NONE) return refused(failure)
   const end = partition.log.endOffsetForEpoch(asked.leaderEpoch)

@@ -62,9 +62,9 @@ function move(node: Node, asked: string, topic: string, index: number): number {
   if (partition !== undefined) {
     return partitions.move(partition, target) ? errors.NONE : errors.KAFKA_STORAGE_ERROR
   }
-  const absence = partitions.absence(topic, index)
+  const absence = partitions.errorForMissing(topic, index)
   if (absence === errors.KAFKA_STORAGE_ERROR) return absence
-  directories.wish({ topic, index }, target)
+  directories.prefer({ topic, index }, target)
   const isKnown = node.metadata.image().topicsByName.get(topic)?.partitions[index] !== undefined
   return isKnown ? errors.REPLICA_NOT_AVAILABLE : errors.UNKNOWN_TOPIC_OR_PARTITION
 }

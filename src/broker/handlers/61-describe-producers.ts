@@ -43,7 +43,7 @@ function describe(
     return refuse(errors.UNKNOWN_TOPIC_OR_PARTITION, why)
   }
   const partition = node.partitions.held(topic, partitionIndex)
-  if (partition === undefined) return refuse(node.partitions.absence(topic, partitionIndex))
+  if (partition === undefined) return refuse(node.partitions.errorForMissing(topic, partitionIndex))
   const errorCode = partition.check(-1, 'any replica')
   if (errorCode !== errors.NONE) return refuse(errorCode)
   const activeProducers = Array.from(partition.log.producers.entries(), (producer) => ({

@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { AppendRequest } from '../partition/append.ts'
 import type { Partition } from '../partition/partition.ts'
 import { lacksReplicas } from '../partition/settings.ts'
-import type { AppendWaiter } from '../partition/waiters.ts'
+import type { AppendWaiter } from '../partition/purgatory.ts'
 import type { Node } from './node.ts'
 
 export type AppendNode = Pick<Node, 'turn' | 'clock' | 'deadlines' | 'config'>

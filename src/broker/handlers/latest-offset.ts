@@ -24,7 +24,7 @@ export function latestOffset(
   if (image.leader < 0) return failed(errors.LEADER_NOT_AVAILABLE)
   if (image.leader === node.id) {
     const partition = node.partitions.get(topic, index)
-    if (partition === undefined) return failed(node.partitions.absence(topic, index))
+    if (partition === undefined) return failed(node.partitions.errorForMissing(topic, index))
     const errorCode = partition.check(-1)
     return errorCode === errors.NONE
       ? found({ errorCode, offset: partition.highWatermark })

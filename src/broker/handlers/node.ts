@@ -25,12 +25,12 @@ import type { Network } from '../../net/network.ts'
 import type { HostNames } from '../../net/host-names.ts'
 import type { Replied } from '../../net/peer.ts'
 import type { ServerTls } from '../../net/tls-server.ts'
-import type { FetchSessions } from '../partition/fetch-session.ts'
+import type { FetchSessionCache } from '../partition/fetch-session.ts'
 import type { Partition } from '../partition/partition.ts'
-import type { Partitions } from '../partition/partitions.ts'
+import type { ReplicaManager } from '../partition/replica-manager.ts'
 import type { RaftServer } from '../raft/server.ts'
 import type { Retention } from '../partition/retention.ts'
-import type { Turn } from '../partition/turn.ts'
+import type { TickScheduler } from '../partition/tick-scheduler.ts'
 import type { SharePartitions } from '../share/share-partitions.ts'
 import type { ShareSessions } from '../share/share-sessions.ts'
 import type { RootLogger } from '../../telemetry/root-logger.ts'
@@ -99,10 +99,10 @@ export interface Node {
   readonly clock: Clock
   readonly random: Random
   readonly deadlines: Deadlines
-  readonly turn: Turn
+  readonly turn: TickScheduler
   /** One line for the log of an exception that must not harm anybody else. */
   readonly unexpected: (error: unknown) => void
-  readonly partitions: Partitions
+  readonly partitions: ReplicaManager
   readonly retention: Retention
   readonly groups: GroupCoordinator
   readonly transactions: TransactionCoordinator
@@ -116,7 +116,7 @@ export interface Node {
   readonly verifications: Verifications
   readonly brokers: BrokerCalls
   readonly producerIds: ProducerIds
-  readonly fetchSessions: FetchSessions
+  readonly fetchSessions: FetchSessionCache
   readonly quotas: ClientQuotas
   readonly hostNames: HostNames
   /** For a further port of this process, whose connections count with those of the listeners. */

@@ -1,6 +1,6 @@
 // The acknowledgements in ShareFetch and ShareAcknowledge: checks who sends them and their form,
 // and passes them to the share partitions.
-import { gather, type Question } from '../../../base/gather.ts'
+import { gather, type AsyncOperation } from '../../../base/gather.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { PersisterError } from '../share/persister.ts'
@@ -46,7 +46,7 @@ export function acknowledgeRecords(
 ): void {
   const refused: AcknowledgedPartition[] = []
   const silent: AcknowledgedPartition[] = []
-  const questions: Question<AcknowledgedPartition>[] = []
+  const questions: AsyncOperation<AcknowledgedPartition>[] = []
   for (const { topicId, partitions } of request.topics) {
     for (const partition of partitions) {
       const { partitionIndex, acknowledgementBatches: said } = partition

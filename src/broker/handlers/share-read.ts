@@ -192,7 +192,7 @@ export class ShareRead implements ShareWaiter, Parked {
     if (!may(this.#context, 'READ', 'TOPIC', topic.name)) return errors.TOPIC_AUTHORIZATION_FAILED
     if (topic.partitions[index] === undefined) return errors.UNKNOWN_TOPIC_OR_PARTITION
     const partition = node.partitions.get(topic.name, index, topicId)
-    if (partition === undefined) return node.partitions.absenceForReading(topic.name, index)
+    if (partition === undefined) return node.partitions.errorForMissingOnRead(topic.name, index)
     // A damaged log is reported here, because the share state is not loaded for a failed log.
     const refusal = partition.reading(
       () => partition.check(-1),
@@ -230,7 +230,7 @@ export class ShareRead implements ShareWaiter, Parked {
       records?.release()
       return undefined
     }
-    const goesOn = partition.goesOnBehindSegment(fetchOffset, isolation)
+    const goesOn = partition.continuesInLaterSegment(fetchOffset, isolation)
     return { ...one, fetchOffset, records, goesOn }
   }
 

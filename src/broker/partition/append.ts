@@ -56,21 +56,21 @@ export interface AppendRequest {
   /** The result of transaction verification, needed for the first write of a transaction. */
   readonly verification?: Verification | undefined
   /** The receive buffer that holds the bytes, if the log may take ownership of it. */
-  readonly received?: ReceivedIn
-  /** The result of `examine` for these bytes. */
-  readonly examined?: Examined | undefined
+  readonly received?: ReceiveBufferOwner
+  /** The result of `prevalidate` for these bytes. */
+  readonly prevalidated?: PrevalidatedBatch | undefined
 }
 
 /** The result of validating the records of a batch ahead of its append. */
-export interface Examined {
-  readonly refusal: AppendResult | undefined
+export interface PrevalidatedBatch {
+  readonly rejection: AppendResult | undefined
   readonly maxTimestamp: number
   readonly rebuild: boolean
   /** The rebuilt batch, if `rebuild` is true. It is appended instead of the original. */
   readonly rebuilt?: Uint8Array
 }
 
-export interface ReceivedIn {
+export interface ReceiveBufferOwner {
   /**
    * Hands the buffer that `batch` is a view of over to the log. Returns undefined if the buffer is
    * still needed elsewhere or is much larger than the batch.
@@ -97,7 +97,7 @@ const ZSTD = 4
 const ACCELERATED_AFTER_BYTES = 64 * 1024
 const MAGIC_AT = 16
 const LENGTH_AT = 8
-const SMALLEST_MESSAGE_BYTES = 14
+const MIN_MESSAGE_BYTES = 14
 
 /** The maximum decompressed size of an lz4 batch that the accelerator validates. */
 const ACCELERATED_BYTES = 8 * 1024 * 1024
@@ -114,41 +114,43 @@ let checkedBytes = 0
 
 /** Appends the single batch in `bytes`. The bytes may be modified, and are copied or kept. */
 export function appendBatch(target: AppendTarget, request: AppendRequest): AppendResult {
-  const form = checkForm(request)
+  const form = checkFraming(request)
   if (form !== undefined) return form
   const { log, settings } = target
   const batch = view.at(request.bytes, 0)
   const now = target.now()
-  const isWalked = request.origin === 'client' && mustWalk(settings)
-  const { examined } = request
-  const isFine = isWalked && examined === undefined && isSeenFine(batch, settings, now)
-  const header = checkHeader(batch, target, request.origin, isFine)
+  const mustScan = request.origin === 'client' && mustScanRecords(settings)
+  const { prevalidated } = request
+  const isValidated =
+    mustScan && prevalidated === undefined && passesFastValidation(batch, settings, now)
+  const header = checkHeader(batch, target, request.origin, isValidated)
   if (header !== undefined) return header
-  if (isWalked && !isFine) {
-    const refused = examined === undefined ? walk(batch, target, now) : recall(examined)
-    if (refused !== undefined) return refused
+  if (mustScan && !isValidated) {
+    const rejected =
+      prevalidated === undefined ? scanRecords(batch, target, now) : restoreScan(prevalidated)
+    if (rejected !== undefined) return rejected
   }
   let stamped = batch
-  if (isWalked && walked.rebuild) {
-    const made = examined?.rebuilt
+  if (mustScan && lastScan.rebuild) {
+    const made = prevalidated?.rebuilt
     const rebuilt = made === undefined ? rebuild(batch, target, now) : view.at(made, 0)
     if ('errorCode' in rebuilt) return rebuilt
     stamped = rebuilt
-    if (stamped.sizeInBytes > settings.maxMessageBytes) return refuse(errors.MESSAGE_TOO_LARGE)
+    if (stamped.sizeInBytes > settings.maxMessageBytes) return reject(errors.MESSAGE_TOO_LARGE)
   }
   const size = stamped.sizeInBytes
   const baseOffset = log.logEndOffset
   stamped.setBaseOffset(baseOffset)
   stamped.setPartitionLeaderEpoch(target.leaderEpoch)
   if (settings.logAppendTime) stamped.setMaxTimestamp(now, true)
-  else if (isWalked) stamped.setMaxTimestamp(walked.maxTimestamp, false)
-  if (size > settings.segmentBytes) return refuse(errors.RECORD_LIST_TOO_LARGE)
+  else if (mustScan) stamped.setMaxTimestamp(lastScan.maxTimestamp, false)
+  if (size > settings.segmentBytes) return reject(errors.RECORD_LIST_TOO_LARGE)
   const verdict = log.producers.validate(stamped, request.origin, request.verification)
   if (verdict.kind === 'duplicate') return duplicate(log, verdict.batch)
   if (verdict.kind === 'error') {
     const stored = verdict.unretained && findRetried(log, stamped, verdict.unretained)
     if (stored !== undefined) return duplicate(log, stored)
-    return refuse(errors[verdict.error], log.logStartOffset)
+    return reject(errors[verdict.error], log.logStartOffset)
   }
   const bytes = stamped.buffer
   const memory = size < KEPT_FROM_BYTES ? undefined : request.received?.keepMemory(bytes)
@@ -158,7 +160,7 @@ export function appendBatch(target: AppendTarget, request: AppendRequest): Appen
   return accepted(log, baseOffset, lastOffset, settings.logAppendTime ? now : -1)
 }
 
-/** Whether the records may decompress to enough bytes that `needsExamination` must be called. */
+/** Whether the records may decompress to enough bytes that `needsPrevalidation` must be called. */
 export function isLarge(bytes: Uint8Array): boolean {
   if (bytes.length < RECORD_BATCH_OVERHEAD) return false
   const { codec } = view.at(bytes, 0)
@@ -166,8 +168,8 @@ export function isLarge(bytes: Uint8Array): boolean {
   return unfoldsToMore(codec, bytes.subarray(RECORD_BATCH_OVERHEAD), REBUILT_WHOLE_BYTES)
 }
 
-/** Whether a large batch should be validated incrementally by `examine` before its append. */
-export function needsExamination(bytes: Uint8Array, { targetCodec }: PartitionSettings): boolean {
+/** Whether a large batch should be validated incrementally by `prevalidate` before its append. */
+export function needsPrevalidation(bytes: Uint8Array, { targetCodec }: PartitionSettings): boolean {
   const batch = view.at(bytes, 0)
   const { codec } = batch
   if (targetCodec !== -1 && targetCodec !== codec) return true
@@ -180,12 +182,12 @@ export function needsExamination(bytes: Uint8Array, { targetCodec }: PartitionSe
  * decompressed batch may not fit in memory. Returns undefined if the append will reject the batch
  * for its header or will not validate its records.
  */
-export function* examine(
+export function* prevalidate(
   target: AppendTarget,
   request: AppendRequest,
-): Generator<void, Examined | undefined> {
+): Generator<void, PrevalidatedBatch | undefined> {
   const { settings, log } = target
-  if (checkForm(request) !== undefined || !mustWalk(settings)) return undefined
+  if (checkFraming(request) !== undefined || !mustScanRecords(settings)) return undefined
   // Other batches are appended between the steps, so the shared view and cursor cannot be used.
   const batch = new BatchView(request.bytes)
   const records = new RecordCursor()
@@ -194,27 +196,27 @@ export function* examine(
   const checks = new RecordChecks(batch, settings, now)
   // If the topic stores batches uncompressed, the decompressed size is also the stored size.
   const isPlainAfter = settings.targetCodec === NONE
-  const most = isPlainAfter ? settings.maxMessageBytes : Infinity
-  const maxBytes = Math.min(settings.decompressedMaxBytes, most)
+  const maxStoredBytes = isPlainAfter ? settings.maxMessageBytes : Infinity
+  const maxBytes = Math.min(settings.decompressedMaxBytes, maxStoredBytes)
   const fault = yield* walkPieces(batch, records, { maxBytes }, () => {
-    checks.look(records)
+    checks.check(records)
     return !checks.isTooLarge
   })
   if (fault !== undefined) {
-    return { ...NOTHING_FOUND, refusal: refuseBytes({ error: fault }, log.logStartOffset) }
+    return { ...NOTHING_FOUND, rejection: rejectUndecodable({ error: fault }, log.logStartOffset) }
   }
-  const refusal = judge(batch, target, records, checks)
-  const { maxTimestamp, rebuild } = walked
-  if (refusal !== undefined || !rebuild) return { refusal, maxTimestamp, rebuild }
-  const rebuilt = yield* rebuildInPieces(batch, target)
-  if (ArrayBuffer.isView(rebuilt)) return { refusal, maxTimestamp, rebuild, rebuilt }
-  return { ...NOTHING_FOUND, refusal: rebuilt }
+  const rejection = evaluateScan(batch, target, records, checks)
+  const { maxTimestamp, rebuild } = lastScan
+  if (rejection !== undefined || !rebuild) return { rejection, maxTimestamp, rebuild }
+  const rebuilt = yield* rebuildInChunks(batch, target)
+  if (ArrayBuffer.isView(rebuilt)) return { rejection, maxTimestamp, rebuild, rebuilt }
+  return { ...NOTHING_FOUND, rejection: rebuilt }
 }
 
 const NOTHING_FOUND = { maxTimestamp: -1, rebuild: false }
 
 /** Whether records must be scanned. Compaction needs keys, and recompression needs all records. */
-function mustWalk({ validateRecords, targetCodec, compacted }: PartitionSettings): boolean {
+function mustScanRecords({ validateRecords, targetCodec, compacted }: PartitionSettings): boolean {
   return validateRecords || targetCodec !== -1 || compacted
 }
 
@@ -222,26 +224,26 @@ function mustWalk({ validateRecords, targetCodec, compacted }: PartitionSettings
  * Checks that the bytes are exactly one complete batch with magic 2. This applies to every Produce
  * request, before any log is involved.
  */
-export function checkForm({
+export function checkFraming({
   bytes,
   version,
 }: Pick<AppendRequest, 'bytes' | 'version'>): AppendResult | undefined {
-  if (bytes.length < MAGIC_AT + 1) return refuse(errors.INVALID_RECORD)
+  if (bytes.length < MAGIC_AT + 1) return reject(errors.INVALID_RECORD)
   const length = int32At(bytes, LENGTH_AT)
   const magic = (bytes[MAGIC_AT]! << 24) >> 24
-  if (length < SMALLEST_MESSAGE_BYTES) return refuse(errors.CORRUPT_MESSAGE)
+  if (length < MIN_MESSAGE_BYTES) return reject(errors.CORRUPT_MESSAGE)
   if (magic < 0 || magic > 2) {
     const errorMessage = `Unknown record format: magic ${magic} is not supported.`
-    return { ...refuse(errors.CORRUPT_MESSAGE), errorMessage }
+    return { ...reject(errors.CORRUPT_MESSAGE), errorMessage }
   }
-  if (length + LOG_OVERHEAD > bytes.length) return refuse(errors.INVALID_RECORD)
-  if (magic !== 2) return refuse(errors.INVALID_RECORD)
+  if (length + LOG_OVERHEAD > bytes.length) return reject(errors.INVALID_RECORD)
+  if (magic !== 2) return reject(errors.INVALID_RECORD)
   const size = nextBatch(bytes, 0, bytes.length)
-  if (size === 0) return refuse(errors.CORRUPT_MESSAGE)
+  if (size === 0) return reject(errors.CORRUPT_MESSAGE)
   if (view.at(bytes, 0).codec === ZSTD && version < 7) {
-    return refuse(errors.UNSUPPORTED_COMPRESSION_TYPE)
+    return reject(errors.UNSUPPORTED_COMPRESSION_TYPE)
   }
-  if (bytes.length - size >= MAGIC_AT + 1) return refuse(errors.INVALID_RECORD)
+  if (bytes.length - size >= MAGIC_AT + 1) return reject(errors.INVALID_RECORD)
   return undefined
 }
 
@@ -250,20 +252,20 @@ function checkHeader(
   batch: BatchView,
   { log, settings }: AppendTarget,
   origin: AppendOrigin,
-  isSummed: boolean,
+  isCrcVerified: boolean,
 ): AppendResult | undefined {
   if (origin === 'client' && batch.baseOffset !== 0) {
-    return refuse(errors.INVALID_RECORD, log.logStartOffset)
+    return reject(errors.INVALID_RECORD, log.logStartOffset)
   }
-  if (batch.sizeInBytes > settings.maxMessageBytes) return refuse(errors.MESSAGE_TOO_LARGE)
-  if (!isSummed && !batch.verifyCrc()) return refuse(errors.CORRUPT_MESSAGE)
+  if (batch.sizeInBytes > settings.maxMessageBytes) return reject(errors.MESSAGE_TOO_LARGE)
+  if (!isCrcVerified && !batch.verifyCrc()) return reject(errors.CORRUPT_MESSAGE)
   if (origin !== 'client') return undefined
   const fault = checkProducedBatch(batch)
-  return fault === undefined ? undefined : refuseFault(fault, log.logStartOffset)
+  return fault === undefined ? undefined : rejectFault(fault, log.logStartOffset)
 }
 
 /** The result of the most recent record scan. The next batch overwrites it. */
-const walked = {
+const lastScan = {
   /** The largest timestamp of the records. */
   maxTimestamp: -1,
   /** True if the batch must be re-encoded: it needs another codec, or its offsets have gaps. */
@@ -272,10 +274,10 @@ const walked = {
 
 /**
  * The fast path. Returns true if the CRC is correct and a record scan would neither reject nor
- * rebuild the batch, and then stores the scan result in `walked`. Also returns false for batches
+ * rebuild the batch, and then stores the scan result in `lastScan`. Also returns false for batches
  * that the accelerator cannot handle.
  */
-function isSeenFine(batch: BatchView, settings: PartitionSettings, now: number): boolean {
+function passesFastValidation(batch: BatchView, settings: PartitionSettings, now: number): boolean {
   const { codec, sizeInBytes } = batch
   if (sizeInBytes > settings.maxMessageBytes) return false
   if (checkedBytes < ACCELERATED_AFTER_BYTES) {
@@ -300,50 +302,58 @@ function isSeenFine(batch: BatchView, settings: PartitionSettings, now: number):
     if (oldest < now - settings.timestampBeforeMaxMs) return false
     if (newest > now + settings.timestampAfterMaxMs) return false
   }
-  walked.maxTimestamp = Math.max(-1, newest)
-  walked.rebuild = false
+  lastScan.maxTimestamp = Math.max(-1, newest)
+  lastScan.rebuild = false
   return true
 }
 
 /**
  * Checks that every record is well formed, has a key if one is required, and has a timestamp within
- * bounds. Stores the result in `walked` unless it rejects the batch.
+ * bounds. Stores the result in `lastScan` unless it rejects the batch.
  */
-function walk(batch: BatchView, target: AppendTarget, now: number): AppendResult | undefined {
+function scanRecords(
+  batch: BatchView,
+  target: AppendTarget,
+  now: number,
+): AppendResult | undefined {
   const { settings, log, codecs } = target
   const isPlain = batch.codec === NONE
   const bytes = isPlain ? batch.buffer : recordBytes(batch, codecs, settings.decompressedMaxBytes)
-  if (!ArrayBuffer.isView(bytes)) return refuseBytes(bytes, log.logStartOffset)
+  if (!ArrayBuffer.isView(bytes)) return rejectUndecodable(bytes, log.logStartOffset)
   const start = isPlain ? batch.start + RECORD_BATCH_OVERHEAD : 0
   cursor.at(bytes, start, isPlain ? batch.end : bytes.length, batch.recordCount)
   const checks = new RecordChecks(batch, settings, now)
-  checks.look(cursor)
-  return judge(batch, target, cursor, checks)
+  checks.check(cursor)
+  return evaluateScan(batch, target, cursor, checks)
 }
 
-/** Restores the result of an earlier `examine` call, in place of a record scan. */
-function recall({ refusal, maxTimestamp, rebuild }: Examined): AppendResult | undefined {
-  walked.maxTimestamp = maxTimestamp
-  walked.rebuild = rebuild
-  return refusal
+/** Restores the result of an earlier `prevalidate` call, in place of a record scan. */
+function restoreScan({
+  rejection,
+  maxTimestamp,
+  rebuild,
+}: PrevalidatedBatch): AppendResult | undefined {
+  lastScan.maxTimestamp = maxTimestamp
+  lastScan.rebuild = rebuild
+  return rejection
 }
 
-/** Turns a finished record scan into an error result, or stores its findings in `walked`. */
-function judge(
+/** Turns a finished record scan into an error result, or stores its findings in `lastScan`. */
+function evaluateScan(
   batch: BatchView,
   { settings, log }: AppendTarget,
   { fault }: RecordCursor,
   { isTooLarge, faults, maxTimestamp, hasGaps }: RecordChecks,
 ): AppendResult | undefined {
-  if (isTooLarge) return refuse(errors.INVALID_RECORD, log.logStartOffset)
+  if (isTooLarge) return reject(errors.INVALID_RECORD, log.logStartOffset)
   if (fault !== undefined) {
-    return refuseFault({ error: 'INVALID_RECORD', reason: fault }, log.logStartOffset)
+    return rejectFault({ error: 'INVALID_RECORD', reason: fault }, log.logStartOffset)
   }
-  if (faults !== undefined) return refuseRecords(faults, log.logStartOffset)
+  if (faults !== undefined) return rejectRecords(faults, log.logStartOffset)
   const { targetCodec } = settings
   const otherCodec = targetCodec !== -1 && targetCodec !== batch.codec
-  walked.maxTimestamp = maxTimestamp
-  walked.rebuild = otherCodec || (hasGaps && batch.codec !== 0)
+  lastScan.maxTimestamp = maxTimestamp
+  lastScan.rebuild = otherCodec || (hasGaps && batch.codec !== 0)
   return undefined
 }
 
@@ -351,9 +361,9 @@ function judge(
 function rebuild(batch: BatchView, target: AppendTarget, now: number): BatchView | AppendResult {
   const { settings, codecs, log } = target
   const records = decodeRecords(batch.buffer, codecs, settings.decompressedMaxBytes, batch.start)
-  if (!Array.isArray(records)) return refuseFault(records, log.logStartOffset)
+  if (!Array.isArray(records)) return rejectFault(records, log.logStartOffset)
   if (!records.every(({ timestamp }) => isWritableTime(timestamp))) {
-    return refuse(errors.UNKNOWN_SERVER_ERROR, log.logStartOffset)
+    return reject(errors.UNKNOWN_SERVER_ERROR, log.logStartOffset)
   }
   const bytes = buildBatch(
     records,
@@ -372,7 +382,7 @@ function rebuild(batch: BatchView, target: AppendTarget, now: number): BatchView
 }
 
 /** Like `rebuild`, but never holds all decompressed records in memory. */
-function* rebuildInPieces(
+function* rebuildInChunks(
   batch: BatchView,
   { settings, log }: AppendTarget,
 ): Generator<void, Uint8Array | AppendResult> {
@@ -388,8 +398,8 @@ function* rebuildInPieces(
       return isWritable
     },
   })
-  if (typeof written === 'string') return refuse(errors.INVALID_RECORD, log.logStartOffset)
-  if (!isWritable) return refuse(errors.UNKNOWN_SERVER_ERROR, log.logStartOffset)
+  if (typeof written === 'string') return reject(errors.INVALID_RECORD, log.logStartOffset)
+  if (!isWritable) return reject(errors.UNKNOWN_SERVER_ERROR, log.logStartOffset)
   const { records, count, baseTimestamp } = written
   return batchWith(batch, records, {
     attributes: (batch.attributes & ~CODEC_MASK) | codec,
@@ -435,10 +445,10 @@ const FAULT_TEXTS = {
   'time type': 'A producer may not set the timestamp type to LogAppendTime.',
 } as const
 
-function refuseRecords(faults: readonly RecordFaultAt[], logStartOffset: number): AppendResult {
+function rejectRecords(faults: readonly RecordFaultAt[], logStartOffset: number): AppendResult {
   const time = faults.some((fault) => fault.kind !== 'key')
   return {
-    ...REFUSED,
+    ...REJECTED,
     errorCode: time ? errors.INVALID_TIMESTAMP : errors.INVALID_RECORD,
     errorMessage: time
       ? 'One or more records have an invalid timestamp.'
@@ -451,24 +461,24 @@ function refuseRecords(faults: readonly RecordFaultAt[], logStartOffset: number)
   }
 }
 
-function refuseFault(fault: BatchFault | { error: string }, logStartOffset: number): AppendResult {
+function rejectFault(fault: BatchFault | { error: string }, logStartOffset: number): AppendResult {
   const code = errors[fault.error as keyof typeof errors]
-  return refuse(code, code === errors.INVALID_RECORD ? logStartOffset : -1)
+  return reject(code, code === errors.INVALID_RECORD ? logStartOffset : -1)
 }
 
 /**
  * Rejects bytes that cannot be decompressed. Apache Kafka reports UNKNOWN_SERVER_ERROR for them.
  */
-function refuseBytes(fault: { error: string }, logStartOffset: number): AppendResult {
+function rejectUndecodable(fault: { error: string }, logStartOffset: number): AppendResult {
   const isUnexpected =
     fault.error === 'CORRUPT_MESSAGE' || fault.error === 'UNSUPPORTED_COMPRESSION_TYPE'
-  if (!isUnexpected) return refuseFault(fault, logStartOffset)
-  return refuse(errors.UNKNOWN_SERVER_ERROR, logStartOffset)
+  if (!isUnexpected) return rejectFault(fault, logStartOffset)
+  return reject(errors.UNKNOWN_SERVER_ERROR, logStartOffset)
 }
 
 const NO_RECORD_ERRORS: readonly RecordError[] = []
 
-const REFUSED = {
+const REJECTED = {
   errorCode: errors.UNKNOWN_SERVER_ERROR,
   errorMessage: null as string | null,
   recordErrors: [] as RecordError[],
@@ -478,6 +488,6 @@ const REFUSED = {
   logStartOffset: -1,
 }
 
-function refuse(errorCode: number, logStartOffset = -1): AppendResult {
-  return { ...REFUSED, errorCode, logStartOffset }
+function reject(errorCode: number, logStartOffset = -1): AppendResult {
+  return { ...REJECTED, errorCode, logStartOffset }
 }

@@ -17,7 +17,7 @@ import { join } from '../../../storage/fs/path.ts'
 import { exchangeFile, exchangeFileLater } from '../../../storage/fs/whole-file.ts'
 import { formatTopicIds, TOPIC_IDS } from '../../../storage/directory/topic-ids.ts'
 import type { TopicImage } from '../controller/image.ts'
-import { haveMoved, Marks } from './marks.ts'
+import { haveOffsetsChanged, ChangeDetector } from './change-detector.ts'
 import type { Partition } from './partition.ts'
 import { readCheckpoint } from './read-checkpoint.ts'
 
@@ -41,7 +41,7 @@ export interface CheckpointsOptions {
 }
 
 /** The offsets that the checkpoint files held for a partition when they were read. */
-export interface CheckpointedEnds {
+export interface CheckpointedOffsets {
   /** undefined if no checkpoint records how much the previous process had synced. */
   readonly recoveryPoint: number | undefined
   readonly logStartOffset: number
@@ -50,8 +50,8 @@ export interface CheckpointedEnds {
 }
 
 /** The contents to write, by file name, in the order in which the files are written. */
-type Texts = ReadonlyMap<string, string>
-type Told = (isWritten: boolean) => void
+type FileContents = ReadonlyMap<string, string>
+type WriteCallback = (isWritten: boolean) => void
 
 /** Formatting one entry for each file takes about a microsecond per partition. */
 const PARTITIONS_PER_STEP = 100
@@ -60,7 +60,7 @@ export class OffsetCheckpoints {
   readonly #options: CheckpointsOptions
   readonly #isFlushUnknown: boolean
   /** The name of a partition that is about to be moved into this directory. */
-  #expected: string | undefined
+  #incoming: string | undefined
   /**
    * The entries read at startup, by file and partition, without zeros. For partitions that are open
    * now, the files hold newer values.
@@ -71,15 +71,15 @@ export class OffsetCheckpoints {
   /** The current content of each file, if it is known for certain. */
   readonly #written = new Map<string, string>()
   /** Topics that may have non-zero entries in the files. */
-  #named = new Set<string>()
+  #topicsWithEntries = new Set<string>()
   /** Removed topics that may still appear in the files, with the round of their removal. */
   readonly #stale = new Map<string, number>()
-  readonly #marks = new Marks()
+  readonly #changes = new ChangeDetector()
   /** Incremented for each write. Only the contents of the latest round may end up in the files. */
   #round = 0
-  #isLate = false
+  #lastWriteFailed = false
   #background: 'idle' | 'asked' | 'writing' = 'idle'
-  #waiting: Told[] = []
+  #waiting: WriteCallback[] = []
   #state: 'open' | 'closed' = 'open'
 
   constructor(options: CheckpointsOptions) {
@@ -94,7 +94,7 @@ export class OffsetCheckpoints {
     ])
   }
 
-  of(name: string): CheckpointedEnds {
+  of(name: string): CheckpointedOffsets {
     const read = (file: string): number => this.#read.get(file)?.get(name) ?? 0
     return {
       recoveryPoint: this.#isFlushUnknown ? undefined : read(RECOVERY_POINT_CHECKPOINT),
@@ -113,7 +113,7 @@ export class OffsetCheckpoints {
    * Drops the entries under this name, because they belong to an earlier partition. Returns true if
    * the files may have any. They must be rewritten before the new partition is written to.
    */
-  disown(topic: string, index: number): boolean {
+  dropEntries(topic: string, index: number): boolean {
     let isNamed = this.#stale.has(topic)
     for (const rows of this.#read.values()) isNamed = rows.delete(`${topic}-${index}`) || isNamed
     return isNamed
@@ -126,23 +126,23 @@ export class OffsetCheckpoints {
       if (rows.size === 0) continue
       for (const { index } of partitions) isNamed = rows.delete(`${name}-${index}`) || isNamed
     }
-    if (isNamed || this.#named.has(name)) this.#stale.set(name, this.#round)
+    if (isNamed || this.#topicsWithEntries.has(name)) this.#stale.set(name, this.#round)
   }
 
   /**
    * Writes the entries of a partition whose directory is about to be moved here. Otherwise missing
    * or outdated entries under its name would be trusted after a crash. Returns false on failure.
    */
-  expect(topic: string, index: number, ends: CheckpointedEnds): boolean {
+  writeIncoming(topic: string, index: number, ends: CheckpointedOffsets): boolean {
     const name = `${topic}-${index}`
     this.#read.get(RECOVERY_POINT_CHECKPOINT)!.set(name, ends.recoveryPoint ?? 0)
     this.#read.get(HIGH_WATERMARK_CHECKPOINT)!.set(name, ends.highWatermark)
     this.#read.get(LOG_START_OFFSET_CHECKPOINT)!.set(name, ends.logStartOffset)
     this.#read.get(CLEANER_CHECKPOINT)!.set(name, ends.cleanedOffset)
-    this.#expected = name
+    this.#incoming = name
     const isWritten = this.write()
-    this.#expected = undefined
-    this.#named.add(topic)
+    this.#incoming = undefined
+    this.#topicsWithEntries.add(topic)
     return isWritten
   }
 
@@ -160,21 +160,21 @@ export class OffsetCheckpoints {
     const named = new Set<string>()
     try {
       const texts = this.#textsNow(named)
-      for (const topic of named) this.#named.add(topic)
+      for (const topic of named) this.#topicsWithEntries.add(topic)
       this.#writeNow(texts)
       this.#succeeded(round, named)
     } catch (error) {
       this.#failed(error)
     }
-    return !this.#isLate
+    return !this.#lastWriteFailed
   }
 
   /**
    * Like `write`, but in the background. Calls made before a write starts share that write, and
    * later calls share the next one.
    */
-  writeLater(told: Told = () => undefined): void {
-    this.#waiting.push(told)
+  writeLater(onWritten: WriteCallback = () => undefined): void {
+    this.#waiting.push(onWritten)
     if (this.#background !== 'idle') return
     this.#background = 'asked'
     this.#options.clock.endOfTurn(() => this.#begin())
@@ -183,23 +183,24 @@ export class OffsetCheckpoints {
   /**
    * Calls `writeLater` if an offset has changed or the last write failed. Used for periodic writes.
    */
-  writeIfMoved(): void {
+  writeIfChanged(): void {
     const { offline, opened } = this.#options
-    if (haveMoved(this.#marks, opened(), offline.size) || this.#isLate) this.writeLater()
+    if (haveOffsetsChanged(this.#changes, opened(), offline.size) || this.#lastWriteFailed)
+      this.writeLater()
   }
 
   /** Writes the files a last time, synchronously, and notifies all waiting callers. */
   close(): boolean {
     this.#state = 'closed'
     const isWritten = this.write()
-    for (const told of this.#waiting.splice(0)) told(isWritten)
+    for (const onWritten of this.#waiting.splice(0)) onWritten(isWritten)
     return isWritten
   }
 
   /** Stops all writing because the disk has failed. */
   abandon(): void {
     this.#state = 'closed'
-    this.#isLate = true
+    this.#lastWriteFailed = true
     this.#round++
   }
 
@@ -208,14 +209,14 @@ export class OffsetCheckpoints {
     this.#waiting = []
     if (this.#state === 'closed') {
       this.#background = 'idle'
-      for (const told of waiting) told(false)
+      for (const onWritten of waiting) onWritten(false)
       return
     }
     this.#background = 'writing'
     const round = ++this.#round
     const named = new Set<string>()
     const steps = this.#collect(named)
-    let texts: Texts = new Map()
+    let texts: FileContents = new Map()
     const watched: Iterator<unknown> = {
       next: () => {
         const step = steps.next()
@@ -234,14 +235,14 @@ export class OffsetCheckpoints {
     }
     inSlices(this.#options.clock, watched, (error) => {
       if (error !== undefined || !isWanted()) return done(error ?? null)
-      for (const topic of named) this.#named.add(topic)
+      for (const topic of named) this.#topicsWithEntries.add(topic)
       this.#writeInBackground(texts, { isWanted, done })
     })
   }
 
-  #ended(waiting: readonly Told[]): void {
+  #ended(waiting: readonly WriteCallback[]): void {
     this.#background = 'idle'
-    for (const told of waiting) told(!this.#isLate)
+    for (const onWritten of waiting) onWritten(!this.#lastWriteFailed)
     if (this.#waiting.length === 0 || this.#background !== 'idle') return
     this.#background = 'asked'
     this.#options.clock.endOfTurn(() => this.#begin())
@@ -249,23 +250,24 @@ export class OffsetCheckpoints {
 
   /** Records a successful write. `named` holds the topics that now have non-zero entries. */
   #succeeded(round: number, named: Set<string>): void {
-    this.#named = named
+    this.#topicsWithEntries = named
     for (const [topic, removedIn] of this.#stale) {
       if (removedIn < round) this.#stale.delete(topic)
     }
     if (!this.#isOpening) this.#forgetRead()
-    if (this.#isLate) this.#options.note('info', 'writing the offset checkpoints succeeded again')
-    this.#isLate = false
+    if (this.#lastWriteFailed)
+      this.#options.note('info', 'writing the offset checkpoints succeeded again')
+    this.#lastWriteFailed = false
   }
 
   /** The previous checkpoints stay valid. They are older, so recovery after a crash checks more. */
   #failed(error: unknown): void {
     if (this.#options.failed(error)) return
-    if (!this.#isLate) {
+    if (!this.#lastWriteFailed) {
       const why = `failed to write the offset checkpoints, will retry: ${String(error)}`
       this.#options.note('error', why)
     }
-    this.#isLate = true
+    this.#lastWriteFailed = true
   }
 
   /** Drops the entries read at startup. Only offline or incoming partitions still need theirs. */
@@ -273,12 +275,12 @@ export class OffsetCheckpoints {
     const { offline } = this.#options
     for (const rows of this.#read.values()) {
       for (const name of rows.keys()) {
-        if (!offline.has(name) && name !== this.#expected) rows.delete(name)
+        if (!offline.has(name) && name !== this.#incoming) rows.delete(name)
       }
     }
   }
 
-  #textsNow(named: Set<string>): Texts {
+  #textsNow(named: Set<string>): FileContents {
     const steps = this.#collect(named)
     for (;;) {
       const step = steps.next()
@@ -286,7 +288,7 @@ export class OffsetCheckpoints {
     }
   }
 
-  *#collect(named: Set<string>): Generator<void, Texts> {
+  *#collect(named: Set<string>): Generator<void, FileContents> {
     const points: string[] = []
     const watermarks: string[] = []
     const starts: string[] = []
@@ -307,7 +309,7 @@ export class OffsetCheckpoints {
       if (this.#isOpening) isOpen.add(`${topic}-${index}`)
       if (points.length % PARTITIONS_PER_STEP === 0) yield
     }
-    for (const name of this.#others(isOpen)) {
+    for (const name of this.#unopenedPartitions(isOpen)) {
       const { recoveryPoint, logStartOffset, cleanedOffset, highWatermark } = this.of(name)
       const cut = name.lastIndexOf('-')
       const place = `${name.slice(0, cut)} ${name.slice(cut + 1)}`
@@ -330,9 +332,9 @@ export class OffsetCheckpoints {
   }
 
   /** Returns the partitions that are not open but whose entries must be preserved. */
-  #others(isOpen: ReadonlySet<string>): Set<string> {
+  #unopenedPartitions(isOpen: ReadonlySet<string>): Set<string> {
     const others = new Set(this.#options.offline)
-    if (this.#expected !== undefined) others.add(this.#expected)
+    if (this.#incoming !== undefined) others.add(this.#incoming)
     if (!this.#isOpening) return others
     for (const rows of this.#read.values()) {
       for (const name of rows.keys()) if (!isOpen.has(name)) others.add(name)
@@ -341,7 +343,7 @@ export class OffsetCheckpoints {
   }
 
   /** Returns the files to write in order, with `'names'` wherever the directory must be synced. */
-  #steps(texts: Texts): string[] {
+  #steps(texts: FileContents): string[] {
     const changed = [...texts.keys()].filter((file) => this.#written.get(file) !== texts.get(file))
     const before = changed.filter((file) => file !== LOG_START_OFFSET_CHECKPOINT)
     const steps = before.length > 0 ? [...before, NAMES] : []
@@ -349,7 +351,7 @@ export class OffsetCheckpoints {
     return steps
   }
 
-  #writeNow(texts: Texts): void {
+  #writeNow(texts: FileContents): void {
     const { fs, directory } = this.#options
     const exchanged: string[] = []
     for (const step of this.#steps(texts)) {
@@ -365,7 +367,7 @@ export class OffsetCheckpoints {
   }
 
   #writeInBackground(
-    texts: Texts,
+    texts: FileContents,
     { isWanted, done }: { isWanted: () => boolean; done: (error: Error | null) => void },
   ): void {
     const { fs, directory } = this.#options

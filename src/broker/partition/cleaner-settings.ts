@@ -1,18 +1,18 @@
 // Derives the log cleaner's settings from the broker configuration. All of these keys except
 // log.cleaner.enable can change while the broker runs.
 import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
-import type { CleaningLimits } from '../../../storage/cleaner/cleaning.ts'
+import type { CleanerLimits } from '../../../storage/cleaner/cleaner.ts'
 
 export interface CleanerSettings {
   readonly enabled: boolean
   readonly backoffMs: number
   /** The limit for bytes read plus bytes written. */
   readonly maxBytesPerSecond: number
-  readonly limits: CleaningLimits
+  readonly limits: CleanerLimits
 }
 
-const LEAST_BUFFER_BYTES = 16 * 1024
-const MOST_BUFFER_BYTES = 1024 * 1024
+const MIN_BUFFER_BYTES = 16 * 1024
+const MAX_BUFFER_BYTES = 1024 * 1024
 
 export function cleanerSettings(layers: ConfigLayers): CleanerSettings {
   // There is one cleaner, so the size is not divided by log.cleaner.threads. Half of the buffer
@@ -25,9 +25,7 @@ export function cleanerSettings(layers: ConfigLayers): CleanerSettings {
     limits: {
       mapBytes: effectiveValue(layers, 'log.cleaner.dedupe.buffer.size'),
       mapLoadFactor: effectiveValue(layers, 'log.cleaner.io.buffer.load.factor'),
-      bufferBytes: Math.floor(
-        Math.min(MOST_BUFFER_BYTES, Math.max(LEAST_BUFFER_BYTES, bufferBytes)),
-      ),
+      bufferBytes: Math.floor(Math.min(MAX_BUFFER_BYTES, Math.max(MIN_BUFFER_BYTES, bufferBytes))),
       maxDecompressedBytes: effectiveValue(layers, 'samsa.decompressed.max.bytes'),
     },
   }

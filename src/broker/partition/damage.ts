@@ -15,10 +15,10 @@ export function reportLine({ file, what, position, lostBytes, cause }: LogReport
 }
 
 /** Returns repair advice to append to the message about a damaged partition, or an empty string. */
-export function whatToDo(failure: unknown, fs: FileSystem): string {
+export function repairAdvice(failure: unknown, fs: FileSystem): string {
   if (!(failure instanceof LogFailure) || failure.damage === undefined) return ''
   const { damage, directory } = failure
-  const bytes = bytesBehind(damage, directory, fs)
+  const bytes = bytesAfterDamage(damage, directory, fs)
   const loss = bytes === 0 ? 'no further data will be lost' : `${bytes} bytes will be lost`
   return (
     '; no files were changed. Restore the files from a backup, or stop the broker and run ' +
@@ -27,7 +27,11 @@ export function whatToDo(failure: unknown, fs: FileSystem): string {
 }
 
 /** Returns the number of bytes from the damaged position to the end of the log. */
-function bytesBehind({ file, position }: LogDamage, directory: string, fs: FileSystem): number {
+function bytesAfterDamage(
+  { file, position }: LogDamage,
+  directory: string,
+  fs: FileSystem,
+): number {
   const from = nameOf(file)
   const names = fs.readdir(directory).filter((name) => name.endsWith(LOG_SUFFIX) && name >= from)
   const sizes = names.map((name) => fs.stat(join(directory, name))?.size ?? 0)

@@ -42,7 +42,7 @@ export interface DirectoriesOptions {
  * log directory ('here'), in another one of this broker ('beside'), or only on other brokers
  * ('gone').
  */
-export type AssignedPlace = (
+export type ReplicaLocator = (
   topic: string,
   index: number,
 ) => { readonly topicId: Uuid; readonly where: 'here' | 'beside' | 'gone' } | undefined
@@ -57,7 +57,7 @@ export class PartitionDirectories {
   readonly #options: DirectoriesOptions
   readonly #toRemove: string[] = []
   /** Directories of deleted partitions that have not been renamed yet. */
-  readonly #leaving = new Set<string>()
+  readonly #released = new Set<string>()
   /** The number of renames, and how many of them have been synced and survive a power loss. */
   #renamed = 0
   #durable = 0
@@ -79,7 +79,7 @@ export class PartitionDirectories {
   readonly #inUse = new Set<string>()
   #isRetryScheduled = false
   #isRemoving = false
-  #isLeaving = false
+  #isRenaming = false
   #state: 'open' | 'closed' = 'open'
 
   constructor(options: DirectoriesOptions) {
@@ -94,7 +94,7 @@ export class PartitionDirectories {
   /** Whether a directory exists that belongs, or may belong, to the partition. Changes nothing. */
   holds(topic: string, index: number, topicId: Uuid): boolean {
     const name = `${topic}-${index}`
-    if (this.#names().get(this.#keyOf(name)) !== name || this.#leaving.has(name)) return false
+    if (this.#names().get(this.#keyOf(name)) !== name || this.#released.has(name)) return false
     const { fs } = this.#options
     const path = this.pathOf(topic, index)
     const owner = readPartitionMetadata(fs, path)
@@ -114,7 +114,7 @@ export class PartitionDirectories {
     const seen = this.#names()
     const key = this.#keyOf(name)
     const there = seen.get(key)
-    if (there !== undefined && this.#leaving.has(there)) this.#freeName(there)
+    if (there !== undefined && this.#released.has(there)) this.#freeName(there)
     if (!seen.has(key)) {
       seen.set(key, name)
       return 'missing'
@@ -135,7 +135,7 @@ export class PartitionDirectories {
       if (isEmpty && owner === undefined) return 'found'
       if (isEmpty || this.#topicIds.get(topic) === topicId) {
         syncFile(fs, writePartitionMetadata(fs, path, topicId))
-        if (!isEmpty) this.#tellNamedAgain(path, topicId)
+        if (!isEmpty) this.#logRestoredMetadata(path, topicId)
         return 'found'
       }
     }
@@ -145,14 +145,14 @@ export class PartitionDirectories {
       return 'missing'
     }
     const whose = owner === undefined || owner === null ? 'an unknown topic' : `topic id ${owner}`
-    this.#putAside(path, `it holds records of ${whose}, but the id of ${topic} is ${topicId}`)
+    this.#renameToStray(path, `it holds records of ${whose}, but the id of ${topic} is ${topicId}`)
     return 'missing'
   }
 
   /** Marks the directory of a deleted partition, if it exists, for removal by `removeReleased`. */
   release(topic: string, index: number): void {
     const name = `${topic}-${index}`
-    if (this.#names().get(this.#keyOf(name)) === name) this.#leaving.add(name)
+    if (this.#names().get(this.#keyOf(name)) === name) this.#released.add(name)
   }
 
   /**
@@ -160,10 +160,10 @@ export class PartitionDirectories {
    * in the background.
    */
   removeReleased(): void {
-    if (this.#isLeaving) return
-    this.#isLeaving = true
+    if (this.#isRenaming) return
+    this.#isRenaming = true
     inSlices(this.#options.clock, this.#renames(), () => {
-      this.#isLeaving = false
+      this.#isRenaming = false
       this.#scheduleRemoval()
     })
   }
@@ -212,7 +212,7 @@ export class PartitionDirectories {
   }
 
   /** Durably marks the copy as complete, so that the next startup may use it. */
-  markWhole(future: string): void {
+  markComplete(future: string): void {
     const { fs } = this.#options
     if (removeFile(fs, join(future, MOVING_FROM))) fs.syncDirectory(future)
   }
@@ -229,11 +229,11 @@ export class PartitionDirectories {
     const { fs, directory } = this.#options
     const name = `${topic}-${index}`
     const there = this.#names().get(this.#keyOf(name))
-    if (there !== undefined && this.#leaving.has(there)) this.#freeName(there)
+    if (there !== undefined && this.#released.has(there)) this.#freeName(there)
     const path = this.pathOf(topic, index)
     if (fs.stat(path) !== undefined)
-      this.#putAside(path, `${name} is being moved to this log directory`)
-    this.markWhole(future)
+      this.#renameToStray(path, `${name} is being moved to this log directory`)
+    this.markComplete(future)
     fs.rename(future, path)
     this.#names().set(this.#keyOf(name), name)
     this.#forgetFuture(future)
@@ -262,7 +262,7 @@ export class PartitionDirectories {
    * Runs at startup. Resumes unfinished removals, removes replicas that were reassigned to other
    * brokers in the meantime, and renames directories of unknown topics to `-stray`.
    */
-  *settle(assigned: AssignedPlace): Generator<void, void> {
+  *settle(assigned: ReplicaLocator): Generator<void, void> {
     const { directory } = this.#options
     for (const name of this.#names().values()) {
       const found = parsePartitionDirectory(name)
@@ -270,7 +270,7 @@ export class PartitionDirectories {
       if (found.state === 'delete') this.#toRemove.push(join(directory, name))
       else if (found.state === 'live') {
         const place = assigned(found.topic, found.partition)
-        if (place?.where !== 'here') this.#removeOrPutAside(name, found.topic, place)
+        if (place?.where !== 'here') this.#removeOrMarkStray(name, found.topic, place)
       }
       yield
     }
@@ -278,7 +278,7 @@ export class PartitionDirectories {
     this.#scheduleRemoval()
   }
 
-  #removeOrPutAside(name: string, topic: string, place: ReturnType<AssignedPlace>): void {
+  #removeOrMarkStray(name: string, topic: string, place: ReturnType<ReplicaLocator>): void {
     const path = join(this.#options.directory, name)
     // If a power loss corrupted partition.metadata, fall back on the checkpointed topic id.
     const owner = readPartitionMetadata(this.#options.fs, path) ?? this.#topicIds.get(topic)
@@ -291,7 +291,7 @@ export class PartitionDirectories {
       ? 'the partition is now in another log directory'
       : 'it does not belong to any topic of this cluster'
     try {
-      this.#putAside(path, why)
+      this.#renameToStray(path, why)
       this.#names().delete(this.#keyOf(name))
     } catch (error) {
       if (!isFileInUse(error)) throw error
@@ -305,7 +305,7 @@ export class PartitionDirectories {
    * under their old names. If only the sync is missing, it is started in the background.
    */
   mayForgetDeleted(): boolean {
-    if (this.#leaving.size > 0 || !this.#isSettled) return false
+    if (this.#released.size > 0 || !this.#isSettled) return false
     if (this.#durable === this.#renamed) return true
     if (this.#isSyncing) return false
     this.#isSyncing = true
@@ -317,7 +317,7 @@ export class PartitionDirectories {
     return false
   }
 
-  #tellNamedAgain(path: string, topicId: Uuid): void {
+  #logRestoredMetadata(path: string, topicId: Uuid): void {
     const line = `restored the missing or corrupt partition.metadata in ${path} with topic id ${topicId}`
     this.#options.note('warn', line)
   }
@@ -327,14 +327,14 @@ export class PartitionDirectories {
    */
   close(): void {
     this.#state = 'closed'
-    for (const name of this.#leaving) this.#rename(name)
-    this.#leaving.clear()
+    for (const name of this.#released) this.#rename(name)
+    this.#released.clear()
   }
 
   /** Stops all renames and removals because the disk has failed. */
   abandon(): void {
     this.#state = 'closed'
-    this.#leaving.clear()
+    this.#released.clear()
   }
 
   #futurePaths(): Map<string, string[]> {
@@ -369,7 +369,7 @@ export class PartitionDirectories {
   }
 
   *#renames(): Generator<void, void> {
-    for (const name of this.#leaving) {
+    for (const name of this.#released) {
       this.#rename(name)
       yield
     }
@@ -390,18 +390,18 @@ export class PartitionDirectories {
       this.#renamed++
     } catch (error) {
       if (isFileInUse(error)) {
-        this.#leaving.add(name)
+        this.#released.add(name)
         this.#retryLater(path, error)
         return error
       }
       if (codeOf(error) !== 'ENOENT') {
-        this.#leaving.delete(name)
+        this.#released.delete(name)
         // Its topic id prevents the directory from being served. The next startup tries again.
         this.#options.note('error', `${path} could not be removed: ${String(error)}`)
         return undefined
       }
     }
-    this.#leaving.delete(name)
+    this.#released.delete(name)
     this.#inUse.delete(path)
     this.#seen?.delete(this.#keyOf(name))
     return undefined
@@ -430,7 +430,7 @@ export class PartitionDirectories {
     return typeof owner === 'string' && this.#options.wasDeleted?.(owner) === true
   }
 
-  #putAside(path: string, why: string): void {
+  #renameToStray(path: string, why: string): void {
     const { fs, random } = this.#options
     const target = renameToStray(fs, path, uniqueId(random))
     this.#options.note('warn', `${path} was renamed to ${target}: ${why}`)

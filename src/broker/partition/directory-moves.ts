@@ -9,12 +9,12 @@ import type { Uuid } from '../../../base/uuid.ts'
 import { isFileInUse } from '../../../storage/fs/fs-error.ts'
 import type { Log, LogOptions } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
-import type { Fencing } from './fencing.ts'
+import type { FencedPartitions } from './fencing.ts'
 import { FutureReplica } from './future-replica.ts'
 import type { LogDirectories } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
 import type { Partition } from './partition.ts'
-import { closed } from './stop-syncs.ts'
+import { closeLog } from './shutdown-sync.ts'
 
 /** The metadata and configuration that a move depends on. */
 export interface MoveRules {
@@ -39,7 +39,7 @@ export interface DirectoryMovesOptions {
   /** Opens the partition's log in its current log directory. Throws LogFailure. */
   open(partition: Partition, stop: LogStop): Log
   openFuture(partition: Partition, path: string): Log
-  readonly fencing: Pick<Fencing, 'isStarved' | 'moved' | 'pause' | 'unpause'>
+  readonly fencing: Pick<FencedPartitions, 'isStarved' | 'moved' | 'pause' | 'unpause'>
   settleSoon(partition: Partition): void
   readonly note: (level: 'info' | 'warn' | 'error', line: string) => void
 }
@@ -54,18 +54,18 @@ interface Move {
   blocked?: { readonly sinceMs: number; isSourceRemoved: boolean; isReported: boolean }
 }
 
-function isTold({ step }: Move): boolean {
+function isReportable({ step }: Move): boolean {
   return step !== 'copying' && step !== 'syncing'
 }
 
 const STEP_BYTES = 256 * 1024
 const SLICE_MS = 4
 /** Limits a slice when the clock does not advance, as in tests. */
-const MOST_STEPS = 32
+const MAX_STEPS_PER_SLICE = 32
 /** The polling interval while all moves wait for a sync, the controller or a truncation. */
 const WAIT_MS = 50
 /** A change of the throttle takes effect within this time. */
-const LONGEST_PAUSE_MS = 1000
+const MAX_PAUSE_MS = 1000
 /** A move is cancelled if its source directory stays in use for this long. */
 const MAX_BLOCKED_MS = 5000
 
@@ -87,14 +87,14 @@ export class DirectoryMoves {
     // The source may already be removed, which makes the copy the only replica here.
     if (running?.blocked !== undefined)
       throw new Error('The previous move of this partition is still being completed')
-    if (running !== undefined) this.#giveUp(running)
+    if (running !== undefined) this.#cancel(running)
     const from = this.#options.directories.of(partition)!
     if (from === target) return
     const { topic, index, topicId } = partition
     const path = target.names.makeFuture(topic, index, topicId, from.id)
     const future = new FutureReplica(this.#options.openFuture(partition, path))
     this.#moves.set(partition, { partition, target, future, step: 'copying' })
-    this.#goOn(0)
+    this.#schedule(0)
   }
 
   /**
@@ -126,14 +126,16 @@ export class DirectoryMoves {
   /** Returns the target directory of a move once it should be reported to the controller. */
   toAssign(partition: Partition): LogDirectory | undefined {
     const move = this.#moves.get(partition)
-    return move !== undefined && isTold(move) && move.target.isOnline ? move.target : undefined
+    return move !== undefined && isReportable(move) && move.target.isOnline
+      ? move.target
+      : undefined
   }
 
   /** Returns the partitions that the metadata may assign to this directory before they arrive. */
   assignedAhead(directory: LogDirectory): Partition[] {
     const moves = [...this.#moves.values()]
     return moves.flatMap((move) =>
-      move.target === directory && isTold(move) ? move.partition : [],
+      move.target === directory && isReportable(move) ? move.partition : [],
     )
   }
 
@@ -150,7 +152,7 @@ export class DirectoryMoves {
     const isClean = [...this.#moves.values()].every(({ blocked }) => blocked === undefined)
     for (const { future, target } of this.#moves.values()) {
       // Close the copy so that Apache Kafka could continue it. A failure to close loses no data.
-      if (target.isOnline) closed(future.log)
+      if (target.isOnline) closeLog(future.log)
       else future.log.abandon()
     }
     this.#moves.clear()
@@ -158,12 +160,12 @@ export class DirectoryMoves {
     return isClean
   }
 
-  #goOn(afterMs: number): void {
+  #schedule(afterMs: number): void {
     if (this.#next !== undefined || this.#moves.size === 0) return
     const { clock, deadlines } = this.#options
     const run = (): void => {
       this.#next = undefined
-      this.#goOn(this.#slice())
+      this.#schedule(this.#slice())
     }
     this.#next = afterMs > 0 ? deadlines.set(clock.monotonic() + afterMs, run) : 'this turn'
     if (afterMs === 0) clock.endOfTurn(run)
@@ -180,7 +182,8 @@ export class DirectoryMoves {
     for (const move of this.#moves.values()) {
       while (this.#step(move)) {
         const pauseMs = this.#pauseMs()
-        if (pauseMs > 0 || ++steps >= MOST_STEPS || clock.monotonic() > until) return pauseMs
+        if (pauseMs > 0 || ++steps >= MAX_STEPS_PER_SLICE || clock.monotonic() > until)
+          return pauseMs
       }
     }
     return WAIT_MS
@@ -191,7 +194,7 @@ export class DirectoryMoves {
     const perMs = this.#options.rules().bytesPerSecond() / 1000
     const bytes = Math.max(0, this.#debt.bytes - (now - this.#debt.at) * perMs)
     this.#debt = { bytes, at: now }
-    const pauseMs = bytes === 0 ? 0 : Math.min(LONGEST_PAUSE_MS, bytes / perMs)
+    const pauseMs = bytes === 0 ? 0 : Math.min(MAX_PAUSE_MS, bytes / perMs)
     return pauseMs < 1 ? 0 : pauseMs
   }
 
@@ -205,7 +208,7 @@ export class DirectoryMoves {
       return false
     }
     const isLost = !target.isOnline || directories.of(partition)?.isOnline !== true
-    if (partition.state === 'deleted' || isLost) return this.#giveUp(move)
+    if (partition.state === 'deleted' || isLost) return this.#cancel(move)
     const source = partition.log
     const isServed = partition.state === 'leader' || partition.state === 'follower'
     // A partition on a full disk can still be read, and a full disk is a reason to move it.
@@ -218,7 +221,7 @@ export class DirectoryMoves {
       if (source.flushWrites() !== undefined) return false
       const bytes = future.copy(source, STEP_BYTES)
       this.#debt.bytes += bytes
-      return future.isWhole(source) ? this.#caughtUp(move) : bytes > 0
+      return future.isCaughtUp(source) ? this.#caughtUp(move) : bytes > 0
     } catch (error) {
       const why = String(error)
       note(
@@ -229,7 +232,7 @@ export class DirectoryMoves {
       const isOfSource = error instanceof LogFailure && error.directory === source.directory
       directories.failed(isOfSource ? directories.of(partition)! : target, error)
       this.#options.settleSoon(partition)
-      return this.#giveUp(move)
+      return this.#cancel(move)
     }
   }
 
@@ -264,10 +267,10 @@ export class DirectoryMoves {
     const ends = { logStartOffset, recoveryPoint, highWatermark, cleanedOffset: cleaned.upTo }
     // If the source was compacted during the move, the copy must be compacted again.
     if (future.log.sizeInBytes() !== source.sizeInBytes()) ends.cleanedOffset = 0
-    if (!target.checkpoints.expect(topic, index, ends)) {
+    if (!target.checkpoints.writeIncoming(topic, index, ends)) {
       throw new Error('Cannot write the offset checkpoints of the target log directory')
     }
-    target.names.markWhole(future.log.directory)
+    target.names.markComplete(future.log.directory)
     source.abandon()
     this.#switchDirectories(move)
   }
@@ -342,11 +345,11 @@ export class DirectoryMoves {
       note('error', `${partition.name} could not be reopened: ${String(error)}`)
     }
     fencing.unpause(partition, log)
-    this.#giveUp(move)
+    this.#cancel(move)
     this.#options.settleSoon(partition)
   }
 
-  #giveUp({ partition, target, future, blocked }: Move): false {
+  #cancel({ partition, target, future, blocked }: Move): false {
     if (blocked !== undefined) target.unopenable.delete(partition.name)
     this.#moves.delete(partition)
     future.log.abandon()

@@ -9,8 +9,8 @@ import { assignsDirectories, metadataVersionOf } from '../controller/features.ts
 import type { MetadataImage, PartitionImage } from '../controller/image.ts'
 import { directoryIn } from '../controller/replica-directories.ts'
 
-type Answer = ReplyTo<'assignReplicasToDirs'> | { readonly refused: number }
-type Place = Pick<PartitionImage, 'topicId' | 'index'>
+type AssignResponse = ReplyTo<'assignReplicasToDirs'> | { readonly refused: number }
+type TopicIdPartition = Pick<PartitionImage, 'topicId' | 'index'>
 
 export interface DirectoryReportsOptions {
   readonly nodeId: number
@@ -18,67 +18,70 @@ export interface DirectoryReportsOptions {
   directoryOf(topic: string, partition: PartitionImage): Uuid | undefined
   brokerEpoch(): number
   readonly image: () => MetadataImage
-  assignReplicas(request: RequestTo<'assignReplicasToDirs'>, answer: (reply: Answer) => void): void
+  assignReplicas(
+    request: RequestTo<'assignReplicasToDirs'>,
+    answer: (reply: AssignResponse) => void,
+  ): void
   /** Runs `again` after a delay, unless the broker stops. */
   later(again: () => void): void
 }
 
 /** The maximum number of replicas in one request, as in Apache Kafka. */
-const MOST_REPLICAS = 2250
+const MAX_REPLICAS_PER_REQUEST = 2250
 
 export class DirectoryReports {
   readonly #options: DirectoryReportsOptions
   /** Partitions to report, by topic id and index. */
-  readonly #due = new Map<string, Place>()
+  readonly #due = new Map<string, TopicIdPartition>()
   /** Keys to report even if the metadata already agrees, and the callbacks that wait for them. */
-  readonly #insisted = new Set<string>()
+  readonly #forced = new Set<string>()
   readonly #waiting: (() => void)[] = []
-  #isAsking = false
+  #isInFlight = false
 
   constructor(options: DirectoryReportsOptions) {
     this.#options = options
   }
 
   /** Queues a report if needed. Call it when the partition's metadata or directory has changed. */
-  check({ topicId, index }: Place): void {
-    const place = { topicId, index }
-    if (this.#misplacedIn(place) !== undefined) this.#due.set(keyOf(place), place)
+  check({ topicId, index }: TopicIdPartition): void {
+    const replica = { topicId, index }
+    if (this.#misplacedIn(replica) !== undefined) this.#due.set(keyOf(replica), replica)
   }
 
   /**
    * Reports these partitions even if the metadata agrees, because an earlier report may still be in
    * flight. Calls `done` when the controller has accepted the report.
    */
-  insist(places: readonly Place[], done: () => void): void {
-    if (places.length === 0) return done()
+  forceReport(replicas: readonly TopicIdPartition[], done: () => void): void {
+    if (replicas.length === 0) return done()
     this.#waiting.push(done)
-    for (const { topicId, index } of places) {
-      const place = { topicId, index }
-      this.#insisted.add(keyOf(place))
-      this.#due.set(keyOf(place), place)
+    for (const { topicId, index } of replicas) {
+      const replica = { topicId, index }
+      this.#forced.add(keyOf(replica))
+      this.#due.set(keyOf(replica), replica)
     }
     this.send()
   }
 
   /** Sends the reports that `check` has queued. */
   send(): void {
-    if (this.#isAsking) return
-    this.#tellWaiting()
+    if (this.#isInFlight) return
+    this.#notifyWaiting()
     if (this.#due.size === 0) return
     const named = new Map<Uuid, Map<Uuid, { readonly partitionIndex: number }[]>>()
-    const asked: Place[] = []
-    for (const [key, place] of this.#due) {
-      if (asked.length === MOST_REPLICAS) break
+    const asked: TopicIdPartition[] = []
+    for (const [key, replica] of this.#due) {
+      if (asked.length === MAX_REPLICAS_PER_REQUEST) break
       this.#due.delete(key)
-      const id = this.#misplacedIn(place)
+      const id = this.#misplacedIn(replica)
       if (id === undefined) continue
       const topics = named.get(id) ?? new Map<Uuid, { readonly partitionIndex: number }[]>()
-      const ofTopic = topics.get(place.topicId) ?? []
-      ofTopic.push({ partitionIndex: place.index })
-      named.set(id, topics.set(place.topicId, ofTopic))
-      asked.push(place)
+      const ofTopic = topics.get(replica.topicId) ?? []
+      ofTopic.push({ partitionIndex: replica.index })
+      named.set(id, topics.set(replica.topicId, ofTopic))
+      asked.push(replica)
     }
-    if (asked.length === 0) return this.#tellWaiting()
+    if (asked.length === 0) return this.#notifyWaiting()
     const directories = Array.from(named, ([id, topics]) => ({
       id,
       topics: Array.from(topics, ([topicId, partitions]) => ({ topicId, partitions })),
@@ -86,13 +89,13 @@ export class DirectoryReports {
     const { nodeId: brokerId } = this.#options
     const request = { brokerId, brokerEpoch: this.#options.brokerEpoch(), directories }
     const next = (): void => {
-      this.#isAsking = false
+      this.#isInFlight = false
       this.send()
     }
-    this.#isAsking = true
+    this.#isInFlight = true
     this.#options.assignReplicas(request, (reply) => {
       if (!('refused' in reply) && reply.errorCode === errors.NONE) return next()
-      for (const place of asked) this.check(place)
+      for (const replica of asked) this.check(replica)
       this.#options.later(next)
     })
   }
@@ -100,26 +103,26 @@ export class DirectoryReports {
   /**
    * Called with no request in flight, when every key that is no longer queued has been delivered.
    */
-  #tellWaiting(): void {
-    for (const key of this.#insisted) if (!this.#due.has(key)) this.#insisted.delete(key)
-    if (this.#insisted.size > 0) return
+  #notifyWaiting(): void {
+    for (const key of this.#forced) if (!this.#due.has(key)) this.#forced.delete(key)
+    if (this.#forced.size > 0) return
     for (const done of this.#waiting.splice(0)) done()
   }
 
   /** Returns the replica's directory id if it has to be reported. */
-  #misplacedIn(place: Place): Uuid | undefined {
+  #misplacedIn(replica: TopicIdPartition): Uuid | undefined {
     const { nodeId } = this.#options
     const image = this.#options.image()
-    const topic = image.topicsById.get(place.topicId)
-    const partition = topic?.partitions[place.index]
+    const topic = image.topicsById.get(replica.topicId)
+    const partition = topic?.partitions[replica.index]
     if (topic === undefined || partition?.replicas.includes(nodeId) !== true) return undefined
     if (!assignsDirectories(metadataVersionOf(image))) return undefined
     const id = this.#options.directoryOf(topic.name, partition)
-    const isKnown = id === directoryIn(partition, nodeId) && !this.#insisted.has(keyOf(place))
+    const isKnown = id === directoryIn(partition, nodeId) && !this.#forced.has(keyOf(replica))
     return isKnown ? undefined : id
   }
 }
 
-function keyOf({ topicId, index }: Place): string {
+function keyOf({ topicId, index }: TopicIdPartition): string {
   return `${topicId} ${index}`
 }

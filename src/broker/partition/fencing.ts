@@ -4,11 +4,11 @@
 import type { Log } from '../../../storage/log/log.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
-import { whatToDo } from './damage.ts'
+import { repairAdvice } from './damage.ts'
 import type { LogDirectories } from './log-directories.ts'
 import type { Partition } from './partition.ts'
 
-export interface FencingOptions {
+export interface FencedPartitionsOptions {
   readonly fs: FileSystem
   /** Called when a partition stops serving. `reopened` is called when it serves again. */
   fenced(partition: Partition): void
@@ -17,8 +17,8 @@ export interface FencingOptions {
   note(level: 'info' | 'warn' | 'error', line: string): void
 }
 
-export class Fencing {
-  readonly #options: FencingOptions
+export class FencedPartitions {
+  readonly #options: FencedPartitionsOptions
   readonly #directories: LogDirectories
   /** Returns false if the partition was deleted or the broker has closed its logs. */
   readonly #isOurs: (partition: Partition) => boolean
@@ -32,7 +32,7 @@ export class Fencing {
   readonly #paused = new WeakSet<Partition>()
 
   constructor(
-    options: FencingOptions,
+    options: FencedPartitionsOptions,
     directories: LogDirectories,
     isOurs: (partition: Partition) => boolean,
     openAgain: (partition: Partition) => void,
@@ -62,7 +62,7 @@ export class Fencing {
       : 'it is reopened or the broker restarts'
     const until = isStarved ? 'disk space or file descriptors are available' : opening
     const what = `${partition.name} is fenced until ${until}: ${why}`
-    this.#options.note('error', `${what}${whatToDo(failure, this.#options.fs)}`)
+    this.#options.note('error', `${what}${repairAdvice(failure, this.#options.fs)}`)
     this.#options.fenced(partition)
     if (!isStarved) return
     this.#starved.add(partition)
@@ -70,7 +70,7 @@ export class Fencing {
     partition.log.resume()
     const isWaiting = (): boolean => this.#isFenced(partition)
     const resume = (): unknown => this.#resume(partition)
-    directory?.reopening.add({ name: partition.name, isWaiting, resume }, failure)
+    directory?.resourceWaiter.add({ name: partition.name, isWaiting, resume }, failure)
   }
 
   /**

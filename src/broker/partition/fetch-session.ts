@@ -21,8 +21,8 @@ export interface FetchPartition {
   currentLeaderEpoch: number
   logStartOffset: number
   lastFetchedEpoch: number
-  toldHighWatermark: number
-  toldLogStartOffset: number
+  sentHighWatermark: number
+  sentLogStartOffset: number
 }
 
 /** The fields of a partition's response that decide whether it must be sent. */
@@ -88,7 +88,7 @@ interface Session {
   readonly partitions: Map<string, FetchPartition>
 }
 
-export class FetchSessions {
+export class FetchSessionCache {
   readonly #limits: FetchSessionLimits
   readonly #monotonic: () => number
   readonly #uint32: () => number
@@ -118,10 +118,11 @@ export class FetchSessions {
         : this.#full(request)
     }
     const session = this.#sessions.get(request.sessionId)
-    if (session === undefined) return refused(errors.FETCH_SESSION_ID_NOT_FOUND)
-    if (session.epoch !== request.sessionEpoch) return refused(errors.INVALID_FETCH_SESSION_EPOCH)
+    if (session === undefined) return errorContext(errors.FETCH_SESSION_ID_NOT_FOUND)
+    if (session.epoch !== request.sessionEpoch)
+      return errorContext(errors.INVALID_FETCH_SESSION_EPOCH)
     if (session.usesTopicIds !== request.version >= 13) {
-      return refused(errors.FETCH_SESSION_TOPIC_ID_ERROR)
+      return errorContext(errors.FETCH_SESSION_TOPIC_ID_ERROR)
     }
     const before = session.partitions.size
     update(session, request)
@@ -134,7 +135,7 @@ export class FetchSessions {
     if (grown > 0 && this.#partitions > this.#limits.partitions) {
       // The client will send a full fetch, which is served without a session if it is too large.
       this.#drop(session)
-      return refused(errors.FETCH_SESSION_ID_NOT_FOUND)
+      return errorContext(errors.FETCH_SESSION_ID_NOT_FOUND)
     }
     this.#touch(session)
     session.epoch = nextEpoch(session.epoch)
@@ -177,8 +178,8 @@ export class FetchSessions {
       partitions: new Map(),
     }
     for (const [i, partition] of read.entries()) {
-      partition.toldHighWatermark = outcomes[i]!.highWatermark
-      partition.toldLogStartOffset = outcomes[i]!.logStartOffset
+      partition.sentHighWatermark = outcomes[i]!.highWatermark
+      partition.sentLogStartOffset = outcomes[i]!.logStartOffset
       session.partitions.set(partition.key, partition)
     }
     this.#sessions.set(session.id, session)
@@ -260,7 +261,7 @@ function incremental(
       const send: number[] = []
       for (const [i, partition] of read.entries()) {
         const outcome = outcomes[i]!
-        if (!tell(partition, outcome)) continue
+        if (!recordResponse(partition, outcome)) continue
         send.push(i)
         if (outcome.recordsBytes > 0 && session.partitions.delete(partition.key)) {
           session.partitions.set(partition.key, partition)
@@ -272,22 +273,22 @@ function incremental(
 }
 
 /** Records the offsets sent to the client. Returns false if the response has nothing new. */
-function tell(partition: FetchPartition, outcome: FetchOutcome): boolean {
-  let news = outcome.recordsBytes > 0 || outcome.mustSend
-  if (partition.toldHighWatermark !== outcome.highWatermark) {
-    partition.toldHighWatermark = outcome.highWatermark
-    news = true
+function recordResponse(partition: FetchPartition, outcome: FetchOutcome): boolean {
+  let hasChanges = outcome.recordsBytes > 0 || outcome.mustSend
+  if (partition.sentHighWatermark !== outcome.highWatermark) {
+    partition.sentHighWatermark = outcome.highWatermark
+    hasChanges = true
   }
-  if (partition.toldLogStartOffset !== outcome.logStartOffset) {
-    partition.toldLogStartOffset = outcome.logStartOffset
-    news = true
+  if (partition.sentLogStartOffset !== outcome.logStartOffset) {
+    partition.sentLogStartOffset = outcome.logStartOffset
+    hasChanges = true
   }
   if (outcome.errorCode !== errors.NONE) {
     // When the error goes away the partition must be sent again.
-    partition.toldHighWatermark = -1
-    news = true
+    partition.sentHighWatermark = -1
+    hasChanges = true
   }
-  return news
+  return hasChanges
 }
 
 function sessionless(partitions: readonly FetchPartition[]): FetchContext {
@@ -303,7 +304,7 @@ function sessionless(partitions: readonly FetchPartition[]): FetchContext {
   }
 }
 
-function refused(errorCode: number): FetchContext {
+function errorContext(errorCode: number): FetchContext {
   return {
     errorCode,
     partitions: [],
@@ -321,13 +322,13 @@ function nextEpoch(epoch: number): number {
   return epoch === 0x7fffffff ? 1 : epoch + 1
 }
 
-interface Worth {
+interface EvictionRank {
   readonly isFollower: boolean
   readonly partitions: { readonly size: number }
 }
 
 /** Is `left` worth more than `right`? Followers first, then the larger session. */
-function moreValuable(left: Worth, right: Worth): boolean {
+function moreValuable(left: EvictionRank, right: EvictionRank): boolean {
   if (left.isFollower !== right.isFollower) return left.isFollower
   return left.partitions.size > right.partitions.size
 }

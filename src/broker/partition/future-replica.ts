@@ -10,7 +10,7 @@ export class FutureReplica {
   readonly log: Log
   /** The log being copied. A partition gets a new Log object when it is reopened. */
   #source: Log | undefined
-  #cuts = 0
+  #truncations = 0
 
   constructor(log: Log) {
     this.log = log
@@ -19,9 +19,9 @@ export class FutureReplica {
   /** Copies about `maxBytes` and returns the byte count. Throws LogFailure if either log fails. */
   copy(source: Log, maxBytes: number): number {
     const { log } = this
-    const isStale = source !== this.#source || source.cleaned.cuts !== this.#cuts
-    if (isStale || log.logEndOffset < source.logStartOffset) this.#beginAnew(source)
-    log.configure({ ...source.limits, ...UNHURRIED })
+    const isStale = source !== this.#source || source.cleaned.cuts !== this.#truncations
+    if (isStale || log.logEndOffset < source.logStartOffset) this.#restart(source)
+    log.configure({ ...source.limits, ...NO_FLUSH })
     let bytes = 0
     // The first batch may begin before the start of the log.
     let isFirst = log.sizeInBytes() === 0
@@ -40,8 +40,8 @@ export class FutureReplica {
     return bytes
   }
 
-  isWhole(source: Log): boolean {
-    const isCurrent = source === this.#source && source.cleaned.cuts === this.#cuts
+  isCaughtUp(source: Log): boolean {
+    const isCurrent = source === this.#source && source.cleaned.cuts === this.#truncations
     return isCurrent && this.log.logEndOffset === source.logEndOffset
   }
 
@@ -58,9 +58,9 @@ export class FutureReplica {
     fs.syncDirectory(directory)
   }
 
-  #beginAnew(source: Log): void {
+  #restart(source: Log): void {
     this.#source = source
-    this.#cuts = source.cleaned.cuts
+    this.#truncations = source.cleaned.cuts
     this.#startAt(source.logStartOffset)
   }
 
@@ -71,4 +71,4 @@ export class FutureReplica {
 }
 
 /** Disables flush.messages and flush.ms. A copy is synced when it has caught up. */
-const UNHURRIED = { flushMessages: Infinity, flushMs: Infinity }
+const NO_FLUSH = { flushMessages: Infinity, flushMs: Infinity }

@@ -1,7 +1,7 @@
 // Derives the settings of partitions and logs from a topic's effective configuration.
 import type { TopicConfig } from '../../config/topic.ts'
 import { COMPRESSION_TYPES } from '../../../protocol/records/batch.ts'
-import type { TopicLimits } from './partitions.ts'
+import type { TopicLimits } from './replica-manager.ts'
 
 export interface BrokerLimits {
   readonly validateRecords: boolean

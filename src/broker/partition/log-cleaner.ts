@@ -11,11 +11,11 @@ import type { Random } from '../../../base/random.ts'
 import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { cleanablePart, dirtyRatio } from '../../../storage/cleaner/cleanable.ts'
 import type { CleanablePart } from '../../../storage/cleaner/cleanable.ts'
-import { Cleaning, type CleaningCounts } from '../../../storage/cleaner/cleaning.ts'
+import { Cleaner, type CleanerStats } from '../../../storage/cleaner/cleaner.ts'
 import { SECRET_BYTES } from '../../../storage/cleaner/key-hash.ts'
 import type { CleanerSettings } from './cleaner-settings.ts'
 import type { Partition } from './partition.ts'
-import type { Partitions } from './partitions.ts'
+import type { ReplicaManager } from './replica-manager.ts'
 import type { CompactionRound } from './rounds.ts'
 
 export interface LogCleanerOptions {
@@ -23,7 +23,7 @@ export interface LogCleanerOptions {
   readonly deadlines: Deadlines
   readonly random: Random
   readonly codecs: Codecs
-  readonly partitions: Partitions
+  readonly partitions: ReplicaManager
   /** Returns the current settings. */
   readonly settings: () => CleanerSettings
   /**
@@ -37,20 +37,20 @@ export interface LogCleanerOptions {
   readonly touched: (partition: Partition) => void
 }
 
-type Answer = (round: CompactionRound | Error) => void
+type CompactionCallback = (round: CompactionRound | Error) => void
 
-interface Order {
+interface CompactionRequest {
   /** The partitions that remain to be cleaned. The next one is at the end. */
   readonly partitions: Partition[]
   readonly round: { -readonly [Name in keyof CompactionRound]: number }
-  readonly answer: Answer
+  readonly onDone: CompactionCallback
 }
 
 interface Job {
   readonly partition: Partition
   readonly part: CleanablePart
-  readonly order: Order | undefined
-  readonly cleaning: Cleaning
+  readonly request: CompactionRequest | undefined
+  readonly cleaning: Cleaner
 }
 
 interface Failure {
@@ -63,26 +63,26 @@ interface Failure {
 const SLICE_MS = 2
 const STEP_BYTES = 32 * 1024
 /** Limits a slice when the clock does not advance, as in tests. */
-const MOST_STEPS = 1000
-const PARTITIONS_PER_TURN = 100
+const MAX_STEPS_PER_SLICE = 1000
+const PARTITIONS_PER_TICK = 100
 /**
  * The throttle makes up for at most this much time lost to late timers. It equals the check
  * interval of Apache Kafka's throttler.
  */
 const MAKE_UP_MS = 300
-const LEAST_RETRY_MS = 15_000
-const MOST_RETRY_MS = 3_600_000
+const MIN_RETRY_MS = 15_000
+const MAX_RETRY_MS = 3_600_000
 
 export class LogCleaner {
   readonly #options: LogCleanerOptions
   readonly #secret: Uint8Array
   readonly #failures = new WeakMap<Partition, Failure>()
-  readonly #orders: Order[] = []
+  readonly #requests: CompactionRequest[] = []
   #state: 'idle' | 'looking' | 'cleaning' | 'stopped' = 'idle'
   #job: Job | undefined
   #next: Deadline | undefined
   /** The monotonic time at which the I/O done so far is within the throttle's limit. */
-  #paidAt = 0
+  #throttledUntil = 0
 
   constructor(options: LogCleanerOptions) {
     this.#options = options
@@ -90,7 +90,7 @@ export class LogCleaner {
   }
 
   start(): void {
-    this.#lookLater()
+    this.#findWorkLater()
   }
 
   stop(): void {
@@ -98,37 +98,37 @@ export class LogCleaner {
     if (this.#next !== undefined) this.#options.deadlines.cancel(this.#next)
     this.#job?.cleaning.abandon()
     this.#job = undefined
-    for (const { answer } of this.#orders.splice(0))
-      answer(new Error('Compaction was cancelled because the broker is stopping.'))
+    for (const { onDone } of this.#requests.splice(0))
+      onDone(new Error('Compaction was cancelled because the broker is stopping.'))
   }
 
   /**
    * Compacts these partitions ahead of scheduled work, regardless of their dirty ratio. Calls the
    * callback asynchronously with the totals or an error.
    */
-  compact(partitions: readonly Partition[], answer: Answer): void {
+  compact(partitions: readonly Partition[], onDone: CompactionCallback): void {
     const round = { bytesRead: 0, bytesWritten: 0, recordsRead: 0, recordsRemoved: 0 }
-    this.#orders.push({ partitions: [...partitions].reverse(), round, answer })
-    if (this.#state === 'idle') this.#look()
+    this.#requests.push({ partitions: [...partitions].reverse(), round, onDone })
+    if (this.#state === 'idle') this.#findWork()
   }
 
-  #lookLater(): void {
+  #findWorkLater(): void {
     const { clock, deadlines } = this.#options
     this.#state = 'idle'
     const backoffMs = Math.max(1, this.#options.settings().backoffMs)
-    this.#next = deadlines.set(clock.monotonic() + backoffMs, () => this.#look())
+    this.#next = deadlines.set(clock.monotonic() + backoffMs, () => this.#findWork())
   }
 
-  #look(): void {
+  #findWork(): void {
     const { deadlines, clock, partitions } = this.#options
     if (this.#state !== 'idle') return
     if (this.#next !== undefined) deadlines.cancel(this.#next)
     this.#state = 'looking'
     clock.endOfTurn(() => {
       if (this.#state !== 'looking') return
-      const order = this.#orders[0]
-      if (order !== undefined) this.#serve(order)
-      else if (!this.#options.settings().enabled) this.#lookLater()
+      const request = this.#requests[0]
+      if (request !== undefined) this.#serve(request)
+      else if (!this.#options.settings().enabled) this.#findWorkLater()
       else {
         const opened = [...partitions.opened()].reverse()
         this.#options.retain(
@@ -139,20 +139,20 @@ export class LogCleaner {
     })
   }
 
-  #serve(order: Order): void {
-    const partition = order.partitions.at(-1)
+  #serve(request: CompactionRequest): void {
+    const partition = request.partitions.at(-1)
     const part = partition === undefined ? undefined : this.#partOf(partition)
     if (partition !== undefined && part !== undefined && part.dirtyBytes > 0) {
-      this.#start(partition, part, order)
+      this.#start(partition, part, request)
       return
     }
     if (partition === undefined) {
-      this.#orders.shift()
-      order.answer(order.round)
+      this.#requests.shift()
+      request.onDone(request.round)
     } else {
-      order.partitions.pop()
+      request.partitions.pop()
     }
-    this.#lookForOrders()
+    this.#nextRequest()
   }
 
   /** Checks a few partitions per tick, then cleans the due one with the highest dirty ratio. */
@@ -162,10 +162,10 @@ export class LogCleaner {
     const { clock } = this.#options
     // Checking max.compaction.lag.ms may need a file read, so the slice is limited by time too.
     const until = clock.monotonic() + SLICE_MS
-    for (let n = 0; n < PARTITIONS_PER_TURN && clock.monotonic() <= until; n++) {
+    for (let n = 0; n < PARTITIONS_PER_TICK && clock.monotonic() <= until; n++) {
       const partition = left.pop()
       if (partition === undefined) break
-      if (!partition.settings.compacted || this.#isPutOff(partition)) continue
+      if (!partition.settings.compacted || this.#isBackingOff(partition)) continue
       const part = this.#partOf(partition)
       if (part === undefined || !isDue(part, partition) || dirtyRatio(part) <= bestRatio) continue
       best = partition
@@ -180,7 +180,7 @@ export class LogCleaner {
     // Check again, because the search may have taken several ticks.
     const part = best === undefined ? undefined : this.#partOf(best)
     if (best !== undefined && part !== undefined && isDue(part, best)) this.#start(best, part)
-    else this.#lookLater()
+    else this.#findWorkLater()
   }
 
   #partOf(partition: Partition): CleanablePart | undefined {
@@ -191,7 +191,7 @@ export class LogCleaner {
       const now = this.#options.clock.now()
       return cleanablePart(log, settings.compaction, { now, lastStableOffset })
     } catch (error) {
-      this.#putOff(partition, error)
+      this.#backOff(partition, error)
       return undefined
     }
   }
@@ -202,14 +202,14 @@ export class LogCleaner {
     return this.#options.partitions.futureOf(partition) !== undefined
   }
 
-  #isPutOff(partition: Partition): boolean {
+  #isBackingOff(partition: Partition): boolean {
     const failure = this.#failures.get(partition)
     return failure !== undefined && this.#options.clock.monotonic() < failure.retryAt
   }
 
-  #start(partition: Partition, part: CleanablePart, order?: Order): void {
+  #start(partition: Partition, part: CleanablePart, request?: CompactionRequest): void {
     const { clock, codecs, settings } = this.#options
-    const cleaning = new Cleaning({
+    const cleaning = new Cleaner({
       log: partition.log,
       firstDirtyOffset: part.firstDirtyOffset,
       upTo: part.upTo,
@@ -220,9 +220,9 @@ export class LogCleaner {
       hashSecret: this.#secret,
       resume: () => this.#later(job),
     })
-    const job: Job = { partition, part, order, cleaning }
+    const job: Job = { partition, part, request, cleaning }
     this.#job = job
-    this.#paidAt = Math.max(this.#paidAt, clock.monotonic())
+    this.#throttledUntil = Math.max(this.#throttledUntil, clock.monotonic())
     this.#state = 'cleaning'
     this.#later(job)
   }
@@ -230,8 +230,8 @@ export class LogCleaner {
   #later(job: Job): void {
     const { clock } = this.#options
     const run = (): void => this.#run(job)
-    if (this.#paidAt - clock.monotonic() < 1) clock.endOfTurn(run)
-    else clock.at(this.#paidAt, run)
+    if (this.#throttledUntil - clock.monotonic() < 1) clock.endOfTurn(run)
+    else clock.at(this.#throttledUntil, run)
   }
 
   #run(job: Job): void {
@@ -244,21 +244,21 @@ export class LogCleaner {
     }
     const began = clock.monotonic()
     const before = ioBytes(cleaning.counts)
-    let step: ReturnType<Cleaning['step']> = 'more'
+    let step: ReturnType<Cleaner['step']> = 'more'
     try {
-      for (let steps = 0; step === 'more' && steps < MOST_STEPS; steps++) {
+      for (let steps = 0; step === 'more' && steps < MAX_STEPS_PER_SLICE; steps++) {
         step = cleaning.step(STEP_BYTES)
         if (clock.monotonic() - began >= SLICE_MS) break
       }
     } catch (fault) {
       this.#ended(job)
-      this.#putOff(partition, fault)
+      this.#backOff(partition, fault)
       touched(partition)
       this.#failed(job, fault)
       return
     }
     const seconds = (ioBytes(cleaning.counts) - before) / settings().maxBytesPerSecond
-    this.#paidAt = Math.max(this.#paidAt, began - MAKE_UP_MS) + seconds * 1000
+    this.#throttledUntil = Math.max(this.#throttledUntil, began - MAKE_UP_MS) + seconds * 1000
     if (step === 'more') this.#later(job)
     else if (step !== 'waiting') this.#ended(job, step)
   }
@@ -267,8 +267,8 @@ export class LogCleaner {
     const { counts } = job.cleaning
     this.#job = undefined
     this.#state = 'idle'
-    if (job.order !== undefined) {
-      const { round } = job.order
+    if (job.request !== undefined) {
+      const { round } = job.request
       round.bytesRead += counts.bytesRead
       round.bytesWritten += counts.bytesWritten
       round.recordsRead += counts.recordsRead
@@ -279,33 +279,33 @@ export class LogCleaner {
       this.#failures.delete(job.partition)
       this.#options.note('info', doneLine(job))
     }
-    this.#look()
+    this.#findWork()
   }
 
-  #failed({ order }: Job, fault: unknown): void {
-    if (order === undefined) {
-      this.#lookLater()
+  #failed({ request }: Job, fault: unknown): void {
+    if (request === undefined) {
+      this.#findWorkLater()
       return
     }
-    const at = this.#orders.indexOf(order)
+    const at = this.#requests.indexOf(request)
     assert(at >= 0, 'a compaction request stays queued until it is completed')
-    this.#orders.splice(at, 1)
-    order.answer(isError(fault) ? fault : new Error(String(fault)))
-    this.#lookForOrders()
+    this.#requests.splice(at, 1)
+    request.onDone(isError(fault) ? fault : new Error(String(fault)))
+    this.#nextRequest()
   }
 
   /** Continues with the next on-demand request, or waits for the next scheduled check. */
-  #lookForOrders(): void {
+  #nextRequest(): void {
     this.#state = 'idle'
-    if (this.#orders.length > 0) this.#look()
-    else this.#lookLater()
+    if (this.#requests.length > 0) this.#findWork()
+    else this.#findWorkLater()
   }
 
-  #putOff(partition: Partition, fault: unknown): void {
+  #backOff(partition: Partition, fault: unknown): void {
     const { clock, note, settings } = this.#options
     const attempts = (this.#failures.get(partition)?.attempts ?? 0) + 1
-    const least = Math.max(LEAST_RETRY_MS, settings().backoffMs)
-    const delayMs = Math.min(MOST_RETRY_MS, least * 2 ** (attempts - 1))
+    const baseDelayMs = Math.max(MIN_RETRY_MS, settings().backoffMs)
+    const delayMs = Math.min(MAX_RETRY_MS, baseDelayMs * 2 ** (attempts - 1))
     this.#failures.set(partition, { attempts, retryAt: clock.monotonic() + delayMs })
     const reason = isError(fault) ? fault.message : String(fault)
     const again =
@@ -321,7 +321,7 @@ function isDue(part: CleanablePart, { settings }: Partition): boolean {
   return part.isOverdue || dirtyRatio(part) > settings.compaction.minCleanableDirtyRatio
 }
 
-function ioBytes({ bytesRead, bytesWritten }: CleaningCounts): number {
+function ioBytes({ bytesRead, bytesWritten }: CleanerStats): number {
   return bytesRead + bytesWritten
 }
 

@@ -33,10 +33,10 @@ export interface LogDirectoriesOptions extends Omit<LogDirectoryOptions, 'topicI
   directoryFailed(directory: LogDirectory): void
 }
 
-type Place = Pick<Partition, 'topic' | 'index'>
+type PartitionId = Pick<Partition, 'topic' | 'index'>
 
 /** The maximum number of remembered directory preferences. Beyond it, the oldest is dropped. */
-const MOST_WISHES = 100_000
+const MAX_PREFERENCES = 100_000
 
 export class LogDirectories {
   /** The configured paths, in their configured order. */
@@ -45,15 +45,15 @@ export class LogDirectories {
   readonly all: readonly LogDirectory[]
   readonly #options: LogDirectoriesOptions
   readonly #only: LogDirectory | undefined
-  readonly #places = new Map<string, LogDirectory>()
+  readonly #placements = new Map<string, LogDirectory>()
   /**
    * Partitions that stay offline because their records may be in an unreadable directory. The value
    * is that directory's id if it has to be reported to the controller.
    */
   readonly #lost = new Map<string, Uuid | undefined>()
   /** Directory ids that are in the metadata but not in log.dirs. Each is logged once. */
-  readonly #missed = new Set<Uuid>()
-  readonly #wishes = new Map<string, LogDirectory>()
+  readonly #missingIds = new Set<Uuid>()
+  readonly #preferences = new Map<string, LogDirectory>()
 
   constructor(options: LogDirectoriesOptions) {
     this.#options = options
@@ -93,17 +93,17 @@ export class LogDirectories {
   }
 
   /** Returns the directory of a partition that `place` has assigned. */
-  of({ topic, index }: Place): LogDirectory | undefined {
-    return this.#only ?? this.#places.get(`${topic}-${index}`)
+  of({ topic, index }: PartitionId): LogDirectory | undefined {
+    return this.#only ?? this.#placements.get(`${topic}-${index}`)
   }
 
   /** Whether the partition has no directory because its records may be in an unreadable one. */
-  isLost({ topic, index }: Place): boolean {
+  isLost({ topic, index }: PartitionId): boolean {
     return this.#lost.has(`${topic}-${index}`)
   }
 
   /** For a lost partition, returns the id of the missing directory that it was moving from. */
-  movedFrom({ topic, index }: Place): Uuid | undefined {
+  movedFrom({ topic, index }: PartitionId): Uuid | undefined {
     return this.#lost.get(`${topic}-${index}`)
   }
 
@@ -126,27 +126,28 @@ export class LogDirectories {
   ): LogDirectory | undefined {
     if (this.#only !== undefined) return this.#only
     const name = `${topic.name}-${partition.index}`
-    const known = this.#places.get(name)
+    const known = this.#placements.get(name)
     if (known !== undefined || this.#lost.has(name)) return known
     const chosen = this.#find(topic, partition, isStarting)
-    this.#wishes.delete(name)
+    this.#preferences.delete(name)
     if (chosen === undefined) this.#lost.set(name, this.#lost.get(name))
     else this.set({ topic: topic.name, index: partition.index }, chosen)
     return chosen
   }
 
-  set({ topic, index }: Place, directory: LogDirectory): void {
+  set({ topic, index }: PartitionId, directory: LogDirectory): void {
     const name = `${topic}-${index}`
-    const before = this.#places.get(name)
+    const before = this.#placements.get(name)
     if (before !== undefined) before.count--
-    this.#places.set(name, directory)
+    this.#placements.set(name, directory)
     directory.count++
   }
 
   /** Remembers the preferred directory when AlterReplicaLogDirs arrives before the replica does. */
-  wish({ topic, index }: Place, directory: LogDirectory): void {
-    if (this.#wishes.size >= MOST_WISHES) this.#wishes.delete(this.#wishes.keys().next().value!)
-    this.#wishes.set(`${topic}-${index}`, directory)
+  prefer({ topic, index }: PartitionId, directory: LogDirectory): void {
+    if (this.#preferences.size >= MAX_PREFERENCES)
+      this.#preferences.delete(this.#preferences.keys().next().value!)
+    this.#preferences.set(`${topic}-${index}`, directory)
   }
 
   /** Forgets a deleted replica and marks its directory for removal by `removeReleased`. */
@@ -154,9 +155,9 @@ export class LogDirectories {
     for (const { names, isOnline } of this.all) if (isOnline) names.release(topic, index)
     if (this.#only !== undefined) return
     const name = `${topic}-${index}`
-    const before = this.#places.get(name)
+    const before = this.#placements.get(name)
     if (before !== undefined) before.count--
-    this.#places.delete(name)
+    this.#placements.delete(name)
     this.#lost.delete(name)
   }
 
@@ -173,7 +174,7 @@ export class LogDirectories {
     if (directory === undefined) return false
     if (!directory.isOnline) return true
     const isSpared = directory.path === this.#options.directory || this.online().length === 1
-    if (isSpared || !isOfDisk(error)) return false
+    if (isSpared || !isDiskFailure(error)) return false
     directory.goOffline()
     const what = `the log directory ${directory.path} is offline until the broker restarts`
     this.#options.note(
@@ -192,31 +193,31 @@ export class LogDirectories {
   }
 
   /** Writes the checkpoints of the directories that hold these partitions, in the background. */
-  writeLater(partitions: readonly Place[], told?: (isWritten: boolean) => void): void {
+  writeLater(partitions: readonly PartitionId[], onWritten?: (isWritten: boolean) => void): void {
     const concerned = this.online().filter((each) =>
       partitions.some((one) => this.of(one) === each),
     )
     let left = concerned.length
     let areWritten = true
-    if (left === 0) this.#options.clock.endOfTurn(() => told?.(true))
+    if (left === 0) this.#options.clock.endOfTurn(() => onWritten?.(true))
     for (const { checkpoints } of concerned) {
       checkpoints.writeLater((isWritten) => {
         areWritten &&= isWritten
-        if (--left === 0) told?.(areWritten)
+        if (--left === 0) onWritten?.(areWritten)
       })
     }
   }
 
-  writeIfMoved(): void {
-    if (this.areSeveral) for (const directory of this.online()) this.#lookAt(directory)
-    for (const { checkpoints } of this.online()) checkpoints.writeIfMoved()
+  writeIfChanged(): void {
+    if (this.areSeveral) for (const directory of this.online()) this.#checkExists(directory)
+    for (const { checkpoints } of this.online()) checkpoints.writeIfChanged()
   }
 
   /**
    * Checks that the directory still exists. Writes would not notice its removal, because open files
    * keep accepting data and a new partition recreates the directory.
    */
-  #lookAt(directory: LogDirectory): void {
+  #checkExists(directory: LogDirectory): void {
     try {
       this.#options.fs.open(join(directory.path, META_PROPERTIES), 'read').close()
     } catch (error) {
@@ -251,16 +252,17 @@ export class LogDirectories {
       if (mayBeThere || arriving !== undefined) return undefined
     }
     const isNamed = arriving !== undefined && (isUnknown || arriving === assigned)
-    if (isNamed && mayLead && this.#holdsBack(arriving, topic, partition.index)) return undefined
-    if (!isUnknown && assigned === undefined) this.#tellMissed(assignedId, name)
-    return arriving ?? assigned ?? this.#emptiest(name)
+    if (isNamed && mayLead && this.#mustStayOffline(arriving, topic, partition.index))
+      return undefined
+    if (!isUnknown && assigned === undefined) this.#warnMissing(assignedId, name)
+    return arriving ?? assigned ?? this.#chooseDirectory(name)
   }
 
   /**
    * Whether a future replica must stay offline. The metadata names the target of a move before the
    * last records are copied, so the copy must not lead if the source directory is missing.
    */
-  #holdsBack({ names }: LogDirectory, topic: TopicImage, index: number): boolean {
+  #mustStayOffline({ names }: LogDirectory, topic: TopicImage, index: number): boolean {
     const future = names.futureOf(topic.name, index, topic.id)!
     const sourceId = names.sourceOf(future)
     if (sourceId === undefined || this.online().some(({ id }) => id === sourceId)) return false
@@ -279,9 +281,9 @@ export class LogDirectories {
   /**
    * Warns once about a missing directory, because an unmounted disk looks like a new, empty one.
    */
-  #tellMissed(id: Uuid, example: string): void {
-    if (this.#missed.has(id)) return
-    this.#missed.add(id)
+  #warnMissing(id: Uuid, example: string): void {
+    if (this.#missingIds.has(id)) return
+    this.#missingIds.add(id)
     this.#options.note(
       'warn',
       `the log directory with id ${id}, which held ${example}, is not in log.dirs. Its ` +
@@ -309,10 +311,10 @@ export class LogDirectories {
    * Picks the preferred directory, or else the one with the fewest partitions, as Apache Kafka
    * does. Size is a poor measure, because new partitions are empty.
    */
-  #emptiest(name: string): LogDirectory {
+  #chooseDirectory(name: string): LogDirectory {
     const open = this.online().filter(({ path }) => !this.isCordoned(path))
-    const wished = this.#wishes.get(name)
-    if (wished !== undefined && open.includes(wished)) return wished
+    const preferred = this.#preferences.get(name)
+    if (preferred !== undefined && open.includes(preferred)) return preferred
     // The controller may have assigned the replica before it learned that all are cordoned.
     const allowed = open.length > 0 ? open : this.online()
     return allowed.reduce((best, each) => (each.count < best.count ? each : best))
@@ -320,7 +322,7 @@ export class LogDirectories {
 }
 
 /** Whether the file system failed, other than for lack of space or descriptors or a file in use. */
-export function isOfDisk(error: unknown): boolean {
+export function isDiskFailure(error: unknown): boolean {
   if (!isError(error) || shortageOf(error) !== undefined || isFileInUse(error)) return false
-  return /^E[A-Z]+$/.test(codeOf(error)) || isOfDisk(error.cause)
+  return /^E[A-Z]+$/.test(codeOf(error)) || isDiskFailure(error.cause)
 }

@@ -3,7 +3,7 @@
 import type { Uuid } from '../../../base/uuid.ts'
 import { type CheckpointsOptions, OffsetCheckpoints } from './checkpoints.ts'
 import { type DirectoriesOptions, PartitionDirectories } from './directories.ts'
-import { Reopening, type ReopeningOptions } from './reopening.ts'
+import { ResourceWaiter, type ResourceWaiterOptions } from './resource-waiter.ts'
 
 /** A log directory that could be locked and read at the start. */
 export interface UsableDirectory {
@@ -14,7 +14,7 @@ export interface UsableDirectory {
 }
 
 export type LogDirectoryOptions = Omit<
-  DirectoriesOptions & CheckpointsOptions & ReopeningOptions,
+  DirectoriesOptions & CheckpointsOptions & ResourceWaiterOptions,
   'directory' | 'offline'
 >
 
@@ -24,7 +24,7 @@ export class LogDirectory implements UsableDirectory {
   readonly cleanShutdown: boolean
   readonly names: PartitionDirectories
   readonly checkpoints: OffsetCheckpoints
-  readonly reopening: Reopening
+  readonly resourceWaiter: ResourceWaiter
   /** Names of partitions here whose log is not open. Their checkpoint entries are preserved. */
   readonly unopenable = new Set<string>()
   /** The number of partitions here. Only counted if there are several directories. */
@@ -41,13 +41,13 @@ export class LogDirectory implements UsableDirectory {
     const here = { ...options, directory: path }
     this.names = new PartitionDirectories(here)
     this.checkpoints = new OffsetCheckpoints({ ...here, offline: this.unopenable })
-    this.reopening = new Reopening(here)
+    this.resourceWaiter = new ResourceWaiter(here)
   }
 
   goOffline(): void {
     this.isOnline = false
     this.names.abandon()
     this.checkpoints.abandon()
-    this.reopening.stop()
+    this.resourceWaiter.stop()
   }
 }

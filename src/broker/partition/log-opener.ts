@@ -28,7 +28,7 @@ export interface LogOpenerOptions {
   note(level: 'info' | 'warn' | 'error', line: string): void
 }
 
-interface Told {
+interface OpenerCallbacks {
   /** Called when an fsync that acknowledgements wait for has finished. */
   synced(topic: string, index: number): void
   /** Called when the directory's checkpoints have old entries under the name of a new partition. */
@@ -36,23 +36,23 @@ interface Told {
 }
 
 /** Leaves two of the thread pool's four threads free for disk reads. */
-const MOST_SYNCS = 2
+const MAX_CONCURRENT_SYNCS = 2
 const NEW_LOG = { recoveryPoint: 0, logStartOffset: 0, cleanedOffset: 0 }
 
 export class LogOpener {
   readonly #options: LogOpenerOptions
   readonly #directories: LogDirectories
-  readonly #told: Told
-  readonly #ofAll
+  readonly #callbacks: OpenerCallbacks
+  readonly #sharedOptions
 
-  constructor(options: LogOpenerOptions, directories: LogDirectories, told: Told) {
+  constructor(options: LogOpenerOptions, directories: LogDirectories, callbacks: OpenerCallbacks) {
     const { fs, clock, random, tail, shared = logShared(fs), repair = false } = options
     this.#options = options
     this.#directories = directories
-    this.#told = told
+    this.#callbacks = callbacks
     const report = (what: LogReport): void => options.note('warn', reportLine(what))
-    const [syncSlots, removals] = [new SyncSlots(MOST_SYNCS), new FileRemovals(clock)]
-    this.#ofAll = { fs, clock, random, tail, shared, repair, report, syncSlots, removals }
+    const [syncSlots, removals] = [new SyncSlots(MAX_CONCURRENT_SYNCS), new FileRemovals(clock)]
+    this.#sharedOptions = { fs, clock, random, tail, shared, repair, report, syncSlots, removals }
   }
 
   /** Opens the log, or throws. `stop` describes how this process last closed it, if it did. */
@@ -71,12 +71,12 @@ export class LogOpener {
     isFound ||= future !== undefined
     // Checkpoints are keyed by name. A partition without a directory is new, so any entries belong
     // to an earlier partition.
-    if (!isFound && checkpoints.disown(topic, index)) this.#told.hasStaleRows(directory)
+    if (!isFound && checkpoints.dropEntries(topic, index)) this.#callbacks.hasStaleRows(directory)
     const ends = isFound ? checkpoints.of(`${topic}-${index}`) : NEW_LOG
     return Log.open({
-      ...this.#ofAll,
+      ...this.#sharedOptions,
       producerIdExpirationMs: this.#options.producerIdExpirationMs(),
-      onSynced: () => this.#told.synced(topic, index),
+      onSynced: () => this.#callbacks.synced(topic, index),
       directory: names.pathOf(topic, index),
       topicId,
       limits,
@@ -94,6 +94,6 @@ export class LogOpener {
   openFuture({ topicId, log: { limits } }: Partition, directory: string): Log {
     const producerIdExpirationMs = this.#options.producerIdExpirationMs()
     const own = { directory, topicId, limits, producerIdExpirationMs, cleanShutdown: true }
-    return Log.open({ ...this.#ofAll, ...NEW_LOG, ...own })
+    return Log.open({ ...this.#sharedOptions, ...NEW_LOG, ...own })
   }
 }

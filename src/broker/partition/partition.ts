@@ -21,12 +21,17 @@ import {
   type AppendRequest,
   type AppendResult,
   type AppendTarget,
-  type Examined,
-  examine,
+  type PrevalidatedBatch,
+  prevalidate,
 } from './append.ts'
-import { type Assignment, type FollowerFetch, Replicas, type IsrLimits } from './replicas.ts'
+import {
+  type Assignment,
+  type FollowerFetch,
+  ReplicaTracker,
+  type IsrLimits,
+} from './replica-tracker.ts'
 import type { PartitionSettings } from './settings.ts'
-import { type AppendWaiter, type ReadWaiter, Waiters } from './waiters.ts'
+import { type AppendWaiter, type ReadWaiter, DelayedOperationPurgatory } from './purgatory.ts'
 
 export type Isolation = 'read_uncommitted' | 'read_committed' | 'log_end'
 
@@ -57,7 +62,7 @@ export interface ReplicaRole {
   readonly now: number
 }
 
-export interface PartitionSurroundings {
+export interface PartitionOptions {
   readonly leaderEpoch: number
   readonly role?: ReplicaRole | undefined
   /** The checkpointed high watermark from the broker's previous run. */
@@ -67,7 +72,7 @@ export interface PartitionSurroundings {
   /** Returns the wall-clock time in milliseconds. */
   readonly now: () => number
   /** Called with an error that a waiter threw. The other waiters are still notified. */
-  readonly unexpected: (error: unknown) => void
+  readonly onError: (error: unknown) => void
   /**
    * Returns the rules for joining the ISR, and the monotonic time. Returns undefined while the
    * metadata still describes an earlier process of this broker. That ISR may differ from the one in
@@ -91,11 +96,11 @@ export class Partition implements AppendTarget {
   readonly codecs: Codecs
   readonly now: () => number
   settings: PartitionSettings
-  readonly #unexpected: (error: unknown) => void
+  readonly #onError: (error: unknown) => void
   readonly #fenced: (partition: Partition) => void
-  readonly #diskFailed: PartitionSurroundings['diskFailed']
-  readonly #isrLimits: PartitionSurroundings['isrLimits']
-  readonly #mirrored: PartitionSurroundings['mirrored']
+  readonly #diskFailed: PartitionOptions['diskFailed']
+  readonly #isrLimits: PartitionOptions['isrLimits']
+  readonly #mirrored: PartitionOptions['mirrored']
   /**
    * The latest role from the metadata, kept even if the log fails. undefined for a sole replica.
    */
@@ -106,34 +111,34 @@ export class Partition implements AppendTarget {
   #epochStartOffset: number
   #highWatermark: number
   /** The followers' progress. Set only on a leader with more than one replica. */
-  #replicas: Replicas | undefined
+  #replicas: ReplicaTracker | undefined
   /** The end offset at which followers were last woken. */
-  #toldEnd = 0
+  #notifiedEndOffset = 0
   /** On a follower, the high watermark that the leader last reported. */
   #leaderHighWatermark = 0
-  readonly #waiters: Waiters
+  readonly #waiters: DelayedOperationPurgatory
 
-  constructor(identity: PartitionIdentity, log: Log, around: PartitionSurroundings) {
-    const { leaderEpoch } = around
+  constructor(identity: PartitionIdentity, log: Log, options: PartitionOptions) {
+    const { leaderEpoch } = options
     this.topic = identity.topic
     this.topicId = identity.topicId
     this.index = identity.index
     this.log = log
-    this.codecs = around.codecs
-    this.now = around.now
-    this.#unexpected = around.unexpected
-    this.#fenced = around.fenced
-    this.#diskFailed = around.diskFailed
-    this.#isrLimits = around.isrLimits
-    this.#mirrored = around.mirrored
-    this.#waiters = new Waiters(this, around.unexpected)
-    this.settings = around.settings
+    this.codecs = options.codecs
+    this.now = options.now
+    this.#onError = options.onError
+    this.#fenced = options.fenced
+    this.#diskFailed = options.diskFailed
+    this.#isrLimits = options.isrLimits
+    this.#mirrored = options.mirrored
+    this.#waiters = new DelayedOperationPurgatory(this, options.onError)
+    this.settings = options.settings
     this.#leaderEpoch = leaderEpoch
     this.#epochStartOffset = log.logEndOffset
-    const { role } = around
+    const { role } = options
     this.#role = role
     const { promisedEndOffset, logStartOffset, logEndOffset, gapFrom } = log
-    const replicated = Math.min(around.highWatermark ?? 0, logEndOffset, gapFrom)
+    const replicated = Math.min(options.highWatermark ?? 0, logEndOffset, gapFrom)
     this.#highWatermark =
       role === undefined ? promisedEndOffset : Math.max(logStartOffset, replicated)
     // Recovery cannot know which of the transactions that it replayed were replicated.
@@ -142,11 +147,12 @@ export class Partition implements AppendTarget {
       this.#state = 'follower'
       return
     }
-    if (role !== undefined) this.#replicas = new Replicas(role.ownId, role.assignment, role.now)
+    if (role !== undefined)
+      this.#replicas = new ReplicaTracker(role.ownId, role.assignment, role.now)
     log.leaderEpochs.assign(leaderEpoch, log.logEndOffset)
   }
 
-  #takeUp(log: Log): void {
+  #adoptLog(log: Log): void {
     log.producers.onHighWatermark(this.#highWatermark)
     log.leaderEpochs.assign(this.#leaderEpoch, log.logEndOffset)
   }
@@ -191,7 +197,7 @@ export class Partition implements AppendTarget {
   /**
    * The followers' progress, or undefined if this broker is not the leader or has the only replica.
    */
-  get replicas(): Replicas | undefined {
+  get replicas(): ReplicaTracker | undefined {
     return this.#replicas
   }
   /** The number of offsets by which this follower is behind the leader's high watermark. */
@@ -222,11 +228,11 @@ export class Partition implements AppendTarget {
    * with CORRUPT_MESSAGE.
    */
   checkForReading(currentLeaderEpoch: number, by: 'leader' | 'any replica' = 'leader'): number {
-    if (this.#isDamagedForGood()) return this.#checkEpoch(currentLeaderEpoch)
+    if (this.#isPermanentlyDamaged()) return this.#checkEpoch(currentLeaderEpoch)
     return this.check(currentLeaderEpoch, by)
   }
 
-  #isDamagedForGood(): boolean {
+  #isPermanentlyDamaged(): boolean {
     if (this.#state !== 'failed' || this.log.failure?.damage === undefined) return false
     return isOnlyInSyncReplica(this.#role)
   }
@@ -251,7 +257,8 @@ export class Partition implements AppendTarget {
     const wasFollower = this.#state === 'follower'
     this.#state = 'leader'
     if (replicas.length === 1) this.#replicas = undefined
-    else if (this.#replicas === undefined) this.#replicas = new Replicas(ownId, assignment, now)
+    else if (this.#replicas === undefined)
+      this.#replicas = new ReplicaTracker(ownId, assignment, now)
     else this.#replicas.assign(assignment, now)
     this.becomeLeader(leaderEpoch)
     if (wasFollower) this.log.producers.onHighWatermark(this.#highWatermark)
@@ -285,7 +292,7 @@ export class Partition implements AppendTarget {
    * Adjusts the high watermark after the log was truncated or restarted at another offset. An
    * unclean election can remove committed records, so the high watermark may decrease.
    */
-  wasCut(): void {
+  onLogTruncated(): void {
     const { logStartOffset, logEndOffset } = this.log
     this.#highWatermark = Math.max(logStartOffset, Math.min(this.#highWatermark, logEndOffset))
     this.#leaderHighWatermark = Math.min(this.#leaderHighWatermark, this.#highWatermark)
@@ -332,7 +339,7 @@ export class Partition implements AppendTarget {
   append(request: AppendRequest): AppendResult {
     const errorCode = this.check(-1)
     if (errorCode !== errors.NONE) return { ...NOT_APPENDED, errorCode }
-    if (this.#mirrored?.has(this.topic) === true) return this.#notInMirror(request)
+    if (this.#mirrored?.has(this.topic) === true) return this.#rejectMirroredWrite(request)
     try {
       return appendBatch(this, request)
     } catch (error) {
@@ -353,7 +360,7 @@ export class Partition implements AppendTarget {
    * transaction that added this partition has no records in it, so it ends without a marker. Only
    * the source can end a transaction that has records.
    */
-  #notInMirror({ origin, bytes }: AppendRequest): AppendResult {
+  #rejectMirroredWrite({ origin, bytes }: AppendRequest): AppendResult {
     if (origin === 'coordinator') {
       const producer = this.log.producers.get(new BatchView(bytes).producerId)
       const hasRecords = producer?.currentTxnFirstOffset !== undefined
@@ -364,8 +371,8 @@ export class Partition implements AppendTarget {
   }
 
   /** Validates the records of a large batch in steps, before its append. See `needsExamination`. */
-  *examine(request: AppendRequest): Generator<void, Examined | undefined> {
-    return this.check(-1) === errors.NONE ? yield* examine(this, request) : undefined
+  *prevalidate(request: AppendRequest): Generator<void, PrevalidatedBatch | undefined> {
+    return this.check(-1) === errors.NONE ? yield* prevalidate(this, request) : undefined
   }
 
   /** Reads from `offset` up to the end that the isolation level allows. */
@@ -393,7 +400,7 @@ export class Partition implements AppendTarget {
    * Whether the readable end of the log is in a later segment than `offset`. A read stops at the
    * end of its segment, so in that case waiting would not return more bytes.
    */
-  goesOnBehindSegment(offset: number, isolation: Isolation): boolean {
+  continuesInLaterSegment(offset: number, isolation: Isolation): boolean {
     const end = this.#endFor(isolation)
     const segments = this.log.segments()
     return offset < end && segments.floor(offset) < segments.floor(end)
@@ -429,19 +436,21 @@ export class Partition implements AppendTarget {
    * Runs a read of the log. If it throws, returns the result of the error callback instead. Damaged
    * files fence the partition, because its in-memory state can no longer be trusted.
    */
-  reading<T>(look: () => T, refuse: (errorCode: number) => T): T {
-    if (this.#isDamagedForGood()) return refuse(errors.CORRUPT_MESSAGE)
+  reading<T>(read: () => T, onReadError: (errorCode: number) => T): T {
+    if (this.#isPermanentlyDamaged()) return onReadError(errors.CORRUPT_MESSAGE)
     try {
-      return look()
+      return read()
     } catch (error) {
       this.#readFailed(error)
-      return refuse(errors[this.#isDamagedForGood() ? 'CORRUPT_MESSAGE' : 'KAFKA_STORAGE_ERROR'])
+      return onReadError(
+        errors[this.#isPermanentlyDamaged() ? 'CORRUPT_MESSAGE' : 'KAFKA_STORAGE_ERROR'],
+      )
     }
   }
 
   #readFailed(error: unknown): void {
     if (this.log.state === 'failed') this.fence()
-    else if (this.#diskFailed?.(this, error) !== true) this.#unexpected(error)
+    else if (this.#diskFailed?.(this, error) !== true) this.#onError(error)
   }
 
   /** Notifies the waiter when its offset is written or, if `replicated` is true, committed. */
@@ -478,8 +487,8 @@ export class Partition implements AppendTarget {
       return
     }
     this.#waiters.settle(promised, this.#highWatermark)
-    const isNewsToFollowers = this.#replicas !== undefined && promised > this.#toldEnd
-    this.#toldEnd = promised
+    const isNewsToFollowers = this.#replicas !== undefined && promised > this.#notifiedEndOffset
+    this.#notifiedEndOffset = promised
     if (moved || isNewsToFollowers) this.#waiters.wakeReaders()
   }
 
@@ -528,7 +537,7 @@ export class Partition implements AppendTarget {
     if (failure !== undefined) return failure
     this.#highWatermark = log.promisedEndOffset
     this.#epochStartOffset = Math.min(this.#epochStartOffset, offset)
-    this.#takeUp(log)
+    this.#adoptLog(log)
     this.#waiters.settle(Infinity, Infinity)
     this.#waiters.wakeReaders()
     return undefined
@@ -566,7 +575,7 @@ export class Partition implements AppendTarget {
     if (this.#role === undefined) {
       this.#state = 'leader'
       this.#highWatermark = log.promisedEndOffset
-      this.#takeUp(log)
+      this.#adoptLog(log)
     } else this.#resumeRole(this.#role)
     this.#waiters.wakeReaders()
   }
@@ -582,7 +591,7 @@ export class Partition implements AppendTarget {
   /** Reapplies the role. The leader may have changed since the failure or truncation began. */
   #resumeRole(role: ReplicaRole): void {
     this.#state = 'follower'
-    this.wasCut()
+    this.onLogTruncated()
     this.#leaderHighWatermark = this.#highWatermark
     this.log.producers.onHighWatermark(this.#highWatermark)
     this.takeRole(role)

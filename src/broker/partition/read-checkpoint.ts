@@ -12,8 +12,12 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 
 /** These files are written together, so if one exists, the others should too. */
-const TOGETHER = [RECOVERY_POINT_CHECKPOINT, HIGH_WATERMARK_CHECKPOINT, LOG_START_OFFSET_CHECKPOINT]
-const WITHOUT: Readonly<Record<string, string>> = {
+const WRITTEN_TOGETHER = [
+  RECOVERY_POINT_CHECKPOINT,
+  HIGH_WATERMARK_CHECKPOINT,
+  LOG_START_OFFSET_CHECKPOINT,
+]
+const CONSEQUENCES: Readonly<Record<string, string>> = {
   [RECOVERY_POINT_CHECKPOINT]: 'after a crash, logs will be recovered from the beginning',
   [LOG_START_OFFSET_CHECKPOINT]: 'each log will start at its first segment',
   [CLEANER_CHECKPOINT]: 'compaction will scan each log from the beginning',
@@ -32,13 +36,13 @@ export function readCheckpoint(
   if (fs.stat(join(directory, name))?.size === 0) return undefined
   const rows = readOffsetCheckpoint(fs, join(directory, name))
   const has = (file: string): boolean => fs.stat(join(directory, file)) !== undefined
-  const isLost = TOGETHER.includes(name) && !has(name) && TOGETHER.some(has)
+  const isLost = WRITTEN_TOGETHER.includes(name) && !has(name) && WRITTEN_TOGETHER.some(has)
   if (rows !== 'garbled' && !isLost) return byName(rows)
-  warn(`${name} is ${isLost ? 'missing' : 'corrupt'}: ${WITHOUT[name] ?? ''}`)
+  warn(`${name} is ${isLost ? 'missing' : 'corrupt'}: ${CONSEQUENCES[name] ?? ''}`)
   return undefined
 }
 
 function byName(rows: readonly PartitionOffset[]): Map<string, number> {
-  const told = rows.filter(({ offset }) => offset > 0)
-  return new Map(told.map((row) => [`${row.topic}-${row.partition}`, row.offset]))
+  const nonZero = rows.filter(({ offset }) => offset > 0)
+  return new Map(nonZero.map((row) => [`${row.topic}-${row.partition}`, row.offset]))
 }

@@ -5,9 +5,9 @@ import { addTimestamp, type RecordCursor } from '../../../protocol/records/recor
 import type { PartitionSettings } from './settings.ts'
 
 /** The largest possible record size, which means no limit. */
-const MOST_BYTES = 0x7fff_ffff
+const MAX_RECORD_BYTES = 0x7fff_ffff
 /** The maximum number of record errors that are reported for one batch. */
-const MOST_FAULTS = 10_000
+const MAX_RECORD_ERRORS = 10_000
 
 export interface RecordFaultAt {
   readonly index: number
@@ -28,7 +28,7 @@ export class RecordChecks {
   readonly #baseTimestamp: number
   /** The timestamp of all records if the batch uses LogAppendTime, which producers may not set. */
   readonly #appendTime: number | undefined
-  readonly #mostBytes: number
+  readonly #maxRecordBytes: number
 
   constructor(batch: BatchView, settings: PartitionSettings, now: number) {
     this.#settings = settings
@@ -36,18 +36,19 @@ export class RecordChecks {
     this.#newest = now + settings.timestampAfterMaxMs
     this.#baseTimestamp = batch.baseTimestamp
     this.#appendTime = batch.isLogAppendTime ? batch.maxTimestamp : undefined
-    this.#mostBytes = batch.codec === 0 ? MOST_BYTES : settings.decompressedRecordMaxBytes
+    this.#maxRecordBytes =
+      batch.codec === 0 ? MAX_RECORD_BYTES : settings.decompressedRecordMaxBytes
   }
 
   /** Checks the cursor's remaining records. */
-  look(cursor: RecordCursor): void {
+  check(cursor: RecordCursor): void {
     const { logAppendTime, compacted } = this.#settings
     const [oldest, newest, base] = [this.#oldest, this.#newest, this.#baseTimestamp]
-    const [appendTime, mostBytes] = [this.#appendTime, this.#mostBytes]
+    const [appendTime, maxRecordBytes] = [this.#appendTime, this.#maxRecordBytes]
     const wrongKind = appendTime !== undefined
     let { maxTimestamp, hasGaps } = this
     while (cursor.next()) {
-      if (cursor.sizeInBytes > mostBytes && bodyBytes(cursor) > mostBytes) {
+      if (cursor.sizeInBytes > maxRecordBytes && bodyBytes(cursor) > maxRecordBytes) {
         this.isTooLarge = true
         return
       }
@@ -68,7 +69,7 @@ export class RecordChecks {
 
   #note(index: number, kind: RecordFaultAt['kind']): void {
     this.faults ??= []
-    if (this.faults.length < MOST_FAULTS) this.faults.push({ index, kind })
+    if (this.faults.length < MAX_RECORD_ERRORS) this.faults.push({ index, kind })
   }
 }
 

@@ -17,7 +17,7 @@ import type { Link } from '../../net/link.ts'
 import type { ReplicationThrottle } from '../quotas/replication-throttle.ts'
 import type { Partition } from './partition.ts'
 
-type Answer = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
+type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 
 export interface FetcherOptions {
   readonly clock: Clock
@@ -32,7 +32,7 @@ export interface FetcherOptions {
   readonly backoffMs: number
   readonly throttle: ReplicationThrottle
   /** Schedules the partition to be written and settled at the end of the tick. */
-  took(partition: Partition): void
+  settleSoon(partition: Partition): void
   /**
    * Removes the records from `offset` on, or all records, in the background. The partition is in
    * the 'truncating' state until that is done.
@@ -43,7 +43,7 @@ export interface FetcherOptions {
 
 interface Followed {
   /** True if the replica had reached the leader's high watermark at the last response. */
-  isLevel: boolean
+  isCaughtUp: boolean
   /** The monotonic time before which the partition is not fetched, after an error. */
   notBefore: number
   /** The backoff to apply after the next error. */
@@ -59,7 +59,7 @@ const FIRST_WAIT_MS = 20
 /**
  * After this long the next fetch is sent anyway, so a slow fsync delays only its own partitions.
  */
-const MOST_SYNC_WAIT_MS = 20
+const MAX_SYNC_WAIT_MS = 20
 
 /** ListOffsets timestamps for the leader's log start offset and log end offset. */
 const EARLIEST = -2
@@ -95,7 +95,7 @@ export class ReplicaFetcher {
   }
 
   add(partition: Partition): void {
-    this.#followed.set(partition, { isLevel: false, notBefore: 0, waitMs: FIRST_WAIT_MS })
+    this.#followed.set(partition, { isCaughtUp: false, notBefore: 0, waitMs: FIRST_WAIT_MS })
     // A power loss may have left a gap in the middle of the log. Truncating there is safe: the
     // leader has the records, and this broker left the ISR when it registered.
     const { gapFrom, logStartOffset } = partition.log
@@ -103,7 +103,7 @@ export class ReplicaFetcher {
     if (this.#hasNew) return
     this.#hasNew = true
     // Many partitions may be added in one tick.
-    this.#options.clock.endOfTurn(() => this.#askForNew())
+    this.#options.clock.endOfTurn(() => this.#fetchNewPartitions())
   }
 
   /**
@@ -111,7 +111,7 @@ export class ReplicaFetcher {
    * may hold the request in flight for replica.fetch.wait.max.ms, so the fetcher reconnects instead
    * of waiting for its response.
    */
-  #askForNew(): void {
+  #fetchNewPartitions(): void {
     if (!this.#hasNew || this.#state === 'stopped') return
     if (this.#state === 'asking' && this.#retry === undefined) this.#link.close(false)
     else this.#next()
@@ -134,16 +134,16 @@ export class ReplicaFetcher {
     this.#link.close()
   }
 
-  #ask(): void {
+  #sendFetch(): void {
     if (this.#state !== 'idle') return
     this.#syncing = []
     const now = this.#options.clock.monotonic()
     const followed = [...this.#followed]
     const { throttle } = this.#options
     const isOver = throttle.isSet() && throttle.isExceeded()
-    const due = followed.filter(([partition, { notBefore, isLevel }]) => {
+    const due = followed.filter(([partition, { notBefore, isCaughtUp }]) => {
       if (notBefore > now || partition.state !== 'follower') return false
-      return !isOver || isLevel || !throttle.names(partition)
+      return !isOver || isCaughtUp || !throttle.names(partition)
     })
     if (due.length === 0) {
       const next = minOf(followed.map(([, { notBefore }]) => notBefore))
@@ -180,17 +180,17 @@ export class ReplicaFetcher {
     this.#link.call({ api: Fetch, draft }, (result) => {
       if (this.#state === 'stopped') return
       if (!('reply' in result)) return this.#hasNew ? this.#next() : this.#failed()
-      for (const { topicId, partitions: answers } of result.reply.responses) {
-        for (const answer of answers) {
-          const partition = asked.get(`${topicId} ${answer.partitionIndex}`)
-          if (partition === undefined || !this.#isStill(partition, epochs)) continue
-          this.#take(partition, answer)
+      for (const { topicId, partitions: responses } of result.reply.responses) {
+        for (const response of responses) {
+          const partition = asked.get(`${topicId} ${response.partitionIndex}`)
+          if (partition === undefined || !this.#isUnchanged(partition, epochs)) continue
+          this.#handleResponse(partition, response)
         }
       }
       if (result.reply.errorCode !== errors.NONE) return this.#failed()
       this.#waitMs = FIRST_WAIT_MS
       const { clock } = this.#options
-      this.#syncsUntil = clock.monotonic() + MOST_SYNC_WAIT_MS
+      this.#syncsUntil = clock.monotonic() + MAX_SYNC_WAIT_MS
       // The next request confirms that these records are written, so it waits for the end of the
       // tick.
       clock.endOfTurn(() => this.#next())
@@ -220,7 +220,7 @@ export class ReplicaFetcher {
   /**
    * Whether the partition is still followed in the same leader epoch as when the request was built.
    */
-  #isStill(partition: Partition, epochs: ReadonlyMap<Partition, number>): boolean {
+  #isUnchanged(partition: Partition, epochs: ReadonlyMap<Partition, number>): boolean {
     return (
       this.#followed.has(partition) &&
       partition.state === 'follower' &&
@@ -228,22 +228,22 @@ export class ReplicaFetcher {
     )
   }
 
-  #take(partition: Partition, answer: Answer): void {
-    const { errorCode, divergingEpoch } = answer
+  #handleResponse(partition: Partition, response: PartitionResponse): void {
+    const { errorCode, divergingEpoch } = response
     try {
       if (errorCode === errors.OFFSET_OUT_OF_RANGE) this.#findRange(partition)
-      else if (errorCode !== errors.NONE) this.#refused(partition, errorCode)
-      else if (divergingEpoch.epoch >= 0) this.#cut(partition, divergingEpoch)
-      else this.#append(partition, answer)
+      else if (errorCode !== errors.NONE) this.#handleError(partition, errorCode)
+      else if (divergingEpoch.epoch >= 0) this.#truncateToLeader(partition, divergingEpoch)
+      else this.#append(partition, response)
     } catch (error) {
       if (!(error instanceof LogFailure)) throw error
       partition.fence()
     }
   }
 
-  #append(partition: Partition, answer: Answer): void {
+  #append(partition: Partition, response: PartitionResponse): void {
     const { log } = partition
-    const bytes = answer.records ?? EMPTY
+    const bytes = response.records ?? EMPTY
     const end = wholeBatches(bytes)
     if (end < 0) {
       this.#options.note(`${partition.name}: the leader sent a corrupt batch; fetching it again`)
@@ -257,19 +257,22 @@ export class ReplicaFetcher {
       const failure = log.truncateFullyAndStartAt(batch.baseOffset)
       if (failure !== undefined) throw failure
     }
-    partition.replicate(bytes.subarray(0, end), answer)
-    this.#options.took(partition)
+    partition.replicate(bytes.subarray(0, end), response)
+    this.#options.settleSoon(partition)
     const { throttle } = this.#options
     if (throttle.isSet() && throttle.names(partition)) throttle.record(end)
-    const start = Math.min(answer.logStartOffset, log.writtenEndOffset)
+    const start = Math.min(response.logStartOffset, log.writtenEndOffset)
     if (start > log.logStartOffset) log.moveStartTo(start)
     const followed = this.#followed.get(partition)
     if (followed === undefined) return
     followed.waitMs = FIRST_WAIT_MS
-    followed.isLevel = log.logEndOffset >= answer.highWatermark
+    followed.isCaughtUp = log.logEndOffset >= response.highWatermark
   }
 
-  #cut(partition: Partition, diverging: { readonly epoch: number; readonly endOffset: number }) {
+  #truncateToLeader(
+    partition: Partition,
+    diverging: { readonly epoch: number; readonly endOffset: number },
+  ) {
     const { log } = partition
     const own = log.endOffsetForEpoch(diverging.epoch)
     const offset = Math.min(own?.endOffset ?? log.logEndOffset, diverging.endOffset)
@@ -290,9 +293,9 @@ export class ReplicaFetcher {
         topics: [{ name: partition.topic, partitions: [asked] }],
       })
       this.#link.call({ api: ListOffsets, draft }, (result) => {
-        const answer = 'reply' in result ? result.reply.topics[0]?.partitions[0] : undefined
+        const response = 'reply' in result ? result.reply.topics[0]?.partitions[0] : undefined
         const isStill = partition.state === 'follower' && partition.leaderEpoch === leaderEpoch
-        if (answer?.errorCode === errors.NONE && isStill) found(answer.offset)
+        if (response?.errorCode === errors.NONE && isStill) found(response.offset)
       })
     }
     offsetAt(LATEST, (end) => {
@@ -306,7 +309,7 @@ export class ReplicaFetcher {
     })
   }
 
-  #refused(partition: Partition, errorCode: number): void {
+  #handleError(partition: Partition, errorCode: number): void {
     // These errors are normal while new metadata is reaching this broker or the leader.
     const isUsual =
       errorCode === errors.NOT_LEADER_OR_FOLLOWER ||
@@ -347,7 +350,7 @@ export class ReplicaFetcher {
     this.#retry = undefined
     if (this.#state === 'stopped') return
     this.#state = 'idle'
-    this.#ask()
+    this.#sendFetch()
   }
 }
 

@@ -7,13 +7,13 @@ import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { Partition } from './partition.ts'
-import type { Partitions } from './partitions.ts'
+import type { ReplicaManager } from './replica-manager.ts'
 import type { RetentionRound } from './rounds.ts'
 
 export interface RetentionOptions {
   readonly clock: Clock
   readonly deadlines: Deadlines
-  readonly partitions: Partitions
+  readonly partitions: ReplicaManager
   /** log.retention.check.interval.ms and log.initial.task.delay.ms */
   readonly checkMs: number
   readonly initialDelayMs: number
@@ -49,7 +49,7 @@ export class Retention {
   #state: 'running' | 'stopped' = 'running'
   #next: Deadline | undefined
   /** The kinds of background rounds that are running. */
-  readonly #underWay = new Set<'all' | 'compacted'>()
+  readonly #running = new Set<'all' | 'compacted'>()
   /** Partitions with segments below their log start offset. True if that offset is checkpointed. */
   readonly #toDrop = new Map<Partition, boolean>()
   #dropsScheduled = false
@@ -73,16 +73,16 @@ export class Retention {
   /** Runs one round on these partitions now. Calls `done` once, when the segments are deleted. */
   run(partitions: Iterable<Partition>, done: (round: RetentionRound) => void): void {
     const left = [...partitions].reverse()
-    this.#look({ left, moved: new Set(), segments: 0, bytes: 0, heldByFuture: [], done })
+    this.#expireSome({ left, moved: new Set(), segments: 0, bytes: 0, heldByFuture: [], done })
   }
 
   /** Starts a background round, unless one of the same kind is still running. */
-  patrol(kind: 'all' | 'compacted', partitions: Iterable<Partition>): void {
-    if (this.#underWay.has(kind)) return
-    this.#underWay.add(kind)
+  runInBackground(kind: 'all' | 'compacted', partitions: Iterable<Partition>): void {
+    if (this.#running.has(kind)) return
+    this.#running.add(kind)
     this.run(partitions, (round) => {
-      this.#underWay.delete(kind)
-      this.#tell(round)
+      this.#running.delete(kind)
+      this.#logRound(round)
     })
   }
 
@@ -91,7 +91,7 @@ export class Retention {
    * them. The callback receives false if the checkpoint could not be written. The segments are
    * deleted anyway, because the disk may be full.
    */
-  startsMoved(partitions: Iterable<Partition>, told: (isWritten: boolean) => void): void {
+  startsMoved(partitions: Iterable<Partition>, onWritten: (isWritten: boolean) => void): void {
     const moved = [...partitions]
     for (const partition of moved) {
       this.#unwritten.set(partition, (this.#unwritten.get(partition) ?? 0) + 1)
@@ -99,7 +99,7 @@ export class Retention {
     }
     this.#options.partitions.directories.writeLater(moved, (isWritten) => {
       for (const partition of moved) this.#startWritten(partition, isWritten)
-      told(isWritten)
+      onWritten(isWritten)
       this.#scheduleDrops()
     })
   }
@@ -122,11 +122,11 @@ export class Retention {
     return deadlines.set(clock.monotonic() + delayMs, () => {
       // Schedule the next round first, so that a failure does not stop retention.
       this.#next = this.#arm(checkMs)
-      this.patrol('all', this.#options.partitions.opened())
+      this.runInBackground('all', this.#options.partitions.opened())
     })
   }
 
-  #look(round: Round): void {
+  #expireSome(round: Round): void {
     const { clock } = this.#options
     const until = clock.monotonic() + SLICE_MS
     for (let work = 0; work < WORK_PER_SLICE && clock.monotonic() <= until; work++) {
@@ -137,7 +137,7 @@ export class Retention {
       work += (round.segments - before) * WORK_PER_SEGMENT
     }
     if (this.#state === 'running' && round.left.length > 0) {
-      clock.endOfTurn(() => this.#look(round))
+      clock.endOfTurn(() => this.#expireSome(round))
     } else {
       this.#finish(round)
     }
@@ -182,7 +182,7 @@ export class Retention {
     this.startsMoved(moved, () => this.#whenDropped.push(done))
   }
 
-  #tell({ segments, bytes, partitions }: RetentionRound): void {
+  #logRound({ segments, bytes, partitions }: RetentionRound): void {
     if (segments === 0) return
     const what = `${segments} segments (${bytes} bytes) from ${partitions} partitions`
     this.#options.note('info', `retention deleted ${what}`)

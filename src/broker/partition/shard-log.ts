@@ -7,24 +7,24 @@ import { whileInOrder } from '../../../storage/log/batch-order.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
 import { FileRegion } from '../../../storage/segment/file-region.ts'
 import type { Partition } from './partition.ts'
-import type { Turn } from './turn.ts'
+import type { TickScheduler } from './tick-scheduler.ts'
 
 /** The newest Produce version: coordinators may use every codec. */
 const NEWEST = 13
 
 export class PartitionShardLog {
   readonly #partition: Partition
-  readonly #turn: Turn
+  readonly #scheduler: TickScheduler
 
-  constructor(partition: Partition, turn: Turn) {
+  constructor(partition: Partition, scheduler: TickScheduler) {
     this.#partition = partition
-    this.#turn = turn
+    this.#scheduler = scheduler
   }
 
   append(batch: Buffer): { firstOffset: number; lastOffset: number } | { failure: string } {
     const result = this.#partition.append({ bytes: batch, version: NEWEST, origin: 'coordinator' })
     if (result.errorCode !== errors.NONE) return { failure: errorName(result.errorCode) }
-    this.#turn.dirty(this.#partition)
+    this.#scheduler.dirty(this.#partition)
     return { firstOffset: result.baseOffset, lastOffset: result.lastOffset }
   }
 

@@ -11,7 +11,7 @@ import type { Partition } from './partition.ts'
 export interface TruncationsOptions {
   readonly clock: Clock
   readonly directories: LogDirectories
-  readonly unexpected: (error: unknown) => void
+  readonly onError: (error: unknown) => void
   /** Called when a truncation has finished and the partition's role has changed in the meantime. */
   readonly reopened: (partition: Partition) => void
 }
@@ -30,13 +30,13 @@ const RETRY_MS = 1000
 export class Truncations {
   readonly #options: TruncationsOptions
   /** Jobs whose files are being truncated. */
-  readonly #cutting = new Set<Job>()
+  readonly #truncating = new Set<Job>()
   /** The jobs in #cutting that are not waiting for an fsync. */
   readonly #ready: Job[] = []
   /** Jobs that were truncated since the last checkpoint write. */
-  #cut: Job[] = []
+  #truncated: Job[] = []
   /** Checkpointed jobs whose producer state must be rebuilt. The first is in progress. */
-  #unread: Job[] = []
+  #toRebuild: Job[] = []
   #isRunning = false
   #isStopped = false
 
@@ -53,7 +53,7 @@ export class Truncations {
     partition.beginTruncation()
     const job = { partition, log }
     if (log.beginTruncation(offset, removed) !== undefined) return partition.fence()
-    this.#cutting.add(job)
+    this.#truncating.add(job)
     this.#resume(job)
   }
 
@@ -71,12 +71,12 @@ export class Truncations {
   #run(): void {
     if (this.#isRunning || this.#isStopped) return
     this.#isRunning = true
-    const { clock, unexpected } = this.#options
+    const { clock, onError } = this.#options
     clock.endOfTurn(() =>
       inSlices(clock, this.#steps(), (error) => {
         this.#isRunning = false
         if (error === undefined) return
-        unexpected(error)
+        onError(error)
         this.#run()
       }),
     )
@@ -85,7 +85,7 @@ export class Truncations {
   *#steps(): Generator<void, void> {
     while (!this.#isStopped) {
       const ready = this.#ready.shift()
-      const job = ready ?? this.#unread[0]
+      const job = ready ?? this.#toRebuild[0]
       if (job === undefined) return
       if (ready === undefined) this.#read(job)
       else this.#truncate(job)
@@ -100,37 +100,37 @@ export class Truncations {
       this.#ready.push(job)
       return
     }
-    this.#cutting.delete(job)
+    this.#truncating.delete(job)
     if (step === 'cut') {
-      job.partition.wasCut()
-      this.#cut.push(job)
+      job.partition.onLogTruncated()
+      this.#truncated.push(job)
     } else this.#end(job)
-    if (this.#cutting.size === 0) this.#writeCheckpoints()
+    if (this.#truncating.size === 0) this.#writeCheckpoints()
   }
 
   #writeCheckpoints(): void {
     const { clock, directories } = this.#options
-    const cut = this.#cut
+    const cut = this.#truncated
     if (cut.length === 0) return
-    this.#cut = []
+    this.#truncated = []
     const partitions = cut.map(({ partition }) => partition)
     directories.writeLater(partitions, (isWritten) => {
       if (isWritten) {
-        this.#unread = this.#unread.concat(cut)
+        this.#toRebuild = this.#toRebuild.concat(cut)
         this.#run()
         return
       }
       clock.at(clock.monotonic() + RETRY_MS, () => {
-        this.#cut = this.#cut.concat(cut)
+        this.#truncated = this.#truncated.concat(cut)
         // Otherwise these jobs share the checkpoint write of the truncations in progress.
-        if (this.#cutting.size === 0 && !this.#isStopped) this.#writeCheckpoints()
+        if (this.#truncating.size === 0 && !this.#isStopped) this.#writeCheckpoints()
       })
     })
   }
 
   #read(job: Job): void {
     if (job.log.truncationStep(() => this.#run()) !== 'over') return
-    this.#unread.shift()
+    this.#toRebuild.shift()
     this.#end(job)
   }
 

@@ -21,7 +21,7 @@ interface Topic<Limits, Role> {
   limits: Limits
 }
 
-export class Unopened<Limits, Role> {
+export class UnopenedPartitions<Limits, Role> {
   readonly #topics = new Map<string, Topic<Limits, Role>>()
 
   get isEmpty(): boolean {

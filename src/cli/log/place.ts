@@ -5,7 +5,7 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { parsePartitionDirectory } from '../../../storage/directory/removal.ts'
-import { isRefusal } from '../../../storage/inspect/finding.ts'
+import { isSystemErrorCode } from '../../../storage/inspect/finding.ts'
 import { isDataDirectory } from '../../../storage/inspect/verify.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 
@@ -45,7 +45,7 @@ export function placeOf(fs: FileSystem, given: string, choice: Choice): Place {
     return { kind: 'data directory', path, dataDirectory: path, partitions, isChosen }
   } catch (error) {
     const code = codeOf(error)
-    if (!isRefusal(code)) throw error
+    if (!isSystemErrorCode(code)) throw error
     throw usageFailure(`Cannot read ${path}: ${code === 'EACCES' ? 'no permission' : code}.`)
   }
 }
@@ -72,7 +72,7 @@ function hasMetaProperties(fs: FileSystem, path: string): boolean {
   try {
     return fs.stat(path)?.kind === 'directory' && fs.readdir(path).includes(META_PROPERTIES)
   } catch (error) {
-    if (!isRefusal(codeOf(error))) throw error
+    if (!isSystemErrorCode(codeOf(error))) throw error
     return false
   }
 }

@@ -12,7 +12,7 @@ import { readPartitionMetadata } from '../../../storage/directory/identity.ts'
 import { parsePartitionDirectory } from '../../../storage/directory/removal.ts'
 import type { DirectoryLock } from '../../../storage/fs/fs.ts'
 import { join, nameOf } from '../../../storage/fs/path.ts'
-import { type Loss, planCut } from '../../../storage/inspect/cut-plan.ts'
+import { type Loss, planTruncation } from '../../../storage/inspect/cut-plan.ts'
 import { Log } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
@@ -36,7 +36,7 @@ export async function repair(request: LogRequest): Promise<number> {
     let damaged = 0
     for (const directory of directories) {
       const syncedEnd = checkpointed(request, RECOVERY_POINT_CHECKPOINT, directory) ?? 0
-      const loss = planCut(context.fs, directory, syncedEnd)
+      const loss = planTruncation(context.fs, directory, syncedEnd)
       if (loss === undefined) continue
       damaged++
       if (options.cut) cut(request, directory)

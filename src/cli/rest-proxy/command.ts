@@ -1,5 +1,5 @@
 // `samsa rest-proxy`: a REST proxy for any Kafka cluster, in a process of its own.
-import { staysAwake } from '../../../base/clock.ts'
+import { keepProcessAlive } from '../../../base/clock.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Network } from '../../net/network.ts'
 import type { ClientTls } from '../../net/tls-network.ts'
@@ -83,7 +83,7 @@ export async function restProxy(
     log.info('Stopping', { signal: await stopSignal })
     return 0
   } finally {
-    await staysAwake(async () => {
+    await keepProcessAlive(async () => {
       for (const port of ports) await port.close()
       await proxy.close()
     })

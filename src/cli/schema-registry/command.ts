@@ -1,5 +1,5 @@
 // `samsa schema-registry`: a registry for any Kafka cluster, in a process of its own.
-import { staysAwake } from '../../../base/clock.ts'
+import { keepProcessAlive } from '../../../base/clock.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { ClientTls } from '../../net/tls-network.ts'
 import type { RestPort } from '../../net/rest/port.ts'
@@ -95,7 +95,7 @@ export async function schemaRegistry(
     log.info('Stopping', { signal: await stopSignal })
     return 0
   } finally {
-    await staysAwake(async () => {
+    await keepProcessAlive(async () => {
       for (const port of ports) await port.close()
       await started?.registry.close()
     })

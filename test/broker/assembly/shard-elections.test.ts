@@ -3,7 +3,7 @@ import { Deadlines } from '../../../base/deadlines.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { ShardElections } from '../../../src/broker/assembly/shard-elections.ts'
 import type { Partition } from '../../../src/broker/partition/partition.ts'
-import { Turn } from '../../../src/broker/partition/turn.ts'
+import { TickScheduler } from '../../../src/broker/partition/tick-scheduler.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
@@ -24,7 +24,7 @@ test('a shard goes on in a new epoch, and is elected again for a new partition, 
     resign: (index: number) => void said.push(`resign ${index}`),
   }
   const clock = new VirtualClock()
-  const turn = new Turn(clock, () => undefined)
+  const turn = new TickScheduler(clock, () => undefined)
   const deadlines = new Deadlines(clock)
   const elections = new ShardElections({ shards, turn, clock, deadlines })
   const [zero, one] = [fakePartition(0, 5), fakePartition(1, 5)]
@@ -55,7 +55,7 @@ test('a shard that stopped is elected again, later each time it stops, while it 
     resign: (index: number) => void said.push(`resign ${index}`),
   }
   const clock = new VirtualClock()
-  const turn = new Turn(clock, () => undefined)
+  const turn = new TickScheduler(clock, () => undefined)
   const elections = new ShardElections({ shards, turn, clock, deadlines: new Deadlines(clock) })
   const zero = fakePartition(0, 5)
   elections.follow([zero])

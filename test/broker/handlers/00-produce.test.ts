@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { produce } from '../../../src/broker/handlers/00-produce.ts'
 import { Partition } from '../../../src/broker/partition/partition.ts'
-import { Partitions } from '../../../src/broker/partition/partitions.ts'
+import { ReplicaManager } from '../../../src/broker/partition/replica-manager.ts'
 import { simpleBatch } from '../../oracle/batch.ts'
 import { batchesIn, batchOf, codecs, START_TIME } from '../../support/batches.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
@@ -229,7 +229,7 @@ test('a client that leaves while its partitions are appended stops nothing', () 
 })
 
 test.each([9, 10])('a partition that is not led here is told as such in version %i', (version) => {
-  using get = vi.spyOn(Partitions.prototype, 'get').mockReturnValue(undefined)
+  using get = vi.spyOn(ReplicaManager.prototype, 'get').mockReturnValue(undefined)
   const { errorCode, currentLeader } = send(batchOf(['a']), version)
   expect(get).toHaveBeenCalledWith('letters', 0, expect.any(String))
   expect(errorCode).toBe(errors.NOT_LEADER_OR_FOLLOWER)

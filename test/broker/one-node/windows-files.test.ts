@@ -54,7 +54,7 @@ describe('a topic is deleted and recreated', () => {
     bench.advance(60_000)
     const { partitions } = bench.parts!
     expect(partitions.get('t', 0)).toBeUndefined()
-    expect(partitions.absence('t', 0)).toBe(errors.KAFKA_STORAGE_ERROR)
+    expect(partitions.errorForMissing('t', 0)).toBe(errors.KAFKA_STORAGE_ERROR)
     expect(partitions.mayForgetDeleted()).toBe(false)
     expect(files.sleptMs).toBeLessThan(1500)
     expect(problems(bench)).toEqual([

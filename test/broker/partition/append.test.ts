@@ -69,7 +69,7 @@ function openPartition(settings: Partial<PartitionSettings> = {}, stopped?: Part
     settings: { ...SETTINGS, ...settings },
     codecs,
     now: () => clock.now(),
-    unexpected: (error: unknown) => {
+    onError: (error: unknown) => {
       throw error
     },
     fenced: () => undefined,

@@ -200,7 +200,7 @@ describe('in the background', () => {
     ])
     expect(starts()).toEqual([])
     fs.decide(() => undefined)
-    checkpoints.writeIfMoved()
+    checkpoints.writeIfChanged()
     clock.settle()
     expect(starts()).toEqual(['t 0 5', 't 1 6'])
     expect(notes.at(-1)).toBe('writing the offset checkpoints succeeded again')
@@ -291,16 +291,16 @@ describe('rows of those that are not open', () => {
       open = [ends('t', 0, 5)]
       checkpoints = reopen()
       checkpoints.allOpened()
-      expect(checkpoints.disown('t', 0)).toBe(turns > 0)
+      expect(checkpoints.dropEntries('t', 0)).toBe(turns > 0)
       expect(checkpoints.write()).toBe(true)
       checkpoints.writeLater()
       for (let i = 0; i < turns; i++) clock.runTurn()
       open = []
       checkpoints.topicRemoved({ name: 't', id: ID, partitions: [] })
       // Whoever makes the topic anew has the rows removed first.
-      expect(checkpoints.disown('t', 0)).toBe(true)
+      expect(checkpoints.dropEntries('t', 0)).toBe(true)
       expect(checkpoints.write()).toBe(true)
-      expect(checkpoints.disown('t', 0)).toBe(false)
+      expect(checkpoints.dropEntries('t', 0)).toBe(false)
       clock.settle()
       expect(starts()).toEqual([])
       open = [ends('t', 0, 4)]
@@ -314,7 +314,7 @@ describe('rows of those that are not open', () => {
     expect(checkpoints.write()).toBe(true)
     open = []
     checkpoints.topicRemoved({ name: 't', id: ID, partitions: [] })
-    expect(checkpoints.disown('t', 0)).toBe(false)
+    expect(checkpoints.dropEntries('t', 0)).toBe(false)
   })
 
   test('with a high watermark alone go too: the next topic of the name has promised nothing', () => {
@@ -323,6 +323,6 @@ describe('rows of those that are not open', () => {
     expect(checkpoints.write()).toBe(true)
     open = []
     checkpoints.topicRemoved({ name: 't', id: ID, partitions: [] })
-    expect(checkpoints.disown('t', 0)).toBe(true)
+    expect(checkpoints.dropEntries('t', 0)).toBe(true)
   })
 })

@@ -5,7 +5,7 @@ import {
   fetchKey,
   type FetchOutcome,
   type FetchPartition,
-  FetchSessions,
+  FetchSessionCache,
 } from '../../../src/broker/partition/fetch-session.ts'
 
 const LIMITS = { slots: 2, evictionMs: 1000, partitions: 5 }
@@ -21,8 +21,8 @@ function asked(topic: string, partition: number, fetchOffset = 0): FetchPartitio
     currentLeaderEpoch: -1,
     logStartOffset: -1,
     lastFetchedEpoch: -1,
-    toldHighWatermark: -1,
-    toldLogStartOffset: -1,
+    sentHighWatermark: -1,
+    sentLogStartOffset: -1,
   }
 }
 
@@ -33,7 +33,7 @@ function outcome(highWatermark: number, recordsBytes = 0, errorCode = 0): FetchO
 class Bench {
   now = 0
   #id = 0
-  readonly sessions = new FetchSessions(
+  readonly sessions = new FetchSessionCache(
     LIMITS,
     () => this.now,
     () => ++this.#id,

@@ -22,7 +22,7 @@ function opened(kit = new LogKit(), stop: Partial<LogOptions> = {}) {
     settings: SETTINGS,
     codecs: new Codecs(),
     now: () => NOW,
-    unexpected: (error) => unexpected.push(error),
+    onError: (error) => unexpected.push(error),
     fenced: () => undefined,
   })
   const append = (): number => {
@@ -92,7 +92,7 @@ test('a follower that starts knows which transactions were replicated before', (
       settings: SETTINGS,
       codecs: new Codecs(),
       now: () => NOW,
-      unexpected: () => undefined,
+      onError: () => undefined,
       fenced: () => undefined,
     },
   )
@@ -114,7 +114,7 @@ test('nothing is replicated for what the metadata said of an earlier process', (
     settings: SETTINGS,
     codecs: new Codecs(),
     now: () => NOW,
-    unexpected: () => undefined,
+    onError: () => undefined,
     fenced: () => undefined,
     isrLimits: () => (isRegistered ? [{ lagMaxMs: 1, liveEpoch: () => undefined }, 0] : undefined),
   })

@@ -4,7 +4,7 @@ import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { nextBatch } from '../../../protocol/records/batch.ts'
 import { Partition } from '../../../src/broker/partition/partition.ts'
 import { PartitionShardLog } from '../../../src/broker/partition/shard-log.ts'
-import { Turn } from '../../../src/broker/partition/turn.ts'
+import { TickScheduler } from '../../../src/broker/partition/tick-scheduler.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { LogKit, NOW, TOPIC_ID } from '../../storage/log/log-kit.ts'
 import { SETTINGS } from './partition-kit.ts'
@@ -25,13 +25,13 @@ function opened() {
     settings: SETTINGS,
     codecs: new Codecs(),
     now: () => NOW,
-    unexpected,
+    onError: unexpected,
     fenced: () => undefined,
   })
   return {
     files,
     partition,
-    log: new PartitionShardLog(partition, new Turn(kit.clock, unexpected)),
+    log: new PartitionShardLog(partition, new TickScheduler(kit.clock, unexpected)),
   }
 }
 

@@ -9,7 +9,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
 import type { Partition } from '../../../src/broker/partition/partition.ts'
-import { Partitions } from '../../../src/broker/partition/partitions.ts'
+import { ReplicaManager } from '../../../src/broker/partition/replica-manager.ts'
 import { RECOVERY_POINT_CHECKPOINT } from '../../../storage/directory/checkpoint.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
@@ -43,7 +43,7 @@ class Followers {
   readonly notes: string[] = []
   readonly reopened: Partition[] = []
   readonly count: number
-  partitions: Partitions
+  partitions: ReplicaManager
 
   constructor(count: number) {
     this.count = count
@@ -64,8 +64,8 @@ class Followers {
     expect(this.recoveryPoints()).toContain('t 0 6\n')
   }
 
-  open(cleanShutdown: boolean): Partitions {
-    this.partitions = new Partitions({
+  open(cleanShutdown: boolean): ReplicaManager {
+    this.partitions = new ReplicaManager({
       fs: this.fs,
       clock: this.clock,
       deadlines: new Deadlines(this.clock),
@@ -78,7 +78,7 @@ class Followers {
       logDirectories: [{ path: '/data', id: 'ZGlyZWN0b3J5LW9mLXRlcw', cleanShutdown }],
       settingsOf: () => ({ partition: SETTINGS, log: LIMITS }),
       note: (_, line) => this.notes.push(line),
-      unexpected: (error) => this.notes.push(String(error)),
+      onError: (error) => this.notes.push(String(error)),
       fenced: () => undefined,
       reopened: (partition) => this.reopened.push(partition),
       settleSoon: () => undefined,

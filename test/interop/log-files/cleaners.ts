@@ -7,7 +7,7 @@ import { below, seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { cleanablePart } from '../../../storage/cleaner/cleanable.ts'
-import { Cleaning } from '../../../storage/cleaner/cleaning.ts'
+import { Cleaner } from '../../../storage/cleaner/cleaner.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { Log } from '../../../storage/log/log.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
@@ -126,7 +126,7 @@ async function cleanOurs(directory: string, request: Request): Promise<number> {
   let end = part.firstDirtyOffset
   if (part.upTo > part.firstDirtyOffset) {
     const waited = { isOver: true }
-    const cleaning = new Cleaning({
+    const cleaning = new Cleaner({
       log,
       firstDirtyOffset: part.firstDirtyOffset,
       upTo: part.upTo,

@@ -6,7 +6,7 @@ import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { buildControlBatch, CONTROL_TYPES } from '../../../protocol/records/control.ts'
 import { decodeRecords } from '../../../protocol/records/decode.ts'
 import { cleanablePart, type CompactionLag } from '../../../storage/cleaner/cleanable.ts'
-import { Cleaning, type CleaningOptions } from '../../../storage/cleaner/cleaning.ts'
+import { Cleaner, type CleanerOptions } from '../../../storage/cleaner/cleaner.ts'
 import type { Log } from '../../../storage/log/log.ts'
 import type { LogLimits } from '../../../storage/segment/log-context.ts'
 import { verifyLog } from '../../../storage/inspect/verify.ts'
@@ -80,11 +80,11 @@ export class CleanerKit extends LogKit {
   }
 
   /** undefined when there is nothing to clean. */
-  begin(options: Partial<CleaningOptions> = {}): Cleaning | undefined {
+  begin(options: Partial<CleanerOptions> = {}): Cleaner | undefined {
     const { log } = this
     const { firstDirtyOffset, upTo, dirtyBytes } = this.cleanable()
     if (dirtyBytes === 0) return undefined
-    return new Cleaning({
+    return new Cleaner({
       log,
       firstDirtyOffset,
       upTo,
@@ -103,8 +103,8 @@ export class CleanerKit extends LogKit {
     })
   }
 
-  /** Cleans what may be cleaned; throws CleaningFault. */
-  clean(options: Partial<CleaningOptions> = {}): Cleaning {
+  /** Cleans what may be cleaned; throws LogCleaningError. */
+  clean(options: Partial<CleanerOptions> = {}): Cleaner {
     const cleaning = this.begin(options)
     if (cleaning === undefined) throw new Error('there is nothing to clean')
     const ended = this.drive(cleaning)
@@ -112,7 +112,7 @@ export class CleanerKit extends LogKit {
     return cleaning
   }
 
-  drive(cleaning: Cleaning): 'done' | 'overtaken' {
+  drive(cleaning: Cleaner): 'done' | 'overtaken' {
     for (;;) {
       const step = cleaning.step(STEP_BYTES)
       if (step === 'waiting') this.clock.settle()

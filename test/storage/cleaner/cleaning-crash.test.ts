@@ -4,7 +4,7 @@
 import { expect, test } from 'vitest'
 import { FaultyFileSystem, type Operation } from '../../../storage/fs/faulty-fs.ts'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
-import { CleaningFault } from '../../../storage/cleaner/batch-reader.ts'
+import { LogCleaningError } from '../../../storage/cleaner/batch-reader.ts'
 import type { Log } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { caseOf } from '../log/log-check.ts'
@@ -98,7 +98,7 @@ function cleanUntil({ kit, files }: Prepared, at: number, fault: (of: Operation)
   try {
     kit.clean()
   } catch (error) {
-    const isExpected = error instanceof CleaningFault || error instanceof LogFailure
+    const isExpected = error instanceof LogCleaningError || error instanceof LogFailure
     if (!isExpected && !String(error).includes('overtaken')) throw error
   }
   files.decide(() => undefined)
@@ -225,7 +225,7 @@ function cleanFails(kit: CleanerKit): boolean {
     kit.clean()
     return false
   } catch (error) {
-    expect(error).toBeInstanceOf(CleaningFault)
+    expect(error).toBeInstanceOf(LogCleaningError)
     return true
   }
 }

@@ -1,7 +1,7 @@
 // Reads, truncations and damage around a cleaning.
 import { describe, expect, test } from 'vitest'
-import type { Cleaning } from '../../../storage/cleaner/cleaning.ts'
-import { CleaningFault } from '../../../storage/cleaner/batch-reader.ts'
+import type { Cleaner } from '../../../storage/cleaner/cleaner.ts'
+import { LogCleaningError } from '../../../storage/cleaner/batch-reader.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { logShared } from '../../../storage/segment/log-context.ts'
@@ -138,7 +138,7 @@ describe('a log that changes meanwhile', () => {
 interface Stepped {
   readonly kit: CleanerKit
   readonly files: FaultyFileSystem
-  readonly cleaning: Cleaning
+  readonly cleaning: Cleaner
 }
 
 describe('with whatever a cleaning waits for in flight', () => {
@@ -276,7 +276,7 @@ describe('damage', () => {
     const failure = caught(() => kit.clean())
     // What was written in vain goes at once.
     kit.clock.advance(0)
-    expect(failure).toBeInstanceOf(CleaningFault)
+    expect(failure).toBeInstanceOf(LogCleaningError)
     expect(failure).toMatchObject({ file: segment.path, position })
     expect(bases(kit.log)).toEqual(before)
     expect(kit.log.state).toBe('open')

@@ -5,8 +5,8 @@ import { type Random, below, seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { cleanablePart } from '../../../storage/cleaner/cleanable.ts'
-import { Cleaning } from '../../../storage/cleaner/cleaning.ts'
-import { CleaningFault } from '../../../storage/cleaner/batch-reader.ts'
+import { Cleaner } from '../../../storage/cleaner/cleaner.ts'
+import { LogCleaningError } from '../../../storage/cleaner/batch-reader.ts'
 import { type Decide, type Fault, FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
 import { syncFile } from '../../../storage/fs/whole-file.ts'
@@ -345,7 +345,7 @@ export class LogRun {
     const deleteRetentionMs = this.#deleteRetentionMs
     const end = Math.min(...bases.filter((base) => base >= keysEnd))
     this.#compaction = { upTo: end, keysEnd, now, deleteRetentionMs }
-    const cleaning = new Cleaning({
+    const cleaning = new Cleaner({
       log,
       firstDirtyOffset,
       upTo,
@@ -366,14 +366,14 @@ export class LogRun {
     this.#noteBackground()
   }
 
-  #clean(cleaning: Cleaning): string {
+  #clean(cleaning: Cleaner): string {
     const { log, clock } = this.kit
     for (;;) {
       let step: string
       try {
         step = cleaning.step(1 + below(this.random, 2000))
       } catch (error) {
-        if (!(error instanceof CleaningFault)) throw error
+        if (!(error instanceof LogCleaningError)) throw error
         if (!this.#faultMet) throw error
         step = 'failed'
       }

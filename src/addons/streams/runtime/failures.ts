@@ -1,5 +1,5 @@
 // Which failures an application gets over, and how.
-import { staysAwake } from '../../../../base/clock.ts'
+import { keepProcessAlive } from '../../../../base/clock.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { hasCode, isPassing, OF_A_REBALANCE } from '../../../client/index.ts'
 
@@ -29,7 +29,7 @@ export function persist<T>(
   work: () => Promise<T>,
   again: (error: unknown) => Promise<void>,
 ): Promise<T> {
-  return staysAwake(async () => {
+  return keepProcessAlive(async () => {
     for (;;) {
       try {
         return await work()

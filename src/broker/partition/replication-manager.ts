@@ -7,31 +7,31 @@ import type { RequestTo, ReplyTo } from '../controller/calls.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { Link } from '../../net/link.ts'
 import type { Partition } from './partition.ts'
-import type { Partitions } from './partitions.ts'
+import type { ReplicaManager } from './replica-manager.ts'
 import { type FetcherOptions, ReplicaFetcher } from './replica-fetcher.ts'
-import { type IsrMember, liveEpochIn } from './replicas.ts'
+import { type IsrMember, liveEpochIn } from './replica-tracker.ts'
 
-type Ask = RequestTo<'alterPartition'>
-type Answer = ReplyTo<'alterPartition'> | { readonly refused: number }
+type AlterIsrRequest = RequestTo<'alterPartition'>
+type AlterIsrResponse = ReplyTo<'alterPartition'> | { readonly refused: number }
 
 export interface ReplicationOptions extends FetcherOptions {
-  readonly partitions: Partitions
+  readonly partitions: ReplicaManager
   image(): MetadataImage
   /** Connects to that broker's inter-broker listener. Returns undefined if it has none yet. */
   connect(brokerId: number): Link | undefined
-  alterPartition(request: Ask, answer: (reply: Answer) => void): void
+  alterPartition(request: AlterIsrRequest, answer: (reply: AlterIsrResponse) => void): void
   /** replica.lag.time.max.ms */
   readonly lagMaxMs: number
 }
 
-export class Replication {
+export class ReplicationManager {
   readonly #options: ReplicationOptions
   readonly #fetchers = new Map<number, ReplicaFetcher>()
   /** Which broker each followed partition is fetched from. */
   readonly #sources = new Map<Partition, { readonly leader: number; readonly epoch: number }>()
   /** Partitions with an incomplete ISR that a follower has fetched since the last check. */
   readonly #maybeJoined = new Set<Partition>()
-  #isAsking = false
+  #isAlterInFlight = false
   #isStopped = false
 
   constructor(options: ReplicationOptions) {
@@ -71,7 +71,7 @@ export class Replication {
     for (const partition of this.#options.partitions.opened()) {
       const { state, replicas, highWatermark, log } = partition
       const isWaiting = replicas !== undefined && highWatermark < log.promisedEndOffset
-      if (state === 'leader' && isWaiting) this.#options.took(partition)
+      if (state === 'leader' && isWaiting) this.#options.settleSoon(partition)
     }
   }
 
@@ -89,17 +89,17 @@ export class Replication {
   /** Runs at the end of a tick, after the high watermarks have advanced. */
   endTurn(): void {
     for (const fetcher of this.#fetchers.values()) fetcher.endTurn()
-    if (this.#maybeJoined.size === 0 || this.#isAsking) return
+    if (this.#maybeJoined.size === 0 || this.#isAlterInFlight) return
     const partitions = [...this.#maybeJoined]
     this.#maybeJoined.clear()
     this.#checkInSync(partitions)
   }
 
   #checkInSync(partitions: Iterable<Partition>): void {
-    if (this.#isAsking || this.#isStopped) return
+    if (this.#isAlterInFlight || this.#isStopped) return
     const asked = new Map<Uuid, { partition: Partition; isr: readonly IsrMember[] }[]>()
     for (const partition of partitions) {
-      const isr = this.#isrToAsk(partition)
+      const isr = this.#proposeIsr(partition)
       if (isr === undefined) continue
       const ofTopic = asked.get(partition.topicId) ?? []
       ofTopic.push({ partition, isr })
@@ -145,19 +145,19 @@ export class Replication {
     return fetcher
   }
 
-  #isrToAsk(partition: Partition): readonly IsrMember[] | undefined {
+  #proposeIsr(partition: Partition): readonly IsrMember[] | undefined {
     const { replicas, log, highWatermark, epochStartOffset: epochStart } = partition
     if (replicas === undefined || partition.state !== 'leader') return undefined
     const { clock, lagMaxMs } = this.#options
     const liveEpoch = liveEpochIn(this.#options.image().brokers)
     const state = { end: log.promisedEndOffset, highWatermark, epochStart }
-    return replicas.isrToAsk(state, { lagMaxMs, liveEpoch }, clock.monotonic())
+    return replicas.proposeIsr(state, { lagMaxMs, liveEpoch }, clock.monotonic())
   }
 
   #alter(
     asked: ReadonlyMap<Uuid, readonly { partition: Partition; isr: readonly IsrMember[] }[]>,
   ): void {
-    this.#isAsking = true
+    this.#isAlterInFlight = true
     const topics = [...asked].map(([topicId, partitions]) => ({
       topicId,
       partitions: partitions.map(({ partition, isr }) => ({
@@ -175,7 +175,7 @@ export class Replication {
       topics,
     }
     this.#options.alterPartition(request, (reply) => {
-      this.#isAsking = false
+      this.#isAlterInFlight = false
       if (this.#isStopped) return
       const answers = 'refused' in reply ? [] : reply.topics
       for (const [topicId, partitions] of asked) {
@@ -184,7 +184,7 @@ export class Replication {
           const answer = ofTopic?.find((one) => one.partitionIndex === partition.index)
           settleIsr(partition, answer)
           // A follower that was not admitted to the ISR no longer holds back the high watermark.
-          this.#options.took(partition)
+          this.#options.settleSoon(partition)
         }
       }
     })
@@ -202,21 +202,21 @@ export class Replication {
   }
 }
 
-type PartitionAnswer = ReplyTo<'alterPartition'>['topics'][number]['partitions'][number]
+type PartitionResponse = ReplyTo<'alterPartition'>['topics'][number]['partitions'][number]
 
 /**
  * Handles an AlterPartition response. An accepted ISR takes effect only through the metadata, and
  * no new proposal is made until that arrives.
  */
-function settleIsr({ replicas }: Partition, answer: PartitionAnswer | undefined): void {
+function settleIsr({ replicas }: Partition, answer: PartitionResponse | undefined): void {
   if (replicas === undefined) return
   switch (answer?.errorCode) {
     case errors.NONE:
-      if (answer.partitionEpoch <= replicas.assignment.partitionEpoch) replicas.isrRefused()
+      if (answer.partitionEpoch <= replicas.assignment.partitionEpoch) replicas.clearProposal()
       return
     case errors.INELIGIBLE_REPLICA:
     case errors.OPERATION_NOT_ATTEMPTED:
-      replicas.isrRefused()
+      replicas.clearProposal()
       return
     // The partition has changed, perhaps through this request. Wait for the new metadata.
     case errors.NEW_LEADER_ELECTED:
@@ -227,6 +227,6 @@ function settleIsr({ replicas }: Partition, answer: PartitionAnswer | undefined)
     case errors.UNKNOWN_TOPIC_OR_PARTITION:
       return
     default:
-      replicas.isrUnanswered()
+      replicas.allowProposalRetry()
   }
 }

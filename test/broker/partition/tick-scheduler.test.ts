@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { Turn } from '../../../src/broker/partition/turn.ts'
+import { TickScheduler } from '../../../src/broker/partition/tick-scheduler.ts'
 
 test('what one waiter or step throws is told, and keeps nobody else from running', () => {
   const clock = new VirtualClock()
   const said: string[] = []
-  const turn = new Turn(clock, (error) => said.push(String(error)))
+  const turn = new TickScheduler(clock, (error) => said.push(String(error)))
   turn.addStep(() => {
     throw new Error('step')
   })
@@ -21,7 +21,7 @@ test('what one waiter or step throws is told, and keeps nobody else from running
 test('what is told before the last steps of a turn needs no other turn', () => {
   const clock = new VirtualClock()
   const said: string[] = []
-  const turn = new Turn(clock, () => undefined)
+  const turn = new TickScheduler(clock, () => undefined)
   turn.afterWrites(() => turn.schedule())
   turn.addStep(() => {
     if (said.push('end') === 2) turn.schedule()
@@ -36,7 +36,7 @@ test('what is told before the last steps of a turn needs no other turn', () => {
 test('what is asked for during a turn comes in the next one', () => {
   const clock = new VirtualClock()
   const said: string[] = []
-  const turn = new Turn(clock, () => undefined)
+  const turn = new TickScheduler(clock, () => undefined)
   turn.addStep(() => said.push('end'))
   turn.afterWrites(() => {
     said.push('first')

@@ -17,18 +17,18 @@ export interface ReadWaiter {
   readable(partition: Partition): void
 }
 
-export class Waiters {
+export class DelayedOperationPurgatory {
   readonly #partition: Partition
   /** Called with an error that a waiter threw. */
-  readonly #unexpected: (error: unknown) => void
+  readonly #onError: (error: unknown) => void
   readonly #written: AppendWaiter[] = []
   readonly #replicated: AppendWaiter[] = []
   /** Created on first use, because most partitions have no waiting readers. */
   #readers: Set<ReadWaiter> | undefined
 
-  constructor(partition: Partition, unexpected: (error: unknown) => void) {
+  constructor(partition: Partition, onError: (error: unknown) => void) {
     this.#partition = partition
-    this.#unexpected = unexpected
+    this.#onError = onError
   }
 
   /** Notifies the waiter when its offset is written or, if `replicated` is true, committed. */
@@ -55,7 +55,7 @@ export class Waiters {
   /** Fails all waiting appends with this error. */
   end(errorCode: number): void {
     for (const queue of [this.#written, this.#replicated]) {
-      for (const waiter of queue.splice(0)) this.#tell(waiter, errorCode)
+      for (const waiter of queue.splice(0)) this.#notify(waiter, errorCode)
     }
   }
 
@@ -65,7 +65,7 @@ export class Waiters {
       try {
         reader.readable(this.#partition)
       } catch (error) {
-        this.#unexpected(error)
+        this.#onError(error)
       }
     }
   }
@@ -74,14 +74,14 @@ export class Waiters {
     let done = 0
     while (done < queue.length && queue[done]!.requiredOffset <= offset) done++
     if (done === 0) return
-    for (const waiter of queue.splice(0, done)) this.#tell(waiter, errors.NONE)
+    for (const waiter of queue.splice(0, done)) this.#notify(waiter, errors.NONE)
   }
 
-  #tell(waiter: AppendWaiter, errorCode: number): void {
+  #notify(waiter: AppendWaiter, errorCode: number): void {
     try {
       waiter.settled(this.#partition, errorCode)
     } catch (error) {
-      this.#unexpected(error)
+      this.#onError(error)
     }
   }
 }

@@ -5,21 +5,21 @@ import { inSlices } from '../../../base/slices.ts'
 import type { LogDirectories } from './log-directories.ts'
 import type { Partition } from './partition.ts'
 
-export interface LeavingOptions {
+export interface PartitionDeletionsOptions {
   readonly clock: Clock
-  readonly unexpected: (error: unknown) => void
+  readonly onError: (error: unknown) => void
 }
 
-export class Leaving {
-  readonly #options: LeavingOptions
+export class PartitionDeletions {
+  readonly #options: PartitionDeletionsOptions
   readonly #directories: LogDirectories
   /**
    * Pending work by topic name. A name can be reused and deleted again, so there may be several.
    */
-  readonly #works = new Map<string, Iterator<void>[]>()
+  readonly #pending = new Map<string, Iterator<void>[]>()
   #isRunning = false
 
-  constructor(options: LeavingOptions, directories: LogDirectories) {
+  constructor(options: PartitionDeletionsOptions, directories: LogDirectories) {
     this.#options = options
     this.#directories = directories
   }
@@ -30,40 +30,40 @@ export class Leaving {
     indexes: readonly number[],
     partitions: readonly (Partition | undefined)[],
   ): void {
-    const work = this.#letGo(topic, indexes, partitions)
-    const before = this.#works.get(topic)
-    if (before === undefined) this.#works.set(topic, [work])
+    const work = this.#deletePartitions(topic, indexes, partitions)
+    const before = this.#pending.get(topic)
+    if (before === undefined) this.#pending.set(topic, [work])
     else before.push(work)
   }
 
   /** Starts processing the queue if it is idle. */
   run(): void {
-    if (this.#isRunning || this.#works.size === 0) return
+    if (this.#isRunning || this.#pending.size === 0) return
     this.#isRunning = true
-    inSlices(this.#options.clock, this.#letAllGo(), (error) => {
+    inSlices(this.#options.clock, this.#deleteAll(), (error) => {
       this.#isRunning = false
-      if (error !== undefined) this.#options.unexpected(error)
+      if (error !== undefined) this.#options.onError(error)
     })
   }
 
   /** Finishes the topic's pending work now. Call this before the name is reused. */
   finish(topic: string): void {
-    for (const work of this.#works.get(topic) ?? []) while (work.next().done !== true);
+    for (const work of this.#pending.get(topic) ?? []) while (work.next().done !== true);
   }
 
   finishAll(): void {
-    for (const topic of this.#works.keys()) this.finish(topic)
+    for (const topic of this.#pending.keys()) this.finish(topic)
   }
 
-  *#letAllGo(): Generator<void, void> {
-    for (const [topic, works] of this.#works) {
+  *#deleteAll(): Generator<void, void> {
+    for (const [topic, works] of this.#pending) {
       for (const work of works) while (work.next().done !== true) yield
-      this.#works.delete(topic)
+      this.#pending.delete(topic)
     }
     this.#directories.removeReleased()
   }
 
-  *#letGo(
+  *#deletePartitions(
     topic: string,
     indexes: readonly number[],
     partitions: readonly (Partition | undefined)[],
@@ -75,7 +75,7 @@ export class Leaving {
         // Close the log first, so that it cannot write into a new directory of the same name.
         partition?.log.abandon()
       } catch (error) {
-        this.#options.unexpected(error)
+        this.#options.onError(error)
       }
       this.#directories.release(topic, index)
       yield

@@ -1,15 +1,15 @@
 // When a leader looks again at how far its log is replicated, though nobody writes or fetches.
 import { expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
-import { Replicas } from '../../../src/broker/partition/replicas.ts'
-import { Replication } from '../../../src/broker/partition/replication.ts'
+import { ReplicaTracker } from '../../../src/broker/partition/replica-tracker.ts'
+import { ReplicationManager } from '../../../src/broker/partition/replication-manager.ts'
 
 const END = 10
 
 /** Node 1 leads; node 3 has the records up to 8 and could join those in sync. */
 function leading() {
   const assignment = { replicas: [1, 2, 3], isr: [1, 2], leaderEpoch: 5, partitionEpoch: 7 }
-  const replicas = new Replicas(1, assignment, 0)
+  const replicas = new ReplicaTracker(1, assignment, 0)
   for (const [replicaId, offset] of [[2, END] as const, [3, 8] as const]) {
     replicas.fetched({ replicaId, brokerEpoch: 1, offset, logStartOffset: 0 }, END, 100)
   }
@@ -20,7 +20,7 @@ function leading() {
   const answers = []
   const alarms = []
   const live = { epoch: 1, fenced: false, inControlledShutdown: false }
-  const replication = new Replication({
+  const replication = new ReplicationManager({
     nodeId: 1,
     lagMaxMs: 1000,
     clock: { monotonic: () => 200 },

@@ -51,7 +51,7 @@ export function liveEpochIn(
   }
 }
 
-export class Replicas {
+export class ReplicaTracker {
   readonly #ownId: number
   #assignment: Assignment
   #followers = new Map<number, Follower>()
@@ -60,7 +60,7 @@ export class Replicas {
    * rejected. The controller may already have accepted them, so the high watermark waits for them.
    */
   readonly #proposed = new Set<number>()
-  #isAsked = false
+  #isProposalInFlight = false
 
   constructor(ownId: number, assignment: Assignment, now: number) {
     this.#ownId = ownId
@@ -77,7 +77,7 @@ export class Replicas {
     const before = this.#assignment
     if (assignment.partitionEpoch <= before.partitionEpoch) return
     this.#assignment = assignment
-    this.isrRefused()
+    this.clearProposal()
     if (assignment.leaderEpoch > before.leaderEpoch) this.#begin(now)
   }
 
@@ -112,9 +112,13 @@ export class Replicas {
   fetched(fetch: FollowerFetch, leaderEnd: number, now: number): void {
     const { replicaId, brokerEpoch, offset, logStartOffset } = fetch
     const before = this.#followers.get(replicaId)
-    const isLevel = offset >= leaderEnd
-    const wasLevelThen = before !== undefined && offset >= before.leaderEnd
-    const caughtUpAt = isLevel ? now : wasLevelThen ? before.fetchedAt : (before?.caughtUpAt ?? -1)
+    const isCaughtUp = offset >= leaderEnd
+    const reachedPreviousEnd = before !== undefined && offset >= before.leaderEnd
+    const caughtUpAt = isCaughtUp
+      ? now
+      : reachedPreviousEnd
+        ? before.fetchedAt
+        : (before?.caughtUpAt ?? -1)
     const progress = { endOffset: offset, logStartOffset, caughtUpAt, fetchedAt: now, leaderEnd }
     this.#followers.set(replicaId, { ...progress, brokerEpoch })
   }
@@ -142,26 +146,29 @@ export class Replicas {
   }
 
   /** Returns the ISR to propose, or undefined if it is unchanged or a proposal is in flight. */
-  isrToAsk(
+  proposeIsr(
     log: { readonly end: number; readonly highWatermark: number; readonly epochStart: number },
     limits: IsrLimits,
     now: number,
   ): readonly IsrMember[] | undefined {
-    if (this.#isAsked) return undefined
+    if (this.#isProposalInFlight) return undefined
     const { replicas, isr } = this.#assignment
     const joinsFrom = Math.max(log.highWatermark, log.epochStart)
     // Sorted by broker id, which is the order that Apache Kafka's leaders send.
-    const isr2 = replicas
+    const proposedIsr = replicas
       .toSorted((a, b) => a - b)
       .filter((id) => this.#isInSync(id, { end: log.end, joinsFrom }, limits, now))
-    const isSame = isr2.length === isr.length && isr2.every((id) => isr.includes(id))
+    const isSame = proposedIsr.length === isr.length && proposedIsr.every((id) => isr.includes(id))
     // If a proposal got no response and its follower has since gone, that follower blocks the high
     // watermark until the controller confirms that the ISR is unchanged.
     const isCertain = [...this.#proposed].every((id) => isr.includes(id))
     if (isSame && isCertain) return undefined
-    this.#isAsked = true
-    for (const id of isr2) this.#proposed.add(id)
-    return isr2.map((brokerId) => ({ brokerId, brokerEpoch: limits.liveEpoch(brokerId) ?? -1 }))
+    this.#isProposalInFlight = true
+    for (const id of proposedIsr) this.#proposed.add(id)
+    return proposedIsr.map((brokerId) => ({
+      brokerId,
+      brokerEpoch: limits.liveEpoch(brokerId) ?? -1,
+    }))
   }
 
   #isInSync(
@@ -181,16 +188,16 @@ export class Replicas {
   }
 
   /** Clears the pending proposal, so that a new one can be made. */
-  isrRefused(): void {
+  clearProposal(): void {
     this.#proposed.clear()
-    this.#isAsked = false
+    this.#isProposalInFlight = false
   }
 
   /**
    * Allows a retry after no response. The proposal stays, since the controller may have applied it.
    */
-  isrUnanswered(): void {
-    this.#isAsked = false
+  allowProposalRetry(): void {
+    this.#isProposalInFlight = false
   }
 
   #begin(now: number): void {

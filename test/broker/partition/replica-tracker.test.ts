@@ -1,16 +1,16 @@
 // What the leader counts as replicated while it does not know what the controller made of its wish.
 import { beforeEach, expect, test } from 'vitest'
-import { Replicas } from '../../../src/broker/partition/replicas.ts'
+import { ReplicaTracker } from '../../../src/broker/partition/replica-tracker.ts'
 
 const ASSIGNMENT = { replicas: [1, 2, 3], isr: [1, 2], leaderEpoch: 5, partitionEpoch: 7 }
 const END = 10
 
-let replicas: Replicas
+let replicas: ReplicaTracker
 let live: Set<number>
 
 beforeEach(() => {
   live = new Set([1, 2, 3])
-  replicas = new Replicas(1, ASSIGNMENT, 0)
+  replicas = new ReplicaTracker(1, ASSIGNMENT, 0)
   fetched(2, END)
   fetched(3, 8)
 })
@@ -22,7 +22,7 @@ function fetched(replicaId: number, offset: number): void {
 function asked(): number[] | undefined {
   const limits = { lagMaxMs: 1000, liveEpoch: (id: number) => (live.has(id) ? 1 : undefined) }
   const log = { end: END, highWatermark: 8, epochStart: 0 }
-  return replicas.isrToAsk(log, limits, 200)?.map(({ brokerId }) => brokerId)
+  return replicas.proposeIsr(log, limits, 200)?.map(({ brokerId }) => brokerId)
 }
 
 test('a follower that may be in sync by now counts, until the controller refuses it', () => {
@@ -30,13 +30,13 @@ test('a follower that may be in sync by now counts, until the controller refuses
   expect(asked()).toEqual([1, 2, 3])
   expect(replicas.replicatedEnd(END, 2)).toBe(8)
   expect(asked()).toBeUndefined()
-  replicas.isrRefused()
+  replicas.clearProposal()
   expect(replicas.replicatedEnd(END, 2)).toBe(END)
 })
 
 test('without an answer it goes on counting, and the controller is asked again', () => {
   asked()
-  replicas.isrUnanswered()
+  replicas.allowProposalRetry()
   expect(replicas.replicatedEnd(END, 2)).toBe(8)
   expect(asked()).toEqual([1, 2, 3])
   replicas.assign({ ...ASSIGNMENT, partitionEpoch: 8 }, 300)
@@ -45,17 +45,17 @@ test('without an answer it goes on counting, and the controller is asked again',
 
 test('the controller is asked too when the follower has gone meanwhile', () => {
   asked()
-  replicas.isrUnanswered()
+  replicas.allowProposalRetry()
   live.delete(3)
   expect(replicas.replicatedEnd(END, 2)).toBe(8)
   expect(asked()).toEqual([1, 2])
-  replicas.isrRefused()
+  replicas.clearProposal()
   expect(replicas.replicatedEnd(END, 2)).toBe(END)
   expect(asked()).toBeUndefined()
 })
 
 test('the ISR is asked for in the order of the ids', () => {
-  replicas = new Replicas(3, { ...ASSIGNMENT, isr: [3, 2] }, 0)
+  replicas = new ReplicaTracker(3, { ...ASSIGNMENT, isr: [3, 2] }, 0)
   fetched(2, END)
   fetched(1, END)
   expect(asked()).toEqual([1, 2, 3])
@@ -74,6 +74,6 @@ test('a follower that is caught up and could join holds the high watermark back'
 test('what a former process of the follower had says nothing of the one that runs now', () => {
   const limits = { lagMaxMs: 1000, liveEpoch: (id: number) => (id === 3 ? 2 : 1) }
   const log = { end: END, highWatermark: 8, epochStart: 0 }
-  expect(replicas.isrToAsk(log, limits, 200)).toBeUndefined()
+  expect(replicas.proposeIsr(log, limits, 200)).toBeUndefined()
   expect(replicas.replicatedEnd(END, 2, limits, 200)).toBe(END)
 })

@@ -10,7 +10,10 @@ import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type { MetadataImage, TopicImage } from '../../../src/broker/controller/image.ts'
 import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
 import { type Partition } from '../../../src/broker/partition/partition.ts'
-import { Partitions, type PartitionsOptions } from '../../../src/broker/partition/partitions.ts'
+import {
+  ReplicaManager,
+  type ReplicaManagerOptions,
+} from '../../../src/broker/partition/replica-manager.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import type { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
@@ -41,9 +44,9 @@ function open(
   fs: FaultyFileSystem,
   notes: string[] = [],
   cleanShutdown = false,
-  options: Partial<PartitionsOptions> = {},
-): Partitions {
-  return new Partitions({
+  options: Partial<ReplicaManagerOptions> = {},
+): ReplicaManager {
+  return new ReplicaManager({
     fs,
     clock,
     deadlines: new Deadlines(clock),
@@ -57,7 +60,7 @@ function open(
     repair: false,
     settingsOf: () => ({ partition: SETTINGS, log: LIMITS }),
     note: (_, line) => notes.push(line),
-    unexpected: (error) => notes.push(String(error)),
+    onError: (error) => notes.push(String(error)),
     fenced: () => undefined,
     reopened: () => undefined,
     settleSoon: (partition) => partition.settle(),
@@ -65,7 +68,7 @@ function open(
   })
 }
 
-function publish(partitions: Partitions, removed: TopicImage[], changed: TopicImage[]): void {
+function publish(partitions: ReplicaManager, removed: TopicImage[], changed: TopicImage[]): void {
   partitions.publish(nobody, { removed, changed, configured: new Set() })
 }
 
@@ -278,8 +281,8 @@ test('a partition that cannot be opened harms no other, and keeps its log start'
   expect(broken.get('t', 0)).toBeUndefined()
   expect(broken.get('t', 1)!.log.logEndOffset).toBe(4)
   expect(notes.join()).toContain('t-0 is offline')
-  expect(broken.absence('t', 0)).toBe(errors.KAFKA_STORAGE_ERROR)
-  expect(broken.absence('t', 7)).toBe(errors.NOT_LEADER_OR_FOLLOWER)
+  expect(broken.errorForMissing('t', 0)).toBe(errors.KAFKA_STORAGE_ERROR)
+  expect(broken.errorForMissing('t', 7)).toBe(errors.NOT_LEADER_OR_FOLLOWER)
   // The next start must look at it as after a crash.
   expect(broken.close()).toBe(false)
   const later = open(fs)
@@ -438,7 +441,7 @@ test('damage takes one partition away, and the line says what can be done', () =
   const notes: string[] = []
   const after = open(fs, notes)
   publish(after, [], [topicOf(OLD_ID, 2)])
-  expect(after.absence('t', 0)).toBe(errors.KAFKA_STORAGE_ERROR)
+  expect(after.errorForMissing('t', 0)).toBe(errors.KAFKA_STORAGE_ERROR)
   expect(after.get('t', 1)!.log.logEndOffset).toBe(8)
   expect(notes).toHaveLength(1)
   expect(notes[0]).toContain(`at byte 0 of ${file}`)

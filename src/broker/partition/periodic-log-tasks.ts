@@ -4,12 +4,12 @@
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Partition } from './partition.ts'
-import type { Partitions } from './partitions.ts'
+import type { ReplicaManager } from './replica-manager.ts'
 
-export interface UpkeepOptions {
+export interface PeriodicLogTasksOptions {
   readonly clock: Clock
   readonly deadlines: Deadlines
-  readonly partitions: Partitions
+  readonly partitions: ReplicaManager
   /** Returns the current value of producer.id.expiration.ms. */
   readonly producerIdExpirationMs: () => number
   /** producer.id.expiration.check.interval.ms */
@@ -21,23 +21,23 @@ export interface UpkeepOptions {
   readonly checkpointMs: readonly number[]
 }
 
-const LEAST_CHECKPOINT_MS = 10
-const PARTITIONS_PER_TURN = 100
+const MIN_CHECKPOINT_MS = 10
+const PARTITIONS_PER_TICK = 100
 
-export class Upkeep {
-  readonly #options: UpkeepOptions
+export class PeriodicLogTasks {
+  readonly #options: PeriodicLogTasksOptions
   /** The next deadline of each task, by task name. */
   readonly #armed = new Map<string, Deadline>()
   #state: 'running' | 'stopped' = 'running'
 
-  constructor(options: UpkeepOptions) {
+  constructor(options: PeriodicLogTasksOptions) {
     this.#options = options
   }
 
   start(): void {
     const { partitions, expirationCheckMs, checkpointMs } = this.#options
-    const shortest = Math.max(LEAST_CHECKPOINT_MS, Math.min(...checkpointMs))
-    this.#repeat('checkpoint', shortest, () => partitions.directories.writeIfMoved())
+    const shortest = Math.max(MIN_CHECKPOINT_MS, Math.min(...checkpointMs))
+    this.#repeat('checkpoint', shortest, () => partitions.directories.writeIfChanged())
     this.#repeat('expiration', expirationCheckMs, () => this.expireProducers())
   }
 
@@ -64,7 +64,7 @@ export class Upkeep {
   #expire(left: Partition[]): void {
     if (this.#state === 'stopped') return
     const afterMs = this.#options.producerIdExpirationMs()
-    for (const { log } of left.splice(0, PARTITIONS_PER_TURN)) {
+    for (const { log } of left.splice(0, PARTITIONS_PER_TICK)) {
       if (log.state === 'open') log.expireProducers(afterMs)
     }
     if (left.length > 0) this.#options.clock.endOfTurn(() => this.#expire(left))

@@ -12,27 +12,27 @@ import { isFileInUse } from '../../../storage/fs/fs-error.ts'
 import type { LogOptions } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
-import { whatToDo } from './damage.ts'
-import { type AssignedPlace, IN_USE_RETRY_MS } from './directories.ts'
+import { repairAdvice } from './damage.ts'
+import { type ReplicaLocator, IN_USE_RETRY_MS } from './directories.ts'
 import { DirectoryMoves, type MoveRules } from './directory-moves.ts'
-import { Fencing } from './fencing.ts'
-import { Leaving } from './leaving.ts'
+import { FencedPartitions } from './fencing.ts'
+import { PartitionDeletions } from './partition-deletions.ts'
 import { type ConfiguredDirectory, LogDirectories } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
 import { LogOpener, type LogOpenerOptions } from './log-opener.ts'
 import {
   isOnlyInSyncReplica,
   Partition,
-  type PartitionSurroundings,
+  type PartitionOptions,
   type ReplicaRole,
 } from './partition.ts'
-import { Reopening } from './reopening.ts'
+import { ResourceWaiter } from './resource-waiter.ts'
 import type { PartitionSettings } from './settings.ts'
-import { closed, syncTogether } from './stop-syncs.ts'
+import { closeLog, syncTogether } from './shutdown-sync.ts'
 import { Truncations } from './truncations.ts'
-import { Unopened, type UnopenedPartition } from './unopened.ts'
+import { UnopenedPartitions, type UnopenedPartition } from './unopened.ts'
 
-export interface PartitionsOptions extends LogOpenerOptions {
+export interface ReplicaManagerOptions extends LogOpenerOptions {
   readonly deadlines: Deadlines
   readonly codecs: Codecs
   /** The directory of the metadata log. */
@@ -49,10 +49,10 @@ export interface PartitionsOptions extends LogOpenerOptions {
   /** While this returns true, logs are opened in later ticks, because there may be many files. */
   isStarting?(): boolean
   settingsOf(image: MetadataImage, topic: string): TopicLimits
-  readonly isrLimits?: PartitionSurroundings['isrLimits']
+  readonly isrLimits?: PartitionOptions['isrLimits']
   wasDeleted?(topicId: Uuid): boolean
   /** Called with unexpected errors, such as one thrown by a partition's waiter. */
-  readonly unexpected: (error: unknown) => void
+  readonly onError: (error: unknown) => void
   /** Called when a partition's log has failed. It does not serve until it is reopened. */
   fenced(partition: Partition): void
   reopened(partition: Partition): void
@@ -74,28 +74,28 @@ export interface TopicsChange {
   readonly configured: ReadonlySet<string>
 }
 
-export class Partitions {
+export class ReplicaManager {
   /** Resumes writers that ran out of space or descriptors in the metadata log's directory. */
-  readonly reopening: Reopening
+  readonly resourceWaiter: ResourceWaiter
   readonly directories: LogDirectories
   readonly truncations: Truncations
   /** Names of the topics that only a mirror writes to. */
   readonly mirrored = new Set<string>()
-  readonly #options: PartitionsOptions
+  readonly #options: ReplicaManagerOptions
   readonly #logs: LogOpener
   readonly #byTopic = new Map<string, (Partition | undefined)[]>()
-  readonly #fencing: Fencing
+  readonly #fencing: FencedPartitions
   readonly #moves: DirectoryMoves | undefined
-  readonly #leaving: Leaving
+  readonly #deletions: PartitionDeletions
   /** The options that all partitions share. */
-  readonly #around: Omit<PartitionSurroundings, 'leaderEpoch' | 'settings'>
+  readonly #partitionOptions: Omit<PartitionOptions, 'leaderEpoch' | 'settings'>
   /** The partitions that could not be opened, as a map from partition name to topic. */
   readonly #offline = new Map<string, string>()
   /** Names of the offline partitions whose only in-sync replica is damaged. */
   readonly #damaged = new Set<string>()
-  readonly #unopened = new Unopened<TopicLimits, ReplicaRole>()
+  readonly #unopened = new UnopenedPartitions<TopicLimits, ReplicaRole>()
   /** Offline partitions that are opened again shortly, because a file was in use. */
-  readonly #postponed = new Unopened<TopicLimits, ReplicaRole>()
+  readonly #postponed = new UnopenedPartitions<TopicLimits, ReplicaRole>()
   #isRetryScheduled = false
   #isOpening = false
   /**
@@ -103,22 +103,22 @@ export class Partitions {
    */
   readonly #slices: SliceQueue
   /** Validates large batches one at a time, so that only one of them uses memory. */
-  readonly examinations: SliceQueue
+  readonly prevalidations: SliceQueue
   readonly #withStaleRows = new Set<LogDirectory>()
   #state: 'open' | 'closed' = 'open'
 
-  constructor(options: PartitionsOptions) {
+  constructor(options: ReplicaManagerOptions) {
     this.#options = options
-    this.#slices = new SliceQueue(options.clock, options.unexpected)
-    this.examinations = new SliceQueue(options.clock, options.unexpected)
-    const { clock, codecs, unexpected } = options
+    this.#slices = new SliceQueue(options.clock, options.onError)
+    this.prevalidations = new SliceQueue(options.clock, options.onError)
+    const { clock, codecs, onError } = options
     const fenced = (partition: Partition): void => this.#fencing.fenced(partition)
     const { isrLimits } = options
     const diskFailed = (partition: Partition, error: unknown): boolean =>
       this.directories.failed(this.directories.of(partition), error)
     const { mirrored } = this
     const now = (): number => clock.now()
-    this.#around = { codecs, unexpected, fenced, diskFailed, isrLimits, mirrored, now }
+    this.#partitionOptions = { codecs, onError, fenced, diskFailed, isrLimits, mirrored, now }
     const isOurs = (partition: Partition): boolean => this.#isOurs(partition)
     const openAgain = (partition: Partition): void => this.reopen(partition)
     const directories = new LogDirectories({
@@ -129,9 +129,9 @@ export class Partitions {
     })
     this.directories = directories
     const ofMetadata = directories.all.find(({ path }) => path === options.directory)
-    this.reopening = ofMetadata?.reopening ?? new Reopening(options)
-    this.#fencing = new Fencing(options, directories, isOurs, openAgain)
-    this.#leaving = new Leaving(options, directories)
+    this.resourceWaiter = ofMetadata?.resourceWaiter ?? new ResourceWaiter(options)
+    this.#fencing = new FencedPartitions(options, directories, isOurs, openAgain)
+    this.#deletions = new PartitionDeletions(options, directories)
     this.#logs = new LogOpener(options, directories, {
       synced: (topic, index) => {
         const partition = this.held(topic, index)
@@ -141,10 +141,10 @@ export class Partitions {
     })
     this.#moves = directories.areSeveral ? this.#movesOf(options) : undefined
     const reopened = (partition: Partition): void => options.reopened(partition)
-    this.truncations = new Truncations({ clock, directories, unexpected, reopened })
+    this.truncations = new Truncations({ clock, directories, onError, reopened })
   }
 
-  #movesOf({ moves, ...options }: PartitionsOptions): DirectoryMoves | undefined {
+  #movesOf({ moves, ...options }: ReplicaManagerOptions): DirectoryMoves | undefined {
     if (moves === undefined) return undefined
     return new DirectoryMoves({
       ...options,
@@ -178,16 +178,16 @@ export class Partitions {
   }
 
   /** Returns the error code for a partition that is led elsewhere or could not be opened. */
-  absence(topic: string, index: number): number {
+  errorForMissing(topic: string, index: number): number {
     return this.#offline.has(`${topic}-${index}`)
       ? errors.KAFKA_STORAGE_ERROR
       : errors.NOT_LEADER_OR_FOLLOWER
   }
 
   /** Returns the error code for consumers of such a partition. See `Partition.checkForReading`. */
-  absenceForReading(topic: string, index: number): number {
+  errorForMissingOnRead(topic: string, index: number): number {
     const isDamaged = this.#damaged.has(`${topic}-${index}`)
-    return isDamaged ? errors.CORRUPT_MESSAGE : this.absence(topic, index)
+    return isDamaged ? errors.CORRUPT_MESSAGE : this.errorForMissing(topic, index)
   }
 
   ofTopic(topic: string): Partition[] {
@@ -220,8 +220,8 @@ export class Partitions {
     const isStarting = this.#options.isStarting?.() === true
     if (isStarting || !this.#slices.isIdle) return this.publishInSlices(image, change)
     this.#remove(change.removed)
-    for (const topic of change.changed) this.#announce(image, topic)
-    this.#leaving.run()
+    for (const topic of change.changed) this.#register(image, topic)
+    this.#deletions.run()
     for (const name of change.configured) this.#configure(image, name)
     this.#openInBackground()
   }
@@ -234,7 +234,7 @@ export class Partitions {
   /** At startup, removes or renames partition directories that the first image does not assign. */
   settleDirectories(image: MetadataImage): void {
     const assignedIn =
-      (directory: LogDirectory): AssignedPlace =>
+      (directory: LogDirectory): ReplicaLocator =>
       (name, index) => {
         const topic = image.topicsByName.get(name)
         const partition = topic?.partitions[index]
@@ -266,7 +266,7 @@ export class Partitions {
     return new Promise((resolve) => this.#slices.whenIdle(resolve))
   }
 
-  *#settle(assignedIn: (directory: LogDirectory) => AssignedPlace): Generator<void, void> {
+  *#settle(assignedIn: (directory: LogDirectory) => ReplicaLocator): Generator<void, void> {
     for (const directory of this.directories.online()) {
       try {
         yield* directory.names.settle(assignedIn(directory))
@@ -338,10 +338,10 @@ export class Partitions {
   *#apply(image: MetadataImage, change: TopicsChange): Generator<void, void> {
     this.#remove(change.removed)
     for (const topic of change.changed) {
-      this.#announce(image, topic)
-      yield* this.#openAnnounced()
+      this.#register(image, topic)
+      yield* this.#openRegistered()
     }
-    this.#leaving.run()
+    this.#deletions.run()
     for (const name of change.configured) {
       this.#configure(image, name)
       yield
@@ -387,18 +387,18 @@ export class Partitions {
   *#close(): Generator<void, boolean> {
     if (this.#state === 'closed') return true
     this.#state = 'closed'
-    this.reopening.stop()
+    this.resourceWaiter.stop()
     this.truncations.stop()
-    this.#leaving.finishAll()
+    this.#deletions.finishAll()
     const areMovesClean = this.#moves?.stop() ?? true
-    for (const { names, reopening } of this.directories.all) {
-      reopening.stop()
+    for (const { names, resourceWaiter } of this.directories.all) {
+      resourceWaiter.stop()
       names.close()
     }
     let clean = areMovesClean && this.#offline.size === 0
     for (const partition of this.opened()) {
       if (!this.directories.of(partition)!.isOnline) continue
-      const failure = closed(partition.log)
+      const failure = closeLog(partition.log)
       yield
       if (failure === undefined) continue
       clean = false
@@ -424,9 +424,9 @@ export class Partitions {
   }
 
   /** Registers a topic's partitions. New ones are opened in the background or on first use. */
-  #announce(image: MetadataImage, topic: TopicImage): void {
+  #register(image: MetadataImage, topic: TopicImage): void {
     const isStarting = this.#options.isStarting?.() === true
-    this.#leaving.finish(topic.name)
+    this.#deletions.finish(topic.name)
     let partitions = this.#byTopic.get(topic.name)
     if (partitions === undefined) {
       partitions = []
@@ -439,7 +439,7 @@ export class Partitions {
       const ownId = this.#options.nodeId
       this.#postponed.take(topic.name, index)
       if (leader !== ownId && !replicas.includes(ownId)) {
-        this.#letGo(topic, assignment)
+        this.#removeReplica(topic, assignment)
         continue
       }
       const isShared = replicas.length > 1 || leader !== ownId
@@ -464,7 +464,7 @@ export class Partitions {
   /**
    * Removes a replica that a reassignment has moved away. The other replicas have the whole log.
    */
-  #letGo(topic: TopicImage, assignment: PartitionImage): void {
+  #removeReplica(topic: TopicImage, assignment: PartitionImage): void {
     const { index } = assignment
     const partitions = this.#byTopic.get(topic.name)!
     const partition = partitions[index]
@@ -478,19 +478,19 @@ export class Partitions {
     }
     const taken: (Partition | undefined)[] = []
     taken[index] = partition
-    this.#leaving.add(topic.name, [index], taken)
+    this.#deletions.add(topic.name, [index], taken)
   }
 
   #openInBackground(): void {
     if (this.#isOpening || this.#unopened.isEmpty) return
     this.#isOpening = true
-    inSlices(this.#options.clock, this.#openAnnounced(), (error) => {
+    inSlices(this.#options.clock, this.#openRegistered(), (error) => {
       this.#isOpening = false
-      if (error !== undefined) this.#options.unexpected(error)
+      if (error !== undefined) this.#options.onError(error)
     })
   }
 
-  *#openAnnounced(): Generator<void, void> {
+  *#openRegistered(): Generator<void, void> {
     for (const waiting of this.#unopened.takeAll()) {
       if (this.#state === 'closed') return
       this.#openPartition(waiting)
@@ -511,9 +511,19 @@ export class Partitions {
     }
     const settings = limits.partition
     const highWatermark = role === undefined ? 0 : directory.checkpoints.of(name).highWatermark
-    const around = { ...this.#around, leaderEpoch, role, highWatermark, settings }
+    const partitionOptions = {
+      ...this.#partitionOptions,
+      leaderEpoch,
+      role,
+      highWatermark,
+      settings,
+    }
     try {
-      const partition = new Partition(waiting, this.#logs.open(waiting, limits.log), around)
+      const partition = new Partition(
+        waiting,
+        this.#logs.open(waiting, limits.log),
+        partitionOptions,
+      )
       partitions[index] = partition
       this.#forgetOffline(name)
       if (role !== undefined) this.#options.settleSoon(partition)
@@ -532,7 +542,7 @@ export class Partitions {
       if (isDamage && isOnlyInSyncReplica(role)) this.#damaged.add(name)
       if (this.directories.failed(directory, error)) return undefined
       const what = `${name} is offline because its log could not be opened: ${String(error)}`
-      this.#options.note('error', `${what}${whatToDo(error, this.#options.fs)}`)
+      this.#options.note('error', `${what}${repairAdvice(error, this.#options.fs)}`)
       return undefined
     }
   }
@@ -567,7 +577,7 @@ export class Partitions {
   }
 
   /** Whether any partition with replicas on other brokers is fenced here. */
-  lacksReplica(): boolean {
+  hasFencedReplica(): boolean {
     return this.#fencing.hasReplicated()
   }
 
@@ -615,9 +625,9 @@ export class Partitions {
       for (const { checkpoints } of this.directories.all) checkpoints.topicRemoved(topic)
       const indexes = topic.partitions.map(({ index }) => index)
       for (const index of indexes) this.#forgetOffline(`${topic.name}-${index}`)
-      this.#leaving.add(topic.name, indexes, partitions)
+      this.#deletions.add(topic.name, indexes, partitions)
     }
-    this.#leaving.run()
+    this.#deletions.run()
   }
 
   #isOurs(partition: Partition): boolean {

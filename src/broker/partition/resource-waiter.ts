@@ -11,7 +11,7 @@ import { type Shortage, shortageOf } from '../../../storage/fs/shortage.ts'
 import { WRITE_PROBE } from '../../config/data-directory.ts'
 
 /** A writer that has stopped for lack of disk space or file descriptors. */
-export interface Starved {
+export interface StalledWriter {
   readonly name: string
   /** Returns false if the writer was deleted or has already resumed. */
   isWaiting(): boolean
@@ -19,7 +19,7 @@ export interface Starved {
   resume(): unknown
 }
 
-export interface ReopeningOptions {
+export interface ResourceWaiterOptions {
   readonly fs: FileSystem
   readonly clock: Clock
   readonly deadlines: Deadlines
@@ -31,7 +31,7 @@ export interface ReopeningOptions {
 
 /** The delay between probes. It doubles whenever a shortage returns soon after it ended. */
 const FIRST_WAIT_MS = 500
-const LONGEST_WAIT_MS = 30_000
+const MAX_WAIT_MS = 30_000
 const SOON_MS = 10_000
 
 /** A probe must write this many bytes and open PROBE_HANDLES files before writers resume. */
@@ -42,51 +42,51 @@ const PROBE_HANDLES = 8
 const SLICE_MS = 5
 const NAMES_IN_LINE = 3
 
-export class Reopening {
-  readonly #options: ReopeningOptions
+export class ResourceWaiter {
+  readonly #options: ResourceWaiterOptions
   /** Not keyed by name, because a new topic can reuse a deleted topic's name and fail too. */
-  readonly #waiting = new Set<Starved>()
+  readonly #waiting = new Set<StalledWriter>()
   /** Names of the writers that have resumed since the last log message. */
   #resumed: string[] = []
   #resumedAt = -Infinity
   #waitMs = FIRST_WAIT_MS
-  #look: Deadline | undefined
+  #nextProbe: Deadline | undefined
   #state: 'open' | 'stopped' = 'open'
 
-  constructor(options: ReopeningOptions) {
+  constructor(options: ResourceWaiterOptions) {
     this.#options = options
   }
 
   /** Resumes the writer when resources are available. `failure` is the error that stopped it. */
-  add(starved: Starved, failure: unknown): void {
+  add(writer: StalledWriter, failure: unknown): void {
     if (this.#state === 'stopped') return
-    this.#waiting.add(starved)
-    if (this.#look !== undefined) return
+    this.#waiting.add(writer)
+    if (this.#nextProbe !== undefined) return
     const { clock } = this.#options
     const again = clock.monotonic() - this.#resumedAt < SOON_MS
-    this.#waitMs = again ? Math.min(this.#waitMs * 2, LONGEST_WAIT_MS) : FIRST_WAIT_MS
-    this.#options.note('error', this.#sentence(shortageOf(failure) ?? 'space'))
+    this.#waitMs = again ? Math.min(this.#waitMs * 2, MAX_WAIT_MS) : FIRST_WAIT_MS
+    this.#options.note('error', this.#shortageMessage(shortageOf(failure) ?? 'space'))
     this.#arm()
   }
 
   stop(): void {
     this.#state = 'stopped'
     this.#waiting.clear()
-    if (this.#look !== undefined) this.#options.deadlines.cancel(this.#look)
-    this.#look = undefined
+    if (this.#nextProbe !== undefined) this.#options.deadlines.cancel(this.#nextProbe)
+    this.#nextProbe = undefined
   }
 
   #arm(): void {
     if (this.#state === 'stopped') return
     const { clock, deadlines } = this.#options
-    this.#look = deadlines.set(clock.monotonic() + this.#waitMs, () => {
-      if (this.#hasRoom()) this.#resumeSome([...this.#waiting])
+    this.#nextProbe = deadlines.set(clock.monotonic() + this.#waitMs, () => {
+      if (this.#probe()) this.#resumeSome([...this.#waiting])
       else this.#arm()
     })
   }
 
   /** Resumes writers in time slices, because a full disk stops all its partitions at once. */
-  #resumeSome(left: Starved[]): void {
+  #resumeSome(left: StalledWriter[]): void {
     const { clock } = this.#options
     const until = clock.monotonic() + SLICE_MS
     for (let next = left.shift(); next !== undefined; next = left.shift()) {
@@ -96,24 +96,24 @@ export class Reopening {
       clock.endOfTurn(() => this.#resumeSome(left))
       return
     }
-    this.#tellResumed()
+    this.#logResumed()
     if (this.#waiting.size > 0) this.#arm()
-    else this.#look = undefined
+    else this.#nextProbe = undefined
   }
 
   /** Returns false if the writer runs into a shortage again. */
-  #resumeOne(starved: Starved): boolean {
-    const failure = starved.isWaiting() ? starved.resume() : 'gone'
+  #resumeOne(writer: StalledWriter): boolean {
+    const failure = writer.isWaiting() ? writer.resume() : 'gone'
     if (shortageOf(failure) !== undefined) return false
-    this.#waiting.delete(starved)
-    if (failure === undefined) this.#resumed.push(starved.name)
+    this.#waiting.delete(writer)
+    if (failure === undefined) this.#resumed.push(writer.name)
     else if (failure !== 'gone') {
-      this.#options.note('error', `${starved.name} stays fenced: ${reasonOf(failure)}`)
+      this.#options.note('error', `${writer.name} stays fenced: ${reasonOf(failure)}`)
     }
     return true
   }
 
-  #tellResumed(): void {
+  #logResumed(): void {
     const names = this.#resumed
     if (names.length === 0) return
     this.#resumed = []
@@ -127,15 +127,15 @@ export class Reopening {
     )
   }
 
-  #sentence(shortage: Shortage): string {
+  #shortageMessage(shortage: Shortage): string {
     const { directory } = this.#options
-    const goesOn = 'Writing will resume automatically.'
+    const outlook = 'Writing will resume automatically.'
     if (shortage === 'descriptors') {
-      return `too many open files for ${directory}. Raise the process limit (ulimit -n). ${goesOn}`
+      return `too many open files for ${directory}. Raise the process limit (ulimit -n). ${outlook}`
     }
     return (
       `the disk of ${directory} is full (${this.#bytesLeft()}). Free some space, delete ` +
-      `topics or lower their retention. ${goesOn}`
+      `topics or lower their retention. ${outlook}`
     )
   }
 
@@ -149,7 +149,7 @@ export class Reopening {
   }
 
   /** Probes with real files, because statfs does not reflect quotas or process limits. */
-  #hasRoom(): boolean {
+  #probe(): boolean {
     const { fs, directory } = this.#options
     const path = join(directory, WRITE_PROBE)
     const handles: FileHandle[] = []
@@ -161,12 +161,12 @@ export class Reopening {
       }
     } catch {
       // Whatever the error is, the writers cannot resume yet.
-      return this.#givenBack(path, handles, false)
+      return this.#endProbe(path, handles, false)
     }
-    return this.#givenBack(path, handles, true)
+    return this.#endProbe(path, handles, true)
   }
 
-  #givenBack(path: string, handles: readonly FileHandle[], hasRoom: boolean): boolean {
+  #endProbe(path: string, handles: readonly FileHandle[], hasRoom: boolean): boolean {
     try {
       for (const handle of handles) handle.close()
       if (handles.length > 0) removeFile(this.#options.fs, path)

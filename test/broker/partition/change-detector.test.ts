@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
-import { Marks } from '../../../src/broker/partition/marks.ts'
+import { ChangeDetector } from '../../../src/broker/partition/change-detector.ts'
 
-function round(marks: Marks, values: readonly number[]): boolean {
+function round(marks: ChangeDetector, values: readonly number[]): boolean {
   marks.begin()
   for (const value of values) marks.note(value)
   return marks.end()
 }
 
 test('a round has moved when a number is another one, or there are more or fewer', () => {
-  const marks = new Marks()
+  const marks = new ChangeDetector()
   const many = Array.from({ length: 1000 }, (_, i) => i)
   expect(round(marks, many)).toBe(true)
   expect(round(marks, many)).toBe(false)
@@ -20,7 +20,7 @@ test('a round has moved when a number is another one, or there are more or fewer
 })
 
 test('a round without numbers has moved only when there were some before', () => {
-  const marks = new Marks()
+  const marks = new ChangeDetector()
   expect(round(marks, [])).toBe(false)
   expect(round(marks, [0])).toBe(true)
   expect(round(marks, [])).toBe(true)

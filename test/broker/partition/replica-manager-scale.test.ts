@@ -8,8 +8,8 @@ import { Deadlines } from '../../../base/deadlines.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type { MetadataImage, TopicImage } from '../../../src/broker/controller/image.ts'
 import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
-import { Partitions } from '../../../src/broker/partition/partitions.ts'
-import { Turn } from '../../../src/broker/partition/turn.ts'
+import { ReplicaManager } from '../../../src/broker/partition/replica-manager.ts'
+import { TickScheduler } from '../../../src/broker/partition/tick-scheduler.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
@@ -34,7 +34,7 @@ class Place {
   }
   readonly fs: FaultyFileSystem
   readonly notes: string[] = []
-  partitions: Partitions
+  partitions: ReplicaManager
 
   constructor() {
     const memory = new MemoryFileSystem({
@@ -46,8 +46,8 @@ class Place {
     this.partitions = this.open(false)
   }
 
-  open(cleanShutdown: boolean): Partitions {
-    this.partitions = new Partitions({
+  open(cleanShutdown: boolean): ReplicaManager {
+    this.partitions = new ReplicaManager({
       fs: this.fs,
       clock: this.clock,
       deadlines: new Deadlines(this.clock),
@@ -60,7 +60,7 @@ class Place {
       logDirectories: [{ path: '/data', id: 'ZGlyZWN0b3J5LW9mLXRlcw', cleanShutdown }],
       settingsOf: () => ({ partition: SETTINGS, log: LIMITS }),
       note: (_, line) => this.notes.push(line),
-      unexpected: (error) => this.notes.push(String(error)),
+      onError: (error) => this.notes.push(String(error)),
       fenced: () => undefined,
       reopened: () => undefined,
       settleSoon: () => undefined,
@@ -102,7 +102,7 @@ function change(removed: TopicImage[], changed: TopicImage[]) {
 }
 
 /** A record into each, all in one turn. */
-function appendAll(place: Place, turn: Turn): void {
+function appendAll(place: Place, turn: TickScheduler): void {
   for (const partition of place.partitions.all()) {
     const bytes = records(1, { baseOffset: 0 })
     expect(partition.append({ bytes, version: 9, origin: 'client' }).errorCode).toBe(0)
@@ -110,14 +110,14 @@ function appendAll(place: Place, turn: Turn): void {
   }
 }
 
-function openAll(partitions: Partitions): void {
+function openAll(partitions: ReplicaManager): void {
   partitions.publish(IMAGE, change([], [topicOf(ID, COUNT)]))
   expect([...partitions.all()]).toHaveLength(COUNT)
 }
 
-function written(place: Place): Turn {
+function written(place: Place): TickScheduler {
   place.partitions.publish(IMAGE, change([], [topicOf(ID, COUNT)]))
-  const turn = new Turn(place.clock, (error) => place.notes.push(String(error)))
+  const turn = new TickScheduler(place.clock, (error) => place.notes.push(String(error)))
   appendAll(place, turn)
   place.virtual.settle()
   return turn
@@ -127,7 +127,7 @@ test('a partition that is made costs no file operation, and its first write few'
   const place = new Place()
   const create = () => place.partitions.publish(IMAGE, change([], [topicOf(ID, COUNT)]))
   expect(place.perPartition(create)).toEqual({})
-  const turn = new Turn(place.clock, (error) => place.notes.push(String(error)))
+  const turn = new TickScheduler(place.clock, (error) => place.notes.push(String(error)))
   appendAll(place, turn)
   const first = place.perPartition(() => place.virtual.settle())
   expect(first).toEqual({ mkdir: 1, open: 3, write: 3, truncate: 2, close: 2 })
@@ -205,7 +205,7 @@ test('the directory of the partitions is synced once for all that stop together'
 test('no turn of a start, a first write, a deletion or a stop does the work of all partitions', async () => {
   const place = new Place()
   place.partitions.publish(IMAGE, change([], [topicOf(ID, COUNT)]))
-  const turn = new Turn(place.clock, (error) => place.notes.push(String(error)))
+  const turn = new TickScheduler(place.clock, (error) => place.notes.push(String(error)))
   appendAll(place, turn)
   let answered = false
   turn.afterWrites(() => (answered = true))
@@ -241,7 +241,7 @@ test('thousands of partitions that are made or deleted at once are opened and cl
   // Whoever asks has it at once.
   expect(partitions.get('t', 999)?.name).toBe('t-999')
   expect(partitions.get('t', 1000)).toBeUndefined()
-  expect(partitions.absence('t', 999)).toBe(6)
+  expect(partitions.errorForMissing('t', 999)).toBe(6)
   let most = 0
   for (let before = 0, more = true; more;) {
     before = [...partitions.opened()].length
@@ -301,7 +301,7 @@ test('a name that is used again while its partitions are still let go of begins 
   place.partitions.publish(IMAGE, change([topicOf(ID, COUNT)], []))
   place.partitions.publish(IMAGE, change([], [topicOf(OTHER_ID, COUNT)]))
   expect(first!.log.state).toBe('closed')
-  const turn = new Turn(place.clock, (error) => place.notes.push(String(error)))
+  const turn = new TickScheduler(place.clock, (error) => place.notes.push(String(error)))
   place.lookMs = 0
   appendAll(place, turn)
   place.virtual.settle()
@@ -351,7 +351,7 @@ test('a name that is used again while its directories wait for their removal beg
   const waiting = place.fs.readdir('/data').filter((name) => /^t-\d+$/.test(name))
   expect(waiting.length).toBeGreaterThan(0)
   place.partitions.publish(IMAGE, change([], [topicOf(OTHER_ID, COUNT)]))
-  const turn = new Turn(place.clock, (error) => place.notes.push(String(error)))
+  const turn = new TickScheduler(place.clock, (error) => place.notes.push(String(error)))
   appendAll(place, turn)
   place.virtual.settle()
   expect([...place.partitions.all()].map(({ log }) => log.logEndOffset)).toEqual(
@@ -380,7 +380,7 @@ test('the offset checkpoints are written when something has moved, and not looke
   const turn = written(place)
   const checkpoint = vi.spyOn(place.partitions.directories.all[0]!.checkpoints, 'writeLater')
   const rounds = (): number => {
-    place.partitions.directories.writeIfMoved()
+    place.partitions.directories.writeIfChanged()
     place.virtual.settle()
     return checkpoint.mock.calls.length
   }
@@ -402,11 +402,11 @@ test('checkpoints that could not be written are tried again although nothing has
   place.fs.decide(({ kind, path }) =>
     kind === 'open' && path.includes('recovery-point') ? { kind: 'fail', code: 'EIO' } : undefined,
   )
-  place.partitions.directories.writeIfMoved()
+  place.partitions.directories.writeIfChanged()
   place.virtual.settle()
   place.fs.decide(() => undefined)
   expect(place.fs.readdir('/data')).not.toContain('recovery-point-offset-checkpoint')
-  place.partitions.directories.writeIfMoved()
+  place.partitions.directories.writeIfChanged()
   place.virtual.settle()
   expect(place.fs.readdir('/data')).toContain('recovery-point-offset-checkpoint')
 })

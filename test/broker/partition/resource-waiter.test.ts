@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { Reopening } from '../../../src/broker/partition/reopening.ts'
+import { ResourceWaiter } from '../../../src/broker/partition/resource-waiter.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { FsError } from '../../../storage/fs/fs-error.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
@@ -20,7 +20,7 @@ function room() {
   const fs = new FaultyFileSystem(memory)
   const lines: string[] = []
   const note = (level: string, line: string): void => void lines.push(`${level} ${line}`)
-  const reopening = new Reopening({ fs, clock, deadlines, directory: '/data', note })
+  const reopening = new ResourceWaiter({ fs, clock, deadlines, directory: '/data', note })
   const resumed: string[] = []
   const add = (name: string, resume: () => unknown = () => undefined, isWaiting = () => true) =>
     reopening.add(
@@ -115,7 +115,7 @@ test('many go on in slices of a turn', () => {
   }
   const note = (): void => undefined
   const deadlines = new Deadlines(clock)
-  const reopening = new Reopening({ fs, clock: slow, deadlines, directory: '/data', note })
+  const reopening = new ResourceWaiter({ fs, clock: slow, deadlines, directory: '/data', note })
   let resumed = 0
   const resume = (): void => void resumed++
   for (let i = 0; i < 40; i++) reopening.add({ name: `p${i}`, isWaiting: () => true, resume }, FULL)

@@ -9,28 +9,28 @@ import { SLICE_MS } from '../../../base/slices.ts'
 import type { Partition } from './partition.ts'
 
 /** The work that was requested during one tick. */
-interface Batch {
+interface TickWork {
   readonly dirty: Iterator<Partition>
   readonly afterWrites: readonly (() => void)[]
 }
 
-export class Turn {
+export class TickScheduler {
   readonly #clock: Clock
-  readonly #unexpected: (error: unknown) => void
+  readonly #onError: (error: unknown) => void
   readonly #lastSteps: (() => void)[] = []
   /**
    * Pending work, oldest first. There is more than one entry only if writes outlast their slice.
    */
-  readonly #batches: Batch[] = []
+  readonly #batches: TickWork[] = []
   #dirty = new Set<Partition>()
   #afterWrites: (() => void)[] = []
   #scheduled = false
   /** True while the current run has not yet reached its final steps. */
   #endsLater = false
 
-  constructor(clock: Clock, unexpected: (error: unknown) => void) {
+  constructor(clock: Clock, onError: (error: unknown) => void) {
     this.#clock = clock
-    this.#unexpected = unexpected
+    this.#onError = onError
   }
 
   /** Adds a step to the end of every tick. Add state machines first and the response flush last. */
@@ -107,7 +107,7 @@ export class Turn {
       partition.log.flushWrites()
     } catch (error) {
       partition.fence()
-      this.#unexpected(error)
+      this.#onError(error)
     }
   }
 
@@ -115,7 +115,7 @@ export class Turn {
     try {
       work()
     } catch (error) {
-      this.#unexpected(error)
+      this.#onError(error)
     }
   }
 }

@@ -3,31 +3,32 @@
 import type { DirectoryLock, FileHandle, FileStat, FileSystem, OpenMode } from './fs.ts'
 import { codeOf } from './fs-error.ts'
 
-export class SparingFileSystem implements FileSystem {
+export class DescriptorRetryFileSystem implements FileSystem {
   readonly #inner: FileSystem
-  readonly #spare: () => boolean
+  readonly #freeDescriptors: () => boolean
 
-  /** `spare` closes files that can be reopened later, and returns false if there are none. */
-  constructor(inner: FileSystem, spare: () => boolean) {
+  /** `freeDescriptors` closes files that can be reopened later, and returns false if there are none. */
+  constructor(inner: FileSystem, freeDescriptors: () => boolean) {
     this.#inner = inner
-    this.#spare = spare
+    this.#freeDescriptors = freeDescriptors
   }
 
   open(path: string, mode: OpenMode): FileHandle {
-    return this.#twice(() => this.#inner.open(path, mode))
+    return this.#withRetry(() => this.#inner.open(path, mode))
   }
 
   readdir(path: string): string[] {
-    return this.#twice(() => this.#inner.readdir(path))
+    return this.#withRetry(() => this.#inner.readdir(path))
   }
 
   syncDirectory(path: string): void {
-    this.#twice(() => this.#inner.syncDirectory(path))
+    this.#withRetry(() => this.#inner.syncDirectory(path))
   }
 
   syncDirectoryLater(path: string, done: (error: Error | null) => void): void {
     this.#inner.syncDirectoryLater(path, (error) => {
-      if (isOutOfDescriptors(error) && this.#spare()) this.#inner.syncDirectoryLater(path, done)
+      if (isOutOfDescriptors(error) && this.#freeDescriptors())
+        this.#inner.syncDirectoryLater(path, done)
       else done(error)
     })
   }
@@ -72,11 +73,11 @@ export class SparingFileSystem implements FileSystem {
     return this.#inner.descriptorLimit()
   }
 
-  #twice<T>(work: () => T): T {
+  #withRetry<T>(work: () => T): T {
     try {
       return work()
     } catch (error) {
-      if (!isOutOfDescriptors(error) || !this.#spare()) throw error
+      if (!isOutOfDescriptors(error) || !this.#freeDescriptors()) throw error
     }
     return work()
   }

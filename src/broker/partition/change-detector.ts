@@ -6,27 +6,31 @@ import type { Partition } from './partition.ts'
 /**
  * Whether the offset checkpoints would change. `others` counts the partitions that are not open.
  */
-export function haveMoved(marks: Marks, open: Iterable<Partition>, others: number): boolean {
-  marks.begin()
+export function haveOffsetsChanged(
+  detector: ChangeDetector,
+  open: Iterable<Partition>,
+  others: number,
+): boolean {
+  detector.begin()
   for (const { log, highWatermark } of open) {
-    marks.note(log.checkpointableRecoveryPoint())
-    marks.note(log.logStartOffset)
-    marks.note(highWatermark)
-    marks.note(log.cleaned.upTo)
+    detector.note(log.checkpointableRecoveryPoint())
+    detector.note(log.logStartOffset)
+    detector.note(highWatermark)
+    detector.note(log.cleaned.upTo)
   }
-  marks.note(others)
-  return marks.end()
+  detector.note(others)
+  return detector.end()
 }
 
-export class Marks {
+export class ChangeDetector {
   #values = new Float64Array(64)
   #count = 0
   #next = 0
-  #moved = false
+  #changed = false
 
   begin(): void {
     this.#next = 0
-    this.#moved = false
+    this.#changed = false
   }
 
   note(value: number): void {
@@ -35,13 +39,13 @@ export class Marks {
       grown.set(this.#values)
       this.#values = grown
     }
-    if (this.#next >= this.#count || this.#values[this.#next] !== value) this.#moved = true
+    if (this.#next >= this.#count || this.#values[this.#next] !== value) this.#changed = true
     this.#values[this.#next++] = value
   }
 
   /** Ends the round. Returns true if any number, or the count of numbers, has changed. */
   end(): boolean {
-    const moved = this.#moved || this.#next !== this.#count
+    const moved = this.#changed || this.#next !== this.#count
     this.#count = this.#next
     return moved
   }

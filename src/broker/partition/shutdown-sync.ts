@@ -39,7 +39,7 @@ function syncAll(logs: readonly Log[], clock: Clock): Promise<void> {
 }
 
 /** Closes the log. Returns an error message if it is not fully on disk, otherwise undefined. */
-export function closed(log: Log): string | undefined {
+export function closeLog(log: Log): string | undefined {
   try {
     return log.close()?.message
   } catch (error) {

@@ -12,17 +12,17 @@ import { MAX_RELATIVE_OFFSET } from '../segment/offset-index.ts'
 import { OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX } from '../segment/segment-file.ts'
 import type { Segment } from '../segment/segment.ts'
 import { BatchFilter, type FilterCounts } from './batch-filter.ts'
-import { CleaningFault } from './batch-reader.ts'
+import { LogCleaningError } from './batch-reader.ts'
 import { GroupPass } from './group-pass.ts'
 import { KeyHash } from './key-hash.ts'
 import { KeyPass } from './key-pass.ts'
 import { OffsetMap } from './offset-map.ts'
-import { CleanedTransactions } from './transactions.ts'
+import { CleanedTransactionMetadata } from './transactions.ts'
 
 /** The maximum number of segments in a group. Renaming the files of more would take too long. */
-const MOST_SEGMENTS = 100
+const MAX_GROUP_SEGMENTS = 100
 
-export interface CleaningLimits {
+export interface CleanerLimits {
   /** Memory for the offset map, and how full it may get. */
   readonly mapBytes: number
   readonly mapLoadFactor: number
@@ -31,7 +31,7 @@ export interface CleaningLimits {
   readonly maxDecompressedBytes: number
 }
 
-export interface CleaningOptions {
+export interface CleanerOptions {
   readonly log: Log
   /** The start of the dirty part, from `cleanablePart`. The part must not be empty. */
   readonly firstDirtyOffset: number
@@ -39,7 +39,7 @@ export interface CleaningOptions {
   readonly deleteRetentionMs: number
   readonly highWatermark: () => number
   readonly codecs: Codecs
-  readonly limits: CleaningLimits
+  readonly limits: CleanerLimits
   /** A random secret of SECRET_BYTES bytes. */
   readonly hashSecret: Uint8Array
   /** Called when the next step can run after one has returned 'waiting'. */
@@ -47,30 +47,30 @@ export interface CleaningOptions {
 }
 
 /** Counts of both passes. */
-export interface CleaningCounts extends FilterCounts {
+export interface CleanerStats extends FilterCounts {
   bytesRead: number
   bytesWritten: number
 }
 
-export type CleaningStep = 'more' | 'waiting' | 'done' | 'overtaken'
+export type CleanerStep = 'more' | 'waiting' | 'done' | 'overtaken'
 
 type Phase =
   | { readonly name: 'new' | 'synced' | 'copied' | 'over' }
   | { readonly name: 'keys'; readonly pass: KeyPass; readonly map: OffsetMap }
   | { readonly name: 'copying' | 'swapping'; readonly pass: GroupPass }
 
-export class Cleaning {
-  readonly counts: CleaningCounts = {
+export class Cleaner {
+  readonly counts: CleanerStats = {
     bytesRead: 0,
     bytesWritten: 0,
     recordsRead: 0,
     recordsKept: 0,
     keylessRecords: 0,
   }
-  readonly #options: CleaningOptions
+  readonly #options: CleanerOptions
   readonly #cuts: number
   readonly #now: number
-  readonly #transactions = new CleanedTransactions()
+  readonly #transactions = new CleanedTransactionMetadata()
   #phase: Phase = { name: 'new' }
   /** True while a read, write or fsync runs in the background. */
   #isWaiting = false
@@ -80,7 +80,7 @@ export class Cleaning {
   #nextBase: number
   #failure: Error | undefined
 
-  constructor(options: CleaningOptions) {
+  constructor(options: CleanerOptions) {
     const { log, firstDirtyOffset, upTo } = options
     assert(firstDirtyOffset < upTo, 'a cleaning has something to clean')
     this.#options = options
@@ -96,7 +96,7 @@ export class Cleaning {
   }
 
   /** Does about `workBytes` of work. Throws if the compaction fails. */
-  step(workBytes: number): CleaningStep {
+  step(workBytes: number): CleanerStep {
     if (this.#phase.name === 'over') return 'overtaken'
     try {
       if (!this.#isCurrent()) {
@@ -109,7 +109,7 @@ export class Cleaning {
     } catch (cause) {
       this.abandon()
       const { directory } = this.#options.log
-      throw cause instanceof CleaningFault ? cause : new CleaningFault(directory, cause)
+      throw cause instanceof LogCleaningError ? cause : new LogCleaningError(directory, cause)
     }
   }
 
@@ -132,7 +132,7 @@ export class Cleaning {
     return !('pass' in this.#phase) || this.#phase.pass.isCurrent()
   }
 
-  #advance(workBytes: number): CleaningStep {
+  #advance(workBytes: number): CleanerStep {
     const phase = this.#phase
     switch (phase.name) {
       case 'new':
@@ -156,7 +156,7 @@ export class Cleaning {
    * Newer records and transaction markers must be on disk before the records that they supersede
    * are deleted.
    */
-  #sync(): CleaningStep {
+  #sync(): CleanerStep {
     const { log } = this.#options
     return this.#await((done) => log.syncLater((failure) => done(failure ?? null)), {
       name: 'synced',
@@ -167,7 +167,7 @@ export class Cleaning {
   #await(
     begin: (done: (error: Error | null) => void) => void,
     next: Phase = this.#phase,
-  ): CleaningStep {
+  ): CleanerStep {
     this.#isWaiting = true
     begin((error) => {
       if (this.#phase.name === 'over') return
@@ -179,12 +179,12 @@ export class Cleaning {
     return 'waiting'
   }
 
-  #beginKeys(): CleaningStep {
+  #beginKeys(): CleanerStep {
     const { log, firstDirtyOffset, upTo, limits, hashSecret, codecs } = this.#options
     const { mapBytes: bytes, mapLoadFactor: loadFactor } = limits
     // Each offset has at most one key.
-    const mostKeys = upTo - firstDirtyOffset
-    const map = new OffsetMap(new KeyHash(hashSecret), { bytes, loadFactor }, mostKeys)
+    const maxKeys = upTo - firstDirtyOffset
+    const map = new OffsetMap(new KeyHash(hashSecret), { bytes, loadFactor }, maxKeys)
     const pass = new KeyPass({
       log,
       map,
@@ -198,7 +198,7 @@ export class Cleaning {
     return 'more'
   }
 
-  #readKeys({ pass, map }: { pass: KeyPass; map: OffsetMap }, workBytes: number): CleaningStep {
+  #readKeys({ pass, map }: { pass: KeyPass; map: OffsetMap }, workBytes: number): CleanerStep {
     const before = pass.bytesRead
     const step = pass.step(workBytes)
     this.counts.bytesRead += pass.bytesRead - before
@@ -226,7 +226,7 @@ export class Cleaning {
     this.#phase = { name: 'copied' }
   }
 
-  #nextGroup(): CleaningStep {
+  #nextGroup(): CleanerStep {
     const { log, upTo, limits } = this.#options
     const ahead = segmentsIn(log, this.#nextBase, this.#endOffset)
     const { fs, limits: logLimits } = log.context()
@@ -237,7 +237,7 @@ export class Cleaning {
       log.cleaned.cleaned(this.#endOffset)
       return 'done'
     }
-    const end = baseBehind(log, last)
+    const end = nextBaseOffset(log, last)
     this.#nextBase = end
     const pass = new GroupPass({
       log,
@@ -251,7 +251,7 @@ export class Cleaning {
     return 'more'
   }
 
-  #copy(pass: GroupPass, workBytes: number): CleaningStep {
+  #copy(pass: GroupPass, workBytes: number): CleanerStep {
     const { bytesRead, bytesWritten } = pass
     const step = pass.step(workBytes)
     this.counts.bytesRead += pass.bytesRead - bytesRead
@@ -261,7 +261,7 @@ export class Cleaning {
     return this.#await((done) => pass.finish(done), { name: 'swapping', pass })
   }
 
-  #swap(pass: GroupPass): CleaningStep {
+  #swap(pass: GroupPass): CleanerStep {
     const step = pass.swap(() => this.#options.resume())
     if (step !== 'done') return step
     this.#phase = { name: 'copied' }
@@ -275,13 +275,13 @@ function segmentsIn(log: Log, from: number, end: number): Segment[] {
   const found: Segment[] = []
   for (let i = segments.floor(from); i < segments.length - 1; i++) {
     const segment = segments.at(i)!
-    if (segment.baseOffset >= end || found.length === MOST_SEGMENTS) break
+    if (segment.baseOffset >= end || found.length === MAX_GROUP_SEGMENTS) break
     if (segment.baseOffset >= from) found.push(segment)
   }
   return found
 }
 
-function baseBehind(log: Log, segment: Segment): number {
+function nextBaseOffset(log: Log, segment: Segment): number {
   const segments = log.segments()
   return segments.at(segments.floor(segment.baseOffset) + 1)!.baseOffset
 }
