@@ -217,13 +217,13 @@ export interface BatchFault {
 }
 
 const FAULTS = {
-  cut: corrupt('The record batch is cut short.'),
+  cut: corrupt('The record batch is truncated.'),
   length: corrupt('The length of the record batch is smaller than its header.'),
-  magic: corrupt('The record batch is not of magic 2.'),
-  crc: corrupt('The checksum of the record batch does not match its bytes.'),
+  magic: corrupt('The record batch does not have magic value 2.'),
+  crc: corrupt('The CRC of the record batch does not match its contents.'),
   range: invalid('The record batch has an invalid offset range.'),
   count: invalid('The record batch has an invalid record count.'),
-  rangeAndCount: invalid('The offset range and the record count of the record batch differ.'),
+  rangeAndCount: invalid('The offset range of the record batch does not match its record count.'),
   control: invalid('Clients are not allowed to write control records.'),
   sequence: invalid('The record batch has a producer id and a negative sequence number.'),
 } as const satisfies Record<string, BatchFault>

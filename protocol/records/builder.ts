@@ -85,7 +85,7 @@ export function buildBatch(
   let batch = Buffer.allocUnsafe(front + size)
   let at = front
   for (const one of placed) at = putRecord(batch, at, one)
-  assert(at === batch.length, 'a record was not of its computed size')
+  assert(at === batch.length, 'the encoded records do not match their computed size')
   if (codec !== 0) {
     assert(codecs !== undefined, 'a compressed batch needs codecs')
     const compressed = codecs.compress(codec, batch, fields.level)

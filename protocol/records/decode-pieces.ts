@@ -69,7 +69,8 @@ function* decodeLarge(
     const step = steps.next()
     if (step.done === true) {
       const { value: fault } = step
-      if (fault !== undefined) return { error: fault, reason: 'Its records do not decompress.' }
+      if (fault !== undefined)
+        return { error: fault, reason: 'The records of the batch cannot be decompressed.' }
       if (cursor.fault !== undefined) return { error: 'INVALID_RECORD', reason: cursor.fault }
       yield { records, batch, goesOn: false }
       return undefined

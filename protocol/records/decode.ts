@@ -45,8 +45,8 @@ export function recordBytes(batch: BatchView, codecs: Codecs, maxBytes: number):
 
 const CODEC_REASONS = {
   MESSAGE_TOO_LARGE: 'The records of the batch are too large when decompressed.',
-  CORRUPT_MESSAGE: 'The compressed records of the batch are damaged.',
-  UNSUPPORTED_COMPRESSION_TYPE: 'The batch names a compression type that does not exist.',
+  CORRUPT_MESSAGE: 'The compressed records of the batch are corrupt.',
+  UNSUPPORTED_COMPRESSION_TYPE: 'The batch uses an unknown compression type.',
 } as const
 
 /**

@@ -45,14 +45,23 @@ const ATTRIBUTES_AT = 17
 const TIMESTAMP_AT = 18
 const LARGEST_CODEC = 3
 
-const CUT: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'A message is cut short.' }
-const FIELDS: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'A message has impossible lengths.' }
-const CHECKSUM: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'A message fails its checksum.' }
+const CUT: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'A legacy message is truncated.' }
+const FIELDS: BatchFault = {
+  error: 'CORRUPT_MESSAGE',
+  reason: 'A legacy message has invalid field lengths.',
+}
+const CHECKSUM: BatchFault = {
+  error: 'CORRUPT_MESSAGE',
+  reason: 'The CRC of a legacy message does not match its contents.',
+}
 const NESTED: BatchFault = {
   error: 'INVALID_RECORD',
-  reason: 'A compressed message is in another.',
+  reason: 'A compressed legacy message contains another compressed message.',
 }
-const MAGIC: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'A message is not of magic 0 or 1.' }
+const MAGIC: BatchFault = {
+  error: 'CORRUPT_MESSAGE',
+  reason: 'A legacy message does not have magic value 0 or 1.',
+}
 
 /**
  * Reads a message set, including the messages inside compressed ones. Keys and values are copies if
@@ -96,9 +105,12 @@ export function buildMessageSet(
 ): Buffer {
   const codec = fields.codec ?? 0
   if (codec === 0) return Buffer.concat(messages.map((one) => putMessage(one, fields, 0)))
-  assert(codecs !== undefined && codec <= LARGEST_CODEC, 'a codec of its time, and its code')
+  assert(
+    codecs !== undefined && codec <= LARGEST_CODEC,
+    'a compressed message set needs codecs, and cannot use zstd',
+  )
   const last = messages.at(-1)
-  assert(last !== undefined, 'an empty set is not compressed')
+  assert(last !== undefined, 'an empty message set cannot be compressed')
   const base = fields.magic === 0 ? 0 : messages[0]!.offset
   const inner = messages.map((one) => putMessage({ ...one, offset: one.offset - base }, fields, 0))
   const outer = {
@@ -150,7 +162,7 @@ function readCompressed(
   if (codec > LARGEST_CODEC || outer.value === null) return FIELDS
   const plain = codecs.decompress(codec, outer.value, maxBytes)
   if (typeof plain === 'string') {
-    return { error: plain, reason: 'A compressed message does not decompress.' }
+    return { error: plain, reason: 'A compressed legacy message cannot be decompressed.' }
   }
   const bytes = Buffer.from(plain)
   const inner: LegacyMessage[] = []

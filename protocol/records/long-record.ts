@@ -16,7 +16,7 @@ type Field =
 
 const LONGEST_VARINT = 5
 const LONGEST_VARLONG = 10
-const ENDS_EARLY = 'The fields of a record do not fill its size.'
+const ENDS_EARLY = 'The fields of a record do not match its declared size.'
 
 export class LongRecord implements LongFields {
   sizeInBytes = 0

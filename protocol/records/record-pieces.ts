@@ -68,7 +68,7 @@ export function* walkPieces(
   }
   if (decoder.fault !== undefined) return decoder.fault
   // Any remaining bytes are an incomplete record. Let the cursor report the error.
-  if (long !== undefined) cursor.fault = 'A record is larger than the bytes that remain.'
+  if (long !== undefined) cursor.fault = 'A record is larger than the remaining bytes.'
   cursor.resume(decoder.bytes, used, decoder.end, false)
   look()
   return undefined

@@ -9,14 +9,14 @@
 /** Why the records of a batch are invalid. The corresponding Kafka error is INVALID_RECORD. */
 export type RecordFault =
   | 'The number of records is negative.'
-  | 'The records end early.'
+  | 'The records are truncated.'
   | 'A varint is too long.'
   | 'A record has a negative size.'
-  | 'A record is larger than the bytes that remain.'
-  | 'The fields of a record do not fill its size.'
+  | 'A record is larger than the remaining bytes.'
+  | 'The fields of a record do not match its declared size.'
   | 'A record has an invalid number of headers.'
   | 'A header has a negative key size.'
-  | 'Bytes remain behind the last record.'
+  | 'There are extra bytes after the last record.'
 
 /** The fields of a large record whose value was skipped. */
 export interface LongFields {
@@ -72,7 +72,7 @@ export class RecordCursor {
     this.#count = count
     this.#isPart = this.#hasTaken = false
     this.fault = count < 0 ? 'The number of records is negative.' : undefined
-    if (count === 0 && start !== end) this.fault = 'Bytes remain behind the last record.'
+    if (count === 0 && start !== end) this.fault = 'There are extra bytes after the last record.'
     return this
   }
 
@@ -88,7 +88,7 @@ export class RecordCursor {
     this.#end = end
     this.#isPart = isPart
     const isDone = this.index + 1 === this.#count && !this.#hasTaken
-    if (isDone && start !== end) this.#fail('Bytes remain behind the last record.')
+    if (isDone && start !== end) this.#fail('There are extra bytes after the last record.')
   }
 
   /** The start of the next record, even if that record is incomplete. */
@@ -148,7 +148,7 @@ export class RecordCursor {
     this.index++
     if (!this.#stepShort() && !this.#step()) return false
     if (this.index + 1 === this.#count && this.#at !== this.#end) {
-      return this.#fail('Bytes remain behind the last record.')
+      return this.#fail('There are extra bytes after the last record.')
     }
     return true
   }
@@ -207,7 +207,7 @@ export class RecordCursor {
     if (this.fault !== undefined) return false
     if (size < 0) return this.#fail('A record has a negative size.')
     const end = body + size
-    if (end > this.#end) return this.#fail('A record is larger than the bytes that remain.')
+    if (end > this.#end) return this.#fail('A record is larger than the remaining bytes.')
     // Limit all further reads to this record.
     const records = this.#end
     this.#end = end
@@ -224,7 +224,7 @@ export class RecordCursor {
     if (headers !== 0) this.#walkHeaders(headers)
     this.#end = records
     if (this.fault !== undefined) return false
-    if (this.#at !== end) return this.#fail('The fields of a record do not fill its size.')
+    if (this.#at !== end) return this.#fail('The fields of a record do not match its declared size.')
     this.sizeInBytes = end - start
     return true
   }
@@ -243,7 +243,7 @@ export class RecordCursor {
 
   #skip(length: number): number {
     const start = this.#at
-    if (length > this.#end - start) this.#fail('The fields of a record do not fill its size.')
+    if (length > this.#end - start) this.#fail('The fields of a record do not match its declared size.')
     else if (length > 0) this.#at = start + length
     return start
   }
@@ -261,7 +261,7 @@ export class RecordCursor {
     let value = byte & 0x7f
     for (let shift = 7; byte >= 0x80; shift += 7) {
       if (at >= this.#end || shift > 28) {
-        this.#fail(shift > 28 ? 'A varint is too long.' : 'The records end early.')
+        this.#fail(shift > 28 ? 'A varint is too long.' : 'The records are truncated.')
         return 0
       }
       byte = bytes[at++]!
@@ -280,7 +280,7 @@ export class RecordCursor {
     let high = 0
     for (let shift = 0; ; shift += 7) {
       if (at >= this.#end || shift > 63) {
-        this.#fail(shift > 63 ? 'A varint is too long.' : 'The records end early.')
+        this.#fail(shift > 63 ? 'A varint is too long.' : 'The records are truncated.')
         return 0
       }
       const byte = bytes[at++]!

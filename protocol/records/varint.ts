@@ -51,6 +51,6 @@ export function putVarlong(bytes: Uint8Array, at: number, value: number): number
  * precision.
  */
 function halfZigzag(value: number): number {
-  assert(Number.isSafeInteger(value), 'a varlong is a safe integer')
+  assert(Number.isSafeInteger(value), 'a varlong must be a safe integer')
   return value < 0 ? -value - 1 : value
 }

@@ -95,5 +95,5 @@ function blob(type: 'bytes' | 'records'): Kind {
 }
 
 function notFixed(): never {
-  throw new TypeError('this kind has no fixed size')
+  throw new TypeError('This field type has no fixed size')
 }

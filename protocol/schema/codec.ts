@@ -74,7 +74,7 @@ export function encode<S extends Shape>(
 function checkVersion(message: Message, version: number): void {
   const { min, max } = message.versions
   const known = includesVersion(message.versions, version)
-  assert(known, `${message.name} has versions ${min} to ${max}, not ${version}`)
+  assert(known, `${message.name} supports versions ${min} to ${max}, not ${version}`)
 }
 
 function orInterpreted<F>(compile: () => F, interpret: () => F): F {

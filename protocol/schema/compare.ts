@@ -68,13 +68,21 @@ export function compareTables(
     const our = mine.get(their.name)
     mine.delete(their.name)
     if (our === undefined) {
-      differences.push({ message: their.name, field: '', what: 'only they have this message' })
+      differences.push({
+        message: their.name,
+        field: '',
+        what: 'the message is missing from Samsa',
+      })
     } else {
       differences.push(...compareMessage(our, their))
     }
   }
   for (const name of mine.keys()) {
-    differences.push({ message: name, field: '', what: 'only we have this message' })
+    differences.push({
+      message: name,
+      field: '',
+      what: 'the message is missing from the other schema',
+    })
   }
   return differences
 }
@@ -83,7 +91,7 @@ function compareMessage(our: MessageTable, their: MessageTable): readonly Differ
   const differences = new Map<string, Difference>()
   function differ(field: string, fact: string, values: readonly [string, string]): void {
     if (values[0] === values[1]) return
-    const what = `${fact} is ${values[0]} with us, ${values[1]} with them`
+    const what = `${fact} is ${values[0]} in Samsa, but ${values[1]} in the other schema`
     differences.set(`${field} ${what}`, { message: our.name, field, what })
   }
   differ('', 'kind', [our.kind, their.kind])

@@ -310,5 +310,5 @@ function nullableStructWrites(body: WriteValue, place: Place): WriteValue {
 }
 
 function notFixed(): never {
-  throw new TypeError('this kind has no fixed size')
+  throw new TypeError('This field type has no fixed size')
 }

@@ -8,7 +8,8 @@ export interface VersionRange {
 /** Parses a closed range such as "3-13" or "0". */
 export function parseVersions(text: string): VersionRange {
   const match = /^(\d+)(?:-(\d+))?$/.exec(text)
-  if (match === null) throw new TypeError(`not a closed version range: ${text}`)
+  if (match === null)
+    throw new TypeError(`Invalid version range '${text}': expected a form such as 3-13 or 0`)
   const min = Number(match[1])
   return { min, max: match[2] === undefined ? min : Number(match[2]) }
 }
@@ -17,7 +18,8 @@ export function parseVersions(text: string): VersionRange {
 export function parseFlexible(text: string): number {
   if (text === 'none') return Infinity
   const match = /^(\d+)\+$/.exec(text)
-  if (match === null) throw new TypeError(`not an open version range: ${text}`)
+  if (match === null)
+    throw new TypeError(`Invalid flexible versions '${text}': expected a form such as 9+ or none`)
   return Number(match[1])
 }
 

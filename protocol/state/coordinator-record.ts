@@ -82,7 +82,7 @@ export function decodeRecord<Table extends CoordinatorRecords>(
   } as Decoded<Table>
 }
 
-const RECORD_KEY = { name: 'a record key' }
+const RECORD_KEY = { name: 'record key' }
 
 /**
  * Finds the name of a record type. This runs for every record loaded, so it scans the roughly 20

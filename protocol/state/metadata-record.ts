@@ -65,7 +65,8 @@ export function decodeMetadata<Table extends MetadataRecords>(
 ): DecodedMetadata<Table> {
   const source = new Reader(bytes)
   const frame = source.uvarint('metadata record')
-  if (frame !== FRAME_VERSION) throw new MalformedFrame(`metadata record: frame version ${frame}`)
+  if (frame !== FRAME_VERSION)
+    throw new MalformedFrame(`metadata record: unsupported frame version ${frame}`)
   const type = source.uvarint('metadata record')
   const version = source.uvarint('metadata record')
   const name = nameOf(table, type)

@@ -13,7 +13,7 @@ export function frameLength(bytes: Uint8Array, at: number, maxBytes: number): nu
   const length =
     (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!
   if (length < 0 || length > maxBytes) {
-    throw new MalformedFrame(`a frame of ${length} bytes was announced, at most ${maxBytes}`)
+    throw new MalformedFrame(`Invalid frame length ${length}: expected 0 to ${maxBytes} bytes`)
   }
   return length
 }

@@ -187,7 +187,7 @@ export class Reader {
 
   short(position: number, what: string): never {
     const there = Math.max(0, this.end - position)
-    throw new MalformedFrame(`${what}: the frame ends too early (${there} bytes left)`)
+    throw new MalformedFrame(`${what}: unexpected end of frame (${there} bytes left)`)
   }
 
   badLength(length: number, what: string): never {
@@ -195,19 +195,25 @@ export class Reader {
   }
 
   badNull(what: string): never {
-    throw new MalformedFrame(`${what}: null where none is allowed`)
+    throw new MalformedFrame(`${what}: null is not allowed`)
   }
 
   tooMany(count: number, what: string): never {
-    throw new MalformedFrame(`${what}: ${count} elements are more than allowed or present`)
+    throw new MalformedFrame(
+      `${what}: array length ${count} exceeds the limit or the remaining bytes`,
+    )
   }
 
   tooManyTags(count: number, what: string): never {
-    throw new MalformedFrame(`${what}: ${count} tagged fields, at most ${MAX_TAGGED_FIELDS}`)
+    throw new MalformedFrame(
+      `${what}: ${count} tagged fields exceed the limit of ${MAX_TAGGED_FIELDS}`,
+    )
   }
 
   badTagSize(tag: number, what: string): never {
-    throw new MalformedFrame(`${what}: the size of tagged field ${tag} is not that of its value`)
+    throw new MalformedFrame(
+      `${what}: the declared size of tagged field ${tag} does not match its value`,
+    )
   }
 
   #take(length: number, what: string): number {

@@ -83,7 +83,7 @@ export class Writer {
   toBuffer(): Buffer {
     const bytes: Uint8Array[] = []
     for (const part of this.take()) {
-      if ('kind' in part) throw new Unencodable('a file region cannot be put into one buffer')
+      if ('kind' in part) throw new Unencodable('Cannot copy a file region into a buffer')
       bytes.push(part)
     }
     return Buffer.concat(bytes)
@@ -241,7 +241,10 @@ export class Writer {
    */
   closeSized(mark: number): void {
     const lastCut = this.#cuts.at(-1)
-    assert(lastCut === undefined || lastCut.at <= mark, 'no record parts inside a tagged field')
+    assert(
+      lastCut === undefined || lastCut.at <= mark,
+      'a tagged field must not contain record parts',
+    )
     const size = this.position - this.start - mark - 1
     const prefix = uvarintBytes(size)
     this.room(prefix)
@@ -253,12 +256,12 @@ export class Writer {
 
   bad(what: string, value: unknown): never {
     const shown = typeof value === 'string' ? JSON.stringify(value.slice(0, 80)) : String(value)
-    throw new Unencodable(`${what}: cannot write ${shown}`)
+    throw new Unencodable(`${what}: cannot encode the value ${shown}`)
   }
 
   /** Throws because a field has a non-default value but does not exist in this version. */
   unsupported(what: string, version: number): never {
-    throw new Unencodable(`${what}: version ${version} has no such field`)
+    throw new Unencodable(`${what}: the field does not exist in version ${version}`)
   }
 
   #longs(high: number, low: number): void {

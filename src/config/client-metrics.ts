@@ -91,8 +91,10 @@ export function fitsClient(
 function clientPattern(text: string): ClientPattern | string {
   const [name = '', expression, ...rest] = text.split('=')
   const property = PROPERTIES.find((one) => one === name.trim())
-  if (property === undefined) return `allowed before the = are ${PROPERTIES.join(', ')}`
-  if (!expression || rest.some((more) => more !== '')) return 'it needs one = with an expression'
+  if (property === undefined)
+    return `expected one of these properties before '=': ${PROPERTIES.join(', ')}`
+  if (!expression || rest.some((more) => more !== ''))
+    return "expected PROPERTY=REGEX with a single '='"
   try {
     return { property, pattern: new JavaPattern(expression.trim()) }
   } catch (error) {

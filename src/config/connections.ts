@@ -99,8 +99,8 @@ export function exceptionsPerHost(overrides: string): ReadonlyMap<string, number
     // The count follows the last colon, because an IPv6 address contains colons too.
     const match = /^\s*(\S+)\s*:\s*(\d{1,10})\s*$/.exec(entry)
     if (match === null) {
-      const place = `max.connections.per.ip.overrides has the entry '${entry.trim()}'`
-      return `${place}: allowed is ADDRESS:COUNT.`
+      const place = `Invalid entry '${entry.trim()}' in max.connections.per.ip.overrides`
+      return `${place}: expected ADDRESS:COUNT.`
     }
     exceptions.set(match[1]!, Number(match[2]))
   }

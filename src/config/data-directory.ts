@@ -39,8 +39,8 @@ export async function claimDataDirectory(
     throw directoryFailure(directory, error)
   }
   throw new StartFailure(
-    `The data directory ${directory} is in use by another broker: stop that one, or choose ` +
-      'another directory with --data-dir.',
+    `The data directory ${directory} is in use by another broker. Stop that broker, or ` +
+      'choose another directory with --data-dir.',
   )
 }
 
@@ -76,7 +76,7 @@ export function directoryFailure(directory: string, error: unknown): unknown {
   const reason = isBadName ? INVALID_NAME : code && REASONS[code]
   if (!reason) return error
   return new StartFailure(
-    `The data directory ${directory} ${reason}: choose another one with --data-dir.`,
+    `The data directory ${directory} ${reason}. Choose another directory with --data-dir.`,
     undefined,
     error,
   )
@@ -86,21 +86,21 @@ const INVALID_NAME =
   'has an invalid name (Windows rejects <>:"|?* in a name, and a backslash before a closing quote ' +
   'makes that quote part of the name)'
 const NO_PERMISSION = 'is not writable by this user'
-const NO_DIRECTORY = 'is not a directory, or a part of its path is a file'
+const NO_DIRECTORY = 'is not a directory, or part of its path is a file'
 
 const REASONS: Readonly<Record<string, string>> = {
   EACCES: NO_PERMISSION,
   EPERM: NO_PERMISSION,
-  EROFS: 'is not writable, since its file system is mounted read-only',
-  ENOSPC: 'is not writable, since its file system is full',
-  EDQUOT: "is not writable, since this user's quota is used up",
+  EROFS: 'is not writable because its file system is mounted read-only',
+  ENOSPC: 'is not writable because its file system is full',
+  EDQUOT: "is not writable because this user's disk quota is exhausted",
   ENOTDIR: NO_DIRECTORY,
   EEXIST: NO_DIRECTORY,
-  ENOENT: 'cannot be made there',
-  ENAMETOOLONG: 'has too long a name',
+  ENOENT: 'cannot be created at that path',
+  ENAMETOOLONG: 'has a name that is too long',
   ENOLCK:
-    'cannot be locked, since its file system has no Unix sockets and the command flock ' +
-    '(util-linux) is missing or fails there',
-  EIO: 'cannot be used, since the disk reports an error',
-  EMFILE: 'cannot be opened, since this process may open no more files (ulimit -n)',
+    'cannot be locked because its file system does not support Unix sockets, and the flock ' +
+    'command (util-linux) is missing or failed',
+  EIO: 'cannot be used because the disk reported an I/O error',
+  EMFILE: 'cannot be opened because this process has reached its limit of open files (ulimit -n)',
 }

@@ -99,7 +99,10 @@ function placeFault(
 ): string | undefined {
   if (key.dynamic === 'read-only') return `Cannot update these configs dynamically: ${name}`
   if (base === name && /^ssl\.(key\.|keystore\.|truststore\.)/.test(base)) {
-    return `${name} can be altered only for one listener: put listener.name.<name>. before it.`
+    return (
+      `${name} can only be updated for a single listener. Prefix the key with ` +
+      "'listener.name.<name>.'."
+    )
   }
   const isBound = base === name ? key.dynamic === 'per-broker' : !CLUSTER_WIDE_WITH_PREFIX.has(base)
   if (!isBound || isPerBroker) return undefined
@@ -117,8 +120,10 @@ function stepFault(
 ): string | undefined {
   for (const name of THREAD_POOLS) {
     const [now, next] = [effectiveValue(before, name), effectiveValue(after, name)] as number[]
-    if (next! < Math.floor(now! / 2)) return `${name} is ${now}: it can be halved at a time.`
-    if (next! > now! * 2) return `${name} is ${now}: it can be doubled at a time.`
+    if (next! < Math.floor(now! / 2))
+      return `${name} can be at most halved in one update (the current value is ${now}).`
+    if (next! > now! * 2)
+      return `${name} can be at most doubled in one update (the current value is ${now}).`
   }
   for (const [name, text] of overrides) {
     const isLimit = NOT_ZERO.some((key) => key === withoutListenerPrefix(name))
@@ -126,7 +131,7 @@ function stepFault(
   }
   for (const name of LISTENER_KEYS) {
     if (effectiveText(before, name) !== effectiveText(after, name)) {
-      return `${name} cannot be altered while the broker runs.`
+      return `${name} cannot be changed while the broker is running.`
     }
   }
   const local = effectiveValue(after, 'log.local.retention.ms')

@@ -21,8 +21,8 @@ export function refuseForeignClasses({ explicit }: BrokerConfig): void {
     if (!DECIDING.includes(withoutListenerPrefix(key))) continue
     if (name === '' || name.startsWith('org.apache.kafka.')) continue
     throw usageFailure(
-      `${key} is ${name}, a Java class that would decide who comes in: Samsa cannot run it, so leave ` +
-        'it out.',
+      `${key} is set to ${name}, a custom Java class that controls authentication. Samsa ` +
+        'cannot run Java classes. Remove this setting.',
     )
   }
 }

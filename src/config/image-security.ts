@@ -85,8 +85,8 @@ function takeSecrets(variables: Variables, read: ReadText): void {
     else if (variables[`${owner}_PASSWORD`] === undefined && hasTls(variables)) {
       // Do not include the value in the message: it may be the password itself.
       throw usageFailure(
-        `${variable} has to name a file in ${SECRETS} with the password, and there is none of that ` +
-          `name: mount it, or set ${owner}_PASSWORD.`,
+        `${variable} must name a password file in ${SECRETS}, but that file does not exist. ` +
+          `Mount the file, or set ${owner}_PASSWORD.`,
       )
     }
   }
@@ -223,8 +223,8 @@ class BitnamiVariables {
     const passwords = list(this.#own('CLIENT_PASSWORDS') ?? oldPassword ?? 'bitnami')
     if (names.length !== passwords.length) {
       throw usageFailure(
-        `KAFKA_CLIENT_USERS names ${names.length} users, and KAFKA_CLIENT_PASSWORDS has ` +
-          `${passwords.length} passwords: there has to be one for each.`,
+        `KAFKA_CLIENT_USERS lists ${names.length} users, but KAFKA_CLIENT_PASSWORDS lists ` +
+          `${passwords.length} passwords. Provide one password for each user.`,
       )
     }
     return names.map((name, i) => ({ name, password: passwords[i]! }))

@@ -71,8 +71,8 @@ export function parseListeners(texts: ListenerTexts): Listener[] {
     const protocol = protocols.get(listener.name)
     if (protocol === undefined) {
       throw usageFailure(
-        `${texts.key} names ${listener.name}, which listener.security.protocol.map does not: ` +
-          'add NAME:PROTOCOL there.',
+        `Listener ${listener.name} in ${texts.key} has no security protocol. Add ` +
+          `${listener.name}:PROTOCOL to listener.security.protocol.map.`,
       )
     }
     const told = advertised.get(listener.name)
@@ -121,7 +121,8 @@ function parseEndpoint(key: string, text: string): NamedEndpoint {
   const port = Number(match?.[3])
   if (match === null || port > 65_535) {
     throw usageFailure(
-      `${key} has the entry '${text}': allowed is NAME://host:port with a port from 0 to 65535.`,
+      `Invalid entry '${text}' in ${key}: expected NAME://host:port with a port from 0 to ` +
+        '65535.',
     )
   }
   return { name: match[1]!.toUpperCase(), host: match[2]!, port, text }
@@ -132,15 +133,17 @@ function refuseRepeats(key: string, endpoints: readonly NamedEndpoint[], areBoun
   const ports = new Map<number, NamedEndpoint>()
   for (const endpoint of endpoints) {
     if (names.has(endpoint.name)) {
-      throw usageFailure(`${key} names ${endpoint.name} twice: each listener needs its own name.`)
+      throw usageFailure(
+        `Listener ${endpoint.name} appears twice in ${key}. Each listener needs a unique name.`,
+      )
     }
     names.add(endpoint.name)
     if (!areBound || endpoint.port === 0) continue
     const other = ports.get(endpoint.port)
     if (other && !ofTwoFamilies(other.host, endpoint.host)) {
       throw usageFailure(
-        `${key} uses port ${endpoint.port} for ${other.name} and ${endpoint.name}: ` +
-          'each listener needs its own port.',
+        `Listeners ${other.name} and ${endpoint.name} in ${key} both use port ` +
+          `${endpoint.port}. Each listener needs its own port.`,
       )
     }
     ports.set(endpoint.port, endpoint)
@@ -165,14 +168,14 @@ function refuseBadAdvertised(
   // that it connected to.
   if (isWildcard(told.host) && !(told.host === '' && isOwnPort)) {
     throw usageFailure(
-      `advertised.listeners has the entry '${told.text}': no client can connect to that address, ` +
-        'name one that clients reach.',
+      `Invalid entry '${told.text}' in advertised.listeners: clients cannot connect to a ` +
+        'wildcard address. Use a host name or IP address that clients can reach.',
     )
   }
   if (!bound.some((listener) => listener.name === told.name)) {
     throw usageFailure(
-      `advertised.listeners names ${told.name}, which listeners does not: use one of ` +
-        `${bound.map((listener) => listener.name).join(', ')}.`,
+      `Listener ${told.name} is in advertised.listeners but not in listeners. Use one of ` +
+        `these names: ${bound.map((listener) => listener.name).join(', ')}.`,
     )
   }
 }
@@ -194,8 +197,8 @@ export function listenerProtocols(
     const protocol = match?.[2]?.toUpperCase()
     if (match === null || protocol === undefined || !SECURITY_PROTOCOLS.includes(protocol)) {
       throw usageFailure(
-        `listener.security.protocol.map has the entry '${pair.trim()}': allowed is ` +
-          `NAME:PROTOCOL with ${SECURITY_PROTOCOLS.join(', ')}.`,
+        `Invalid entry '${pair.trim()}' in listener.security.protocol.map: expected ` +
+          `NAME:PROTOCOL, where PROTOCOL is one of ${SECURITY_PROTOCOLS.join(', ')}.`,
       )
     }
     map.set(match[1]!.toUpperCase(), protocol as SecurityProtocol)

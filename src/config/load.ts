@@ -142,7 +142,7 @@ function gatherProperty(
   if (namesZooKeeper(name, value)) gathered.zooKeeperSetting = name
   const advice = removedAdvice(name)
   if (advice !== undefined) {
-    gathered.warnings.push(`${name} (${place}) is ignored: ${advice}.`)
+    gathered.warnings.push(`Ignoring ${name} (from ${place}): ${advice}.`)
     return
   }
   const sentence = unknownSentence(name, place)
@@ -163,14 +163,19 @@ function gatherEnvironment(gathered: Gathered, environment: Environment): void {
     } else if (strict) {
       throw usageFailure(unknownSentence(name, `environment variable ${variable}`))
     } else if (isForJava(variable)) {
-      gathered.remarks.push(`Environment variable ${variable} names no known key; it is ignored.`)
+      gathered.remarks.push(
+        `Ignoring environment variable ${variable}, which is not a configuration key.`,
+      )
     } else {
       if (namesZooKeeper(name, value)) gathered.zooKeeperSetting = variable
       ignored.push(`${variable}${ignoredBecause(name)}`)
     }
   }
   if (ignored.length === 0) return
-  gathered.warnings.push(`Environment variables that set nothing here: ${ignored.join(', ')}.`)
+  gathered.warnings.push(
+    'Ignoring environment variables that match no supported configuration key: ' +
+      `${ignored.join(', ')}.`,
+  )
 }
 
 function ignoredBecause(name: string): string {
@@ -191,7 +196,7 @@ function splitAssignment(assignment: string, option: string): { name: string; va
 function gatherAssignment(gathered: Gathered, assignment: string): void {
   const { name, value } = splitAssignment(assignment, '--set')
   const advice = removedAdvice(name)
-  if (advice !== undefined) throw usageFailure(`${name} (--set) is not supported: ${advice}.`)
+  if (advice !== undefined) throw usageFailure(`${name} (from --set) is not supported: ${advice}.`)
   if (!isKnown(name)) throw usageFailure(unknownSentence(name, '--set'))
   checkValue(name, value, '--set')
   gathered.settings.set(name, { text: value, source: 'command line' })
@@ -219,8 +224,9 @@ function removedAdvice(name: string): string | undefined {
 
 function unknownSentence(name: string, place: string): string {
   const near = nearest(name, brokerKeyNames())
-  const hint = near === undefined ? 'samsa config lists the known keys' : `did you mean ${near}?`
-  return `${name} (${place}) is not a known key: ${hint}${near === undefined ? '.' : ''}`
+  const hint =
+    near === undefined ? "Run 'samsa config' to list the valid keys." : `Did you mean ${near}?`
+  return `Unknown configuration key ${name} (from ${place}). ${hint}`
 }
 
 function checkValue(name: string, text: string, place: string): void {
@@ -235,7 +241,7 @@ function shown(key: Key, text: string): string {
 }
 
 function wrongValue(name: string, value: string, allowed: string, place: string): StartFailure {
-  return usageFailure(`${name} is ${value} (${place}): allowed is ${allowed}.`)
+  return usageFailure(`Invalid value ${value} for ${name} (from ${place}): expected ${allowed}.`)
 }
 
 function applyContainer(gathered: Gathered): void {
@@ -279,14 +285,15 @@ function settleNodeId(gathered: Gathered): void {
   const broker = settings.get('broker.id')
   if (node && broker && Number(node.text) !== Number(broker.text)) {
     throw usageFailure(
-      `node.id is ${node.text.trim()} and broker.id is ${broker.text.trim()}: both name this ` +
-        'node, so set one of them or the same value twice.',
+      `node.id (${node.text.trim()}) and broker.id (${broker.text.trim()}) must be equal, ` +
+        'because both identify this node. Set only one of them, or give both the same value.',
     )
   }
   const known = node ?? broker ?? { text: '1', source: 'default' }
   if (Number(known.text) < 0) {
     throw usageFailure(
-      `broker.id is ${known.text.trim()}: allowed is a whole number from 0 to 2147483647.`,
+      `Invalid value '${known.text.trim()}' for broker.id: expected an integer from 0 to ` +
+        '2147483647.',
     )
   }
   settings.set('node.id', known)
@@ -330,7 +337,11 @@ function settlePort({ settings }: Gathered, port: number): void {
     advertised: advertised?.text,
     controllerNames: settings.get('controller.listener.names')?.text ?? '',
   })
-  if (!moved) throw usageFailure('--port needs a listener in `listeners` that clients may use.')
+  if (!moved)
+    throw usageFailure(
+      'Cannot apply --port because `listeners` contains only controller listeners. Add a ' +
+        'listener for clients.',
+    )
   settings.set('listeners', { text: moved.listeners, source: 'command line' })
   if (moved.advertised === undefined || moved.advertised === advertised?.text) return
   settings.set('advertised.listeners', { text: moved.advertised, source: 'command line' })
@@ -350,9 +361,10 @@ function warnOfOtherPort({ settings, warnings }: Gathered): void {
   const other = elsewhere(listeners.text, advertised.text)
   if (other === undefined) return
   warnings.push(
-    `Clients are told to connect to ${other.told} (advertised.listeners, ${advertised.source}), ` +
-      `but ${other.name} listens on port ${other.port} (listeners, ${listeners.source}): change ` +
-      'both, unless something forwards the one to the other.',
+    `The broker advertises ${other.told} (advertised.listeners, from the ` +
+      `${advertised.source}), but listener ${other.name} uses port ${other.port} (listeners, ` +
+      `from the ${listeners.source}). Use the same port in both keys, unless the advertised ` +
+      'port is forwarded to the listener.',
   )
 }
 
@@ -364,8 +376,8 @@ function warnOfReplicaSelector({ settings, warnings }: Gathered): void {
   const name = settings.get('replica.selector.class')?.text ?? ''
   if (name === '' || selectsByRack(name)) return
   warnings.push(
-    `replica.selector.class (${name}) is ignored: Samsa has ` +
-      'org.apache.kafka.common.replica.RackAwareReplicaSelector only.',
+    `Ignoring replica.selector.class (${name}): Samsa supports only ` +
+      'org.apache.kafka.common.replica.RackAwareReplicaSelector.',
   )
 }
 
@@ -392,7 +404,7 @@ function brokerConfig(gathered: Gathered, origin: ListenersOrigin): BrokerConfig
     const key = brokerKey(name)
     if (key === undefined) continue
     const parsed = parseLenient(key, text)
-    assert(typeof parsed !== 'string', `${name}=${text} was not checked`)
+    assert(typeof parsed !== 'string', `${name}=${text} should have been validated already`)
     values.set(name, parsed.value)
     texts.set(name, parsed.text)
   }

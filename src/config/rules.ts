@@ -65,7 +65,7 @@ function groupFault(get: Settings): string | undefined {
   ]) {
     const [least, most] = [settings(low), settings(high)]
     if (typeof least === 'number' && typeof most === 'number' && least > most) {
-      return `${low} (${least}) is larger than ${high} (${most}).`
+      return `${low} (${least}) must not be greater than ${high} (${most}).`
     }
   }
   for (const kind of ['consumer', 'share', 'streams'] as const) {
@@ -80,9 +80,16 @@ function groupFault(get: Settings): string | undefined {
 function cleanerFault(get: Settings): string | undefined {
   const bytes = get('log.cleaner.dedupe.buffer.size')
   const threads = get('log.cleaner.threads')
-  if (threads === 0) return 'log.cleaner.threads is 0: log.cleaner.enable=false ends compaction.'
+  if (threads === 0)
+    return (
+      'log.cleaner.threads must be at least 1. To disable compaction, set ' +
+      'log.cleaner.enable=false.'
+    )
   if (Math.floor(bytes / threads) > LEAST_MAP_BYTES_PER_CLEANER) return undefined
-  return 'log.cleaner.dedupe.buffer.size must be more than 1 MB for each of log.cleaner.threads.'
+  return (
+    'log.cleaner.dedupe.buffer.size must be more than 1 MB per cleaner thread ' +
+    '(log.cleaner.threads).'
+  )
 }
 
 function replicaFault(get: Settings): string | undefined {
@@ -106,25 +113,28 @@ function socketFault(get: Settings): string | undefined {
   const exceptions = exceptionsPerHost(get('max.connections.per.ip.overrides'))
   if (typeof exceptions === 'string') return exceptions
   if (get('max.connections.per.ip') > 0 || exceptions.size > 0) return undefined
-  return 'max.connections.per.ip can be 0 only where max.connections.per.ip.overrides names some.'
+  return 'max.connections.per.ip can be 0 only if max.connections.per.ip.overrides is not empty.'
 }
 
 function nameFault(get: Settings): string | undefined {
   const directories = get('log.dirs') ?? get('log.dir')
   for (const [at, path] of directories.entries()) {
     const twin = directories.slice(0, at).find((each) => each !== path && isSamePath(each, path))
-    if (twin !== undefined) return `log.dirs names one directory twice, as ${twin} and ${path}.`
+    if (twin !== undefined)
+      return `log.dirs lists the same directory twice, as ${twin} and ${path}.`
     const outer = directories.find((each) => isInside(path, each))
-    if (outer !== undefined) return `log.dirs names ${outer} and ${path}, which lies inside it.`
+    if (outer !== undefined)
+      return `Directories in log.dirs must not be nested, but ${path} is inside ${outer}.`
   }
   const cordoned = get('cordoned.log.dirs')
   const isKnown = (name: string): boolean => directories.some((path) => isSamePath(path, name))
   const isAll = cordoned.length === 1 && cordoned[0] === '*'
   const strange = isAll ? undefined : cordoned.find((name) => !isKnown(name))
-  if (strange !== undefined) return `cordoned.log.dirs names ${strange}, which log.dirs does not.`
+  if (strange !== undefined)
+    return `Directory ${strange} is in cordoned.log.dirs but not in log.dirs.`
   const listeners = get('listeners').map((listener) => listener.split(':')[0]!.toUpperCase())
   const early = get('early.start.listeners')
   const unknown = early?.find((name) => !listeners.includes(name.toUpperCase()))
   if (unknown === undefined) return undefined
-  return `early.start.listeners names ${unknown}, which listeners does not.`
+  return `Listener ${unknown} is in early.start.listeners but not in listeners.`
 }

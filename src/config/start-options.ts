@@ -51,30 +51,34 @@ export function checkedOptions<Options extends object>(
 ): Options {
   if (!isObject(options)) {
     throw usageFailure(
-      `The options of ${caller} are ${JSON.stringify(options)}: allowed is an object.`,
+      `Invalid options ${JSON.stringify(options)} for ${caller}: expected an object.`,
     )
   }
   const given = Object.entries(options).filter(([, value]) => value !== undefined && value !== null)
   for (const [name, value] of given) {
     if (!Object.hasOwn(types, name)) {
       const near = nearest(name, Object.keys(types))
-      const hint = near === undefined ? Object.keys(types).join(', ') : `did you mean ${near}?`
-      throw usageFailure(`${caller} has no option ${name}: ${hint}`)
+      const hint =
+        near === undefined
+          ? `Valid options are ${Object.keys(types).join(', ')}.`
+          : `Did you mean ${near}?`
+      throw usageFailure(`Unknown option ${name} for ${caller}. ${hint}`)
     }
     const type = types[name]
     // The port may be a string, for example if it comes from an environment variable.
     const isRight = name === 'port' ? isPort(value) : isOfType(value, type)
     if (isRight && (name !== 'log' || isLogger(value))) continue
     throw usageFailure(
-      `The option ${name} is ${JSON.stringify(value)}: allowed is ${allowedFor(name, type)}.`,
+      `Invalid value ${JSON.stringify(value)} for option ${name}: expected ` +
+        `${allowedFor(name, type)}.`,
     )
   }
   return Object.fromEntries(given) as Options
 }
 
 function allowedFor(name: string, type: string | undefined): string {
-  if (name === 'port') return 'a whole number from 0 to 65535'
-  if (name === 'log') return 'a logger, such as createLogger() makes'
+  if (name === 'port') return 'an integer from 0 to 65535'
+  if (name === 'log') return 'a logger, such as the result of createLogger()'
   return type === 'object' ? 'an object' : `a ${type}`
 }
 

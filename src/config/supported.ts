@@ -21,14 +21,15 @@ export function refuseUnsupported(config: BrokerConfig): void {
   const authorizer = config.get('authorizer.class.name')
   if (!['', STANDARD_AUTHORIZER, ...OLD_AUTHORIZERS].includes(authorizer)) {
     throw usageFailure(
-      `authorizer.class.name is ${authorizer}, a Java class that would decide who may do what: Samsa ` +
-        `knows ${STANDARD_AUTHORIZER} only.`,
+      `authorizer.class.name is set to ${authorizer}, a custom Java authorizer that Samsa ` +
+        `cannot run. Use ${STANDARD_AUTHORIZER} instead.`,
     )
   }
   const stray = superUsers(config).find((user) => !user.includes(':'))
   if (stray !== undefined) {
     throw usageFailure(
-      `super.users names '${stray}' without its type: write User:${stray}, and a semicolon between two.`,
+      `Entry '${stray}' in super.users has no principal type. Write User:${stray}, and ` +
+        'separate entries with semicolons.',
     )
   }
   const fault = roleFault(config)
@@ -52,47 +53,52 @@ function roleFault(config: BrokerConfig): string | undefined {
   const votes = voters.includes(nodeId)
   const ofController = listeners.filter(({ isController }) => isController)
   if (roles.includes('broker') && ofController.length === listeners.length) {
-    return 'listeners names no listener that clients may use: add one.'
+    return (
+      'This node is a broker, but `listeners` contains only controller listeners. Add a ' +
+      'listener for clients.'
+    )
   }
   if (roles.includes('controller')) {
     if (voters.length > 0 && !votes) {
       return (
-        `controller.quorum.voters names ${listed(voters)}, but this is node ${nodeId} and ` +
-        'process.roles makes it a controller: add it to the voters, or set process.roles=broker.'
+        `process.roles makes node ${nodeId} a controller, but controller.quorum.voters ` +
+        `lists only ${listed(voters)}. Add this node to the voters, or set ` +
+        'process.roles=broker.'
       )
     }
     if ((voters.length > 1 || !roles.includes('broker')) && ofController.length === 0) {
       return (
-        'listeners names no listener for the other nodes of the quorum: add CONTROLLER://:9093 ' +
-        'there, and controller.listener.names=CONTROLLER.'
+        'This controller has no listener that other nodes can connect to. Add ' +
+        'CONTROLLER://:9093 to `listeners`, and set controller.listener.names=CONTROLLER.'
       )
     }
     if (!roles.includes('broker') && ofController.length < listeners.length) {
       return (
-        'process.roles is controller, so clients connect to other nodes: leave only the listeners ' +
-        'of controller.listener.names in `listeners`.'
+        'A node with process.roles=controller does not serve clients. Remove every entry ' +
+        'from `listeners` that is not in controller.listener.names.'
       )
     }
     return undefined
   }
   if (votes) {
     return (
-      `controller.quorum.voters names this node (${nodeId}), but process.roles is broker: set ` +
-      'process.roles=broker,controller, or take it out of the voters.'
+      `controller.quorum.voters includes this node (${nodeId}), but process.roles is ` +
+      'broker. Set process.roles=broker,controller, or remove this node from the voters.'
     )
   }
   if (ofController.length > 0) {
     return (
-      `process.roles is broker, but ${ofController[0]!.name} in \`listeners\` is a listener of ` +
-      'controllers: take it out.'
+      'process.roles is broker, but `listeners` contains the controller listener ' +
+      `${ofController[0]!.name}. Remove it from \`listeners\`.`
     )
   }
   if (voters.length > 0 || config.get('controller.quorum.bootstrap.servers').length > 0) {
     return undefined
   }
   return (
-    'process.roles is broker, but no key says where the controllers are: set ' +
-    'controller.quorum.bootstrap.servers or controller.quorum.voters, or process.roles=broker,controller.'
+    'process.roles is broker, but no controllers are configured. Set ' +
+    'controller.quorum.bootstrap.servers or controller.quorum.voters, or set ' +
+    'process.roles=broker,controller.'
   )
 }
 

@@ -49,12 +49,15 @@ export function validateTopicConfigs(
   const config = topicConfig(layers, overrides)
   if (config['min.compaction.lag.ms'] > config['max.compaction.lag.ms']) {
     return (
-      `min.compaction.lag.ms (${config['min.compaction.lag.ms']}) is larger than ` +
+      `min.compaction.lag.ms (${config['min.compaction.lag.ms']}) must not be greater than ` +
       `max.compaction.lag.ms (${config['max.compaction.lag.ms']}).`
     )
   }
   if (config['remote.storage.enable']) {
-    return 'remote.storage.enable is true: tiered storage is switched off on this broker.'
+    return (
+      'remote.storage.enable cannot be true, because this broker does not support tiered ' +
+      'storage.'
+    )
   }
   return undefined
 }
@@ -106,7 +109,7 @@ export function validateValue(
 }
 
 export function notAllowed(name: string, value: string, allowed: string): string {
-  return `Invalid value ${value} for configuration ${name}: allowed is ${allowed}.`
+  return `Invalid value ${value} for configuration ${name}: expected ${allowed}.`
 }
 
 export function unknownKey(kind: string, name: string, known: Iterable<string>): string {

@@ -14,9 +14,9 @@ export interface ParsedValue {
 }
 
 const INTEGERS = {
-  short: { bits: 16, noun: 'a whole number' },
-  int: { bits: 32, noun: 'a whole number' },
-  long: { bits: 64, noun: 'a whole number' },
+  short: { bits: 16, noun: 'an integer' },
+  int: { bits: 32, noun: 'an integer' },
+  long: { bits: 64, noun: 'an integer' },
 } as const
 
 /**
@@ -154,22 +154,22 @@ function parseList(key: Key, text: string): ParsedValue | string {
   const value = text === '' ? [] : text.split(/\s*,\s*/)
   const allowed = allowedList(key)
   if (key.notEmpty && value.length === 0) return allowed
-  if (key.distinct && new Set(value).size !== value.length) return `${allowed}, none of them twice`
-  if (key.distinct && value.includes('')) return `${allowed}, none of them empty`
+  if (key.distinct && new Set(value).size !== value.length) return `${allowed}, without duplicates`
+  if (key.distinct && value.includes('')) return `${allowed}, without empty entries`
   if (value.some((element) => textFault(key, element))) return allowed
   return { value: key.directories ? value.map(directoryOfEntry) : value, text: value.join(',') }
 }
 
 function allowedList(key: Key): string {
-  if (key.oneOf) return `a comma separated list of ${alternatives(key.oneOf)}`
-  if (key.shape) return `a comma separated list of ${key.shape}`
-  return key.notEmpty ? 'a comma separated list with at least one entry' : 'a comma separated list'
+  if (key.oneOf) return `a comma-separated list of ${alternatives(key.oneOf)}`
+  if (key.shape) return `a comma-separated list of ${key.shape}`
+  return key.notEmpty ? 'a comma-separated list with at least one entry' : 'a comma-separated list'
 }
 
 function parseText(key: Key, text: string): ParsedValue | string {
   if (!textFault(key, text)) return { value: text, text }
   const among = key.oneOf ?? key.anyCaseOf
-  return among ? alternatives(among) : (key.shape ?? 'a text that is not empty')
+  return among ? alternatives(among) : (key.shape ?? 'a non-empty string')
 }
 
 function textFault(key: Key, text: string): boolean {

@@ -28,11 +28,14 @@ export function zooKeeperNotice(config: BrokerConfig): ZooKeeperNotice | undefin
   const quorum = ['controller.quorum.voters', 'controller.quorum.bootstrap.servers']
   if (setting === undefined || quorum.some((key) => explicit.get(key)?.trim())) return undefined
   const spell = spellingOf(setting)
-  const problem = `${setting} is ignored, so this broker is a separate cluster of one node`
+  const problem = `${setting} is ignored, so this broker runs as a separate single-node cluster`
   const evidence = CLUSTER_KEYS.find((key) => Number(explicit.get(key)) > 1)
   if (evidence === undefined) {
     const voters = spell('controller.quorum.voters')
-    return { level: 'warn', lines: [`${problem}. A cluster of several brokers needs ${voters}.`] }
+    return {
+      level: 'warn',
+      lines: [`${problem}. To form a cluster of several brokers, set ${voters}.`],
+    }
   }
   const lines = [
     `NOT ONE CLUSTER: ${problem}.`,
@@ -41,7 +44,7 @@ export function zooKeeperNotice(config: BrokerConfig): ZooKeeperNotice | undefin
     'To form one cluster, give each broker an empty data directory and these KRaft settings, ' +
       'with the ids and host names of your brokers as the voters:',
     ...kraftSettings(config).map(([key, value]) => `    ${spell(key)}=${value}`),
-    `If this is the only broker, it works as it is: remove ${setting} to silence this error.`,
+    `If this is the only broker, it works as it is. Remove ${setting} to silence this error.`,
   ]
   return { level: 'error', lines }
 }

@@ -40,7 +40,7 @@ export class Codecs {
       case 3:
         return lz4Compress(bytes)
       default:
-        assert(codec === 4, `there is no codec ${codec}`)
+        assert(codec === 4, `unknown compression codec ${codec}`)
         return zstdCompress(bytes, level)
     }
   }
@@ -122,7 +122,7 @@ function blocksOf(codec: number, bytes: Uint8Array, scratch: Scratch): Decoding 
     case 3:
       return lz4Blocks(bytes, scratch)
     default:
-      assert(codec === 4, `there is no codec ${codec}`)
+      assert(codec === 4, `unknown compression codec ${codec}`)
       return new ZstdDecoder().blocks(bytes, scratch)
   }
 }

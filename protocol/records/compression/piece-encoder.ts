@@ -37,7 +37,7 @@ export function pieceEncoder(codec: number, level?: number): PieceEncoder {
     case 3:
       return joined({ pack: lz4Compress, front: LZ4_HEADER_BYTES, back: 4, last: LZ4_END })
     default:
-      assert(codec === 4, `there is no codec ${codec}`)
+      assert(codec === 4, `unknown compression codec ${codec}`)
       return new ZstdPieces(level)
   }
 }

@@ -5,63 +5,65 @@ export const processKeys = {
   'advertised.listeners': list(null, {
     distinct: true,
     notEmpty: true,
-    doc: 'Addresses that clients are told to connect to, where they differ from the addresses in `listeners`.',
+    doc:
+      'Addresses that the broker advertises to clients, if they differ from those in ' +
+      '`listeners`.',
   }),
   'alter.config.policy.class.name': javaClass(null, {
     used: false,
-    doc: 'Java class that may refuse a configuration change.',
+    doc: 'Java class that can reject configuration changes.',
   }),
   'auto.create.topics.enable': boolean(true, {
-    doc: 'Whether a topic is created when a client asks for one that does not exist.',
+    doc: 'Whether to create a topic automatically when a client requests one that does not exist.',
   }),
   'background.threads': int(10, {
     min: 1,
     dynamic: 'cluster-wide',
     used: false,
-    doc: 'Threads for background work; Samsa has one thread and slices such work.',
+    doc: 'Number of threads for background tasks (Samsa runs them in small steps on one thread).',
   }),
   'broker.id': int(-1, { doc: 'Older name of `node.id`.' }),
   'broker.rack': string(null, {
-    doc: 'Name of the rack this broker stands in, shown to clients that prefer near replicas.',
+    doc: 'Rack of this broker, reported to clients so that they can prefer nearby replicas.',
   }),
   'config.providers': list('', {
     distinct: true,
     dynamic: 'cluster-wide',
     used: false,
-    doc: 'Names of the providers that replace placeholders in configuration values.',
+    doc: 'Names of the providers that resolve variables in configuration values.',
   }),
   'connections.max.idle.ms': long(600000, {
-    doc: 'Time without a request after which a connection is closed; -1 means never.',
+    doc: 'Idle time after which the broker closes a connection (-1 means never).',
   }),
   'create.topic.policy.class.name': javaClass(null, {
     used: false,
-    doc: 'Java class that may refuse a topic creation.',
+    doc: 'Java class that can reject topic creation requests.',
   }),
   'delete.records.purgatory.purge.interval.requests': int(1, {
     used: false,
-    doc: 'Waiting DeleteRecords requests after which answered ones are swept out.',
+    doc: 'Number of delayed DeleteRecords requests between purges of the completed ones.',
   }),
   'delete.topic.enable': boolean(true, { doc: 'Whether clients may delete topics.' }),
   'fetch.max.bytes': int(57671680, {
     min: 1024,
-    doc: 'Most bytes in the answer to one Fetch, whatever the client asks for.',
+    doc: 'Maximum number of bytes in a Fetch response, regardless of what the client requests.',
   }),
   'fetch.purgatory.purge.interval.requests': int(1000, {
     used: false,
-    doc: 'Waiting Fetch requests after which answered ones are swept out.',
+    doc: 'Number of delayed Fetch requests between purges of the completed ones.',
   }),
   'inter.broker.listener.name': string(null, {
-    doc: 'Name of the listener that brokers use among themselves.',
+    doc: 'Name of the listener used for communication between brokers.',
   }),
   'kafka.metrics.polling.interval.secs': int(10, {
     min: 1,
     used: false,
-    doc: 'Time between two polls of the metric reporters.',
+    doc: 'Polling interval of the reporters in `kafka.metrics.reporters`.',
   }),
   'kafka.metrics.reporters': list('', {
     distinct: true,
     used: false,
-    doc: 'Java classes that report metrics of the older kind.',
+    doc: "Java classes that report Kafka's legacy (Yammer) metrics.",
   }),
   'listener.security.protocol.map': string(
     'SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT',
@@ -74,34 +76,42 @@ export const processKeys = {
     distinct: true,
     notEmpty: true,
     dynamic: 'per-broker',
-    doc: 'Addresses this broker listens on, as NAME://host:port, comma separated; port 0 takes a free one.',
+    doc:
+      'Comma-separated addresses that the broker listens on, each as `NAME://host:port` (port ' +
+      '0 picks a free port).',
   }),
   'max.connection.creation.rate': int(2147483647, {
     min: 0,
     dynamic: 'cluster-wide',
-    doc: 'Most new connections in a second; `listener.name.NAME.max.connection.creation.rate` limits one listener.',
+    doc:
+      'Maximum number of new connections per second (use ' +
+      '`listener.name.NAME.max.connection.creation.rate` to limit one listener).',
   }),
   'max.connections': int(2147483647, {
     min: 0,
     dynamic: 'cluster-wide',
-    doc: 'Most open connections, further clients wait; `listener.name.NAME.max.connections` limits one listener.',
+    doc:
+      'Maximum number of open connections, beyond which new clients wait (use ' +
+      '`listener.name.NAME.max.connections` to limit one listener).',
   }),
   'max.connections.per.ip': int(2147483647, {
     min: 0,
     dynamic: 'cluster-wide',
-    doc: 'Most open connections from one address.',
+    doc: 'Maximum number of open connections from one IP address.',
   }),
   'max.connections.per.ip.overrides': string('', {
     dynamic: 'cluster-wide',
-    doc: 'Exceptions to `max.connections.per.ip`, as address:count pairs.',
+    doc:
+      'Per-address overrides of `max.connections.per.ip`, as comma-separated `address:count` ' +
+      'pairs.',
   }),
   'max.incremental.fetch.session.cache.slots': int(1000, {
     min: 0,
-    doc: 'Most incremental fetch sessions that are remembered.',
+    doc: 'Maximum number of incremental fetch sessions that the broker caches.',
   }),
   'max.request.partition.size.limit': int(2000, {
     min: 1,
-    doc: 'Most partitions in the answer to one DescribeTopicPartitions.',
+    doc: 'Maximum number of partitions in one DescribeTopicPartitions response.',
   }),
   'metric.reporters': list('org.apache.kafka.common.metrics.JmxReporter', {
     distinct: true,
@@ -109,7 +119,11 @@ export const processKeys = {
     used: false,
     doc: 'Java classes that report metrics.',
   }),
-  'metrics.num.samples': int(2, { min: 1, used: false, doc: 'Samples kept for a metric.' }),
+  'metrics.num.samples': int(2, {
+    min: 1,
+    used: false,
+    doc: 'Number of samples kept for each metric.',
+  }),
   'metrics.recording.level': string('INFO', {
     used: false,
     doc: 'Level of detail of recorded metrics.',
@@ -117,88 +131,92 @@ export const processKeys = {
   'metrics.sample.window.ms': long(30000, {
     min: 1,
     used: false,
-    doc: 'Length of one sample of a metric.',
+    doc: 'Duration of each metrics sample.',
   }),
   'node.id': int(null, {
     min: 0,
     required: true,
-    doc: 'Number of this node, unique in its cluster; 1 where nothing is set.',
+    doc: 'Id of this node, which must be unique in the cluster (default: 1).',
   }),
   'num.io.threads': int(8, {
     min: 1,
     dynamic: 'cluster-wide',
     used: false,
-    doc: 'Threads that process requests; Samsa has one thread.',
+    doc: 'Number of threads that process requests (Samsa uses one thread).',
   }),
   'num.network.threads': int(3, {
     min: 1,
     dynamic: 'cluster-wide',
     used: false,
-    doc: 'Threads that read and write sockets; Samsa has one thread.',
+    doc: 'Number of threads that read from and write to sockets (Samsa uses one thread).',
   }),
   'num.partitions': int(1, {
     min: 1,
-    doc: 'Partitions of topics that are created without a count.',
+    doc: 'Default number of partitions for new topics.',
   }),
   'process.roles': list(null, {
     distinct: true,
     notEmpty: true,
     oneOf: ['broker', 'controller'],
     required: true,
-    doc: 'Roles of this process: broker, controller, or both.',
+    doc: 'Roles of this node: `broker`, `controller`, or both.',
   }),
   'producer.purgatory.purge.interval.requests': int(1000, {
     used: false,
-    doc: 'Waiting Produce requests after which answered ones are swept out.',
+    doc: 'Number of delayed Produce requests between purges of the completed ones.',
   }),
   'queued.max.request.bytes': long(-1, {
     used: false,
-    doc: 'Bytes of waiting requests at which reading stops; see `samsa.in.flight.bytes`.',
+    doc:
+      'Total size of queued requests at which the broker stops reading (Samsa uses ' +
+      '`samsa.in.flight.bytes` instead).',
   }),
   'queued.max.requests': int(500, {
     min: 1,
     used: false,
-    doc: 'Waiting requests at which reading stops; see `samsa.in.flight.bytes`.',
+    doc:
+      'Number of queued requests at which the broker stops reading (Samsa uses ' +
+      '`samsa.in.flight.bytes` instead).',
   }),
   'request.timeout.ms': int(30000, {
-    doc: 'Time after which a request of this broker to another node is given up.',
+    doc: 'Timeout for requests that this broker sends to other nodes.',
   }),
   'socket.connection.setup.timeout.max.ms': long(30000, {
     used: false,
-    doc: 'Longest wait for a connection to another node.',
+    doc: 'Maximum timeout for connecting to another node.',
   }),
   'socket.connection.setup.timeout.ms': long(10000, {
     used: false,
-    doc: 'First wait for a connection to another node.',
+    doc: 'Initial timeout for connecting to another node.',
   }),
   'socket.listen.backlog.size': int(50, {
     min: 1,
-    doc: 'Most clients that wait while there are `max.connections`.',
+    doc: 'Maximum number of connections that can wait while the broker is at `max.connections`.',
   }),
   'socket.receive.buffer.bytes': int(102400, {
     used: false,
-    doc: "Receive buffer of client sockets; the system's own size is used.",
+    doc: "Receive buffer size of client sockets (Samsa uses the operating system's default).",
   }),
   'socket.request.max.bytes': int(104857600, {
     min: 1,
-    doc: 'Largest request that is read; a larger one closes its connection.',
+    doc: 'Maximum size of a request (the broker closes a connection that sends a larger one).',
   }),
   'socket.send.buffer.bytes': int(102400, {
     used: false,
-    doc: "Send buffer of client sockets; the system's own size is used.",
+    doc: "Send buffer size of client sockets (Samsa uses the operating system's default).",
   }),
   'telemetry.max.bytes': int(1048576, {
     min: 1,
-    doc: 'Largest telemetry message a client may push.',
+    doc: 'Maximum size of the metrics that a client can push in one telemetry request.',
   }),
   'unstable.api.versions.enable': boolean(false, {
     internal: true,
     used: false,
-    doc: 'Whether versions that are still in development are offered.',
+    doc: 'Whether to enable API versions that are still in development.',
   }),
   'unstable.feature.versions.enable': boolean(false, {
     internal: true,
     used: false,
-    doc: 'Whether feature levels that are still in development are offered.',
+    doc: 'Whether to enable feature levels that are still in development.',
   }),
 } as const

@@ -6,14 +6,14 @@ export const clientMetricsKeys = {
   'interval.ms': int(300_000, {
     min: 100,
     max: 3_600_000,
-    doc: 'Time between two pushes of a matching client.',
+    doc: 'Interval at which matching clients push metrics.',
   }),
   match: list('', {
     distinct: true,
-    doc: 'Which clients the subscription is for: pairs of a property and a regular expression.',
+    doc: 'Clients that the subscription applies to, as `property=regex` pairs.',
   }),
   metrics: list('', {
     distinct: true,
-    doc: 'Prefixes of the names of the metrics that are wanted; empty means none.',
+    doc: 'Name prefixes of the metrics to collect (empty means none).',
   }),
 } as const

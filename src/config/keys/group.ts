@@ -5,88 +5,96 @@ export const groupKeys = {
   'consumer.assignment.interval.ms': int(1000, {
     min: 0,
     from: [{ name: 'group.consumer.assignment.interval.ms', times: 1 }],
-    doc: 'Shortest time between two assignments of a group of the new consumer protocol.',
+    doc:
+      'Minimum interval between assignment computations for a group that uses the consumer ' +
+      'protocol (KIP-848).',
   }),
   'consumer.assignor.offload.enable': boolean(true, {
     from: [{ name: 'group.consumer.assignor.offload.enable', times: 1 }],
     internal: true,
     used: false,
-    doc: 'Whether assignments of consumer groups are computed away from the coordinator.',
+    doc: 'Whether consumer group assignments are computed on a background thread.',
   }),
   'consumer.heartbeat.interval.ms': int(5000, {
     min: 1,
     from: [{ name: 'group.consumer.heartbeat.interval.ms', times: 1 }],
-    doc: 'Time between two heartbeats of a member of the new consumer protocol.',
+    doc: 'Heartbeat interval for members that use the consumer protocol (KIP-848).',
   }),
   'consumer.session.timeout.ms': int(45000, {
     min: 1,
     from: [{ name: 'group.consumer.session.timeout.ms', times: 1 }],
-    doc: 'Time without a heartbeat after which a member of the new consumer protocol is removed.',
+    doc:
+      'Time without a heartbeat after which a member that uses the consumer protocol ' +
+      '(KIP-848) is removed from the group.',
   }),
   'errors.deadletterqueue.copy.record.enable': boolean(false, {
-    doc: 'Whether a dead letter carries key and value of the failed record.',
+    doc: 'Whether records in the dead letter topic include the key and value of the failed record.',
   }),
   'errors.deadletterqueue.topic.name': string('', {
-    doc: 'Topic for records that a share group could not deliver; empty means none.',
+    doc: 'Dead letter topic for records that a share group could not process (empty means none).',
   }),
   'share.assignment.interval.ms': int(1000, {
     min: 0,
     from: [{ name: 'group.share.assignment.interval.ms', times: 1 }],
-    doc: 'Shortest time between two assignments of a share group.',
+    doc: 'Minimum interval between assignment computations for a share group.',
   }),
   'share.assignor.offload.enable': boolean(true, {
     from: [{ name: 'group.share.assignor.offload.enable', times: 1 }],
     internal: true,
     used: false,
-    doc: 'Whether assignments of share groups are computed away from the coordinator.',
+    doc: 'Whether share group assignments are computed on a background thread.',
   }),
   'share.auto.offset.reset': string('latest', {
     pattern: /^(latest|earliest|by_duration:P(?!$)(\d+D)?(T(?=\d)(\d+H)?(\d+M)?(\d+(\.\d+)?S)?)?)$/,
     shape: 'latest, earliest or by_duration:PnDTnHnMn.nS',
-    doc: 'Where a share group starts: latest, earliest or by_duration:<ISO 8601 duration>.',
+    doc:
+      'Position at which a new share group starts reading: `latest`, `earliest` or ' +
+      '`by_duration:<ISO 8601 duration>`.',
   }),
   'share.delivery.count.limit': int(5, {
     min: 2,
     from: [{ name: 'group.share.delivery.count.limit', times: 1 }],
-    doc: 'Deliveries after which a record of a share group is given up.',
+    doc: 'Maximum number of delivery attempts for a record in a share group.',
   }),
   'share.heartbeat.interval.ms': int(5000, {
     min: 1,
     from: [{ name: 'group.share.heartbeat.interval.ms', times: 1 }],
-    doc: 'Time between two heartbeats of a share group member.',
+    doc: 'Heartbeat interval for share group members.',
   }),
   'share.isolation.level': string('read_uncommitted', {
     oneOf: ['read_committed', 'read_uncommitted'],
-    doc: 'Whether a share group sees records of open and aborted transactions.',
+    doc:
+      'Whether a share group also reads records of open and aborted transactions ' +
+      '(`read_uncommitted`) or not (`read_committed`).',
   }),
   'share.partition.max.record.locks': int(2000, {
     min: 100,
     from: [{ name: 'group.share.partition.max.record.locks', times: 1 }],
-    doc: 'Most records of one partition that a share group may have locked.',
+    doc: 'Maximum number of record locks that a share group can hold in one partition.',
   }),
   'share.record.lock.duration.ms': int(30000, {
     min: 1000,
     from: [{ name: 'group.share.record.lock.duration.ms', times: 1 }],
-    doc: 'Time for which a delivered record is locked.',
+    doc: 'How long a record stays locked to the share group member that acquired it.',
   }),
   'share.renew.acknowledge.enable': boolean(true, {
-    doc: 'Whether share group members may extend a lock.',
+    doc: 'Whether share group members can renew the lock on a record.',
   }),
   'share.session.timeout.ms': int(45000, {
     min: 1,
     from: [{ name: 'group.share.session.timeout.ms', times: 1 }],
-    doc: 'Time without a heartbeat after which a share group member is removed.',
+    doc: 'Time without a heartbeat after which a member is removed from a share group.',
   }),
   'streams.acceptable.recovery.lag': long(10000, {
     min: 0,
     from: [{ name: 'group.streams.acceptable.recovery.lag', times: 1 }],
     internal: true,
-    doc: 'Lag at which a standby task counts as caught up.',
+    doc: 'Maximum lag at which a standby task counts as caught up.',
   }),
   'streams.assignment.interval.ms': int(1000, {
     min: 0,
     from: [{ name: 'group.streams.assignment.interval.ms', times: 1 }],
-    doc: 'Shortest time between two assignments of a streams group.',
+    doc: 'Minimum interval between assignment computations for a streams group.',
   }),
   'streams.assignor.name': string(null, {
     from: [{ name: 'group.streams.assignors', times: 1 }],
@@ -97,409 +105,434 @@ export const groupKeys = {
     from: [{ name: 'group.streams.assignor.offload.enable', times: 1 }],
     internal: true,
     used: false,
-    doc: 'Whether assignments of streams groups are computed away from the coordinator.',
+    doc: 'Whether streams group assignments are computed on a background thread.',
   }),
   'streams.heartbeat.interval.ms': int(5000, {
     min: 1,
     from: [{ name: 'group.streams.heartbeat.interval.ms', times: 1 }],
-    doc: 'Time between two heartbeats of a streams group member.',
+    doc: 'Heartbeat interval for streams group members.',
   }),
   'streams.initial.rebalance.delay.ms': int(3000, {
     min: 0,
     from: [{ name: 'group.streams.initial.rebalance.delay.ms', times: 1 }],
-    doc: 'Time the first assignment of an empty streams group waits for more members.',
+    doc: 'How long an empty streams group waits for more members before its first assignment.',
   }),
   'streams.num.standby.replicas': int(0, {
     min: 0,
     from: [{ name: 'group.streams.num.standby.replicas', times: 1 }],
-    doc: 'Standby copies of each task.',
+    doc: 'Number of standby replicas of each task.',
   }),
   'streams.num.warmup.replicas': int(2, {
     min: 0,
     from: [{ name: 'group.streams.num.warmup.replicas', times: 1 }],
     internal: true,
     used: false,
-    doc: 'Copies that may warm up at the same time.',
+    doc: 'Maximum number of task replicas that can warm up at the same time.',
   }),
   'streams.rack.aware.assignment.tags': list('', {
     distinct: true,
     from: [{ name: 'group.streams.rack.aware.assignment.tags', times: 1 }],
-    doc: 'Client tags that every member should have; a member that lacks one gets the status MISSING_CLIENT_TAGS, but tags do not affect where tasks are placed.',
+    doc:
+      'Client tags that every member should have (a member that lacks one gets the status ' +
+      'MISSING_CLIENT_TAGS, but tags do not affect task placement).',
   }),
   'streams.session.timeout.ms': int(45000, {
     min: 1,
     from: [{ name: 'group.streams.session.timeout.ms', times: 1 }],
-    doc: 'Time without a heartbeat after which a streams group member is removed.',
+    doc: 'Time without a heartbeat after which a member is removed from a streams group.',
   }),
   'streams.task.offset.interval.ms': int(60000, {
     min: 1,
     from: [{ name: 'group.streams.task.offset.interval.ms', times: 1 }],
     internal: true,
-    doc: 'Time between two reports of task offsets.',
+    doc: 'Interval at which members report their task offsets.',
   }),
 } as const
 
 export const coordinatorKeys = {
   'add.partitions.to.txn.retry.backoff.max.ms': int(100, {
     min: 0,
-    doc: 'How long a request waits for the end of the last transaction of its transactional id.',
+    doc:
+      'Maximum time that a request waits for the previous transaction with the same ' +
+      'transactional id to complete.',
   }),
   'add.partitions.to.txn.retry.backoff.ms': int(20, {
     min: 1,
     used: false,
-    doc: 'First wait before AddPartitionsToTxn is tried again while a transaction is still completing.',
+    doc:
+      'Initial backoff before AddPartitionsToTxn is retried while the previous transaction is ' +
+      'still completing.',
   }),
   'errors.deadletterqueue.auto.create.topics.enable': boolean(false, {
     dynamic: 'cluster-wide',
-    doc: 'Whether a missing dead letter topic of a share group is created.',
+    doc: "Whether to create a share group's dead letter topic automatically if it does not exist.",
   }),
   'errors.deadletterqueue.topic.name.prefix': string('dlq.', {
     dynamic: 'cluster-wide',
-    doc: 'Prefix that every dead letter topic must have.',
+    doc: 'Required prefix for the names of dead letter topics.',
   }),
   'group.consumer.assignment.interval.ms': int(1000, {
     min: 0,
     dynamic: 'cluster-wide',
-    doc: '`consumer.assignment.interval.ms` of groups that do not set it.',
+    doc: 'Default for the group key `consumer.assignment.interval.ms`.',
   }),
   'group.consumer.assignor.offload.enable': boolean(true, {
     dynamic: 'cluster-wide',
     internal: true,
     used: false,
-    doc: '`consumer.assignor.offload.enable` of groups that do not set it.',
+    doc: 'Default for the group key `consumer.assignor.offload.enable`.',
   }),
   'group.consumer.assignors': list('uniform,range', {
     distinct: true,
     notEmpty: true,
-    doc: 'Assignors of the new consumer protocol, the default one first.',
+    doc:
+      'Server-side assignors available to groups that use the consumer protocol (the first is ' +
+      'the default).',
   }),
   'group.consumer.heartbeat.interval.ms': int(5000, {
     min: 1,
-    doc: '`consumer.heartbeat.interval.ms` of groups that do not set it.',
+    doc: 'Default for the group key `consumer.heartbeat.interval.ms`.',
   }),
   'group.consumer.max.assignment.interval.ms': int(15000, {
     min: 0,
-    doc: 'Largest `consumer.assignment.interval.ms` that a group may set.',
+    doc: 'Maximum value that a group can set for `consumer.assignment.interval.ms`.',
   }),
   'group.consumer.max.heartbeat.interval.ms': int(15000, {
     min: 1,
-    doc: 'Largest `consumer.heartbeat.interval.ms` that a group may set.',
+    doc: 'Maximum value that a group can set for `consumer.heartbeat.interval.ms`.',
   }),
   'group.consumer.max.session.timeout.ms': int(60000, {
     min: 1,
-    doc: 'Largest `consumer.session.timeout.ms` that a group may set.',
+    doc: 'Maximum value that a group can set for `consumer.session.timeout.ms`.',
   }),
   'group.consumer.max.size': int(2147483647, {
     min: 1,
-    doc: 'Most members in one group of the new consumer protocol.',
+    doc: 'Maximum number of members in a group that uses the consumer protocol (KIP-848).',
   }),
   'group.consumer.migration.policy': string('bidirectional', {
     anyCaseOf: ['DISABLED', 'DOWNGRADE', 'UPGRADE', 'BIDIRECTIONAL'],
-    doc: 'Whether groups may move between the classic and the new consumer protocol while they run.',
+    doc:
+      'Directions in which a running group can migrate between the classic and consumer ' +
+      'protocols: `bidirectional`, `upgrade`, `downgrade` or `disabled`.',
   }),
   'group.consumer.min.assignment.interval.ms': int(0, {
     min: 0,
-    doc: 'Smallest `consumer.assignment.interval.ms` that a group may set.',
+    doc: 'Minimum value that a group can set for `consumer.assignment.interval.ms`.',
   }),
   'group.consumer.min.heartbeat.interval.ms': int(5000, {
     min: 1,
-    doc: 'Smallest `consumer.heartbeat.interval.ms` that a group may set.',
+    doc: 'Minimum value that a group can set for `consumer.heartbeat.interval.ms`.',
   }),
   'group.consumer.min.session.timeout.ms': int(45000, {
     min: 1,
-    doc: 'Smallest `consumer.session.timeout.ms` that a group may set.',
+    doc: 'Minimum value that a group can set for `consumer.session.timeout.ms`.',
   }),
   'group.consumer.regex.refresh.interval.ms': int(600000, {
     min: 10000,
     internal: true,
-    doc: 'Time between two evaluations of a subscribed pattern.',
+    doc: 'Interval at which regular expression subscriptions are re-evaluated.',
   }),
   'group.consumer.session.timeout.ms': int(45000, {
     min: 1,
-    doc: '`consumer.session.timeout.ms` of groups that do not set it.',
+    doc: 'Default for the group key `consumer.session.timeout.ms`.',
   }),
   'group.coordinator.append.linger.ms': int(-1, {
     min: -1,
     used: false,
-    doc: 'Time the group coordinator gathers records before it writes them; -1 adapts to the load.',
+    doc:
+      'How long the group coordinator batches records before it writes them (-1 adapts to the ' +
+      'load).',
   }),
   'group.coordinator.background.threads': int(2, {
     min: 1,
     used: false,
-    doc: 'Threads that compute assignments; Samsa has one thread.',
+    doc: 'Number of threads that compute assignments (Samsa uses one thread).',
   }),
   'group.coordinator.cached.buffer.max.bytes': int(1048588, {
     min: 524288,
     dynamic: 'cluster-wide',
     used: false,
-    doc: 'Size of the write buffer that the group coordinator keeps.',
+    doc: 'Maximum size of the write buffer that the group coordinator keeps for reuse.',
   }),
   'group.coordinator.rebalance.protocols': list('classic,consumer,streams', {
     distinct: true,
     notEmpty: true,
     oneOf: ['consumer', 'classic', 'share', 'streams'],
-    doc: 'Group protocols that are enabled; `classic` is required, and `share` has no effect because the feature `share.version` enables share groups.',
+    doc:
+      'Enabled group protocols, which must include `classic` (`share` has no effect here, ' +
+      'because the `share.version` feature enables share groups).',
   }),
   'group.coordinator.threads': int(4, {
     min: 1,
     used: false,
-    doc: 'Threads of the group coordinator; Samsa has one thread.',
+    doc: 'Number of group coordinator threads (Samsa uses one thread).',
   }),
   'group.initial.rebalance.delay.ms': int(3000, {
-    doc: 'Time the first rebalance of an empty group waits for more members.',
+    doc: 'How long an empty group waits for more members before its first rebalance.',
   }),
   'group.max.session.timeout.ms': int(1800000, {
-    doc: 'Longest session timeout a classic group member may ask for.',
+    doc: 'Maximum session timeout that a member of a classic group can request.',
   }),
-  'group.max.size': int(2147483647, { min: 1, doc: 'Most members in one classic group.' }),
+  'group.max.size': int(2147483647, {
+    min: 1,
+    doc: 'Maximum number of members in a classic group.',
+  }),
   'group.min.session.timeout.ms': int(6000, {
-    doc: 'Shortest session timeout a classic group member may ask for.',
+    doc: 'Minimum session timeout that a member of a classic group can request.',
   }),
   'group.share.assignment.interval.ms': int(1000, {
     min: 0,
     dynamic: 'cluster-wide',
-    doc: '`share.assignment.interval.ms` of groups that do not set it.',
+    doc: 'Default for the group key `share.assignment.interval.ms`.',
   }),
   'group.share.assignor.offload.enable': boolean(true, {
     dynamic: 'cluster-wide',
     internal: true,
     used: false,
-    doc: '`share.assignor.offload.enable` of groups that do not set it.',
+    doc: 'Default for the group key `share.assignor.offload.enable`.',
   }),
   'group.share.assignors': list('simple', {
     distinct: true,
     notEmpty: true,
     used: false,
-    doc: 'Assignors of share groups.',
+    doc: 'Server-side assignors for share groups.',
   }),
   'group.share.delivery.count.limit': int(5, {
     min: 2,
     max: 10,
-    doc: '`share.delivery.count.limit` of groups that do not set it.',
+    doc: 'Default for the group key `share.delivery.count.limit`.',
   }),
   'group.share.dlq.manager.class.name': string(
     'org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager',
-    { internal: true, used: false, doc: 'Java class that writes dead letters of share groups.' },
+    {
+      internal: true,
+      used: false,
+      doc: 'Java class that writes to the dead letter topics of share groups.',
+    },
   ),
   'group.share.heartbeat.interval.ms': int(5000, {
     min: 1,
-    doc: '`share.heartbeat.interval.ms` of groups that do not set it.',
+    doc: 'Default for the group key `share.heartbeat.interval.ms`.',
   }),
   'group.share.initialize.retry.interval.ms': int(30000, {
     min: 1,
     internal: true,
-    doc: 'Wait before the state of a share group is initialized again after a failure.',
+    doc: 'Delay before a failed initialization of share group state is retried.',
   }),
   'group.share.max.assignment.interval.ms': int(15000, {
     min: 0,
-    doc: 'Largest `share.assignment.interval.ms` that a group may set.',
+    doc: 'Maximum value that a group can set for `share.assignment.interval.ms`.',
   }),
   'group.share.max.delivery.count.limit': int(10, {
     min: 5,
     max: 25,
-    doc: 'Largest `share.delivery.count.limit` that a group may set.',
+    doc: 'Maximum value that a group can set for `share.delivery.count.limit`.',
   }),
   'group.share.max.heartbeat.interval.ms': int(15000, {
     min: 1,
-    doc: 'Largest `share.heartbeat.interval.ms` that a group may set.',
+    doc: 'Maximum value that a group can set for `share.heartbeat.interval.ms`.',
   }),
   'group.share.max.partition.max.record.locks': int(4000, {
     min: 2000,
     max: 10000,
-    doc: 'Largest `share.partition.max.record.locks` that a group may set.',
+    doc: 'Maximum value that a group can set for `share.partition.max.record.locks`.',
   }),
   'group.share.max.record.lock.duration.ms': int(60000, {
     min: 30000,
     max: 3600000,
-    doc: 'Largest `share.record.lock.duration.ms` that a group may set.',
+    doc: 'Maximum value that a group can set for `share.record.lock.duration.ms`.',
   }),
   'group.share.max.session.timeout.ms': int(60000, {
     min: 1,
-    doc: 'Largest `share.session.timeout.ms` that a group may set.',
+    doc: 'Maximum value that a group can set for `share.session.timeout.ms`.',
   }),
   'group.share.max.share.sessions': int(2000, {
     min: 1,
-    doc: 'Most share sessions on this broker.',
+    doc: 'Maximum number of share sessions on this broker.',
   }),
   'group.share.max.size': int(200, {
     min: 1,
     max: 1000,
-    doc: 'Most members in one share group.',
+    doc: 'Maximum number of members in a share group.',
   }),
   'group.share.min.assignment.interval.ms': int(0, {
     min: 0,
-    doc: 'Smallest `share.assignment.interval.ms` that a group may set.',
+    doc: 'Minimum value that a group can set for `share.assignment.interval.ms`.',
   }),
   'group.share.min.delivery.count.limit': int(2, {
     min: 2,
     max: 5,
-    doc: 'Smallest `share.delivery.count.limit` that a group may set.',
+    doc: 'Minimum value that a group can set for `share.delivery.count.limit`.',
   }),
   'group.share.min.heartbeat.interval.ms': int(5000, {
     min: 1,
-    doc: 'Smallest `share.heartbeat.interval.ms` that a group may set.',
+    doc: 'Minimum value that a group can set for `share.heartbeat.interval.ms`.',
   }),
   'group.share.min.partition.max.record.locks': int(100, {
     min: 100,
     max: 2000,
-    doc: 'Smallest `share.partition.max.record.locks` that a group may set.',
+    doc: 'Minimum value that a group can set for `share.partition.max.record.locks`.',
   }),
   'group.share.min.record.lock.duration.ms': int(15000, {
     min: 1000,
     max: 30000,
-    doc: 'Smallest `share.record.lock.duration.ms` that a group may set.',
+    doc: 'Minimum value that a group can set for `share.record.lock.duration.ms`.',
   }),
   'group.share.min.session.timeout.ms': int(45000, {
     min: 1,
-    doc: 'Smallest `share.session.timeout.ms` that a group may set.',
+    doc: 'Minimum value that a group can set for `share.session.timeout.ms`.',
   }),
   'group.share.partition.max.record.locks': int(2000, {
     min: 100,
     max: 10000,
-    doc: '`share.partition.max.record.locks` of groups that do not set it.',
+    doc: 'Default for the group key `share.partition.max.record.locks`.',
   }),
   'group.share.persister.class.name': string(
     'org.apache.kafka.server.share.persister.DefaultStatePersister',
-    { internal: true, used: false, doc: 'Java class that keeps the state of share groups.' },
+    { internal: true, used: false, doc: 'Java class that persists share group state.' },
   ),
   'group.share.record.lock.duration.ms': int(30000, {
     min: 1000,
     max: 3600000,
-    doc: '`share.record.lock.duration.ms` of groups that do not set it.',
+    doc: 'Default for the group key `share.record.lock.duration.ms`.',
   }),
   'group.share.session.timeout.ms': int(45000, {
     min: 1,
-    doc: '`share.session.timeout.ms` of groups that do not set it.',
+    doc: 'Default for the group key `share.session.timeout.ms`.',
   }),
   'group.streams.acceptable.recovery.lag': long(10000, {
     min: 0,
     internal: true,
-    doc: '`streams.acceptable.recovery.lag` of groups that do not set it.',
+    doc: 'Default for the group key `streams.acceptable.recovery.lag`.',
   }),
   'group.streams.assignment.interval.ms': int(1000, {
     min: 0,
     dynamic: 'cluster-wide',
-    doc: '`streams.assignment.interval.ms` of groups that do not set it.',
+    doc: 'Default for the group key `streams.assignment.interval.ms`.',
   }),
   'group.streams.assignor.offload.enable': boolean(true, {
     dynamic: 'cluster-wide',
     internal: true,
     used: false,
-    doc: '`streams.assignor.offload.enable` of groups that do not set it.',
+    doc: 'Default for the group key `streams.assignor.offload.enable`.',
   }),
   'group.streams.assignors': list('sticky', {
     distinct: true,
     notEmpty: true,
     used: false,
-    doc: '`streams.assignor.name` of groups that do not set it.',
+    doc: 'Task assignors for streams groups (the first is the default for `streams.assignor.name`).',
   }),
   'group.streams.heartbeat.interval.ms': int(5000, {
     min: 1,
-    doc: '`streams.heartbeat.interval.ms` of groups that do not set it.',
+    doc: 'Default for the group key `streams.heartbeat.interval.ms`.',
   }),
   'group.streams.initial.rebalance.delay.ms': int(3000, {
     min: 0,
-    doc: '`streams.initial.rebalance.delay.ms` of groups that do not set it.',
+    doc: 'Default for the group key `streams.initial.rebalance.delay.ms`.',
   }),
   'group.streams.max.assignment.interval.ms': int(15000, {
     min: 0,
-    doc: 'Largest `streams.assignment.interval.ms` that a group may set.',
+    doc: 'Maximum value that a group can set for `streams.assignment.interval.ms`.',
   }),
   'group.streams.max.heartbeat.interval.ms': int(15000, {
     min: 1,
-    doc: 'Largest `streams.heartbeat.interval.ms` that a group may set.',
+    doc: 'Maximum value that a group can set for `streams.heartbeat.interval.ms`.',
   }),
   'group.streams.max.session.timeout.ms': int(60000, {
     min: 1,
-    doc: 'Largest `streams.session.timeout.ms` that a group may set.',
+    doc: 'Maximum value that a group can set for `streams.session.timeout.ms`.',
   }),
   'group.streams.max.size': int(2147483647, {
     min: 1,
-    doc: 'Most members in one streams group.',
+    doc: 'Maximum number of members in a streams group.',
   }),
   'group.streams.max.standby.replicas': int(2, {
     min: 0,
-    doc: 'Largest `streams.num.standby.replicas` that a group may set.',
+    doc: 'Maximum value that a group can set for `streams.num.standby.replicas`.',
   }),
   'group.streams.max.warmup.replicas': int(20, {
     min: 0,
     internal: true,
     used: false,
-    doc: 'Largest `streams.num.warmup.replicas` that a group may set.',
+    doc: 'Maximum value that a group can set for `streams.num.warmup.replicas`.',
   }),
   'group.streams.min.assignment.interval.ms': int(0, {
     min: 0,
-    doc: 'Smallest `streams.assignment.interval.ms` that a group may set.',
+    doc: 'Minimum value that a group can set for `streams.assignment.interval.ms`.',
   }),
   'group.streams.min.heartbeat.interval.ms': int(5000, {
     min: 1,
-    doc: 'Smallest `streams.heartbeat.interval.ms` that a group may set.',
+    doc: 'Minimum value that a group can set for `streams.heartbeat.interval.ms`.',
   }),
   'group.streams.min.session.timeout.ms': int(45000, {
     min: 1,
-    doc: 'Smallest `streams.session.timeout.ms` that a group may set.',
+    doc: 'Minimum value that a group can set for `streams.session.timeout.ms`.',
   }),
   'group.streams.min.task.offset.interval.ms': int(15000, {
     min: 1,
     internal: true,
-    doc: 'Smallest `streams.task.offset.interval.ms` that a group may set.',
+    doc: 'Minimum value that a group can set for `streams.task.offset.interval.ms`.',
   }),
   'group.streams.num.standby.replicas': int(0, {
     min: 0,
-    doc: '`streams.num.standby.replicas` of groups that do not set it.',
+    doc: 'Default for the group key `streams.num.standby.replicas`.',
   }),
   'group.streams.num.warmup.replicas': int(2, {
     min: 0,
     internal: true,
     used: false,
-    doc: '`streams.num.warmup.replicas` of groups that do not set it.',
+    doc: 'Default for the group key `streams.num.warmup.replicas`.',
   }),
   'group.streams.rack.aware.assignment.tags': list('', {
     distinct: true,
-    doc: '`streams.rack.aware.assignment.tags` of groups that do not set it.',
+    doc: 'Default for the group key `streams.rack.aware.assignment.tags`.',
   }),
   'group.streams.session.timeout.ms': int(45000, {
     min: 1,
-    doc: '`streams.session.timeout.ms` of groups that do not set it.',
+    doc: 'Default for the group key `streams.session.timeout.ms`.',
   }),
   'group.streams.task.offset.interval.ms': int(60000, {
     min: 1,
     internal: true,
-    doc: '`streams.task.offset.interval.ms` of groups that do not set it.',
+    doc: 'Default for the group key `streams.task.offset.interval.ms`.',
   }),
   'group.streams.topology.description.plugin.class': javaClass(null, {
     used: false,
-    doc: 'Java class that keeps topology descriptions of streams groups.',
+    doc: 'Java class that stores the topology descriptions of streams groups.',
   }),
   'offset.metadata.max.bytes': int(4096, {
-    doc: 'Longest text a client may store with a committed offset.',
+    doc: 'Maximum size of the metadata string that a client can store with a committed offset.',
   }),
   'offsets.commit.timeout.ms': int(5000, {
     min: 1,
-    doc: 'Time after which an offset commit fails that is not replicated yet.',
+    doc: 'How long an offset commit waits for replication before it fails.',
   }),
   'offsets.load.buffer.size': int(5242880, {
     min: 1,
     used: false,
-    doc: 'Size of the reads with which group state is loaded.',
+    doc: 'Read buffer size for loading group state from the offsets topic.',
   }),
   'offsets.retention.check.interval.ms': long(600000, {
     min: 1,
-    doc: 'Time between two searches for expired committed offsets.',
+    doc: 'Interval between checks for expired committed offsets.',
   }),
   'offsets.retention.minutes': int(10080, {
     min: 1,
-    doc: 'Minutes that committed offsets are kept once their group is empty.',
+    doc: 'Number of minutes that committed offsets are retained after their group becomes empty.',
   }),
   'offsets.topic.compression.codec': int(0, {
     min: 0,
     max: 4,
     used: false,
-    doc: 'Compression of the offsets topic: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd.',
+    doc:
+      'Compression codec of the offsets topic: 0 for none, 1 for gzip, 2 for snappy, 3 for ' +
+      'lz4, 4 for zstd.',
   }),
   'offsets.topic.num.partitions': int(50, {
     min: 1,
-    doc: 'Partitions of the offsets topic; fixed once it exists.',
+    doc:
+      'Number of partitions of the offsets topic, which cannot change after the topic is ' +
+      'created.',
   }),
   'offsets.topic.replication.factor': short(3, {
     min: 1,
@@ -512,112 +545,116 @@ export const coordinatorKeys = {
   'share.coordinator.append.linger.ms': int(-1, {
     min: -1,
     used: false,
-    doc: 'Time the share coordinator gathers records before it writes them; -1 adapts to the load.',
+    doc:
+      'How long the share coordinator batches records before it writes them (-1 adapts to the ' +
+      'load).',
   }),
   'share.coordinator.cached.buffer.max.bytes': int(1048588, {
     min: 524288,
     dynamic: 'cluster-wide',
     used: false,
-    doc: 'Size of the write buffer that the share coordinator keeps.',
+    doc: 'Maximum size of the write buffer that the share coordinator keeps for reuse.',
   }),
   'share.coordinator.cold.partition.snapshot.interval.ms': int(300000, {
     min: 1,
     internal: true,
-    doc: 'Time after which a quiet share partition is written as a snapshot.',
+    doc: 'Idle time after which the state of a share partition is written as a new snapshot.',
   }),
   'share.coordinator.load.buffer.size': int(5242880, {
     min: 1,
     used: false,
-    doc: 'Size of the reads with which share group state is loaded.',
+    doc: 'Read buffer size for loading share group state.',
   }),
   'share.coordinator.snapshot.update.records.per.snapshot': int(500, {
     min: 0,
     max: 500,
-    doc: 'Update records between two snapshots of a share partition.',
+    doc: 'Number of update records between snapshots of a share partition.',
   }),
   'share.coordinator.state.topic.compression.codec': int(0, {
     min: 0,
     max: 4,
     used: false,
-    doc: 'Compression of the share state topic.',
+    doc: 'Compression codec of the share group state topic.',
   }),
   'share.coordinator.state.topic.min.isr': short(2, {
     min: 1,
-    doc: 'In-sync replicas a write to the share state topic needs.',
+    doc: 'Minimum number of in-sync replicas for writes to the share group state topic.',
   }),
   'share.coordinator.state.topic.num.partitions': int(50, {
     min: 1,
-    doc: 'Partitions of the share state topic.',
+    doc: 'Number of partitions of the share group state topic.',
   }),
   'share.coordinator.state.topic.prune.interval.ms': int(300000, {
     min: 1,
     internal: true,
-    doc: 'Time between two deletions of superseded share state.',
+    doc: 'Interval at which obsolete records are deleted from the share group state topic.',
   }),
   'share.coordinator.state.topic.replication.factor': short(3, {
     min: 1,
-    doc: 'Replication factor of the share state topic.',
+    doc: 'Replication factor of the share group state topic.',
   }),
   'share.coordinator.state.topic.segment.bytes': int(104857600, {
     min: 1,
-    doc: 'Segment size of the share state topic.',
+    doc: 'Segment size of the share group state topic.',
   }),
   'share.coordinator.threads': int(1, {
     min: 1,
     used: false,
-    doc: 'Threads of the share coordinator; Samsa has one thread.',
+    doc: 'Number of share coordinator threads (Samsa uses one thread).',
   }),
   'share.coordinator.write.timeout.ms': int(5000, {
     min: 1,
-    doc: 'Time after which a write of share state fails that is not replicated yet.',
+    doc: 'How long a write of share group state waits for replication before it fails.',
   }),
   'share.fetch.purgatory.purge.interval.requests': int(1000, {
     used: false,
-    doc: 'Waiting ShareFetch requests after which answered ones are swept out.',
+    doc: 'Number of delayed ShareFetch requests between purges of the completed ones.',
   }),
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': int(10000, {
     min: 1,
-    doc: 'Time between two searches for transactions that timed out.',
+    doc: 'Interval between checks for transactions that have timed out.',
   }),
   'transaction.max.timeout.ms': int(900000, {
     min: 1,
-    doc: 'Longest timeout a transaction may ask for.',
+    doc: 'Maximum transaction timeout that a producer can request.',
   }),
   'transaction.partition.verification.enable': boolean(true, {
     dynamic: 'cluster-wide',
-    doc: 'Whether a transactional write is checked against its coordinator.',
+    doc:
+      'Whether the broker verifies with the transaction coordinator that a partition is part ' +
+      'of the transaction before it appends transactional records.',
   }),
   'transaction.remove.expired.transaction.cleanup.interval.ms': int(3600000, {
     min: 1,
-    doc: 'Time between two searches for expired transactional ids.',
+    doc: 'Interval between checks for expired transactional ids.',
   }),
   'transaction.state.log.load.buffer.size': int(5242880, {
     min: 1,
     used: false,
-    doc: 'Size of the reads with which transaction state is loaded.',
+    doc: 'Read buffer size for loading transaction state.',
   }),
   'transaction.state.log.min.isr': int(2, {
     min: 1,
-    doc: 'In-sync replicas a write to the transaction topic needs.',
+    doc: 'Minimum number of in-sync replicas for writes to the transaction state topic.',
   }),
   'transaction.state.log.num.partitions': int(50, {
     min: 1,
-    doc: 'Partitions of the transaction topic.',
+    doc: 'Number of partitions of the transaction state topic.',
   }),
   'transaction.state.log.replication.factor': short(3, {
     min: 1,
-    doc: 'Replication factor of the transaction topic.',
+    doc: 'Replication factor of the transaction state topic.',
   }),
   'transaction.state.log.segment.bytes': int(104857600, {
     min: 1,
-    doc: 'Segment size of the transaction topic.',
+    doc: 'Segment size of the transaction state topic.',
   }),
   'transaction.two.phase.commit.enable': boolean(false, {
     used: false,
-    doc: 'Whether outside coordinators may prepare transactions.',
+    doc: 'Whether transactions can take part in a two-phase commit run by an external coordinator.',
   }),
   'transactional.id.expiration.ms': int(604800000, {
     min: 1,
-    doc: 'Time without use after which a transactional id is forgotten.',
+    doc: 'Idle time after which a transactional id expires.',
   }),
 } as const

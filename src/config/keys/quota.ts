@@ -5,12 +5,12 @@ export const quotaKeys = {
   'alter.log.dirs.replication.quota.window.num': int(11, {
     min: 1,
     used: false,
-    doc: 'Samples kept for the quota of moves between log directories.',
+    doc: 'Number of samples kept for the quota on moving replicas between log directories.',
   }),
   'alter.log.dirs.replication.quota.window.size.seconds': int(1, {
     min: 1,
     used: false,
-    doc: 'Length of one sample for the quota of moves between log directories.',
+    doc: 'Duration of each sample for the quota on moving replicas between log directories.',
   }),
   'client.quota.callback.class': javaClass(null, {
     used: false,
@@ -18,24 +18,26 @@ export const quotaKeys = {
   }),
   'controller.quota.window.num': int(11, {
     min: 1,
-    doc: 'Samples kept for the quota on topic creations and deletions.',
+    doc:
+      'Number of samples kept for the controller mutation quota, which limits topic creation ' +
+      'and deletion.',
   }),
   'controller.quota.window.size.seconds': int(1, {
     min: 1,
-    doc: 'Length of one sample for the quota on topic creations and deletions.',
+    doc: 'Duration of each sample for the controller mutation quota.',
   }),
-  'quota.window.num': int(11, { min: 1, doc: 'Samples kept for client quotas.' }),
+  'quota.window.num': int(11, { min: 1, doc: 'Number of samples kept for client quotas.' }),
   'quota.window.size.seconds': int(1, {
     min: 1,
-    doc: 'Length of one sample for client quotas.',
+    doc: 'Duration of each sample for client quotas.',
   }),
   'replication.quota.window.num': int(11, {
     min: 1,
-    doc: 'Samples kept for the replication quota.',
+    doc: 'Number of samples kept for the replication quota.',
   }),
   'replication.quota.window.size.seconds': int(1, {
     min: 1,
-    doc: 'Length of one sample for the replication quota.',
+    doc: 'Duration of each sample for the replication quota.',
   }),
 } as const
 
@@ -47,16 +49,20 @@ export const throttleKeys = {
   'leader.replication.throttled.rate': long(LONG_MAX, {
     min: 0,
     dynamic: 'cluster-wide',
-    doc: 'Most bytes a second this broker sends to throttled followers.',
+    doc:
+      'Maximum number of bytes per second that this broker sends to followers for throttled ' +
+      'replicas.',
   }),
   'follower.replication.throttled.rate': long(LONG_MAX, {
     min: 0,
     dynamic: 'cluster-wide',
-    doc: 'Most bytes a second this broker fetches for throttled replicas.',
+    doc:
+      'Maximum number of bytes per second that this broker fetches from leaders for throttled ' +
+      'replicas.',
   }),
   'replica.alter.log.dirs.io.max.bytes.per.second': long(LONG_MAX, {
     min: 0,
     dynamic: 'cluster-wide',
-    doc: 'Most bytes a second that move between log directories.',
+    doc: 'Maximum number of bytes per second for moving replicas between log directories.',
   }),
 } as const

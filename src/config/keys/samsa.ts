@@ -7,90 +7,134 @@ const MEBIBYTE = 1_048_576
 
 export const samsaKeys = {
   'samsa.cluster.id': string(null, {
-    doc: 'Cluster id for a data directory that has none yet; a random one is made where nothing is set.',
+    doc: 'Cluster id to use when formatting a new data directory (default: a random id).',
   }),
   'samsa.release.version': string(null, {
-    doc: 'Release of Apache Kafka whose feature levels a new data directory begins with, such as `3.9`; by default 4.4, which can never be lowered.',
+    doc:
+      'Apache Kafka release, such as `3.9`, whose feature levels a new data directory starts ' +
+      'with (default: 4.4, which cannot be downgraded later).',
   }),
   'samsa.log.level': string('info', {
     oneOf: ['debug', 'info', 'warn', 'error'],
-    doc: 'Log level at the start (an embedded broker uses its `log` option instead); `debug` has a line for each request.',
+    doc:
+      'Initial log level, where `debug` logs every request (an embedded broker uses its `log` ' +
+      'option instead).',
   }),
   'samsa.log.format': string('text', {
     oneOf: ['text', 'json'],
-    doc: 'Whether the log is written for people or as one JSON object a line.',
+    doc: 'Log format: `text` for people, or `json` for one JSON object per line.',
   }),
   'samsa.profile': string('development', {
     oneOf: ['development', 'kafka'],
-    doc: "Defaults for one developer's machine, or exactly those of Apache Kafka; `kafka` is the default where other nodes are configured.",
+    doc:
+      'Set of defaults to use: `development` for a single developer machine, or `kafka` for ' +
+      "Apache Kafka's defaults (`kafka` is chosen automatically if several controllers are " +
+      'configured).',
   }),
   'samsa.container': boolean(false, {
-    doc: "Whether defaults suit a container: listening on every address, data in `/data`, and a log with the lines by which scripts and Testcontainers know that Apache Kafka's image is ready.",
+    doc:
+      'Whether to use container defaults: listen on all interfaces, store data in `/data`, ' +
+      "and print the log lines that scripts and Testcontainers wait for with Apache Kafka's " +
+      'image.',
   }),
   'samsa.container.host': string(null, {
-    doc: 'Address from which the host connects to the published ports of this container: clients there are told `localhost` where others are told the address of the container.',
+    doc:
+      "IP address from which the host's connections reach this container, so that the broker " +
+      "can advertise `localhost` to clients on the host and the container's address to all " +
+      'others.',
   }),
   'samsa.login.timeout.ms': int(30_000, {
     min: 1,
-    doc: 'Time that a client has for a TLS handshake, and again for a login by SASL.',
+    doc: "Timeout for a client's TLS handshake, and separately for its SASL authentication.",
   }),
   'samsa.token': password({
-    doc: 'Password of the control port and the console; by default they have none, except in a container, where each start makes one and prints it.',
+    doc:
+      'Password for the control port and the console (default: none, except in a container, ' +
+      'where one is generated and printed at each start).',
   }),
   'samsa.jaas.file': string(null, {
-    doc: 'File with login modules, for listeners without `sasl.jaas.config`; `-Djava.security.auth.login.config` in KAFKA_OPTS names it too.',
+    doc:
+      'JAAS file for listeners that have no `sasl.jaas.config` (can also be set with ' +
+      '`-Djava.security.auth.login.config` in `KAFKA_OPTS`).',
   }),
   'samsa.scram.users': password({
-    doc: 'Users that a first start makes, `SCRAM-SHA-256=[name=alice,password=secret]`, one behind the other.',
+    doc:
+      'SCRAM users to create at the first start, as space-separated entries such as ' +
+      '`SCRAM-SHA-256=[name=alice,password=secret]`.',
   }),
   'samsa.auto.create.wait': boolean(false, {
-    doc: 'Whether the reply that makes a topic waits until it has a leader; otherwise the client asks again.',
+    doc:
+      'Whether a Metadata request that auto-creates a topic waits until the topic has a ' +
+      'leader, so that the client does not have to retry.',
   }),
   'samsa.group.ghost.eviction': string('auto', {
     oneOf: ['auto', 'on', 'off'],
-    doc: 'Whether a group member whose connections are gone is removed before its session ends; auto means in the development profile on a cluster of one broker.',
+    doc:
+      'Whether to remove a group member whose connections have all closed without waiting for ' +
+      'its session timeout: `on`, `off` or `auto` (on for a single broker with the ' +
+      'development profile).',
   }),
   'samsa.record.validation': string('full', {
     oneOf: ['full', 'header'],
-    doc: 'Whether every record of a produced batch is checked, or the header and checksum of the batch only.',
+    doc:
+      'How to validate produced batches: `full` checks every record, and `header` checks only ' +
+      'the batch header and checksum.',
   }),
   'samsa.record.age': string('timestamp', {
     oneOf: ['timestamp', 'arrival'],
-    doc: 'Whether a record ages from its timestamp, as in Apache Kafka, or from its arrival, so that retention does not delete old data of a test at once.',
+    doc:
+      "How retention measures a record's age: from its `timestamp`, as in Apache Kafka, or " +
+      'from its `arrival` at the broker, so that test data with old timestamps is not deleted ' +
+      'immediately.',
   }),
   'samsa.decompressed.max.bytes': int(256 * MEBIBYTE, {
     min: 1024,
-    doc: 'Most bytes a compressed batch may unfold to while it is checked.',
+    doc: 'Maximum size to which a compressed batch can expand during validation.',
   }),
   'samsa.log.repair': boolean(false, {
-    doc: 'Whether a start after a crash reads every log whole and cuts it where it is damaged, with all that is behind; otherwise a partition with damage in what was synced stays offline until someone decides.',
+    doc:
+      'Whether startup after a crash scans every log and truncates it at the first corrupt ' +
+      'batch, discarding all later records (if false, a partition with corruption in already ' +
+      'flushed data stays offline until you repair it).',
   }),
   'samsa.tail.cache.bytes': long(16 * MEBIBYTE, {
     min: 0,
-    doc: 'Memory in which the newest batches are kept for consumers at the end of a log.',
+    doc: 'Memory for caching the newest batches, for consumers that read at the end of a log.',
   }),
   'samsa.index.cache.bytes': long(32 * MEBIBYTE, {
     min: 0,
-    doc: 'Memory for indexes of segments that are not appended to; beyond it those not used lately are read again.',
+    doc:
+      'Memory for caching the indexes of inactive segments (the least recently used are ' +
+      'evicted and reloaded when needed).',
   }),
   'samsa.open.files.max': int(null, {
     min: 1,
-    doc: 'Most log files held open, others are closed until they are needed; by default half of what the process may have open (ulimit -n), less 64, and at most 8192; connections get the rest.',
+    doc:
+      'Maximum number of log files kept open at once, which leaves the remaining file ' +
+      'descriptors for connections (default: half of `ulimit -n`, minus 64, and at most 8192).',
   }),
   'samsa.in.flight.bytes': long(256 * MEBIBYTE, {
     min: MEBIBYTE,
-    doc: 'Bytes of requests received and not yet answered, over all connections, above which reading stops.',
+    doc:
+      'Total size of in-flight requests across all connections above which the broker stops ' +
+      'reading new requests.',
   }),
   'samsa.connection.in.flight.bytes': long(16 * MEBIBYTE, {
     min: 1024,
-    doc: 'Bytes of requests received and not yet answered on one connection above which reading stops.',
+    doc:
+      'Total size of in-flight requests on one connection above which the broker stops ' +
+      'reading from it.',
   }),
   'samsa.connection.in.flight.requests': int(1000, {
     min: 1,
-    doc: 'Requests received and not yet answered on one connection above which reading stops.',
+    doc:
+      'Number of in-flight requests on one connection above which the broker stops reading ' +
+      'from it.',
   }),
   'samsa.connection.unsent.bytes': long(8 * MEBIBYTE, {
     min: 1024,
-    doc: 'Bytes of answers a slow client has not taken above which its next request waits.',
+    doc:
+      'Total size of unsent responses to a slow client above which the broker delays that ' +
+      "client's next request.",
   }),
 } as const

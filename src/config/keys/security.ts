@@ -3,54 +3,62 @@ import { boolean, double, int, javaClass, list, long, password, short, string } 
 
 export const securityKeys = {
   'authorizer.class.name': string('', {
-    doc: 'Class that decides who may do what; empty means that everyone may do everything.',
+    doc:
+      'Set to `org.apache.kafka.metadata.authorizer.StandardAuthorizer` to enforce ACLs (if ' +
+      'empty, all requests are allowed).',
   }),
   'connection.failed.authentication.delay.ms': int(100, {
     min: 0,
-    doc: 'Time a connection stays open after its authentication failed, to slow down guessing.',
+    doc:
+      'Delay before a connection is closed after failed authentication, to slow down password ' +
+      'guessing.',
   }),
   'connections.max.reauth.ms': long(0, {
-    doc: 'Time after which a SASL client must authenticate again; 0 means never.',
+    doc: 'Time after which a SASL client must re-authenticate (0 means never).',
   }),
   'delegation.token.expiry.check.interval.ms': long(3600000, {
     min: 1,
-    doc: 'Time between two searches for expired delegation tokens.',
+    doc: 'Interval between checks for expired delegation tokens.',
   }),
   'delegation.token.expiry.time.ms': long(86400000, {
     min: 1,
-    doc: 'Time after which a delegation token must be renewed.',
+    doc: 'Time after which a delegation token expires unless it is renewed.',
   }),
   'delegation.token.max.lifetime.ms': long(604800000, {
     min: 1,
-    doc: 'Age after which a delegation token cannot be renewed any more.',
+    doc: 'Maximum lifetime of a delegation token, beyond which it cannot be renewed.',
   }),
   'delegation.token.secret.key': password({
-    doc: 'Secret with which delegation tokens are signed and checked.',
+    doc: 'Secret key used to sign and verify delegation tokens.',
   }),
   'early.start.listeners': list(null, {
     distinct: true,
     used: false,
-    doc: 'Listeners that open before the authorizer is ready, which Samsa has before any opens.',
+    doc:
+      'Listeners that can start before the authorizer is ready (in Samsa, the authorizer is ' +
+      'ready before any listener starts).',
   }),
   'principal.builder.class': javaClass(
     'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder',
     {
       dynamic: 'per-broker',
-      doc: "Samsa always behaves like Apache Kafka's default principal builder; a class outside `org.apache.kafka` stops the start.",
+      doc:
+        "Java class that builds a client's principal (Samsa always behaves like Apache " +
+        "Kafka's default class, and fails to start with a class outside `org.apache.kafka`).",
     },
   ),
   'sasl.client.callback.handler.class': javaClass(null, {
     used: false,
-    doc: 'Java class that answers SASL questions on the client side.',
+    doc: 'Java class that handles SASL callbacks on the client side.',
   }),
   'sasl.enabled.mechanisms': list('GSSAPI', {
     distinct: true,
     dynamic: 'per-broker',
-    doc: 'SASL mechanisms that are switched on.',
+    doc: 'SASL mechanisms that the broker accepts.',
   }),
   'sasl.jaas.config': password({
     dynamic: 'per-broker',
-    doc: 'Login module and its options for SASL.',
+    doc: 'JAAS login module and its options for SASL.',
   }),
   'sasl.kerberos.kinit.cmd': string('/usr/bin/kinit', {
     dynamic: 'per-broker',
@@ -60,224 +68,249 @@ export const securityKeys = {
   'sasl.kerberos.min.time.before.relogin': long(60000, {
     dynamic: 'per-broker',
     used: false,
-    doc: 'Shortest time between two Kerberos logins.',
+    doc: 'Minimum time between Kerberos logins.',
   }),
   'sasl.kerberos.principal.to.local.rules': list('DEFAULT', {
     distinct: true,
     dynamic: 'per-broker',
     used: false,
-    doc: 'Rules that make short names of Kerberos principals.',
+    doc: 'Rules that map Kerberos principals to short names.',
   }),
   'sasl.kerberos.service.name': string(null, {
     dynamic: 'per-broker',
     used: false,
-    doc: 'Kerberos name of the brokers.',
+    doc: 'Kerberos service name of the brokers.',
   }),
   'sasl.kerberos.ticket.renew.jitter': double(0.05, {
     dynamic: 'per-broker',
     used: false,
-    doc: 'Random part of the Kerberos renewal time.',
+    doc: 'Random jitter added to the Kerberos ticket renewal time.',
   }),
   'sasl.kerberos.ticket.renew.window.factor': double(0.8, {
     dynamic: 'per-broker',
     used: false,
-    doc: "Part of a Kerberos ticket's life after which it is renewed.",
+    doc: "Fraction of a Kerberos ticket's lifetime after which it is renewed.",
   }),
   'sasl.login.callback.handler.class': javaClass(null, {
     used: false,
-    doc: 'Java class that answers SASL questions at login.',
+    doc: 'Java class that handles SASL login callbacks.',
   }),
-  'sasl.login.class': javaClass(null, { used: false, doc: 'Java class that does the SASL login.' }),
+  'sasl.login.class': javaClass(null, {
+    used: false,
+    doc: 'Java class that performs the SASL login.',
+  }),
   'sasl.login.connect.timeout.ms': int(null, {
     used: false,
-    doc: 'Time after which a connection to a token server is given up.',
+    doc: 'Timeout for connecting to the OAuth token endpoint.',
   }),
   'sasl.login.read.timeout.ms': int(null, {
     used: false,
-    doc: 'Time after which a read from a token server is given up.',
+    doc: 'Timeout for reading from the OAuth token endpoint.',
   }),
   'sasl.login.refresh.buffer.seconds': short(300, {
     dynamic: 'per-broker',
     used: false,
-    doc: 'Time before its end at which a token is renewed at the latest.',
+    doc: 'Minimum remaining lifetime at which an OAuth token is refreshed.',
   }),
   'sasl.login.refresh.min.period.seconds': short(60, {
     dynamic: 'per-broker',
     used: false,
-    doc: 'Shortest time between two renewals of a token.',
+    doc: 'Minimum time between refreshes of an OAuth token.',
   }),
   'sasl.login.refresh.window.factor': double(0.8, {
     dynamic: 'per-broker',
     used: false,
-    doc: "Part of a token's life after which it is renewed.",
+    doc: "Fraction of an OAuth token's lifetime after which it is refreshed.",
   }),
   'sasl.login.refresh.window.jitter': double(0.05, {
     dynamic: 'per-broker',
     used: false,
-    doc: 'Random part of the token renewal time.',
+    doc: 'Random jitter added to the OAuth token refresh time.',
   }),
   'sasl.login.retry.backoff.max.ms': long(10000, {
     used: false,
-    doc: 'Longest wait before a failed token request is tried again.',
+    doc: 'Maximum backoff before a failed OAuth token request is retried.',
   }),
   'sasl.login.retry.backoff.ms': long(100, {
     used: false,
-    doc: 'First wait before a failed token request is tried again.',
+    doc: 'Initial backoff before a failed OAuth token request is retried.',
   }),
   'sasl.mechanism.controller.protocol': string('GSSAPI', {
-    doc: 'SASL mechanism towards controllers.',
+    doc: 'SASL mechanism for connections to controllers.',
   }),
   'sasl.mechanism.inter.broker.protocol': string('GSSAPI', {
     dynamic: 'per-broker',
-    doc: 'SASL mechanism between brokers.',
+    doc: 'SASL mechanism for connections between brokers.',
   }),
   'sasl.oauthbearer.allow.unverified.audience': boolean(false, {
-    doc: 'Whether tokens for any audience are accepted if sasl.oauthbearer.expected.audience is not set.',
+    doc:
+      'Whether to accept tokens for any audience if `sasl.oauthbearer.expected.audience` is ' +
+      'not set.',
   }),
   'sasl.oauthbearer.allow.unverified.issuer': boolean(false, {
-    doc: 'Whether to omit the warning that sasl.oauthbearer.expected.issuer is not set.',
+    doc: 'Whether to suppress the warning that `sasl.oauthbearer.expected.issuer` is not set.',
   }),
   'sasl.oauthbearer.assertion.algorithm': string('RS256', {
     anyCaseOf: ['ES256', 'RS256'],
     used: false,
-    doc: "Signature algorithm of a client's assertion.",
+    doc: 'Algorithm used to sign the OAuth client assertion.',
   }),
   'sasl.oauthbearer.assertion.claim.aud': string(null, {
     used: false,
-    doc: "Audience claim of a client's assertion.",
+    doc: 'Audience (`aud`) claim of the OAuth client assertion.',
   }),
   'sasl.oauthbearer.assertion.claim.exp.seconds': int(300, {
     min: 0,
     max: 86400,
     used: false,
-    doc: "Lifetime of a client's assertion.",
+    doc: 'Lifetime of the OAuth client assertion.',
   }),
   'sasl.oauthbearer.assertion.claim.iss': string(null, {
     used: false,
-    doc: "Issuer claim of a client's assertion.",
+    doc: 'Issuer (`iss`) claim of the OAuth client assertion.',
   }),
   'sasl.oauthbearer.assertion.claim.jti.include': boolean(false, {
     used: false,
-    doc: "Whether a client's assertion carries an id.",
+    doc: 'Whether the OAuth client assertion includes a unique id (`jti`) claim.',
   }),
   'sasl.oauthbearer.assertion.claim.nbf.seconds': int(60, {
     min: 0,
     max: 3600,
     used: false,
-    doc: "Seconds before now at which a client's assertion begins to be valid.",
+    doc:
+      'Number of seconds in the past at which the OAuth client assertion becomes valid (`nbf` ' +
+      'claim).',
   }),
   'sasl.oauthbearer.assertion.claim.sub': string(null, {
     used: false,
-    doc: "Subject claim of a client's assertion.",
+    doc: 'Subject (`sub`) claim of the OAuth client assertion.',
   }),
   'sasl.oauthbearer.assertion.file': string(null, {
     used: false,
-    doc: 'File with a finished client assertion.',
+    doc: 'File that contains a pre-generated OAuth client assertion.',
   }),
   'sasl.oauthbearer.assertion.private.key.file': string(null, {
     used: false,
-    doc: 'File with the key that signs client assertions.',
+    doc: 'File that contains the private key for signing OAuth client assertions.',
   }),
   'sasl.oauthbearer.assertion.private.key.passphrase': password({
     used: false,
-    doc: 'Passphrase of the key that signs client assertions.',
+    doc: 'Passphrase of the private key for signing OAuth client assertions.',
   }),
   'sasl.oauthbearer.assertion.template.file': string(null, {
     used: false,
-    doc: 'File with claims for client assertions.',
+    doc: 'Template file that contains claims for OAuth client assertions.',
   }),
   'sasl.oauthbearer.client.credentials.client.id': string(null, {
     used: false,
-    doc: 'Client id for the token server.',
+    doc: 'Client id sent to the OAuth token endpoint.',
   }),
   'sasl.oauthbearer.client.credentials.client.secret': password({
     used: false,
-    doc: 'Client secret for the token server.',
+    doc: 'Client secret sent to the OAuth token endpoint.',
   }),
   'sasl.oauthbearer.clock.skew.seconds': int(30, {
-    doc: 'Difference of clocks that is tolerated in tokens.',
+    doc: 'Clock skew tolerated when the timestamps in a token are validated.',
   }),
   'sasl.oauthbearer.expected.audience': list('', {
     distinct: true,
-    doc: 'A token must name one of these audiences; if empty, tokens with an aud claim are rejected.',
+    doc:
+      "Audiences of which a token's `aud` claim must contain at least one (if empty, tokens " +
+      'with an `aud` claim are rejected).',
   }),
   'sasl.oauthbearer.expected.issuer': string(null, {
-    doc: 'Issuer that a token must name.',
+    doc: "Required value of a token's issuer (`iss`) claim.",
   }),
   'sasl.oauthbearer.jwks.endpoint.refresh.ms': long(3600000, {
-    doc: 'Time between two loads of the signing keys.',
+    doc: 'Interval at which the token signing keys (JWKS) are reloaded.',
   }),
   'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms': long(10000, {
     used: false,
-    doc: 'Longest wait before loading the signing keys is tried again.',
+    doc: 'Maximum backoff before a failed JWKS request is retried.',
   }),
   'sasl.oauthbearer.jwks.endpoint.retry.backoff.ms': long(100, {
-    doc: 'First wait before loading the signing keys is tried again.',
+    doc: 'Initial backoff before a failed JWKS request is retried.',
   }),
   'sasl.oauthbearer.jwks.endpoint.url': string(null, {
-    doc: 'Address of the signing keys.',
+    doc: 'URL of the JSON Web Key Set (JWKS) used to verify token signatures.',
   }),
   'sasl.oauthbearer.jwt.retriever.class': javaClass(
     'org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever',
-    { used: false, doc: 'Java class that fetches tokens.' },
+    { used: false, doc: 'Java class that fetches OAuth tokens.' },
   ),
   'sasl.oauthbearer.jwt.validator.class': javaClass(
     'org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator',
-    { doc: 'Java class that checks tokens.' },
+    {
+      doc:
+        'Java class that validates OAuth tokens (Samsa fails to start with a class outside ' +
+        '`org.apache.kafka`).',
+    },
   ),
   'sasl.oauthbearer.scope': string(null, {
     used: false,
-    doc: 'Scope that is asked for at the token server.',
+    doc: 'Scope requested from the OAuth token endpoint.',
   }),
   'sasl.oauthbearer.scope.claim.name': string('scope', {
-    doc: 'Claim of a token that holds its scope.',
+    doc: 'Name of the token claim that contains the scope.',
   }),
   'sasl.oauthbearer.sub.claim.name': string('sub', {
-    doc: 'Claim of a token that names the principal.',
+    doc: 'Name of the token claim that contains the principal.',
   }),
   'sasl.oauthbearer.token.endpoint.url': string(null, {
     used: false,
-    doc: 'Address of the token server.',
+    doc: 'URL of the OAuth token endpoint.',
   }),
   'sasl.server.callback.handler.class': javaClass(null, {
-    doc: "Selects one of Apache Kafka's own SASL callback handlers, such as the validator of signed OAuth tokens; any other class stops the start.",
+    doc:
+      "One of Apache Kafka's built-in SASL callback handlers, such as the validator for " +
+      'signed OAuth tokens (Samsa fails to start with any other class).',
   }),
   'sasl.server.max.receive.size': int(524288, {
-    doc: 'Most bytes of one SASL message before authentication is complete.',
+    doc: 'Maximum size of a SASL message before authentication completes.',
   }),
   'security.inter.broker.protocol': string('PLAINTEXT', {
     oneOf: ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'],
-    doc: 'Security protocol between brokers, where no listener name is set for them.',
+    doc:
+      'Security protocol for connections between brokers, used if ' +
+      '`inter.broker.listener.name` is not set.',
   }),
   'security.providers': string(null, { used: false, doc: 'Java security providers.' }),
   'ssl.allow.dn.changes': boolean(false, {
-    doc: 'Whether a new certificate may carry another distinguished name.',
+    doc: "Whether a dynamic key store update can change the certificate's distinguished name.",
   }),
   'ssl.allow.san.changes': boolean(false, {
-    doc: 'Whether a new certificate may lose alternative names.',
+    doc:
+      'Whether a dynamic key store update can remove subject alternative names from the ' +
+      'certificate.',
   }),
   'ssl.cipher.suites': list('', {
     distinct: true,
     dynamic: 'per-broker',
-    doc: "TLS cipher suites that are switched on; empty means the runtime's own.",
+    doc: "Enabled TLS cipher suites (empty means the runtime's defaults).",
   }),
   'ssl.client.auth': string('none', {
     oneOf: ['required', 'requested', 'none'],
     dynamic: 'per-broker',
-    doc: "Whether clients must show a certificate; on SASL_SSL only behind the listener's prefix.",
+    doc:
+      'Whether a client certificate is `required`, `requested` or not used (`none`); a ' +
+      'SASL_SSL listener reads this key only with its `listener.name.NAME.` prefix.',
   }),
   'ssl.enabled.protocols': list('TLSv1.2,TLSv1.3', {
     distinct: true,
     dynamic: 'per-broker',
-    doc: 'TLS versions that are switched on.',
+    doc: 'Enabled TLS versions.',
   }),
   'ssl.endpoint.identification.algorithm': string('https', {
     dynamic: 'per-broker',
-    doc: 'How the host name in a certificate is checked; empty switches the check off.',
+    doc:
+      "Algorithm for verifying the host name in a server's certificate (empty disables the " +
+      'check).',
   }),
   'ssl.engine.factory.class': javaClass(null, {
     dynamic: 'per-broker',
-    doc: 'Samsa always uses the TLS of Node.js; a class outside `org.apache.kafka` stops the start.',
+    doc:
+      'Java class that provides TLS (Samsa always uses Node.js TLS, and fails to start with a ' +
+      'class outside `org.apache.kafka`).',
   }),
   'ssl.key.password': password({
     dynamic: 'per-broker',
@@ -286,19 +319,19 @@ export const securityKeys = {
   'ssl.keymanager.algorithm': string('SunX509', {
     dynamic: 'per-broker',
     used: false,
-    doc: 'Java algorithm of the key store.',
+    doc: 'Algorithm of the Java key manager.',
   }),
   'ssl.keystore.certificate.chain': password({
     dynamic: 'per-broker',
-    doc: 'Certificate chain as PEM text.',
+    doc: "The broker's certificate chain, in PEM format.",
   }),
   'ssl.keystore.key': password({
     dynamic: 'per-broker',
-    doc: 'Private key as PEM text.',
+    doc: "The broker's private key, in PEM format.",
   }),
   'ssl.keystore.location': string(null, {
     dynamic: 'per-broker',
-    doc: 'File with key and certificates of this broker.',
+    doc: "Path of the key store that contains the broker's private key and certificates.",
   }),
   'ssl.keystore.password': password({
     dynamic: 'per-broker',
@@ -310,7 +343,7 @@ export const securityKeys = {
     doc: 'Format of the key store: JKS, PKCS12 or PEM.',
   }),
   'ssl.principal.mapping.rules': string('DEFAULT', {
-    doc: 'Rules that make short names of certificate names.',
+    doc: 'Rules that map the distinguished name of a client certificate to a principal name.',
   }),
   'ssl.protocol': string('TLSv1.3', {
     dynamic: 'per-broker',
@@ -325,20 +358,20 @@ export const securityKeys = {
   'ssl.secure.random.implementation': string(null, {
     dynamic: 'per-broker',
     used: false,
-    doc: 'Java source of randomness for TLS.',
+    doc: 'Java SecureRandom implementation for TLS.',
   }),
   'ssl.trustmanager.algorithm': string('PKIX', {
     dynamic: 'per-broker',
     used: false,
-    doc: 'Java algorithm of the trust store.',
+    doc: 'Algorithm of the Java trust manager.',
   }),
   'ssl.truststore.certificates': password({
     dynamic: 'per-broker',
-    doc: 'Trusted certificates as PEM text.',
+    doc: 'Trusted CA certificates, in PEM format.',
   }),
   'ssl.truststore.location': string(null, {
     dynamic: 'per-broker',
-    doc: 'File with trusted certificates.',
+    doc: 'Path of the trust store that contains the trusted CA certificates.',
   }),
   'ssl.truststore.password': password({
     dynamic: 'per-broker',
@@ -357,9 +390,9 @@ export const securityKeys = {
  */
 export const authorizerKeys = {
   'allow.everyone.if.no.acl.found': boolean(false, {
-    doc: 'Whether a resource without any ACL is open to everyone.',
+    doc: 'Whether everyone can access a resource that has no ACLs.',
   }),
   'super.users': string(null, {
-    doc: 'Principals that may do everything, separated by semicolons.',
+    doc: 'Semicolon-separated principals that are allowed to perform every operation.',
   }),
 } as const
