@@ -31,7 +31,7 @@ export async function startBroker(options: StartBrokerOptions = {}): Promise<Run
     return broker
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
-    throw new StartFailure(inWordsOfOptions(error.sentence), error.exitCode, error.cause)
+    throw new StartFailure(inWordsOfOptions(error.message), error.exitCode, error.cause)
   }
 }
 

@@ -154,7 +154,7 @@ export async function runCommand(
     return await dispatch(context, words)
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
-    context.error(`samsa: ${asTyped(error.sentence, context.program)}\n`)
+    context.error(`samsa: ${asTyped(error.message, context.program)}\n`)
     return error.exitCode
   }
 }

@@ -28,7 +28,7 @@ export function addressFault({ broker }: ConfigLayers, text: string): string | u
     advertisedEndpoints(text.split(','), broker.listeners)
     return undefined
   } catch (error) {
-    if (error instanceof StartFailure) return error.sentence
+    if (error instanceof StartFailure) return error.message
     throw error
   }
 }

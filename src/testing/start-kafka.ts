@@ -74,7 +74,7 @@ export function createKafkaOn(
       return await start(given)
     } catch (error) {
       if (!(error instanceof StartFailure)) throw error
-      throw new StartFailure(inWordsOfOptions(error.sentence), error.exitCode, error.cause)
+      throw new StartFailure(inWordsOfOptions(error.message), error.exitCode, error.cause)
     }
   })
 }

@@ -112,7 +112,7 @@ export async function cluster(
     return await command(context, directory, { name: action as Command['name'], nodes, options })
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
-    throw new StartFailure(withPlace(error.sentence, directory), error.exitCode, error.cause)
+    throw new StartFailure(withPlace(error.message, directory), error.exitCode, error.cause)
   }
 }
 

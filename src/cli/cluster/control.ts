@@ -79,7 +79,7 @@ async function answerTo(
   try {
     return { reply: await run(JSON.parse(text) as Command) }
   } catch (error) {
-    if (error instanceof StartFailure) return { failure: error.sentence, exitCode: error.exitCode }
+    if (error instanceof StartFailure) return { failure: error.message, exitCode: error.exitCode }
     return { failure: `The launcher failed: ${String(error)}`, exitCode: 1 }
   }
 }

@@ -247,7 +247,7 @@ export class Launcher {
       started.catch(() => undefined)
     } catch (error) {
       if (!(error instanceof StartFailure)) throw error
-      const sentence = withPlace(error.sentence, directory)
+      const sentence = withPlace(error.message, directory)
       this.#context.error(`samsa: ${asTyped(sentence, this.#context.program)}\n`)
       exitCode = error.exitCode
     } finally {
@@ -398,7 +398,7 @@ export class Launcher {
     restarted.then(
       () => this.#tell({ event: 'restarted', node }, text),
       (error: unknown) => {
-        const why = error instanceof StartFailure ? error.sentence : String(error)
+        const why = error instanceof StartFailure ? error.message : String(error)
         this.#tell({ event: 'not restarted', node, why }, why)
       },
     )

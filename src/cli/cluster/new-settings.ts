@@ -51,7 +51,7 @@ export function startFindings(machine: Machine, directory: string, plan: Cluster
     return []
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
-    return [obstacle(`The node would not start with these settings. ${error.sentence}`)]
+    return [obstacle(`The node would not start with these settings. ${error.message}`)]
   }
 }
 

@@ -234,7 +234,7 @@ export function checkPlan(plan: ClusterPlan, directory: string): readonly string
     } catch {
       throw error
     }
-    return [error.sentence]
+    return [error.message]
   }
 }
 

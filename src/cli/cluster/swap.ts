@@ -94,7 +94,7 @@ async function started(
     await nodes.start(id)
     return undefined
   } catch (error) {
-    const sentence = error instanceof StartFailure ? error.sentence : `${String(error)}.`
+    const sentence = error instanceof StartFailure ? error.message : `${String(error)}.`
     return (
       lateness ?? sentence.replace(`Node ${id} did not start: `, '').replace(`Node ${id} `, 'it ')
     )

@@ -48,7 +48,7 @@ export async function reached(
       })
     } catch (error) {
       if (!(error instanceof StartFailure) || context.clock.monotonic() >= deadline) throw error
-      if (isFirst) wait.log.info('Waiting for the cluster', { why: error.sentence })
+      if (isFirst) wait.log.info('Waiting for the cluster', { why: error.message })
     }
     if ((await Promise.race([context.pause(RETRY_MS), wait.stopSignal])) !== undefined) return false
   }

@@ -70,7 +70,7 @@ export async function secureSetup(
     },
     explained(error) {
       const taken = `Port ${port} is taken, so listener ${LISTENER} `
-      if (!(error instanceof StartFailure) || !error.sentence.startsWith(taken)) return error
+      if (!(error instanceof StartFailure) || !error.message.startsWith(taken)) return error
       const sentence =
         `Port ${port} is taken, which --secure opens beside the plain one: stop what listens ` +
         'there, or move both with --port; --port 0 takes free ones.'

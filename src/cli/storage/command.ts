@@ -94,7 +94,7 @@ export async function storage(context: CommandContext, words: readonly string[])
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
     // As kafka-storage.sh, whatever was wrong.
-    throw new StartFailure(error.sentence, EXIT_FAILURE, error.cause)
+    throw new StartFailure(error.message, EXIT_FAILURE, error.cause)
   }
 }
 

@@ -277,7 +277,7 @@ async function keepNodes({ context, on }: Run, error: unknown): Promise<void> {
   const found = (await sendCommand(on.directory, { name: 'status' })) as LauncherStatus | undefined
   // Ctrl-C has cut the work short.
   if (found === undefined || found.nodes.some(({ state }) => state === 'stopping')) throw error
-  const text = `${error.sentence}\nThe cluster goes on in this terminal; Ctrl-C stops it.`
+  const text = `${error.message}\nThe cluster goes on in this terminal; Ctrl-C stops it.`
   context.error(`samsa: ${asTyped(withPlace(text, on.directory), context.program)}\n`)
 }
 

@@ -36,7 +36,7 @@ export async function untilInterrupted(
     return true
   } catch (error) {
     // A step that failed meanwhile is still reported as a failure.
-    if (error instanceof StartFailure && error.sentence.startsWith('Interrupted.')) return false
+    if (error instanceof StartFailure && error.message.startsWith('Interrupted.')) return false
     throw error
   } finally {
     state.isOver = true

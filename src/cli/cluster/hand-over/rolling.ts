@@ -78,7 +78,7 @@ export async function roll(on: Rolling, goal: Goal, chosen: readonly number[]): 
       left().length === 0
         ? `All have gone to ${goal.name}; samsa cluster status shows how they are.`
         : `Left to move: ${nodesNamed(left())}. This goes on from there:\n  ${again}`
-    throw new StartFailure(`${error.sentence}\n${stand}`, error.exitCode, error.cause)
+    throw new StartFailure(`${error.message}\n${stand}`, error.exitCode, error.cause)
   }
 }
 
