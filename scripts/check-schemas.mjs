@@ -11,7 +11,7 @@ import { build } from 'esbuild'
 const KNOWN = [
   ...['ConsumerGroupMemberMetadataValue', 'StreamsGroupMetadataValue'].map((message) => ({
     message,
-    fact: /^default is empty with us, null with them$/,
+    fact: /^default is empty in Samsa, but null in the other schema$/,
     reason:
       'the schema has null without quotes, which Kafka treats as no default (see the golden ' +
       'files)',
@@ -19,13 +19,13 @@ const KNOWN = [
   ...['ConsumerGroupCurrentMemberAssignmentValue', 'StreamsGroupCurrentMemberAssignmentValue'].map(
     (message) => ({
       message,
-      fact: /^default is empty with us, null with them$/,
+      fact: /^default is empty in Samsa, but null in the other schema$/,
       reason: 'the schema has null without quotes, which Kafka treats as no default',
     }),
   ),
   ...['ShareGroupPartitionMetadataKey', 'ShareGroupPartitionMetadataValue'].map((message) => ({
     message,
-    fact: /^only they have this message$/,
+    fact: /^the message is missing from Samsa$/,
     reason: 'early access in 4.0, removed in 4.1',
   })),
   ...[
@@ -33,7 +33,7 @@ const KNOWN = [
     'StreamsGroupTargetAssignmentResolvedTopicIdsValue',
   ].map((message) => ({
     message,
-    fact: /^only they have this message$/,
+    fact: /^the message is missing from Samsa$/,
     reason: 'not released with 4.4',
   })),
 ]

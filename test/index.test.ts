@@ -28,7 +28,7 @@ test('a broker in this process is started, found and stopped without a leaked ha
 test('a wrong setting rejects with a sentence', async () => {
   await expect(startBroker({ config: { 'num.partition': '1' } })).rejects.toThrow(StartFailure)
   await expect(startBroker({ config: { 'num.partition': '1' } })).rejects.toMatchObject({
-    sentence: 'num.partition (config) is not a known key: did you mean num.partitions?',
+    sentence: 'Unknown configuration key num.partition (from config). Did you mean num.partitions?',
   })
 })
 
@@ -38,12 +38,14 @@ test('an option that JavaScript misspells or fills wrongly is named', async () =
       () => 'started',
       (error: StartFailure) => error.sentence,
     )
-  expect(await sentence({ memroy: true })).toMatch(/no option memroy: did you mean memory\?$/)
+  expect(await sentence({ memroy: true })).toMatch(
+    /Unknown option memroy for startBroker\. Did you mean memory\?$/,
+  )
   expect(await sentence({ memory: 'yes' })).toMatch(
-    /^The option memory is "yes": allowed is a boolean/,
+    /^Invalid value "yes" for option memory: expected a boolean/,
   )
   expect(await sentence({ memory: true, port: 70_000 })).toMatch(
-    /port is 70000: allowed is a whole/,
+    /70000 for option port: expected an integer/,
   )
 })
 

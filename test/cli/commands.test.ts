@@ -55,7 +55,7 @@ test('samsa config --json hides secrets', async () => {
 test('sentences and examples name the program as it was started', async () => {
   const context = fakeContext({ program: 'npx samsa' })
   await runCommand(context, ['config', '--set', 'completely.unheard.of=1'])
-  expect(context.printed.error).toContain('npx samsa config lists the known keys')
+  expect(context.printed.error).toContain("Run 'npx samsa config' to list the valid keys")
   await runCommand(context, ['topics', '--help'])
   expect(context.printed.out).toContain('\n  npx samsa topics describe orders\n')
 })

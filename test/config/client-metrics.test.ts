@@ -17,7 +17,7 @@ test.each([
   [{ constructor: '1' }, 'request', 'Unknown client metrics configuration: constructor'],
   [{ 'interval.ms': '99' }, 'request', 'from 100 to 3600000'],
   [{ 'interval.ms': 'soon' }, 'value', 'from 100 to 3600000'],
-  [{ metrics: 'a,,b' }, 'value', 'none of them empty'],
+  [{ metrics: 'a,,b' }, 'value', 'without empty entries'],
   [{ match: 'client_id' }, 'value', 'Illegal client matching pattern: client_id'],
   [{ match: 'client_id=a=b' }, 'value', 'Illegal client matching pattern: client_id=a=b'],
   [{ match: 'client_id=(' }, 'value', 'Illegal client matching pattern: client_id=('],

@@ -22,7 +22,7 @@ test('exceptions name addresses of both families', () => {
 
 test('an exception without a count is one sentence', () => {
   expect(() => limits(['max.connections.per.ip.overrides=10.0.0.1'])).toThrow(
-    "max.connections.per.ip.overrides has the entry '10.0.0.1': allowed is ADDRESS:COUNT.",
+    "Invalid entry '10.0.0.1' in max.connections.per.ip.overrides: expected ADDRESS:COUNT.",
   )
 })
 

@@ -16,7 +16,7 @@ test('a new directory is made, kept out of version control and locked', async ()
   expect(readFile(fs, '/srv/data/.gitignore')!.toString()).toBe('*\n')
   expect(fs.readdir('/srv/data')).toEqual(['.gitignore'])
   await expect(claimDataDirectory(fs, '/srv/data')).rejects.toThrow(
-    'The data directory /srv/data is in use by another broker: stop that one, or choose another directory with --data-dir.',
+    'The data directory /srv/data is in use by another broker. Stop that broker, or choose another directory with --data-dir.',
   )
   lock.release()
   await claimDataDirectory(fs, '/srv/data')
@@ -34,7 +34,7 @@ test('a path through a file is one sentence', async () => {
   const fs = memory()
   writeFile(fs, '/file', Buffer.from(''))
   await expect(claimDataDirectory(fs, '/file/data')).rejects.toThrow(
-    'The data directory /file/data is not a directory, or a part of its path is a file: choose another one with --data-dir.',
+    'The data directory /file/data is not a directory, or part of its path is a file. Choose another directory with --data-dir.',
   )
 })
 
@@ -51,7 +51,7 @@ test('explains a name that Windows rejects', () => {
 test('a read-only file system is named, a bug is passed through', () => {
   expect(directoryFailure('/d', new FsError('EROFS', 'open', '/d/x'))).toMatchObject({
     sentence:
-      'The data directory /d is not writable, since its file system is mounted read-only: choose another one with --data-dir.',
+      'The data directory /d is not writable because its file system is mounted read-only. Choose another directory with --data-dir.',
     exitCode: 1,
   })
   const bug = new TypeError('x is undefined')

@@ -24,10 +24,10 @@ test('KAFKA_ variables that set nothing are named in one line', () => {
     },
   })
   expect(config.warnings).toEqual([
-    'Environment variables that set nothing here: KAFKA_ENABLE_KRAFT, ' +
+    'Ignoring environment variables that match no supported configuration key: KAFKA_ENABLE_KRAFT, ' +
       'KAFKA_NUM_PARTITION (did you mean KAFKA_NUM_PARTITIONS?), ' +
-      'KAFKA_CFG_ZOOKEEPER_CONNECT (ZooKeeper is not needed, ' +
-      'brokers of one cluster share controller.quorum.voters).',
+      'KAFKA_CFG_ZOOKEEPER_CONNECT (Samsa does not use ZooKeeper; ' +
+      'brokers form a cluster through controller.quorum.voters).',
   ])
 })
 
@@ -77,7 +77,7 @@ test('where only advertised addresses are given, their ports are listened on', (
 test('a mistake in advertised addresses names the key that was set', () => {
   const environment = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://a:9092,OTHER://b:9092' }
   expect(() => loadConfig({ environment })).toThrow(
-    'advertised.listeners uses port 9092 for PLAINTEXT and OTHER: each listener needs its own port.',
+    'Listeners PLAINTEXT and OTHER in advertised.listeners both use port 9092. Each listener needs its own port.',
   )
 })
 

@@ -263,9 +263,9 @@ test('what cannot be meant is said without the secret', () => {
   const missing = { ...tls, KAFKA_SSL_KEYSTORE_CREDENTIALS: 'hidden' }
   const nothing = () => undefined
   expect(() => withImageSecurity(missing, nothing)).toThrow(
-    /KAFKA_SSL_KEYSTORE_CREDENTIALS has to name a file .* or set KAFKA_SSL_KEYSTORE_PASSWORD/,
+    /KAFKA_SSL_KEYSTORE_CREDENTIALS must name a password file .* or set KAFKA_SSL_KEYSTORE_PASSWORD/,
   )
   expect(() => withImageSecurity(missing, nothing)).not.toThrow(/hidden/)
   const users = { KAFKA_CFG_NODE_ID: '1', KAFKA_CLIENT_USERS: 'a,b', KAFKA_CLIENT_PASSWORDS: 'x' }
-  expect(() => withImageSecurity(users, nothing)).toThrow(/names 2 users, .* has 1 passwords/)
+  expect(() => withImageSecurity(users, nothing)).toThrow(/lists 2 users, .* lists 1 passwords/)
 })

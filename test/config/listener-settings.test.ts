@@ -37,8 +37,9 @@ test('an advertised port that was another one stays, and the start says so', () 
   const config = withFile(text, { port: 5 })
   expect(ports(config)).toEqual([['PLAINTEXT', 5, 443]])
   expect(config.warnings).toEqual([
-    'Clients are told to connect to proxy:443 (advertised.listeners, file), but PLAINTEXT listens ' +
-      'on port 5 (listeners, command line): change both, unless something forwards the one to the other.',
+    'The broker advertises proxy:443 (advertised.listeners, from the file), but listener ' +
+      'PLAINTEXT uses port 5 (listeners, from the command line). Use the same port in both keys, ' +
+      'unless the advertised port is forwarded to the listener.',
   ])
 })
 
@@ -46,6 +47,6 @@ test('listeners that are set over a file with another advertised port are told a
   const text = 'advertised.listeners=PLAINTEXT://localhost:9092'
   const moved = withFile(text, { set: ['listeners=PLAINTEXT://localhost:5'] })
   expect(moved.warnings).toHaveLength(1)
-  expect(moved.warnings[0]).toContain('localhost:9092 (advertised.listeners, file)')
+  expect(moved.warnings[0]).toContain('localhost:9092 (advertised.listeners, from the file)')
   expect(withFile(text, { set: ['listeners=PLAINTEXT://:9092'] }).warnings).toEqual([])
 })

@@ -44,32 +44,35 @@ test('one port may serve both families, and port 0 any number of listeners', () 
 test.each([
   [
     ['listeners=PLAINTEXT:9092'],
-    "listeners has the entry 'PLAINTEXT:9092': allowed is NAME://host:port with a port from 0 to 65535.",
+    "Invalid entry 'PLAINTEXT:9092' in listeners: expected NAME://host:port with a port from 0 to 65535.",
   ],
   [
     ['listeners=PLAINTEXT://:99999'],
-    "listeners has the entry 'PLAINTEXT://:99999': allowed is NAME://host:port with a port from 0 to 65535.",
+    "Invalid entry 'PLAINTEXT://:99999' in listeners: expected NAME://host:port with a port from 0 to 65535.",
   ],
   [
     ['listeners=A://:1,B://:1', MAP],
-    'listeners uses port 1 for A and B: each listener needs its own port.',
+    'Listeners A and B in listeners both use port 1. Each listener needs its own port.',
   ],
-  [['listeners=A://:1,a://:2', MAP], 'listeners names A twice: each listener needs its own name.'],
+  [
+    ['listeners=A://:1,a://:2', MAP],
+    'Listener A appears twice in listeners. Each listener needs a unique name.',
+  ],
   [
     ['listeners=OTHER://:1'],
-    'listeners names OTHER, which listener.security.protocol.map does not: add NAME:PROTOCOL there.',
+    'Listener OTHER in listeners has no security protocol. Add OTHER:PROTOCOL to listener.security.protocol.map.',
   ],
   [
     ['listeners=A://:1', 'advertised.listeners=B://x:1', MAP],
-    'advertised.listeners names B, which listeners does not: use one of A.',
+    'Listener B is in advertised.listeners but not in listeners. Use one of these names: A.',
   ],
   [
     ['listeners=A://:1', 'advertised.listeners=A://0.0.0.0:1', MAP],
-    "advertised.listeners has the entry 'A://0.0.0.0:1': no client can connect to that address, name one that clients reach.",
+    "Invalid entry 'A://0.0.0.0:1' in advertised.listeners: clients cannot connect to a wildcard address. Use a host name or IP address that clients can reach.",
   ],
   [
     ['listener.security.protocol.map=A:TLS'],
-    "listener.security.protocol.map has the entry 'A:TLS': allowed is NAME:PROTOCOL with PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL.",
+    "Invalid entry 'A:TLS' in listener.security.protocol.map: expected NAME:PROTOCOL, where PROTOCOL is one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL.",
   ],
 ])('case %#: a wrong listener is one sentence', (set, sentence) => {
   expect(() => listeners(...set)).toThrow(sentence)

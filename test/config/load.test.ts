@@ -84,33 +84,33 @@ test('a configuration that names several controllers gets the kafka profile', ()
 test.each([
   [
     { file: file('\nlog.segment.bytes=12kb') },
-    "log.segment.bytes is '12kb' (server.properties, line 2): allowed is a whole number from 1048576 to 2147483647.",
+    "Invalid value '12kb' for log.segment.bytes (from server.properties, line 2): expected an integer from 1048576 to 2147483647.",
   ],
   [
     { environment: { KAFKA_COMPRESSION_TYPE: 'rar' } },
-    "compression.type is 'rar' (environment variable KAFKA_COMPRESSION_TYPE): allowed is uncompressed, zstd, lz4, snappy, gzip or producer.",
+    "Invalid value 'rar' for compression.type (from environment variable KAFKA_COMPRESSION_TYPE): expected uncompressed, zstd, lz4, snappy, gzip or producer.",
   ],
   [
     { set: ['num.partition=3'] },
-    'num.partition (--set) is not a known key: did you mean num.partitions?',
+    'Unknown configuration key num.partition (from --set). Did you mean num.partitions?',
   ],
   [{ set: ['=3'] }, "Invalid value '=3' for --set: expected key=value."],
   [
     { environment: { SAMSA_PROFIL: 'kafka' } },
-    'samsa.profil (environment variable SAMSA_PROFIL) is not a known key: did you mean samsa.profile?',
+    'Unknown configuration key samsa.profil (from environment variable SAMSA_PROFIL). Did you mean samsa.profile?',
   ],
   [
     { set: ['zookeeper.connect=a:1'] },
-    'zookeeper.connect (--set) is not supported: ZooKeeper is not needed, ' +
-      'brokers of one cluster share controller.quorum.voters.',
+    'zookeeper.connect (from --set) is not supported: Samsa does not use ZooKeeper; ' +
+      'brokers form a cluster through controller.quorum.voters.',
   ],
   [
     { set: ['ssl.key.password=x', 'node.id=1', 'broker.id=2'] },
-    'node.id is 1 and broker.id is 2: both name this node, so set one of them or the same value twice.',
+    'node.id (1) and broker.id (2) must be equal, because both identify this node. Set only one of them, or give both the same value.',
   ],
   [
     { file: file('completely.unheard.of=1'), strict: true },
-    'completely.unheard.of (server.properties, line 1) is not a known key: samsa config lists the known keys.',
+    "Unknown configuration key completely.unheard.of (from server.properties, line 1). Run 'samsa config' to list the valid keys.",
   ],
 ])('case %#: a wrong setting is one sentence and exit code 2', (input, sentence) => {
   const failed = failure(input)
@@ -121,16 +121,16 @@ test.each([
 test('an unknown key in a file is a warning with the nearest known name', () => {
   const config = loadConfig({ file: file('num.partition=3\nzookeeper.connect=localhost:2181') })
   expect(config.warnings).toEqual([
-    'num.partition (server.properties, line 1) is not a known key: did you mean num.partitions?',
-    'zookeeper.connect (server.properties, line 2) is ignored: ZooKeeper is not needed, ' +
-      'brokers of one cluster share controller.quorum.voters.',
+    'Unknown configuration key num.partition (from server.properties, line 1). Did you mean num.partitions?',
+    'Ignoring zookeeper.connect (from server.properties, line 2): Samsa does not use ZooKeeper; ' +
+      'brokers form a cluster through controller.quorum.voters.',
   ])
 })
 
 test('a KAFKA_ variable that names no key is a remark for the debug level', () => {
   const config = loadConfig({ environment: { KAFKA_HEAP_OPTS: '-Xmx1g', PATH: '/bin' } })
   expect(config.remarks).toEqual([
-    'Environment variable KAFKA_HEAP_OPTS names no known key; it is ignored.',
+    'Ignoring environment variable KAFKA_HEAP_OPTS, which is not a configuration key.',
   ])
 })
 
@@ -176,7 +176,7 @@ test('a selector of replicas that is written in Java is named, and changes nothi
     loadConfig({ set: [`replica.selector.class=${name}`] }).warnings
   expect(selector('org.apache.kafka.common.replica.RackAwareReplicaSelector')).toEqual([])
   expect(selector('com.example.Nearest')).toEqual([
-    'replica.selector.class (com.example.Nearest) is ignored: Samsa has ' +
-      'org.apache.kafka.common.replica.RackAwareReplicaSelector only.',
+    'Ignoring replica.selector.class (com.example.Nearest): Samsa supports only ' +
+      'org.apache.kafka.common.replica.RackAwareReplicaSelector.',
   ])
 })

@@ -92,7 +92,7 @@ test('the ZooKeeper file of Apache Kafka 3.9 starts', () => {
   expect(config.nodeId).toBe(0)
   expect(config.logDirectories).toEqual(['/tmp/kafka-logs'])
   expect(config.warnings).toHaveLength(2)
-  expect(config.warnings.join()).toMatch(/ZooKeeper is not needed/)
+  expect(config.warnings.join()).toMatch(/Samsa does not use ZooKeeper/)
 })
 
 test.each([

@@ -25,13 +25,19 @@ test.each([
 })
 
 test.each([
-  [[THREE, NAMES, BOTH, 'node.id=4'], /names nodes 1, 2, 3, but this is node 4/],
-  [[THREE, CLIENTS], /names no listener for the other nodes of the quorum/],
-  [[THREE, CLIENTS, 'process.roles=broker'], /names this node \(1\), but process\.roles is broker/],
-  [[THREE, NAMES, BOTH, 'process.roles=controller'], /leave only the listeners of/],
-  [[THREE, NAMES, BOTH, 'process.roles=broker', 'node.id=4'], /CONTROLLER in `listeners` is a/],
-  [[CLIENTS, 'process.roles=broker'], /no key says where the controllers are/],
-  [[NAMES, OTHERS], /names no listener that clients may use/],
+  [[THREE, NAMES, BOTH, 'node.id=4'], /node 4 a controller, but .* lists only nodes 1, 2, 3/],
+  [[THREE, CLIENTS], /has no listener that other nodes can connect to/],
+  [
+    [THREE, CLIENTS, 'process.roles=broker'],
+    /includes this node \(1\), but process\.roles is broker/,
+  ],
+  [[THREE, NAMES, BOTH, 'process.roles=controller'], /Remove every entry from `listeners`/],
+  [
+    [THREE, NAMES, BOTH, 'process.roles=broker', 'node.id=4'],
+    /contains the controller listener CONTROLLER/,
+  ],
+  [[CLIENTS, 'process.roles=broker'], /no controllers are configured/],
+  [[NAMES, OTHERS], /contains only controller listeners/],
 ])('%j is refused with what to change', (set, sentence) => {
   expect(() => refuse(set)).toThrow(sentence)
 })

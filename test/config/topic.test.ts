@@ -111,10 +111,10 @@ test.each([
 test.each([
   ['log.cleaner.threads', '2', true, undefined],
   ['log.cleaner.threads', '2', false, undefined],
-  ['log.cleaner.threads', 'x', false, /whole number/],
+  ['log.cleaner.threads', 'x', false, /expected an integer/],
   ['log.dirs', '/x', true, /Cannot update these configs dynamically/],
   ['sasl.enabled.mechanisms', 'PLAIN', false, /broker id must be specified/],
-  ['ssl.keystore.location', '/x', true, /only for one listener/],
+  ['ssl.keystore.location', '/x', true, /only be updated for a single listener/],
   ['listener.name.external.ssl.keystore.location', '/x', true, undefined],
   ['listener.name.external.ssl.keystore.location', '/x', false, /broker id must be specified/],
   ['listener.name.external.max.connections', '5', false, undefined],

@@ -32,22 +32,22 @@ test.each([
 })
 
 test.each([
-  [int(1, { doc, min: 1 }), '0', 'a whole number from 1 to 2147483647'],
-  [int(1, { doc }), '2147483648', 'a whole number from -2147483648 to 2147483647'],
-  [int(1, { doc, min: 1, max: 9, or: -1 }), '10', 'a whole number from 1 to 9 or -1'],
-  [int(1, { doc }), '1.5', 'a whole number from -2147483648 to 2147483647'],
-  [short(1, { doc, min: 1 }), '32768', 'a whole number from 1 to 32767'],
-  [long(1, { doc, min: -1 }), '9223372036854775808', `a whole number from -1 to ${LONG_MAX}`],
+  [int(1, { doc, min: 1 }), '0', 'an integer from 1 to 2147483647'],
+  [int(1, { doc }), '2147483648', 'an integer from -2147483648 to 2147483647'],
+  [int(1, { doc, min: 1, max: 9, or: -1 }), '10', 'an integer from 1 to 9 or -1'],
+  [int(1, { doc }), '1.5', 'an integer from -2147483648 to 2147483647'],
+  [short(1, { doc, min: 1 }), '32768', 'an integer from 1 to 32767'],
+  [long(1, { doc, min: -1 }), '9223372036854775808', `an integer from -1 to ${LONG_MAX}`],
   [double(1, { doc, min: 0, max: 1 }), '1.5', 'a number from 0 to 1'],
   [boolean(true, { doc }), 'yes', 'true or false'],
   [string('a', { doc, oneOf: ['a', 'b', 'c'] }), 'd', 'a, b or c'],
-  [list('a', { doc, oneOf: ['a', 'b'] }), 'a,d', 'a comma separated list of a or b'],
+  [list('a', { doc, oneOf: ['a', 'b'] }), 'a,d', 'a comma-separated list of a or b'],
   [
     list('a', { doc, distinct: true, notEmpty: true }),
     '',
-    'a comma separated list with at least one entry',
+    'a comma-separated list with at least one entry',
   ],
-  [list('a', { doc, distinct: true }), 'a,a', 'a comma separated list, none of them twice'],
+  [list('a', { doc, distinct: true }), 'a,a', 'a comma-separated list, without duplicates'],
 ])('case %#: a bad value is answered with what is allowed', (key, text, allowed) => {
   expect(parseValue(key, text)).toBe(allowed)
 })

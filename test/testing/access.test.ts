@@ -145,8 +145,8 @@ test('without both the settings are the address', async () => {
 
 test.each([
   [{ users: { alice: 7 } }, "The password of the user alice is no text: { alice: 'secret' }."],
-  [{ users: ['alice'] }, /^The option users is \["alice"\]/],
-  [{ tls: 'yes' }, /^The option tls is "yes": allowed is a boolean/],
+  [{ users: ['alice'] }, /^Invalid value \["alice"\] for option users/],
+  [{ tls: 'yes' }, /^Invalid value "yes" for option tls: expected a boolean/],
   [{ tls: true, config: { listeners: 'A://:1' } }, /^users and tls choose the listeners/],
 ])('startKafka(%j) says what is right', async (options, sentence) => {
   await expect(startKafka(options as StartKafkaOptions)).rejects.toMatchObject({

@@ -30,11 +30,14 @@ const hooks = { first: () => undefined, each: () => undefined, last: () => undef
 const promise = Promise.resolve(1)
 
 test.each([
-  [() => startKafka(null), 'The options of startKafka are null: allowed is an object.'],
-  [() => startKafka('orders'), 'The options of startKafka are "orders": allowed is an object.'],
+  [() => startKafka(null), 'The options argument of startKafka must be an object, but got null.'],
+  [
+    () => startKafka('orders'),
+    'The options argument of startKafka must be an object, but got "orders".',
+  ],
   [
     () => startKafka({ topics: ['orders'] }),
-    /^The option topics is \["orders"\]: allowed is an obj/,
+    /^Invalid value \["orders"\] for option topics: expected an obj/,
   ],
   [
     () => startKafka({ topics: { a: { partition: 3 } } }),
@@ -46,9 +49,12 @@ test.each([
     /partitions of a is 0: expected is a whole number from 1/,
   ],
   [() => startKafka({ topics: { a: { config: ['x'] } } }), /^config of a is \["x"\]/],
-  [() => startKafka({ config: ['a=b'] }), /^The option config is \["a=b"\]/],
-  [() => startKafka({ log: {} }), /^The option log is \{\}: allowed is a logger, such as createL/],
-  [() => createKafka({ topic: {} }), 'startKafka has no option topic: did you mean topics?'],
+  [() => startKafka({ config: ['a=b'] }), /^Invalid value \["a=b"\] for option config/],
+  [
+    () => startKafka({ log: {} }),
+    /^Invalid value \{\} for option log: expected a logger, such as the result of createL/,
+  ],
+  [() => createKafka({ topic: {} }), 'Unknown option topic for startKafka. Did you mean topics?'],
   [() => kafkaInHooks(hooks, { rset: false }), 'useKafka has no rset: did you mean reset?'],
   [
     () => kafkaInHooks(hooks, { reset: 'no' }),

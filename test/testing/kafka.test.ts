@@ -214,7 +214,7 @@ test('a call that nobody awaits is named, with its topic and its place', async (
 test('wrong options are refused with a sentence', async () => {
   const failure = await startKafka(Object.fromEntries([['topic', {}]])).catch((reason) => reason)
   expect(failure).toBeInstanceOf(StartFailure)
-  expect(failure.sentence).toBe('startKafka has no option topic: did you mean topics?')
+  expect(failure.sentence).toBe('Unknown option topic for startKafka. Did you mean topics?')
 })
 
 test('a fixture that was stopped says so', async () => {

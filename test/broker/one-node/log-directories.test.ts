@@ -202,8 +202,8 @@ describe('a start is refused', () => {
   })
 
   test('for a directory inside another, and for one that is named twice', async () => {
-    await expect(start(['log.dirs=/b/disk-2,/b'])).rejects.toThrow('which lies inside it')
-    await expect(start(['log.dirs=/b,/b/'])).rejects.toThrow('one directory twice')
+    await expect(start(['log.dirs=/b/disk-2,/b'])).rejects.toThrow('must not be nested')
+    await expect(start(['log.dirs=/b,/b/'])).rejects.toThrow('the same directory twice')
   })
 
   test('without the directory of the metadata log, and with that one alone', async () => {

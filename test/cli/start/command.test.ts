@@ -100,11 +100,14 @@ test('a failing start is passed on and nothing is announced', async () => {
 test.each([
   [['--port', 'x'], "--port is 'x': allowed is a whole number from 0 to 65535."],
   [['--data-dir', ''], "--data-dir is '': allowed is one directory, without commas."],
-  [['--log-level', 'loud'], /samsa\.log\.level is 'loud' .*allowed is debug, info, warn or error/],
-  [['--set', 'authorizer.class.name=x'], /a Java class that would decide who may do what/],
-  [['--set', 'super.users=alice'], /super\.users names 'alice' without its type: write User:alice/],
-  [['--set', 'process.roles=broker'], /no key says where the controllers are/],
-  [['--set', 'controller.quorum.voters=2@b:1'], /names node 2, but this is node 1/],
+  [['--log-level', 'loud'], /'loud' for samsa\.log\.level .*expected debug, info, warn or error/],
+  [['--set', 'authorizer.class.name=x'], /a custom Java authorizer that Samsa cannot run/],
+  [
+    ['--set', 'super.users=alice'],
+    /'alice' in super\.users has no principal type\. Write User:alice/,
+  ],
+  [['--set', 'process.roles=broker'], /no controllers are configured/],
+  [['--set', 'controller.quorum.voters=2@b:1'], /node 1 a controller, but .* lists only node 2/],
 ] as [string[], string | RegExp][])('%j is refused before anything starts', async (words, text) => {
   const { seen, startBroker } = fakeBroker(1)
   await expect(start(fakeContext(), words, startBroker)).rejects.toThrow(text)
@@ -155,8 +158,10 @@ test('--override only warns about removed and unknown keys, and rejects invalid 
   context.signal('SIGTERM')
   expect(await start(context, words, startBroker)).toBe(0)
   expect(seen.options!.config.get('num.partitions')).toBe(3)
-  expect(context.printed.out).toMatch(/WARN +zookeeper.connect \(--override\) is ignored/)
-  expect(context.printed.out).toMatch(/WARN +confluent.x \(--override\) is not a known key/)
+  expect(context.printed.out).toMatch(/WARN +Ignoring zookeeper.connect \(from --override\)/)
+  expect(context.printed.out).toMatch(
+    /WARN +Unknown configuration key confluent.x \(from --override\)/,
+  )
   await expect(start(context, ['--override', 'num.partitions=x'], startBroker)).rejects.toThrow(
     "num.partitions is 'x' (--override)",
   )

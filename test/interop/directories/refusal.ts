@@ -91,7 +91,7 @@ async function runningBroker(trial: Trial): Promise<void> {
   await format(place, '4.3.1')
   const apache = await start(trial, place, '4.3.1')
   const inUse = samsa(place, ['start', place.properties])
-  await inUse.line(/is in use by another broker: stop that one/, 20_000)
+  await inUse.line(/is in use by another broker\. Stop that broker/, 20_000)
   trial.expect('a directory that Apache Kafka runs on: refused', (await inUse.ended) === 1)
   await apache.end('stop')
 }

@@ -128,7 +128,11 @@ describe('checkProducedBatch', () => {
     ['a good batch', () => undefined, undefined],
     ['a negative last offset delta', (b) => b.writeInt32BE(-1, 23), 'offset range'],
     ['no records', (b) => b.writeInt32BE(0, 57), 'record count'],
-    ['more offsets than records', (b) => b.writeInt32BE(9, 23), 'differ'],
+    [
+      'more offsets than records',
+      (b) => b.writeInt32BE(9, 23),
+      'The offset range of the record batch does not match its record count.',
+    ],
     ['the control bit', (b) => b.writeInt16BE(0x30, 21), 'control'],
     ['a negative sequence', (b) => b.writeInt32BE(-1, 53), 'sequence'],
   ]

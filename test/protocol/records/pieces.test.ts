@@ -182,11 +182,13 @@ describe('records in pieces', () => {
       return walked(batch).fault
     }
     expect(faultOf(inner)).toBeUndefined()
-    expect(faultOf(inner, records.length + 1)).toBe('The records end early.')
-    expect(faultOf(inner, records.length - 1)).toBe('Bytes remain behind the last record.')
-    expect(faultOf(Buffer.concat([inner, Buffer.alloc(3 * MB)]))).toMatch(/Bytes remain/)
+    expect(faultOf(inner, records.length + 1)).toBe('The records are truncated.')
+    expect(faultOf(inner, records.length - 1)).toBe('There are extra bytes after the last record.')
+    expect(faultOf(Buffer.concat([inner, Buffer.alloc(3 * MB)]))).toMatch(/extra bytes/)
     for (const left of [1, 1000, 2 * MB, 5 * MB]) {
-      expect(faultOf(inner.subarray(0, inner.length - left))).toMatch(/bytes that remain|end early/)
+      expect(faultOf(inner.subarray(0, inner.length - left))).toMatch(
+        /remaining bytes|are truncated/,
+      )
     }
     const wholeFault = (bytes: Uint8Array) => {
       const cursor = new RecordCursor().at(bytes, 0, bytes.length, records.length)

@@ -148,10 +148,10 @@ describe('RecordCursor', () => {
 
   test('finds one record too few, too many, and a negative number of them', () => {
     expect(walk(inner, recordCount)).toBe(recordCount)
-    expect(walk(inner, recordCount - 1)).toBe('Bytes remain behind the last record.')
-    expect(walk(inner, recordCount + 1)).toBe('The records end early.')
+    expect(walk(inner, recordCount - 1)).toBe('There are extra bytes after the last record.')
+    expect(walk(inner, recordCount + 1)).toBe('The records are truncated.')
     expect(walk(inner, -1)).toBe('The number of records is negative.')
-    expect(walk(inner, 0)).toBe('Bytes remain behind the last record.')
+    expect(walk(inner, 0)).toBe('There are extra bytes after the last record.')
     expect(walk(Buffer.alloc(0), 0)).toBe(0)
   })
 
@@ -161,11 +161,19 @@ describe('RecordCursor', () => {
     ['a record size of 2^31-1', 'feffffff0f', 'larger than'],
     ['a varint of six bytes', 'ffffffffff0f', 'too long'],
     ['a varlong of eleven bytes', '1c00ffffffffffffffffffff7f0000', 'too long'],
-    ['a key behind the record', '0c0000007e0100', 'do not fill'],
+    [
+      'a key behind the record',
+      '0c0000007e0100',
+      'The fields of a record do not match its declared size.',
+    ],
     ['headers of a negative number', '0c000000010101', 'number of headers'],
     ['headers of an impossible number', '0c00000001017e', 'number of headers'],
     ['a negative header key size', '1000000001010201 00', 'negative key'],
-    ['a byte behind the fields', '0e00000001010000', 'do not fill'],
+    [
+      'a byte behind the fields',
+      '0e00000001010000',
+      'The fields of a record do not match its declared size.',
+    ],
   ])('refuses %s', (_what, hex, reason) => {
     expect(walk(Buffer.from(hex.replaceAll(' ', ''), 'hex'), 1)).toContain(reason)
   })

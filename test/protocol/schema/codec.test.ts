@@ -61,7 +61,9 @@ describe.each(ways)('a draft, $way', ({ writerOf }) => {
 
   test('may not hold a value that the version cannot carry, unless that is ignorable', () => {
     const draft = { id: 1, name: 'a', topics: [] }
-    expect(() => hexOf(1, { ...draft, epoch: 5 })).toThrow('Sample.epoch: version 1 has no such')
+    expect(() => hexOf(1, { ...draft, epoch: 5 })).toThrow(
+      'Sample.epoch: the field does not exist in version 1',
+    )
     expect(() => hexOf(2, { ...draft, leader: { node: 1 } })).toThrow(Unencodable)
     expect(() => hexOf(2, { ...draft, topics: [{ topicId: 'x' }] })).toThrow(Unencodable)
     expect(hexOf(1, { ...draft, epoch: -1, reason: 'dropped' })).toBe('0000000100016100000000')
@@ -75,7 +77,9 @@ describe.each(ways)('a draft, $way', ({ writerOf }) => {
   })
 
   test('may not leave out a field without a default', () => {
-    expect(() => hexOf(1, { name: 'a', topics: [] })).toThrow('Sample.id: cannot write undefined')
+    expect(() => hexOf(1, { name: 'a', topics: [] })).toThrow(
+      'Sample.id: cannot encode the value undefined',
+    )
     expect(() => hexOf(1, { id: 1, topics: [] })).toThrow('Sample.name')
     expect(() => hexOf(1, { id: 1, name: 'a' })).toThrow('Sample.topics')
   })
@@ -139,7 +143,7 @@ describe('a codec', () => {
 
   test('exists for the versions of the message only', () => {
     expect(() => reader(Sample, 0)).toThrow(BrokenInvariant)
-    expect(() => writer(Sample, 4)).toThrow('Sample has versions 1 to 3, not 4')
+    expect(() => writer(Sample, 4)).toThrow('Sample supports versions 1 to 3, not 4')
   })
 
   test('is interpreted where the process may not make code from strings', () => {

@@ -48,13 +48,21 @@ describe('the comparison', () => {
   })
 
   test.each([
-    ['MaxWaitMs', { type: 'int64' }, 'type is int32 with us, int64 with them'],
-    ['MaxBytes', { default: 5 }, 'default is 2147483647 with us, 5 with them'],
-    ['MaxBytes', { ignorable: false }, 'ignorable is true with us, false with them'],
-    ['RackId', { nullableVersions: '12+' }, 'nullable is false with us, true with them'],
-    ['RackId', { flexibleVersions: 'none' }, 'classic is false with us, true with them'],
-    ['ClusterId', { tag: 3 }, 'tag is 0 with us, 3 with them'],
-    ['Topics', { type: 'FetchTopic' }, 'type is []struct with us, struct with them'],
+    ['MaxWaitMs', { type: 'int64' }, 'type is int32 in Samsa, but int64 in the other schema'],
+    ['MaxBytes', { default: 5 }, 'default is 2147483647 in Samsa, but 5 in the other schema'],
+    ['MaxBytes', { ignorable: false }, 'ignorable is true in Samsa, but false in the other schema'],
+    [
+      'RackId',
+      { nullableVersions: '12+' },
+      'nullable is false in Samsa, but true in the other schema',
+    ],
+    [
+      'RackId',
+      { flexibleVersions: 'none' },
+      'classic is false in Samsa, but true in the other schema',
+    ],
+    ['ClusterId', { tag: 3 }, 'tag is 0 in Samsa, but 3 in the other schema'],
+    ['Topics', { type: 'FetchTopic' }, 'type is []struct in Samsa, but struct in the other schema'],
   ])('finds a difference in %s: %o', (name, change, what) => {
     const found = compareTables([fetch], [changed(name, change)])
     const field = name.charAt(0).toLowerCase() + name.slice(1)
@@ -79,8 +87,8 @@ describe('the comparison', () => {
   test('names messages that only one side has', () => {
     const other = { ...fetch, name: 'Other' }
     expect(compareTables([fetch], [other]).map(({ message, what }) => [message, what])).toEqual([
-      ['Other', 'only they have this message'],
-      ['FetchRequest', 'only we have this message'],
+      ['Other', 'the message is missing from Samsa'],
+      ['FetchRequest', 'the message is missing from the other schema'],
     ])
   })
 })

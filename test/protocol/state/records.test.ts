@@ -115,7 +115,7 @@ describe('a metadata record', () => {
   })
 
   test.each([
-    ['', 'ends too early'],
+    ['', 'unexpected end of frame'],
     ['000c00', 'frame version 0'],
     ['020c00', 'frame version 2'],
     ['017f00', 'unknown type 127'],

@@ -70,7 +70,7 @@ describe('a reader', () => {
   test('stops at its end, though the buffer goes on', () => {
     const reader = new Reader(Buffer.alloc(100), 10, 13)
     expect(reader.int16('x')).toBe(0)
-    expect(() => reader.int16('topic')).toThrow('topic: the frame ends too early (1 bytes left)')
+    expect(() => reader.int16('topic')).toThrow('topic: unexpected end of frame (1 bytes left)')
     expect(() => reader.expectEnd('Fetch')).toThrow('1 bytes left over after Fetch')
   })
 

@@ -51,7 +51,9 @@ describe('a writer', () => {
 
   test('refuses what is no value of the type, and says where', () => {
     const writer = new Writer()
-    expect(() => writer.int16(32768, 'Produce.acks')).toThrow('Produce.acks: cannot write 32768')
+    expect(() => writer.int16(32768, 'Produce.acks')).toThrow(
+      'Produce.acks: cannot encode the value 32768',
+    )
     expect(() => writer.int32(1.5, 'x')).toThrow(Unencodable)
     expect(() => writer.int64(NaN, 'x')).toThrow(Unencodable)
     expect(() => writer.uuid('short', 'x')).toThrow(Unencodable)
