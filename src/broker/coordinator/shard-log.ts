@@ -103,7 +103,7 @@ function replaySlice<Stored>(
       }
       const bytes = log.read(offset, READ_BYTES)
       const end = replayBatches(options, replay, bytes)
-      if (end <= offset) throw new MalformedFrame(`no whole batch at offset ${offset}`)
+      if (end <= offset) throw new MalformedFrame(`no complete record batch at offset ${offset}`)
       offset = end
     }
   } catch (error) {

@@ -172,7 +172,7 @@ export class Shards<T extends ShardTypes> {
     const waiting = new Map<number, Settle<T['reply']>>()
     function settle(token: number, outcome: Outcome<T['reply']>): void {
       const waiter = waiting.get(token)
-      assert(waiter !== undefined, 'a token is settled once')
+      assert(waiter !== undefined, 'a request token must be settled only once')
       waiting.delete(token)
       waiter(outcome)
     }

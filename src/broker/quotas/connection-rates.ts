@@ -60,7 +60,7 @@ export class ConnectionRates {
     const ofAddress = isController ? undefined : (names.limitOf(host, ofHosts) ?? usual)
     const tooSoonMs = ofAddress === undefined ? 0 : this.#countAddress(host, ofAddress)
     if (tooSoonMs > 0) {
-      const refusal = `connection_creation_rate is ${ofAddress} for ${host}`
+      const refusal = `${host} exceeded its connection_creation_rate quota of ${ofAddress} per second`
       return { waitMs: tooSoonMs, refusal }
     }
     const { ofBroker, ofListener } = this.#options.limits(listener)
@@ -71,7 +71,9 @@ export class ConnectionRates {
     if (jammed === undefined) {
       return { waitMs: Math.max(...paces.map(({ pace, perSecond }) => pace.next(perSecond, now))) }
     }
-    const refusal = `max.connection.creation.rate is ${jammed.perSecond}, and too many wait`
+    const refusal =
+      'too many connections are waiting because max.connection.creation.rate is ' +
+      `${jammed.perSecond}`
     return { waitMs: 0, refusal }
   }
 

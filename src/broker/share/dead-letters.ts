@@ -33,10 +33,13 @@ export interface DeadLetterTopic {
 export function topicFault(groupId: string, topic: DeadLetterTopic): string | undefined {
   const { name, prefix } = topic
   const of = `the dead letter topic '${name}' of share group '${groupId}'`
-  if (name === '') return `share group '${groupId}' has no dead letter topic any more`
+  if (name === '') return `share group '${groupId}' no longer has a dead letter topic configured`
   if (name.startsWith('__')) return `${of} must not start with __`
   if (topic.exists && !topic.isEnabled) {
-    return `${of} is not one: set errors.deadletterqueue.group.enable=true on the topic`
+    return (
+      `${of} is not enabled for dead letters: set errors.deadletterqueue.group.enable=true on ` +
+      'the topic'
+    )
   }
   if (!topic.exists && !topic.isCreated) {
     return (

@@ -87,7 +87,10 @@ export class SharePartition {
     for (const batch of state.batches) {
       const { firstOffset, lastOffset, deliveryCount } = batch
       const { endOffset } = this.#records
-      assert(firstOffset >= endOffset && lastOffset >= firstOffset, 'state batches rise')
+      assert(
+        firstOffset >= endOffset && lastOffset >= firstOffset,
+        'state batches must be in ascending order and must not overlap',
+      )
       // A gap between batches holds records that were acquired but never acknowledged, so they are
       // available again.
       if (firstOffset > endOffset) this.#records.append(firstOffset - 1, free)
@@ -295,7 +298,8 @@ export class SharePartition {
   #refusal(memberId: string, asked: Acknowledgement, behind: number): PersisterError | undefined {
     const { firstOffset, lastOffset } = asked
     if (lastOffset < this.startOffset) return undefined
-    if (this.#records.size === 0) return invalidState('No records are acquired.')
+    if (this.#records.size === 0)
+      return invalidState('The member has no acquired records to acknowledge.')
     if (lastOffset >= this.#records.endOffset) {
       return {
         errorCode: errors.INVALID_REQUEST,
@@ -303,13 +307,20 @@ export class SharePartition {
       }
     }
     const from = Math.max(firstOffset, this.startOffset)
-    if (from < behind) return invalidState(`Offset ${from} is acknowledged twice.`)
+    if (from < behind)
+      return invalidState(`Offset ${from} is acknowledged more than once in the request.`)
     for (const run of this.#records.within(from, lastOffset)) {
       if (run.state !== 'acquired' || run.write !== 0) {
-        return invalidState(`Offset ${run.firstOffset} is not acquired.`)
+        return invalidState(
+          `Offset ${run.firstOffset} cannot be acknowledged because it is not in the acquired ` +
+            'state.',
+        )
       }
       if (run.memberId !== memberId) {
-        return invalidState(`Offset ${run.firstOffset} is acquired by another member.`)
+        return invalidState(
+          `Offset ${run.firstOffset} cannot be acknowledged because another member has ` +
+            'acquired it.',
+        )
       }
     }
     if (!asked.acknowledgeTypes.includes(ACKNOWLEDGE.renew)) return undefined

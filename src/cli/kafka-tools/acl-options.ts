@@ -39,8 +39,8 @@ export function patternTypeOf(options: ToolOptions): PatternType {
   const type = PATTERN_TYPES.find((name) => name === text.toUpperCase())
   if (type !== undefined && type !== 'UNKNOWN') return type
   throw new ToolFailure(
-    `Cannot parse argument '${text}' of option resource-pattern-type: allowed are any, match, ` +
-      'literal and prefixed',
+    `Cannot parse argument '${text}' of option resource-pattern-type: expected any, match, ` +
+      'literal or prefixed',
   )
 }
 

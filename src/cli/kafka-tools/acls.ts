@@ -16,34 +16,58 @@ import { onlyAction, refuseBeside, withToolClient } from './tool-client.ts'
 
 export const aclsTool = {
   name: 'kafka-acls',
-  summary: 'Lists, adds and removes ACLs: who may do what with topics, groups and the cluster.',
+  summary: 'List, add and remove access control lists (ACLs)',
   options: {
-    list: ['flag', 'Prints the ACLs of the named resources, or all.'],
-    add: ['flag', 'Adds ACLs.'],
-    remove: ['flag', 'Removes ACLs: those that fit, or all of the named resources.'],
-    'bootstrap-server': ['value', 'A broker, HOST:PORT.'],
-    'bootstrap-controller': ['value', 'Or a controller.'],
-    'command-config': ['optional', 'How to log in: the properties of a Java client.'],
-    topic: ['value', "A topic, or '*' for all; may be repeated, as the others."],
-    group: ['value', 'A consumer group.'],
-    cluster: ['flag', 'The cluster.'],
-    'transactional-id': ['value', 'A transactional id.'],
-    'delegation-token': ['value', 'The id of a delegation token.'],
-    'user-principal': ['value', 'A user whose tokens others may make or see, as User:alice.'],
+    list: ['flag', 'List the ACLs of the selected resources (default: all resources)'],
+    add: ['flag', 'Add ACLs'],
+    remove: [
+      'flag',
+      'Remove the matching ACLs, or all ACLs of the selected resources if no principal is given',
+    ],
+    'bootstrap-server': [
+      'value',
+      'Connect to the broker at HOST:PORT (this or --bootstrap-controller is required)',
+    ],
+    'bootstrap-controller': ['value', 'Connect to the controller at HOST:PORT instead of a broker'],
+    'command-config': [
+      'optional',
+      'Read client properties, including security settings, from this file',
+    ],
+    topic: [
+      'value',
+      "Select a topic, or '*' for all topics (repeatable, like the other resource options)",
+    ],
+    group: ['value', 'Select a consumer group'],
+    cluster: ['flag', 'Select the cluster resource'],
+    'transactional-id': ['value', 'Select a transactional id'],
+    'delegation-token': ['value', 'Select a delegation token by its id'],
+    'user-principal': [
+      'value',
+      "Select a user, such as User:alice, for ACLs on creating or describing that user's " +
+        'delegation tokens',
+    ],
     'resource-pattern-type': [
       'value',
-      'literal (default), prefixed; to list and remove also any, match.',
+      'Match resource names as literal or prefixed. --list and --remove also accept any and ' +
+        'match (default: literal)',
     ],
-    operation: ['value', 'Read, Write, Create, Describe, ...; All where none is given.'],
-    'allow-principal': ['value', 'Who may, as User:alice.'],
-    'deny-principal': ['value', 'Who may not, whatever else is allowed.'],
-    'allow-host': ['value', 'From this address only.'],
-    'deny-host': ['value', 'Not from this address.'],
-    principal: ['optional', '--list: only the ACLs of this one.'],
-    producer: ['flag', 'What a producer needs on --topic and --transactional-id.'],
-    consumer: ['flag', 'What a consumer needs on --topic and --group.'],
-    idempotent: ['flag', '--producer: without a transactional id, and exactly once.'],
-    force: ['flag', '--remove: asks nothing.'],
+    operation: [
+      'value',
+      'Allow or deny this operation, such as Read, Write, Create or Describe (default: All)',
+    ],
+    'allow-principal': ['value', 'Allow access for this principal, such as User:alice'],
+    'deny-principal': ['value', 'Deny access for this principal, even if another ACL allows it'],
+    'allow-host': ['value', 'Allow access only from this IP address (default: all hosts)'],
+    'deny-host': ['value', 'Deny access only from this IP address (default: all hosts)'],
+    principal: ['optional', 'With --list, show only the ACLs of this principal'],
+    producer: ['flag', 'Select the ACLs that a producer needs on --topic and --transactional-id'],
+    consumer: ['flag', 'Select the ACLs that a consumer needs on --topic and --group'],
+    idempotent: [
+      'flag',
+      'With --producer, include IdempotentWrite on the cluster, for an idempotent producer ' +
+        'without a transactional id',
+    ],
+    force: ['flag', 'With --remove, do not ask for confirmation'],
   },
 } as const satisfies ToolDeclaration
 

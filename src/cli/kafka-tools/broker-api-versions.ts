@@ -8,9 +8,9 @@ import { serversOf, withToolClient } from './tool-client.ts'
 
 export const brokerApiVersionsTool = {
   name: 'kafka-broker-api-versions',
-  summary: 'Prints the versions of each API that the brokers speak.',
+  summary: 'Print the API versions that each broker supports',
   options: {
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
   },
 } as const satisfies ToolDeclaration
 

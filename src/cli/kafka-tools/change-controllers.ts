@@ -65,7 +65,9 @@ export async function removeController(
   if (voterId < 0) throw new ToolFailure(`Invalid negative --controller-id: ${voterId}`)
   const voterDirectoryId = parseUuid(directory)
   if (voterDirectoryId === undefined) {
-    throw new ToolFailure(`Failed to parse --controller-directory-id: '${directory}' is no id`)
+    throw new ToolFailure(
+      `Failed to parse --controller-directory-id: '${directory}' is not a valid UUID`,
+    )
   }
   if (!options.has('dry-run')) {
     const request = { clusterId: null, voterId, voterDirectoryId }

@@ -14,22 +14,29 @@ import { onlyAction, refuseBeside, serversOf, withToolClient } from './tool-clie
 
 export const clientMetricsTool = {
   name: 'kafka-client-metrics',
-  summary: 'Lists, describes, alters and deletes subscriptions to the metrics of clients.',
+  summary: 'List, describe, alter and delete client metrics subscriptions',
   options: {
-    list: ['flag', 'Prints the names of the subscriptions.'],
-    describe: ['flag', 'Prints the settings of one subscription, or of all.'],
-    alter: ['flag', 'Makes or changes a subscription; an empty value takes a setting back.'],
-    delete: ['flag', 'Deletes a subscription.'],
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    name: ['value', 'The subscription.'],
-    'generate-name': ['flag', '--alter: a new subscription, with a UUID as its name.'],
-    metrics: ['value', '--alter: beginnings of the names of metrics, with commas; * for all.'],
-    interval: ['value', '--alter: milliseconds between two pushes.'],
+    list: ['flag', 'List the subscription names'],
+    describe: [
+      'flag',
+      'Show the configuration of the subscription given by --name (default: all subscriptions)',
+    ],
+    alter: ['flag', 'Create or change a subscription. An empty value resets that setting'],
+    delete: ['flag', 'Delete a subscription'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    name: ['value', 'Select the subscription with this name'],
+    'generate-name': ['flag', 'With --alter, create a subscription with a random UUID as its name'],
+    metrics: [
+      'value',
+      'With --alter, subscribe to these comma-separated metric name prefixes, or * for all ' +
+        'metrics',
+    ],
+    interval: ['value', 'With --alter, set the push interval in milliseconds'],
     match: [
       'value',
-      '--alter: which clients, as NAME=PATTERN with commas. Names are client_id, ' +
-        'client_instance_id, client_software_name, client_software_version, ' +
-        'client_source_address and client_source_port.',
+      'With --alter, select clients by comma-separated NAME=PATTERN pairs. NAME is ' +
+        'client_id, client_instance_id, client_software_name, client_software_version, ' +
+        'client_source_address or client_source_port',
     ],
   },
 } as const satisfies ToolDeclaration

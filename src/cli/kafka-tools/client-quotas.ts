@@ -167,7 +167,10 @@ async function alterRates(
 function credentialOf(key: ScramMechanism, text: string, salt: Buffer) {
   const match = /^(?:iterations=(-?\d*),)?password=(.*)$/.exec(text)
   if (match === null)
-    throw new ToolFailure(`Invalid credential property ${key}: allowed is [password=PASSWORD]`)
+    throw new ToolFailure(
+      `Invalid credential property ${key}: expected [password=PASSWORD] or ` +
+        '[iterations=N,password=PASSWORD]',
+    )
   const iterations = Number(match[1] ?? MIN_ITERATIONS)
   if (iterations < MIN_ITERATIONS) {
     throw new ToolFailure(

@@ -11,11 +11,16 @@ import { serversOf, withToolClient } from './tool-client.ts'
 
 export const clusterTool = {
   name: 'kafka-cluster',
-  summary: 'cluster-id, list-endpoints, or unregister --id N, which forgets a broker that is gone.',
+  summary:
+    'Print the cluster id (cluster-id), list the brokers (list-endpoints) or unregister a ' +
+    'decommissioned broker (unregister --id N)',
   options: {
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    id: ['value', 'unregister: the broker.'],
-    'include-fenced-brokers': ['flag', 'list-endpoints: also brokers that do not run.'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    id: ['value', 'With unregister, remove the broker with this id'],
+    'include-fenced-brokers': [
+      'flag',
+      'With list-endpoints, include fenced brokers, such as those that are not running',
+    ],
   },
   ignored: { config: 'value' },
 } as const satisfies ToolDeclaration
@@ -29,10 +34,10 @@ export async function describedCluster(
 ): Promise<number> {
   const [name = ''] = options.typed.operands
   if (!Object.hasOwn(ACTIONS, name)) {
-    throw new ToolFailure(`kafka-cluster needs one of ${Object.keys(ACTIONS).join(', ')}`)
+    throw new ToolFailure(`kafka-cluster requires a subcommand: ${Object.keys(ACTIONS).join(', ')}`)
   }
   if (name === 'unregister' && options.number('id') === undefined) {
-    throw new ToolFailure('kafka-cluster unregister needs --id')
+    throw new ToolFailure('kafka-cluster unregister requires --id with the id of the broker')
   }
   const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
   return withToolClient(context, servers, async (client) => {

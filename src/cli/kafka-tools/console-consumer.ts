@@ -17,39 +17,61 @@ import { includeList } from './topics.ts'
 
 export const consoleConsumerTool = {
   name: 'kafka-console-consumer',
-  summary: 'Prints the records of a topic, one a line, until it is stopped.',
+  summary: 'Print the records of a topic, one per line, until stopped',
   options: {
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    topic: ['value', 'The topic to read.'],
-    include: ['value', 'The topics to read, as a regular expression.'],
-    'from-beginning': ['flag', 'Starts with the oldest record where the group has no offset yet.'],
-    group: ['value', 'The consumer group; a new one where none is named.'],
-    partition: ['value', 'Reads this partition only, without a group.'],
-    offset: ['value', 'With --partition: earliest, latest or a number.'],
-    'max-messages': ['value', 'Ends after so many records.'],
-    'timeout-ms': ['value', 'Ends when no record has come for so long.'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    topic: ['value', 'Read this topic'],
+    include: ['value', 'Read all topics that match this regular expression'],
+    'from-beginning': ['flag', 'Start at the earliest offset if the group has no committed offset'],
+    group: ['value', 'Join this consumer group (default: a new group with a generated id)'],
+    partition: ['value', 'Read only this partition, without joining a group'],
+    offset: [
+      'value',
+      'With --partition, start at this offset: earliest, latest or a number (default: latest)',
+    ],
+    'max-messages': ['value', 'Exit after this many records (default: no limit)'],
+    'timeout-ms': [
+      'value',
+      'Exit if no record arrives for this many milliseconds (default: no limit)',
+    ],
     'formatter-property': [
       'value',
-      'print.timestamp, print.partition, print.offset, print.headers, print.key, print.value=true, ' +
-        'key.separator, line.separator, null.literal=TEXT, key.deserializer, value.deserializer=CLASS.',
+      'Set a formatter property as NAME=VALUE. print.timestamp, print.partition, ' +
+        'print.offset, print.headers, print.key and print.value take true or false. ' +
+        'key.separator, line.separator and null.literal take text. key.deserializer and ' +
+        'value.deserializer take a class name',
     ],
-    property: ['value', 'The same, by its old name.'],
-    'formatter-config': ['value', 'A file with such properties.'],
+    property: ['value', 'Deprecated name for --formatter-property'],
+    'formatter-config': ['value', 'Read formatter properties from this file'],
     formatter: [
       'value',
-      'A class of Kafka, such as ...OffsetsMessageFormatter for __consumer_offsets or ' +
-        '...TransactionLogMessageFormatter for __transaction_state.',
+      'Format records with this Kafka formatter class, such as OffsetsMessageFormatter for ' +
+        '__consumer_offsets or TransactionLogMessageFormatter for __transaction_state',
     ],
-    'skip-message-on-error': ['flag', 'Goes on after a record that cannot be printed.'],
-    'key-deserializer': ['value', 'A Java class of Kafka, such as ...LongDeserializer.'],
-    'value-deserializer': ['value', 'The same for the value.'],
+    'skip-message-on-error': ['flag', 'Skip records that cannot be printed, instead of exiting'],
+    'key-deserializer': [
+      'value',
+      'Decode keys with this Kafka deserializer class, such as LongDeserializer',
+    ],
+    'value-deserializer': [
+      'value',
+      'Decode values with this Kafka deserializer class, such as LongDeserializer',
+    ],
     'command-property': [
       'value',
-      'group.id=..., group.protocol=consumer, auto.offset.reset=earliest, enable.auto.commit=false',
+      'Set a consumer property as NAME=VALUE, such as group.id, group.protocol, ' +
+        'auto.offset.reset or enable.auto.commit',
     ],
-    'consumer-property': ['value', 'The same, by its old name.'],
-    'command-config': ['value', 'A file with such properties, and with how to log in.'],
-    'isolation-level': ['value', 'read_committed leaves out open and aborted transactions.'],
+    'consumer-property': ['value', 'Deprecated name for --command-property'],
+    'command-config': [
+      'value',
+      'Read client properties, including security settings, from this file',
+    ],
+    'isolation-level': [
+      'value',
+      'Set to read_committed to hide records of open and aborted transactions (default: ' +
+        'read_uncommitted)',
+    ],
   },
   ignored: {
     'consumer.config': 'value',
@@ -112,7 +134,10 @@ function checkPlaces(context: CommandContext, options: ToolOptions): void {
  * released versions of Samsa accepted it, so existing scripts must keep working.
  */
 function passOver(context: CommandContext, what: string, why: string): void {
-  context.error(`Warning: ${what} has no effect ${why}; Apache Kafka refuses that.\n`)
+  context.error(
+    `Warning: ${what} has no effect ${why}. Apache Kafka's tool rejects this combination of ` +
+      'options.\n',
+  )
 }
 
 function namedGroup(context: CommandContext, options: ToolOptions): string | undefined {
@@ -258,10 +283,12 @@ class Printing {
       if (!(error instanceof ToolRefusal)) throw error
       const place = `partition ${record.partition}, offset ${record.offset}`
       if (this.#skipsErrors) {
-        this.#context.error(`Skipping the record of ${place}: ${error.message}\n`)
+        this.#context.error(`Skipping the record at ${place}: ${error.message}\n`)
       } else {
-        const way = '--skip-message-on-error goes on after such records'
-        this.#failure = new ToolRefusal(`${error.message}\nThe record is that of ${place}; ${way}.`)
+        const way = 'Use --skip-message-on-error to skip such records'
+        this.#failure = new ToolRefusal(
+          `${error.message}\nCould not print the record at ${place}. ${way}.`,
+        )
         this.#end.abort()
       }
       return Buffer.alloc(0)

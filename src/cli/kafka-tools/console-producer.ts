@@ -16,25 +16,39 @@ import {
 
 export const consoleProducerTool = {
   name: 'kafka-console-producer',
-  summary: 'Sends each line of standard input as a record.',
+  summary: 'Send each line of standard input as a record',
   options: {
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    'broker-list': ['value', 'The same, by its old name.'],
-    topic: ['value', 'Required: where the records go.'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    'broker-list': ['value', 'Deprecated name for --bootstrap-server'],
+    topic: ['value', 'Send the records to this topic (required)'],
     'reader-property': [
       'value',
-      'parse.key=true, key.separator=TEXT, parse.headers=true, headers.delimiter=TEXT, ' +
-        'headers.separator=TEXT, headers.key.separator=TEXT, null.marker=TEXT, ignore.error=true.',
+      'Set a line reader property as NAME=VALUE. parse.key, parse.headers and ignore.error ' +
+        'take true or false. key.separator, headers.delimiter, headers.separator, ' +
+        'headers.key.separator and null.marker take text',
     ],
-    property: ['value', 'The same, by its old name.'],
-    'reader-config': ['value', 'A file with such properties.'],
-    'line-reader': ['value', 'LineMessageReader, the only one here.'],
-    'compression-codec': ['optional', 'none, gzip, snappy, lz4 or zstd; gzip without a value.'],
-    'request-required-acks': ['value', 'all, -1, 1 or 0.'],
+    property: ['value', 'Deprecated name for --reader-property'],
+    'reader-config': ['value', 'Read line reader properties from this file'],
+    'line-reader': [
+      'value',
+      'Parse lines with this reader class. Only LineMessageReader is supported',
+    ],
+    'compression-codec': [
+      'optional',
+      'Compress with none, gzip, snappy, lz4 or zstd. The option without a value selects gzip ' +
+        '(default: none)',
+    ],
+    'request-required-acks': ['value', "Set the producer's acks: all, -1, 1 or 0 (default: all)"],
     'max-block-ms': ['value', 'Wait this many milliseconds for a broker (default: 60000)'],
-    'command-property': ['value', 'acks=..., compression.type=...'],
-    'producer-property': ['value', 'The same, by its old name.'],
-    'command-config': ['value', 'A file with such properties, and with how to log in.'],
+    'command-property': [
+      'value',
+      'Set a producer property as NAME=VALUE, such as acks or compression.type',
+    ],
+    'producer-property': ['value', 'Deprecated name for --command-property'],
+    'command-config': [
+      'value',
+      'Read client properties, including security settings, from this file',
+    ],
   },
   ignored: {
     'batch-size': 'value',
@@ -120,7 +134,7 @@ export async function consoleProducer(
 function readerOf(options: ToolOptions, properties: ReadonlyMap<string, string>): LineReader {
   const name = options.one('line-reader')
   if (name === undefined || /(^|[.$])LineMessageReader$/.test(name)) return lineReader(properties)
-  throw new ToolFailure(`${name} is not known here: allowed is LineMessageReader`)
+  throw new ToolFailure(`Unsupported line reader ${name}: expected LineMessageReader`)
 }
 
 function acksOf(text: string): -1 | 0 | 1 {

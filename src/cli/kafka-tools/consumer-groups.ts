@@ -19,27 +19,45 @@ import {
 
 export const consumerGroupsTool = {
   name: 'kafka-consumer-groups',
-  summary: 'Lists, describes, resets and deletes consumer groups.',
+  summary: 'List, describe and delete consumer groups, and reset their offsets',
   options: {
-    list: ['flag', 'Prints the names of the groups.'],
-    describe: ['flag', 'Prints offsets and lag, or with --members and --state those.'],
-    delete: ['flag', 'Deletes groups without members.'],
-    'reset-offsets': ['flag', 'Sets the offsets of a group without members.'],
-    'delete-offsets': ['flag', 'Forgets the offsets of a group in topics that it does not read.'],
-    'validate-regex': ['value', 'Says whether the brokers take this pattern of topic names.'],
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    group: ['value', 'The group; may be repeated.'],
-    'all-groups': ['flag', 'Every group.'],
-    offsets: ['flag', '--describe: offsets and lag, which is the default.'],
-    members: ['flag', '--describe: the members.'],
-    state: ['optional', '--describe: the state; --list: the states too, or only groups in these.'],
-    verbose: ['flag', '--describe: epochs, and what each member has and is to have.'],
-    type: ['optional', '--list: the types too, or only groups of these: classic,consumer.'],
+    list: ['flag', 'List the consumer groups'],
+    describe: ['flag', 'Show offsets and lag, or the view selected by --members or --state'],
+    delete: ['flag', 'Delete groups that have no active members'],
+    'reset-offsets': ['flag', 'Reset the offsets of a group that has no active members'],
+    'delete-offsets': ['flag', "Delete a group's offsets for topics that it is not subscribed to"],
+    'validate-regex': [
+      'value',
+      'Check whether this regular expression is valid for a topic subscription',
+    ],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    group: ['value', 'Select this group (repeatable)'],
+    'all-groups': ['flag', 'Select all consumer groups'],
+    offsets: ['flag', 'With --describe, show offsets and lag (the default view)'],
+    members: ['flag', "With --describe, show the group's members"],
+    state: [
+      'optional',
+      "With --describe, show the group state. With --list, show each group's state, or list " +
+        'only groups in the given comma-separated states',
+    ],
+    verbose: [
+      'flag',
+      "With --describe, also show epochs and each member's current and target assignment",
+    ],
+    type: [
+      'optional',
+      "With --list, show each group's type, or list only groups of the given types (classic, " +
+        'consumer)',
+    ],
     topic: [
       'value',
-      '--reset-offsets, --delete-offsets: a topic, or some partitions of it: orders:0,1.',
+      'With --reset-offsets or --delete-offsets, select a topic, or some of its partitions ' +
+        'as in orders:0,1',
     ],
-    'all-topics': ['flag', '--reset-offsets: every topic that the group has offsets of.'],
+    'all-topics': [
+      'flag',
+      'With --reset-offsets, select all topics for which the group has offsets',
+    ],
     ...RESET_OPTIONS,
     timeout: ['value', 'Wait this many milliseconds for a broker (default: 30000)'],
   },

@@ -10,18 +10,25 @@ import { clientProperties, serversOf, withToolClient } from './tool-client.ts'
 
 export const consumerPerformanceTool = {
   name: 'kafka-consumer-perf-test',
-  summary: 'Reads records and prints how many a second.',
+  summary: 'Read records and report the consumer throughput',
   options: {
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    'broker-list': ['value', 'The same, by its old name.'],
-    topic: ['value', 'Required: the topic to read.'],
-    'num-records': ['value', 'Required: how many.'],
-    messages: ['value', 'The same, by its old name.'],
-    group: ['value', 'Goes on where this group is, and commits for it.'],
-    'from-latest': ['flag', 'Reads new records only.'],
-    timeout: ['value', 'Ends when no record has come for so many milliseconds; 10000.'],
-    'command-property': ['value', 'client.id=..., isolation.level=..., group.protocol=...'],
-    'hide-header': ['flag', 'Prints the figures without their names.'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    'broker-list': ['value', 'Deprecated name for --bootstrap-server'],
+    topic: ['value', 'Read this topic (required)'],
+    'num-records': ['value', 'Read this many records (required)'],
+    messages: ['value', 'Deprecated name for --num-records'],
+    group: [
+      'value',
+      'Join this consumer group, resume from its offsets and commit new ones (default: no group)',
+    ],
+    'from-latest': ['flag', 'Start at the latest offset instead of the earliest'],
+    timeout: ['value', 'Exit if no record arrives for this many milliseconds (default: 10000)'],
+    'command-property': [
+      'value',
+      'Set a consumer property as NAME=VALUE, such as client.id, isolation.level or ' +
+        'group.protocol',
+    ],
+    'hide-header': ['flag', 'Print the results without the header line'],
   },
   ignored: {
     'consumer.config': 'value',

@@ -14,26 +14,43 @@ import { onlyAction, refuseBeside, requireOptions, withToolClient } from './tool
 
 export const delegationTokensTool = {
   name: 'kafka-delegation-tokens',
-  summary: 'Creates, renews, ends and lists delegation tokens.',
+  summary: 'Create, renew, expire and describe delegation tokens',
   options: {
-    create: ['flag', 'Makes a token; needs --max-life-time-period.'],
-    renew: ['flag', 'Gives a token a later end; needs --hmac and --renew-time-period.'],
-    expire: ['flag', 'Gives a token another end; needs --hmac and --expiry-time-period.'],
-    describe: ['flag', 'Prints tokens.'],
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    'command-config': ['value', 'Required: how to log in; a token gets no other token.'],
+    create: ['flag', 'Create a token (requires --max-life-time-period)'],
+    renew: ['flag', "Extend a token's expiry time (requires --hmac and --renew-time-period)"],
+    expire: [
+      'flag',
+      'Expire a token now or at a given time (requires --hmac and --expiry-time-period)',
+    ],
+    describe: ['flag', 'List tokens and their details'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    'command-config': [
+      'value',
+      "Read the client's security settings from this file (required). A client that " +
+        'authenticates with a token cannot create tokens',
+    ],
     'owner-principal': [
       'optional',
-      '--create: whose token it is. --describe: whose tokens; may be repeated.',
+      "With --create, set the token's owner. With --describe, show only this owner's tokens " +
+        '(repeatable)',
     ],
-    'renewer-principal': ['optional', '--create: who else may renew it; may be repeated.'],
+    'renewer-principal': [
+      'optional',
+      'With --create, also allow this principal to renew the token (repeatable)',
+    ],
     'max-life-time-period': [
       'optional',
-      'Its longest life in milliseconds; -1: as the broker says.',
+      "Set the token's maximum lifetime in milliseconds, or -1 for the broker's default",
     ],
-    'renew-time-period': ['optional', 'Milliseconds from now; -1: as the broker says.'],
-    'expiry-time-period': ['optional', 'Milliseconds from now; -1: it ends at once.'],
-    hmac: ['optional', 'The secret of the token.'],
+    'renew-time-period': [
+      'optional',
+      "Renew the token until this many milliseconds from now, or -1 for the broker's default",
+    ],
+    'expiry-time-period': [
+      'optional',
+      'Expire the token this many milliseconds from now, or -1 to expire it immediately',
+    ],
+    hmac: ['optional', 'Select the token by its HMAC (its secret)'],
   },
 } as const satisfies ToolDeclaration
 
@@ -146,7 +163,9 @@ function refuse(errorCode: number): void {
  */
 function decoded(hmac: string): Buffer {
   if (/^[A-Za-z0-9+/]*={0,2}$/.test(hmac)) return Buffer.from(hmac, 'base64')
-  throw new ToolRefusal('--hmac is no base64: copy the whole text of the column HMAC.')
+  throw new ToolRefusal(
+    '--hmac is not valid base64. Copy the whole value from the HMAC column of --describe.',
+  )
 }
 
 const HEADINGS = [

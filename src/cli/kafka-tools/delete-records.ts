@@ -10,12 +10,13 @@ import { serversOf, withToolClient } from './tool-client.ts'
 
 export const deleteRecordsTool = {
   name: 'kafka-delete-records',
-  summary: 'Deletes the records before an offset.',
+  summary: 'Delete the records before a given offset',
   options: {
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
     'offset-json-file': [
       'value',
-      'Required: {"partitions": [{"topic": "orders", "partition": 0, "offset": 9}]}. -1: all.',
+      'Read the offsets from this JSON file (required), such as {"partitions": [{"topic": ' +
+        '"orders", "partition": 0, "offset": 9}]}. Offset -1 deletes all records',
     ],
   },
 } as const satisfies ToolDeclaration
@@ -29,7 +30,7 @@ export async function deleteRecords(
   if (file === undefined) throw new ToolFailure('Missing required argument "[offset-json-file]"')
   const wanted = partitionsOf(context, file).map(({ topic, partition, offset }) => {
     if (typeof offset === 'number') return { topic, partition, offset }
-    throw new ToolRefusal(`${file}: the entry of ${topic}-${partition} has no "offset".`)
+    throw new ToolRefusal(`${file}: the entry for ${topic}-${partition} needs a numeric "offset".`)
   })
   return withToolClient(context, servers, async (client) => {
     context.out('Executing records delete operation\n')

@@ -33,8 +33,9 @@ import { withToolClient } from './tool-client.ts'
 export const featuresTool = {
   name: 'kafka-features',
   summary:
-    'describe, upgrade, downgrade or disable the features of a cluster; version-mapping and ' +
-    'feature-dependencies say which levels belong together.',
+    "Manage the cluster's feature levels with describe, upgrade, downgrade and disable. Use " +
+    'version-mapping to show the levels of a release, and feature-dependencies to show the ' +
+    'levels that a feature requires.',
   actions: {
     describe: ['node-id'],
     upgrade: ['metadata', 'release-version', 'feature', 'dry-run'],
@@ -44,14 +45,17 @@ export const featuresTool = {
     'feature-dependencies': ['feature'],
   },
   options: {
-    'bootstrap-server': ['value', 'A broker, HOST:PORT.'],
-    'bootstrap-controller': ['value', 'Or a controller.'],
-    'node-id': ['value', 'describe: the node to ask.'],
-    'release-version': ['value', 'All levels of a release, such as 4.4.'],
-    feature: ['value', 'FEATURE=LEVEL, several times for several; disable: FEATURE.'],
-    metadata: ['value', 'The level of metadata.version by its name, such as 3.9-IV0.'],
-    'dry-run': ['flag', 'Says whether it would succeed, and changes nothing.'],
-    unsafe: ['flag', 'Also where metadata may be lost.'],
+    'bootstrap-server': [
+      'value',
+      'Connect to the broker at HOST:PORT (this or --bootstrap-controller is required)',
+    ],
+    'bootstrap-controller': ['value', 'Connect to the controller at HOST:PORT instead of a broker'],
+    'node-id': ['value', 'With describe, query the node with this id'],
+    'release-version': ['value', 'Use the feature levels of this release, such as 4.4'],
+    feature: ['value', 'Select a feature as FEATURE=LEVEL, or as FEATURE for disable (repeatable)'],
+    metadata: ['value', 'Set metadata.version by name, such as 3.9-IV0 (deprecated)'],
+    'dry-run': ['flag', 'Validate the change without applying it'],
+    unsafe: ['flag', 'Downgrade or disable even if metadata may be lost'],
   },
 } as const satisfies ToolDeclaration
 
@@ -128,7 +132,7 @@ async function describe(client: Client, options: ToolOptions): Promise<string> {
   if (nodeId !== undefined) {
     const { brokers } = await client.metadata([])
     const isKnown = brokers.some((broker) => broker.nodeId === nodeId)
-    if (!isKnown) throw new ToolRefusal(`There is no broker ${nodeId}.`)
+    if (!isKnown) throw new ToolRefusal(`Broker ${nodeId} is not in the cluster.`)
   }
   const reply = await client.send(
     ApiVersions,

@@ -54,7 +54,7 @@ export function formatterOf(
   const found = ownValue(OF_COORDINATORS, name)
   if (found !== undefined) return coordinatorPrinter(...found, isForPerson ? '\n' : '')
   const known = [...PLAIN, SILENT, ...Object.keys(OF_COORDINATORS)]
-  throw new ToolFailure(`${className} is not known here: allowed are ${known.join(', ')}`)
+  throw new ToolFailure(`Unsupported formatter ${className}: expected one of ${known.join(', ')}`)
 }
 
 function coordinatorPrinter(table: CoordinatorRecords, names: RegExp, end: string): RecordPrinter {
@@ -64,7 +64,7 @@ function coordinatorPrinter(table: CoordinatorRecords, names: RegExp, end: strin
     if (key === null) return NOTHING
     try {
       const keyReader = new Reader(key)
-      const record = byType.get(keyReader.int16('the type of a record'))
+      const record = byType.get(keyReader.int16('record type'))
       if (record === undefined) return NOTHING
       const keyJson = `{"type":${record.type},"data":${messageJson(record.key, 0, keyReader)}}`
       return Buffer.from(`{"key":${keyJson},"value":${versionedJson(record.value, value)}}${end}`)

@@ -9,18 +9,23 @@ import { includeList } from './topics.ts'
 
 export const getOffsetsTool = {
   name: 'kafka-get-offsets',
-  summary: 'Prints offsets of partitions, as TOPIC:PARTITION:OFFSET.',
+  summary: 'Print partition offsets as TOPIC:PARTITION:OFFSET',
   options: {
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    'broker-list': ['value', 'The same, by its old name.'],
-    topic: ['value', 'The topics, as a regular expression; all where none is named.'],
-    partitions: ['value', 'Their partitions: 0,2.'],
-    'topic-partitions': ['value', 'Both: orders:0,pay:1-3. The last partition is left out.'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    'broker-list': ['value', 'Deprecated name for --bootstrap-server'],
+    topic: ['value', 'Select the topics that match this regular expression (default: all topics)'],
+    partitions: ['value', 'Select these partitions, such as 0,2 (default: all partitions)'],
+    'topic-partitions': [
+      'value',
+      'Select topics and partitions together, such as orders:0,pay:1-3. The end of a range is ' +
+        'exclusive',
+    ],
     time: [
       'value',
-      'latest, earliest, max-timestamp, or a time in milliseconds: the first offset from then on.',
+      'Choose the offset: latest, earliest, max-timestamp, or a timestamp in milliseconds ' +
+        'for the first offset at or after that time (default: latest)',
     ],
-    'exclude-internal-topics': ['flag', 'Leaves out topics such as __consumer_offsets.'],
+    'exclude-internal-topics': ['flag', 'Exclude internal topics such as __consumer_offsets'],
   },
 } as const satisfies ToolDeclaration
 

@@ -68,7 +68,7 @@ function resetOf(text: string, now: () => number): ConsumerSettings['reset'] {
   if (text === 'none') return () => undefined
   const ms = durationMs(/^by_duration:(.*)$/.exec(text)?.[1] ?? '')
   if (ms !== undefined) return () => ({ timestamp: Math.max(0, Math.round(now() - ms)) })
-  const allowed = 'allowed are earliest, latest, none and by_duration:PnDTnHnMn.nS'
+  const allowed = 'expected earliest, latest, none or by_duration:PnDTnHnMn.nS'
   throw invalid('auto.offset.reset', text, allowed)
 }
 

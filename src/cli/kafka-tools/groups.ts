@@ -9,15 +9,15 @@ import { onlyAction, refuseBeside, serversOf, withToolClient } from './tool-clie
 
 export const groupsTool = {
   name: 'kafka-groups',
-  summary: 'Lists groups of all kinds.',
+  summary: 'List groups of all types',
   options: {
-    list: ['flag', 'Prints the groups with type and protocol.'],
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    'group-type': ['value', 'Only those of the type: classic, consumer, share or streams.'],
-    protocol: ['value', 'Only those whose members speak it, such as consumer or connect.'],
-    consumer: ['flag', 'Only groups of consumers, in the classic protocol too.'],
-    share: ['flag', 'Only share groups.'],
-    streams: ['flag', 'Only streams groups.'],
+    list: ['flag', 'List the groups with their type and protocol'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    'group-type': ['value', 'List only groups of this type: classic, consumer, share or streams'],
+    protocol: ['value', 'List only groups with this protocol type, such as consumer or connect'],
+    consumer: ['flag', 'List only consumer groups, including those that use the classic protocol'],
+    share: ['flag', 'List only share groups'],
+    streams: ['flag', 'List only streams groups'],
   },
 } as const satisfies ToolDeclaration
 

@@ -23,12 +23,15 @@ export function entriesOf(
     content = JSON.parse(readText(context, file))
   } catch (error) {
     if (error instanceof StartFailure) throw new ToolRefusal(`Unable to read file ${file}`)
-    if (isError(error, SyntaxError)) throw new ToolRefusal(`${file} is no JSON: ${error.message}`)
+    if (isError(error, SyntaxError))
+      throw new ToolRefusal(`${file} is not valid JSON: ${error.message}`)
     throw error
   }
   const entries = (content as Readonly<Record<string, unknown>> | null)?.[name]
   if (!Array.isArray(entries) || !entries.every((entry) => typeof entry?.topic === 'string')) {
-    throw new ToolRefusal(`${file} needs a list "${name}" whose entries have a "topic".`)
+    throw new ToolRefusal(
+      `${file} must contain a "${name}" array in which every entry has a "topic".`,
+    )
   }
   return entries as Readonly<Record<string, unknown>>[]
 }
@@ -41,7 +44,9 @@ export function partitionsOf(
   return entriesOf(context, file, 'partitions').map((entry) => {
     if (Number.isInteger(entry['partition']))
       return entry as unknown as NamedPartition & typeof entry
-    throw new ToolRefusal(`${file}: an entry of ${String(entry['topic'])} has no "partition".`)
+    throw new ToolRefusal(
+      `${file}: an entry for topic ${String(entry['topic'])} needs an integer "partition".`,
+    )
   })
 }
 

@@ -9,17 +9,22 @@ import { apiTimeoutMs, serversOf, withToolClient } from './tool-client.ts'
 
 export const leaderElectionTool = {
   name: 'kafka-leader-election',
-  summary: 'Elects leaders of partitions.',
+  summary: 'Trigger a leader election for partitions',
   options: {
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
     'election-type': [
       'value',
-      'Required: preferred, the first replica; or unclean, any that lives: records can be lost.',
+      'Choose the election type (required). preferred elects the first replica. unclean ' +
+        'elects any live replica, which can lose records',
     ],
-    'all-topic-partitions': ['flag', 'Every partition that needs it.'],
-    topic: ['value', 'One topic, with --partition.'],
-    partition: ['value', 'Its partition.'],
-    'path-to-json-file': ['value', '{"partitions": [{"topic": "orders", "partition": 0}]}'],
+    'all-topic-partitions': ['flag', 'Run the election for all partitions that need one'],
+    topic: ['value', 'Run the election for this topic (requires --partition)'],
+    partition: ['value', 'Run the election for this partition of --topic'],
+    'path-to-json-file': [
+      'value',
+      'Read the partitions from this JSON file, such as {"partitions": [{"topic": "orders", ' +
+        '"partition": 0}]}',
+    ],
   },
   ignored: { 'admin.config': 'value' },
 } as const satisfies ToolDeclaration
@@ -36,7 +41,7 @@ export async function leaderElection(
   const type = options.one('election-type')?.toLowerCase()
   if (type === undefined) throw new ToolFailure('Missing required option(s): election-type')
   if (!TYPES.includes(type)) {
-    throw new ToolFailure(`Invalid election type ${type}: allowed is ${TYPES.join(' or ')}`)
+    throw new ToolFailure(`Invalid election type ${type}: expected ${TYPES.join(' or ')}`)
   }
   const wanted = wantedOf(context, options)
   const timeoutMs = apiTimeoutMs(context, DEFAULT_TIMEOUT_MS)

@@ -10,12 +10,12 @@ import { withToolClient } from './tool-client.ts'
 
 export const logDirsTool = {
   name: 'kafka-log-dirs',
-  summary: 'Prints the size of each replica and its directory, as JSON.',
+  summary: 'Print the size and log directory of each replica as JSON',
   options: {
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    describe: ['flag', 'Required.'],
-    'topic-list': ['value', 'These topics only: a,b.'],
-    'broker-list': ['value', 'These brokers only: 1,2.'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    describe: ['flag', 'Describe the log directories (required)'],
+    'topic-list': ['value', 'Include only these comma-separated topics (default: all topics)'],
+    'broker-list': ['value', 'Query only these comma-separated broker ids (default: all brokers)'],
   },
 } as const satisfies ToolDeclaration
 

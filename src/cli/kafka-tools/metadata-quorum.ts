@@ -14,18 +14,31 @@ import { serversOf, withToolClient } from './tool-client.ts'
 export const metadataQuorumTool = {
   name: 'kafka-metadata-quorum',
   summary:
-    'describe --status or --replication: who leads the controllers, how far the others are. ' +
-    'add-controller, remove-controller: who votes.',
+    "Show the controller quorum's leader and lag with describe --status or describe " +
+    '--replication. Change its voters with add-controller and remove-controller.',
   options: {
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    'bootstrap-controller': ['value', 'Or a controller.'],
-    status: ['flag', 'The leader, its epoch, the voters.'],
-    replication: ['flag', 'Offset and lag of each node.'],
-    'human-readable': ['flag', '--replication: times as "15 ms ago".'],
-    'command-config': ['value', 'add-controller: the server.properties of the new controller.'],
-    'controller-id': ['value', 'remove-controller: its id.'],
-    'controller-directory-id': ['value', 'remove-controller: the id of its directory.'],
-    'dry-run': ['flag', 'Says what would be added or removed.'],
+    'bootstrap-server': [
+      'value',
+      'Connect to the broker at HOST:PORT (this or --bootstrap-controller is required)',
+    ],
+    'bootstrap-controller': ['value', 'Connect to the controller at HOST:PORT instead of a broker'],
+    status: ['flag', 'With describe, show the leader, its epoch and the voters'],
+    replication: ['flag', 'With describe, show the offset and lag of each node'],
+    'human-readable': ['flag', 'With --replication, show relative times such as "15 ms ago"'],
+    'command-config': [
+      'value',
+      "Read client properties from this file. With add-controller, pass the new controller's " +
+        'server.properties',
+    ],
+    'controller-id': ['value', 'With remove-controller, remove the controller with this id'],
+    'controller-directory-id': [
+      'value',
+      "With remove-controller, give the controller's directory id",
+    ],
+    'dry-run': [
+      'flag',
+      'Show which controller would be added or removed, without changing the quorum',
+    ],
   },
   ignored: { i: 'value', d: 'value' },
 } as const satisfies ToolDeclaration
@@ -45,7 +58,8 @@ export async function metadataQuorum(
   }
   if (action !== 'describe' || others.length > 0) {
     throw new ToolFailure(
-      'kafka-metadata-quorum needs one of describe, add-controller, remove-controller',
+      'kafka-metadata-quorum requires a subcommand: describe, add-controller, ' +
+        'remove-controller',
     )
   }
   if (options.has('status') === options.has('replication')) {

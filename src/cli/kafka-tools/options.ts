@@ -29,8 +29,8 @@ export interface ToolDeclaration {
 
 /** The options that every tool has. */
 const COMMON: ToolDeclaration['options'] = {
-  help: ['flag', 'Prints this.'],
-  version: ['flag', 'Prints the version.'],
+  help: ['flag', 'Show this help'],
+  version: ['flag', 'Show the version'],
 }
 /**
  * The option that names the client properties file. Every tool accepts it, even if its help does

@@ -9,18 +9,39 @@ import { maxBlockMs, propertiesIn, withToolClient } from './tool-client.ts'
 
 export const producerPerformanceTool = {
   name: 'kafka-producer-perf-test',
-  summary: 'Sends records and prints how many a second, and how long each took.',
+  summary: 'Send records and report the producer throughput and latency',
   options: {
-    'bootstrap-server': ['value', 'A broker, HOST:PORT.'],
-    topic: ['value', 'Required: where the records go.'],
-    'num-records': ['value', 'Required: how many.'],
-    'record-size': ['value', 'Bytes of each; or --payload-file or --payload-monotonic.'],
-    'payload-file': ['value', 'A text whose lines are sent in turn.'],
-    'payload-monotonic': ['flag', 'Sends 0, 1, 2 and so on.'],
-    throughput: ['value', 'Required: most records a second, -1 without a limit.'],
-    'command-property': ['value', 'acks=..., compression.type=..., bootstrap.servers=...'],
-    'producer-props': ['value', 'The same, by its old name.'],
-    'reporting-interval': ['value', 'Milliseconds between two lines; 5000.'],
+    'bootstrap-server': [
+      'value',
+      'Connect to the broker at HOST:PORT (required unless the bootstrap.servers property is ' +
+        'set)',
+    ],
+    topic: ['value', 'Send the records to this topic (required)'],
+    'num-records': ['value', 'Send this many records (required)'],
+    'record-size': [
+      'value',
+      'Send records of this many bytes. Use exactly one of this option, --payload-file and ' +
+        '--payload-monotonic',
+    ],
+    'payload-file': [
+      'value',
+      'Send the lines of this text file as record values, repeating them as needed',
+    ],
+    'payload-monotonic': ['flag', 'Send 0, 1, 2 and so on as record values'],
+    throughput: [
+      'value',
+      'Send at most this many records per second, or -1 for no limit (required)',
+    ],
+    'command-property': [
+      'value',
+      'Set producer properties as NAME=VALUE, such as acks, compression.type or ' +
+        'bootstrap.servers',
+    ],
+    'producer-props': ['value', 'Deprecated name for --command-property'],
+    'reporting-interval': [
+      'value',
+      'Print progress at this interval in milliseconds (default: 5000)',
+    ],
   },
   ignored: {
     'payload-delimiter': 'value',
@@ -54,11 +75,15 @@ export async function producerPerformance(
   const compression = properties.get('compression.type') ?? 'none'
   if (!(COMPRESSION_TYPES as readonly string[]).includes(compression)) {
     throw new ToolFailure(
-      `compression.type is ${compression}: allowed is ${COMPRESSION_TYPES.join(', ')}`,
+      `Invalid value ${compression} for configuration compression.type: expected one of ` +
+        `${COMPRESSION_TYPES.join(', ')}`,
     )
   }
   const acks = ownValue(ACKS, properties.get('acks') ?? 'all')
-  if (acks === undefined) throw new ToolFailure('acks is one of all, -1, 0 and 1')
+  if (acks === undefined)
+    throw new ToolFailure(
+      `Invalid value ${properties.get('acks')} for configuration acks: expected all, -1, 0 or 1`,
+    )
   const clientId = properties.get('client.id') ?? 'perf-producer-client'
   const timeoutMs = maxBlockMs(properties)
   return withToolClient(context, { servers, clientId, timeoutMs }, async (client) => {
@@ -120,7 +145,7 @@ function payloadOf(context: CommandContext, options: ToolOptions): Payload {
     const lines = readText(context, file)
       .split('\n')
       .filter((line) => line !== '')
-    if (lines.length === 0) throw new ToolRefusal(`${file} has no lines.`)
+    if (lines.length === 0) throw new ToolRefusal(`Payload file ${file} is empty.`)
     const values = lines.map((line) => Buffer.from(line))
     return (index) => values[index % values.length]!
   }

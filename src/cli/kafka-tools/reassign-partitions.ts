@@ -15,24 +15,50 @@ import { onlyAction, serversOf, withToolClient } from './tool-client.ts'
 
 export const reassignPartitionsTool = {
   name: 'kafka-reassign-partitions',
-  summary: 'Moves replicas to other brokers or log directories.',
+  summary: 'Move partition replicas to other brokers or log directories',
   options: {
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    execute: ['flag', 'Begins the moves of --reassignment-json-file.'],
-    verify: ['flag', 'Says which of them are done.'],
-    cancel: ['flag', 'Takes back those that are not.'],
-    list: ['flag', 'Prints all moves that are not done.'],
-    generate: ['flag', 'Proposes moves of --topics-to-move-json-file to --broker-list.'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    execute: ['flag', 'Start the reassignments in --reassignment-json-file'],
+    verify: ['flag', 'Check which of the reassignments in --reassignment-json-file have completed'],
+    cancel: [
+      'flag',
+      'Cancel the reassignments in --reassignment-json-file that are still in progress',
+    ],
+    list: ['flag', 'List all reassignments that are in progress'],
+    generate: [
+      'flag',
+      'Propose a reassignment of the topics in --topics-to-move-json-file to the brokers in ' +
+        '--broker-list',
+    ],
     'reassignment-json-file': [
       'value',
-      '{"partitions": [{"topic": "orders", "partition": 0, "replicas": [2, 3]}]}',
+      'Read the reassignments from this JSON file, such as {"partitions": [{"topic": ' +
+        '"orders", "partition": 0, "replicas": [2, 3]}]}',
     ],
-    'topics-to-move-json-file': ['value', '{"topics": [{"topic": "orders"}]}'],
-    'broker-list': ['value', '--generate: the brokers that get replicas, 1,2.'],
-    'preserve-throttles': ['flag', '--verify, --cancel: keeps the limit of --throttle.'],
-    throttle: ['value', '--execute: most bytes a second between brokers, until --verify.'],
-    'replica-alter-log-dirs-throttle': ['value', '--execute: the same between log directories.'],
-    timeout: ['value', 'Milliseconds to wait for replicas that get "log_dirs"; default 10000.'],
+    'topics-to-move-json-file': [
+      'value',
+      'With --generate, read the topics from this JSON file, such as {"topics": [{"topic": ' +
+        '"orders"}]}',
+    ],
+    'broker-list': [
+      'value',
+      'With --generate, place the replicas on these broker ids, such as 1,2',
+    ],
+    'preserve-throttles': ['flag', 'With --verify or --cancel, do not remove the throttles'],
+    throttle: [
+      'value',
+      'With --execute, limit replication between brokers to this many bytes per second, until ' +
+        '--verify removes the throttle',
+    ],
+    'replica-alter-log-dirs-throttle': [
+      'value',
+      'With --execute, limit moves between log directories to this many bytes per second',
+    ],
+    timeout: [
+      'value',
+      'Wait this many milliseconds for new replicas to exist before moving them to their ' +
+        '"log_dirs" (default: 10000)',
+    ],
   },
   ignored: {
     additional: 'flag',
@@ -84,7 +110,10 @@ function movesOf({ context, options }: Call): Move[] {
     if (Array.isArray(replicas) && replicas.length > 0 && replicas.every(Number.isInteger)) {
       return { topic, partition, replicas: replicas as number[] }
     }
-    throw new ToolRefusal(`${file}: the entry of ${topic}-${partition} has no "replicas".`)
+    throw new ToolRefusal(
+      `${file}: the entry for ${topic}-${partition} needs a non-empty "replicas" array of ` +
+        'broker ids.',
+    )
   })
   const names = moves.map(nameOf)
   const twice = names.find((name, i) => names.indexOf(name) < i)
@@ -105,7 +134,9 @@ function directoryMovesOf({ context, options }: Call, moves: readonly Move[]): D
     const paths: unknown = entries[i]!['log_dirs'] ?? replicas.map(() => 'any')
     if (!Array.isArray(paths) || paths.length !== replicas.length) {
       const name = `${topic}-${partition}`
-      throw new ToolRefusal(`The "log_dirs" of ${name} need a path or "any" for each replica.`)
+      throw new ToolRefusal(
+        `The "log_dirs" array for ${name} must contain one path or "any" for each replica.`,
+      )
     }
     return replicas
       .map((broker, place) => ({ topic, partition, broker, path: String(paths[place]) }))
@@ -166,7 +197,7 @@ async function generate({ client, context, options }: Call): Promise<void> {
   const known = new Map(brokers.map(({ nodeId, rack }) => [nodeId, rack]))
   const unknown = ids.find((id) => !known.has(id))
   if (unknown !== undefined) {
-    throw new ToolRefusal(`Error: the broker ${unknown} of --broker-list is not in the cluster`)
+    throw new ToolRefusal(`Error: broker ${unknown} in --broker-list is not in the cluster`)
   }
   const candidates = ids.map((id) => {
     return { id, rack: known.get(id) ?? null, fenced: false, inControlledShutdown: false }

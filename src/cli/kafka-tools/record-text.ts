@@ -109,6 +109,7 @@ function deserializer(name: string | undefined): Deserializer {
   const known = ownValue(DESERIALIZERS, name.trim().split('.').at(-1)!)
   if (known) return known
   throw new ToolFailure(
-    `${name} is not known here: allowed are ${Object.keys(DESERIALIZERS).join(', ')}`,
+    `Unsupported deserializer ${name}: expected one of ` +
+      `${Object.keys(DESERIALIZERS).join(', ')}`,
   )
 }

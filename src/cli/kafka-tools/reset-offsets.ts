@@ -18,17 +18,24 @@ import { newOffsets, partitionsOf, type Scope, targetIn, type TargetName } from 
 
 /** The reset options that kafka-consumer-groups and kafka-streams-groups share. */
 export const RESET_OPTIONS = {
-  'to-earliest': ['flag', 'To the oldest record.'],
-  'to-latest': ['flag', 'Behind the newest record.'],
-  'to-current': ['flag', 'To where the group is.'],
-  'to-offset': ['value', 'To this offset.'],
-  'shift-by': ['value', 'By so many records, back with a minus.'],
-  'to-datetime': ['value', 'To the first record from then on: 2026-12-24T18:00:00.000.'],
-  'by-duration': ['value', 'To the first record of the last P1DT2H3M4S.'],
-  'from-file': ['value', 'To the offsets in a file that --export wrote.'],
-  export: ['flag', '--reset-offsets: prints the offsets as CSV.'],
-  'dry-run': ['flag', '--reset-offsets: prints and changes nothing.'],
-  execute: ['flag', '--reset-offsets: does it.'],
+  'to-earliest': ['flag', 'Reset to the earliest offset'],
+  'to-latest': ['flag', 'Reset to the latest offset (the end of the partition)'],
+  'to-current': ['flag', "Reset to the group's current offset"],
+  'to-offset': ['value', 'Reset to this offset'],
+  'shift-by': ['value', 'Shift the offset by this many records. A negative number moves it back'],
+  'to-datetime': [
+    'value',
+    'Reset to the first record at or after this time, such as 2026-12-24T18:00:00.000 ' +
+      '(default time zone: UTC)',
+  ],
+  'by-duration': [
+    'value',
+    'Reset to the first record within this ISO 8601 duration before now, such as P1DT2H3M4S',
+  ],
+  'from-file': ['value', 'Reset to the offsets in this CSV file, as written by --export'],
+  export: ['flag', 'With --reset-offsets, print the new offsets as CSV'],
+  'dry-run': ['flag', 'With --reset-offsets, show the new offsets without applying them'],
+  execute: ['flag', 'With --reset-offsets, apply the new offsets'],
 } as const satisfies ToolDeclaration['options']
 
 export async function resetOffsets(

@@ -50,7 +50,10 @@ export function readPlan(
     const [, quoted, plain, topic, partition, offset] = match
     const group = quoted?.replaceAll('""', '"') ?? plain ?? only
     if (topic === undefined || group === undefined) {
-      throw new ToolFailure(`${file}: '${line}' is no line of topic, partition and offset.`)
+      throw new ToolFailure(
+        `Invalid line '${line}' in ${file}: expected GROUP,TOPIC,PARTITION,OFFSET, or ` +
+          'TOPIC,PARTITION,OFFSET with a single --group.',
+      )
     }
     let topics = plan.get(group)
     if (topics === undefined) plan.set(group, (topics = new Map()))

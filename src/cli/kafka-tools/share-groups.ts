@@ -13,27 +13,45 @@ import { groupToolTimeoutMs, onlyAction, serversOf, withToolClient } from './too
 
 export const shareGroupsTool = {
   name: 'kafka-share-groups',
-  summary: 'Lists, describes, resets and deletes share groups.',
+  summary: 'List, describe and delete share groups, and reset their offsets',
   options: {
-    list: ['flag', 'Prints the names of the groups.'],
-    describe: ['flag', 'Prints offsets and lag, or with --members and --state those.'],
-    delete: ['flag', 'Deletes groups without members.'],
-    'reset-offsets': ['flag', 'Sets where a group without members starts.'],
-    'delete-offsets': ['flag', 'Forgets where a group without members is in some topics.'],
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    group: ['value', 'The group; may be repeated.'],
-    'all-groups': ['flag', 'Every share group.'],
-    offsets: ['flag', '--describe: offsets and lag, which is the default.'],
-    members: ['flag', '--describe: the members.'],
-    state: ['optional', '--describe: the state; --list: the states too, or only groups in these.'],
-    verbose: ['flag', '--describe: epochs too.'],
-    topic: ['value', 'A topic; --reset-offsets also takes some partitions of it: orders:0,1.'],
-    'all-topics': ['flag', '--reset-offsets: every topic that the group has offsets of.'],
-    'to-earliest': ['flag', 'To the oldest record.'],
-    'to-latest': ['flag', 'Behind the newest record.'],
-    'to-datetime': ['value', 'To the first record from then on: 2026-12-24T18:00:00.000.'],
-    'dry-run': ['flag', '--reset-offsets: prints and changes nothing.'],
-    execute: ['flag', '--reset-offsets: does it.'],
+    list: ['flag', 'List the share groups'],
+    describe: ['flag', 'Show offsets and lag, or the view selected by --members or --state'],
+    delete: ['flag', 'Delete groups that have no active members'],
+    'reset-offsets': ['flag', 'Reset the start offsets of a group that has no active members'],
+    'delete-offsets': [
+      'flag',
+      'Delete the offsets for the given topics from a group that has no active members',
+    ],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    group: ['value', 'Select this group (repeatable)'],
+    'all-groups': ['flag', 'Select all share groups'],
+    offsets: ['flag', 'With --describe, show offsets and lag (the default view)'],
+    members: ['flag', "With --describe, show the group's members"],
+    state: [
+      'optional',
+      "With --describe, show the group state. With --list, show each group's state, or list " +
+        'only groups in the given comma-separated states',
+    ],
+    verbose: ['flag', 'With --describe, also show epochs'],
+    topic: [
+      'value',
+      'Select a topic. With --reset-offsets, you can select some of its partitions, as in ' +
+        'orders:0,1',
+    ],
+    'all-topics': [
+      'flag',
+      'With --reset-offsets, select all topics for which the group has offsets',
+    ],
+    'to-earliest': ['flag', 'Reset to the earliest offset'],
+    'to-latest': ['flag', 'Reset to the latest offset (the end of the partition)'],
+    'to-datetime': [
+      'value',
+      'Reset to the first record at or after this time, such as 2026-12-24T18:00:00.000 ' +
+        '(default time zone: UTC)',
+    ],
+    'dry-run': ['flag', 'With --reset-offsets, show the new offsets without applying them'],
+    execute: ['flag', 'With --reset-offsets, apply the new offsets'],
     timeout: ['value', 'Wait this many milliseconds for a broker (default: 30000)'],
   },
 } as const satisfies ToolDeclaration

@@ -128,7 +128,8 @@ const CONFIG_OPTIONS = [
 const PROPERTY_OPTIONS = ['consumer-property', 'producer-property', 'command-property']
 
 const INSTEAD_OF_ZOOKEEPER =
-  'ZooKeeper is gone since Apache Kafka 4: name a broker, --bootstrap-server localhost:9092.\n'
+  'Apache Kafka 4 removed ZooKeeper. Connect to a broker instead, for example with ' +
+  '--bootstrap-server localhost:9092.\n'
 
 /** Runs the named tool and resolves with its exit code. */
 export async function apacheTool(
@@ -140,9 +141,9 @@ export async function apacheTool(
   const load = ownValue(TOOLS, name)
   if (load === undefined) {
     const isAsked = typed === '' || typed === '--help'
-    if (!isAsked) context.error(`samsa: There is no tool '${typed}' here.\n`)
+    if (!isAsked) context.error(`samsa: Unknown Kafka tool '${typed}'.\n`)
     context.out(
-      "Usage: samsa kafka TOOL [OPTIONS], as Apache Kafka's script kafka-TOOL.sh\n\nTools:\n" +
+      "Usage: samsa kafka TOOL [OPTIONS]\n\nRun the equivalent of Apache Kafka's kafka-TOOL.sh script.\n\nTools:\n" +
         Object.keys(TOOLS)
           .map((tool) => `  ${tool}\n`)
           .join(''),
@@ -181,7 +182,7 @@ export async function apacheTool(
     }
     if (!(error instanceof ToolFailure)) throw error
     if (error.isOutput) context.out(`${error.message}\n`)
-    else context.error(`${error.message}\n${declaration.name}.sh --help lists the options.\n`)
+    else context.error(`${error.message}\nRun ${declaration.name}.sh --help to list the options.\n`)
     if (error.message.startsWith('zookeeper ')) context.error(INSTEAD_OF_ZOOKEEPER)
     const hint = moreBrokers(error.message)
     if (hint !== undefined) context.error(`${asTyped(hint, context.program)}\n`)

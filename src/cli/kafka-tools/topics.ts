@@ -13,25 +13,40 @@ import { onlyAction, serversOf, withToolClient } from './tool-client.ts'
 
 export const topicsTool = {
   name: 'kafka-topics',
-  summary: 'Lists, creates, describes, alters and deletes topics.',
+  summary: 'List, create, describe, alter and delete topics',
   options: {
-    list: ['flag', 'Prints the names of the topics.'],
-    describe: ['flag', 'Prints partitions, leaders, replicas and changed settings.'],
-    create: ['flag', 'Creates a topic.'],
-    alter: ['flag', 'Changes the number of partitions.'],
-    delete: ['flag', 'Deletes topics.'],
-    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
-    topic: ['value', 'The topic; except for --create a regular expression.'],
-    partitions: ['value', 'Number of partitions.'],
-    'replication-factor': ['value', 'Copies of each partition.'],
-    'replica-assignment': ['value', 'Nodes of each partition: 1:2,2:1.'],
-    config: ['value', 'A setting of the new topic, NAME=VALUE; may be repeated.'],
-    'if-not-exists': ['flag', '--create: an existing topic is no error.'],
-    'if-exists': ['flag', '--describe, --alter, --delete: a missing topic is no error.'],
-    'exclude-internal': ['flag', '--list, --describe: without internal topics.'],
-    'topics-with-overrides': ['flag', '--describe: only topics with settings of their own.'],
-    'unavailable-partitions': ['flag', '--describe: only partitions without a leader.'],
-    'under-replicated-partitions': ['flag', '--describe: only partitions that lack a replica.'],
+    list: ['flag', 'List the topics'],
+    describe: [
+      'flag',
+      "Show each topic's partitions, leaders, replicas and non-default configuration",
+    ],
+    create: ['flag', 'Create a topic'],
+    alter: ['flag', 'Increase the number of partitions'],
+    delete: ['flag', 'Delete topics'],
+    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    topic: ['value', 'Select the topic. Except with --create, this is a regular expression'],
+    partitions: ['value', 'Set the number of partitions'],
+    'replication-factor': ['value', 'Set the number of replicas of each partition'],
+    'replica-assignment': [
+      'value',
+      "Assign each partition's replicas to broker ids, such as 1:2,2:1 for two partitions",
+    ],
+    config: ['value', 'With --create, set a topic configuration as NAME=VALUE (repeatable)'],
+    'if-not-exists': ['flag', 'With --create, succeed if the topic already exists'],
+    'if-exists': [
+      'flag',
+      'With --describe, --alter or --delete, succeed if the topic does not exist',
+    ],
+    'exclude-internal': ['flag', 'With --list or --describe, exclude internal topics'],
+    'topics-with-overrides': [
+      'flag',
+      'With --describe, show only topics that have configuration overrides',
+    ],
+    'unavailable-partitions': ['flag', 'With --describe, show only partitions that have no leader'],
+    'under-replicated-partitions': [
+      'flag',
+      'With --describe, show only partitions that have out-of-sync replicas',
+    ],
   },
   ignored: { 'partition-size-limit-per-response': 'value' },
 } as const satisfies ToolDeclaration
@@ -103,7 +118,10 @@ export function includeList(text: string): (name: string) => boolean {
       return expression.matches(name)
     } catch (error) {
       if (!(error instanceof MatchTooCostly)) throw error
-      throw new ToolFailure(`${pattern} was given up on ${name}: ${error.message}.`)
+      throw new ToolFailure(
+        `Could not match the regular expression ${pattern} against topic ${name}: ` +
+          `${error.message}.`,
+      )
     }
   }
 }

@@ -349,7 +349,9 @@ test('an application changes its protocol while it is stopped, with topics of it
   await (await run(builder, { groupProtocol: 'streams' })).close()
   const failed = vi.fn()
   await run(counting(), { groupProtocol: 'streams', failed })
-  await soon(() => expect(failed.mock.lastCall?.[0].message).toContain('has another topology'))
+  await soon(() =>
+    expect(failed.mock.lastCall?.[0].message).toContain('already has a different topology'),
+  )
   await (await run(counting())).close()
   expect((await run(counting(), { groupProtocol: 'streams' })).tasks().active).toHaveLength(2)
 })

@@ -94,7 +94,7 @@ describe('connection_creation_rate', () => {
 test('connections that a creation rate would hold up for minutes are refused', async () => {
   const { bench, staying } = await start(['max.connection.creation.rate=1'])
   expect(staying(100)).toBeLessThan(50)
-  expect(bench.lines.join()).toContain('max.connection.creation.rate is 1, and too many wait')
+  expect(bench.lines.join()).toContain('waiting because max.connection.creation.rate is 1')
   bench.advance(45_000)
   const link = bench.link()
   expect(link.ask(AlterClientQuotas, 1, { entries: [], validateOnly: true }).entries).toEqual([])

@@ -187,7 +187,7 @@ test('an address that connects too often is not served', () => {
     'closed',
     'closed',
   ])
-  expect(bench.lines.join('\n')).toContain('connection_creation_rate is 1 for')
+  expect(bench.lines.join('\n')).toContain('connection_creation_rate quota of 1 per second')
   limit({ connection_creation_rate: null }, { ip: null })
   expect(connect().asked.reply.errorCode).toBe(errors.NONE)
 })

@@ -9,7 +9,7 @@ describe('the topic', () => {
   test.each([
     [{}, undefined],
     [{ exists: false, isCreated: true }, undefined],
-    [{ name: '' }, 'has no dead letter topic'],
+    [{ name: '' }, 'no longer has a dead letter topic'],
     [{ name: '__dlq', prefix: '' }, 'must not start with __'],
     [{ isEnabled: false }, 'errors.deadletterqueue.group.enable=true'],
     [{ exists: false }, 'does not exist'],

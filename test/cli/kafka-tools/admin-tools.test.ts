@@ -90,7 +90,7 @@ test('records before an offset are deleted', async () => {
   )
   expect(await run(bench, 'offsets --time earliest')).toBe('pay:0:2\n')
   expect(await run(bench, words, { file: { partitions: [{ topic: 'pay' }] } })).toMatch(
-    /an entry of pay has no "partition"/,
+    /an entry for topic pay needs an integer "partition"/,
   )
   expect(await run(bench, 'delete-records --offset-json-file /none')).toBe(
     'Unable to read file /none',
@@ -125,7 +125,7 @@ test('the controllers and the cluster are described', async () => {
   expect(status).toMatch(/^ClusterId: {14}\S+\nLeaderId: {15}1\n/)
   expect(status).toMatch(/CurrentVoters: {10}\[\{"id": 1\}\]\nCurrentObservers: {7}\[\]\n$/)
   expect(await run(bench, 'quorum describe --replication')).toMatch(/\n1 .*\tLeader\t\n$/)
-  expect(await run(bench, 'quorum vote')).toMatch(/needs one of describe, add-contr/)
+  expect(await run(bench, 'quorum vote')).toMatch(/requires a subcommand: describe, add-contr/)
   expect(await run(bench, 'cluster cluster-id')).toMatch(/^Cluster ID: \S{22}\n$/)
   expect(await run(bench, 'cluster unregister --id 7')).toMatch(/Broker ID 7 is not currently/)
 })

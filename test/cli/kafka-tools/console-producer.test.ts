@@ -66,6 +66,6 @@ test('the properties of reader and formatter may stand in files', async () => {
 
 test('a reader that would make other records is refused', async () => {
   expect(await run(bench, 'producer --topic no --line-reader com.example.AvroReader')).toBe(
-    'com.example.AvroReader is not known here: allowed is LineMessageReader',
+    'Unsupported line reader com.example.AvroReader: expected LineMessageReader',
   )
 })

@@ -113,7 +113,7 @@ test('exported offsets are set again, and forgotten', async () => {
   )
   expect(first).toEqual(['idle', 't', '1', '1'])
   expect(await run(bench, `${reset} --from-file /file.json`, { text: 'two words\n' })).toMatch(
-    "'two words' is no line of topic, partition and offset.",
+    "Invalid line 'two words' in /file.json: expected GROUP,TOPIC,PARTITION,OFFSET",
   )
   expect(
     cells(await run(bench, 'groups --delete-offsets --group idle --topic t:0 --topic no')),

@@ -27,7 +27,7 @@ test('describe prints a line for each feature, levels of metadata.version by nam
     /^Feature: metadata\.version {26}SupportedMinVersion: 3\.3-IV3 {10}SupportedMaxVersion: \S+ +FinalizedVersionLevel: 3\.9-IV0 {10}Epoch: \d+$/,
   )
   expect(await run(bench, 'features describe --node-id 1')).toMatch(/^Feature: /)
-  expect(await run(bench, 'features describe --node-id 7')).toBe('There is no broker 7.')
+  expect(await run(bench, 'features describe --node-id 7')).toBe('Broker 7 is not in the cluster.')
   expect(await run(bench, 'features describe --node-id -1')).toMatch(/^Invalid node id -1: must be/)
 })
 

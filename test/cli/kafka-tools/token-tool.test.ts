@@ -59,7 +59,7 @@ test.each([
   ['--create', /Missing required argument "\[max-life-time-period\]"/],
   ['--create --describe', /exactly one action: --create, --renew, --expire or --describe/],
   ['--describe --hmac x', /Option "\[describe\]" can't be used with option "\[hmac\]"/],
-  ['--renew --renew-time-period 1 --hmac a_b', /--hmac is no base64/],
+  ['--renew --renew-time-period 1 --hmac a_b', /--hmac is not valid base64/],
   ['--describe --owner-principal ann', /principalType:principalName but got ann/],
 ])('kafka-delegation-tokens %s says what is wrong', async (words, sentence) => {
   expect(await tokens(words)).toMatch(sentence)
@@ -73,7 +73,7 @@ test.each([
   ],
   ['--add --topic x', /You must specify one of: --allow-principal, --deny-principal/],
   ['--add --allow-principal User:a', /You must provide at least one resource/],
-  ['--add --topic x --resource-pattern-type odd', /allowed are any, match, literal and prefixed/],
+  ['--add --topic x --resource-pattern-type odd', /expected any, match, literal or prefixed/],
   ['--add --topic x --resource-pattern-type any', /'ANY' is not valid when adding acls/],
   [
     '--add --topic x --allow-principal User:a --operation Odd',

@@ -94,7 +94,9 @@ test.each([
 test('a formatter that prints something else is refused', async () => {
   const bench = await BrokerBench.start()
   const words = 'consumer --topic t --formatter com.example.AvroMessageFormatter'
-  expect(await run(bench, words)).toMatch(/AvroMessageFormatter is not known here: allowed are/)
+  expect(await run(bench, words)).toMatch(
+    /Unsupported formatter .*AvroMessageFormatter: expected one of/,
+  )
   await bench.stop()
 })
 
@@ -123,6 +125,6 @@ test.each([
 ])('%s as the name of a tool ends with %i', async (name, exitCode) => {
   const context = fakeContext()
   expect(await apacheTool(context, [name])).toBe(exitCode)
-  const isUnknown = context.printed.error.includes(`There is no tool '${name}' here.`)
+  const isUnknown = context.printed.error.includes(`Unknown Kafka tool '${name}'.`)
   expect(isUnknown).toBe(exitCode === 2)
 })

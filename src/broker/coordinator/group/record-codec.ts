@@ -42,13 +42,16 @@ export const groupCodec: ShardCodec<GroupRecord> = {
 function encodeDecision(records: readonly GroupRecord[], timestamp: number): Buffer {
   const [first] = records
   if (first?.kind === 'marker') {
-    assert(records.length === 1, 'a marker is a batch of its own')
+    assert(records.length === 1, 'a transaction marker must be the only record in its batch')
     return txnMarkerBatch(first.marker, timestamp)
   }
   const producerId = producerOf(first)
   const pairs = records.map((record) => {
-    assert(record.kind !== 'marker', 'a marker is a batch of its own')
-    assert(producerOf(record) === producerId, 'a batch has one producer')
+    assert(record.kind !== 'marker', 'a transaction marker must be the only record in its batch')
+    assert(
+      producerOf(record) === producerId,
+      'all records in a batch must have the same producer id',
+    )
     return { timestamp, ...encodeGroupRecord(record) }
   })
   if (first?.kind !== 'offset' || producerId === -1) return buildBatch(pairs)
@@ -62,7 +65,7 @@ function producerOf(record: GroupRecord | undefined): number {
 
 export function encodeGroupRecord(record: WrittenRecord): RecordPair {
   if (record.kind === 'protocol') {
-    assert(record.bytes !== null, 'a record that was read is not written again')
+    assert(record.bytes !== null, 'a record that was read from the log cannot be written again')
     return record.bytes
   }
   if (record.kind === 'group') {

@@ -85,7 +85,9 @@ const UNKNOWN_PARTITION: Fault = {
 }
 const TOO_LARGE: Fault = {
   errorCode: errors.UNKNOWN_SERVER_ERROR,
-  errorMessage: 'The state is larger than max.message.bytes of __share_group_state allows.',
+  errorMessage:
+    'The share partition state is too large to write: it exceeds max.message.bytes of ' +
+    '__share_group_state.',
 }
 
 /**

@@ -145,8 +145,9 @@ export class MarkerSender {
         }
         const { transactionalId } = task.ended
         this.#options.note(
-          `${topic}-${index} refused the end of transaction '${transactionalId}': ` +
-            `${errorName(errorCode)}, so a later coordinator or producer has taken over`,
+          `Stopped sending markers for transaction '${transactionalId}': ${topic}-${index} ` +
+            `returned ${errorName(errorCode)}, so a newer coordinator or producer has taken ` +
+            'over',
         )
         this.#cancel(task)
       }

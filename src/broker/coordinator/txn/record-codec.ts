@@ -64,7 +64,9 @@ export function decodeTxnRecord(key: Uint8Array, value: Uint8Array | null): TxnR
   const found = record.value
   const state = TRANSACTION_STATES[found.transactionStatus]
   if (state === undefined) {
-    throw new MalformedFrame(`a transaction has the unknown state ${found.transactionStatus}`)
+    throw new MalformedFrame(
+      `unknown transaction state ${found.transactionStatus} in a __transaction_state record`,
+    )
   }
   const transaction: Transaction = {
     producerId: found.producerId,

@@ -133,7 +133,10 @@ export function restoreGroup(groupId: string, metadata: GroupMetadata): ClassicG
 /** Returns the value of the group's metadata record. */
 export function toMetadata(group: ClassicGroup): GroupMetadata {
   const { protocolName } = group
-  assert(group.members.size === 0 || protocolName !== null, 'members without a protocol')
+  assert(
+    group.members.size === 0 || protocolName !== null,
+    'a group with members must have a protocol',
+  )
   return {
     protocolType: group.protocolType ?? '',
     generation: group.generationId,
@@ -154,7 +157,10 @@ export function toMetadata(group: ClassicGroup): GroupMetadata {
 }
 
 export function transition(group: ClassicGroup, to: GroupState, now: number): void {
-  assert(PREVIOUS[to].includes(group.state), `group ${group.groupId}: ${group.state} to ${to}`)
+  assert(
+    PREVIOUS[to].includes(group.state),
+    `group ${group.groupId} cannot change from state ${group.state} to ${to}`,
+  )
   group.previousState = group.state
   group.state = to
   group.stateTimestamp = now
@@ -163,7 +169,10 @@ export function transition(group: ClassicGroup, to: GroupState, now: number): vo
 export function addMember(group: ClassicGroup, member: Member): void {
   const { groupInstanceId, memberId } = member
   if (groupInstanceId !== null) {
-    assert(!group.staticMembers.has(groupInstanceId), `static member ${groupInstanceId} twice`)
+    assert(
+      !group.staticMembers.has(groupInstanceId),
+      `static member ${groupInstanceId} was added twice`,
+    )
     group.staticMembers.set(groupInstanceId, memberId)
   }
   if (group.members.size === 0) group.protocolType = member.protocolType

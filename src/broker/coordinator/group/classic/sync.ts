@@ -51,7 +51,7 @@ export function syncGroup(turn: Turn, sync: Sync): void {
       renewSession(turn, group, member)
       return
     case 'Dead':
-      assert(false, `group ${group.groupId} is dead and was found`)
+      assert(false, `findGroup returned group ${group.groupId}, which is Dead`)
   }
 }
 

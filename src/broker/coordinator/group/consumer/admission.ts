@@ -25,7 +25,7 @@ export function checkSize(
   const maxSize = turn.around.image.settings.broker['group.consumer.max.size']
   const hasPlace = group.members.has(memberId) || staticMember(group, instanceId) !== undefined
   if (hasPlace || group.members.size < maxSize) return undefined
-  const message = `The group has ${maxSize} members, as many as it may.`
+  const message = `The consumer group has reached its maximum capacity of ${maxSize} members.`
   return refuse(errors.GROUP_MAX_SIZE_REACHED, message)
 }
 

@@ -114,7 +114,9 @@ function checkProtocols({ group, turn }: Draft, request: JoinGroupRequest): Refu
     request.protocolType === 'consumer' &&
     request.protocols.some(isShared)
   if (isWelcome) return undefined
-  const message = `The classic protocol of ${request.memberId} does not suit the group.`
+  const message =
+    `Member ${request.memberId} cannot join with the classic protocol. Either its protocols ` +
+    'are incompatible with the group, or group.consumer.migration.policy is disabled.'
   return refuse(errors.INCONSISTENT_GROUP_PROTOCOL, message)
 }
 
@@ -163,9 +165,14 @@ function memberNamed(
   instanceId: string | null,
 ): ConsumerMember | Refusal {
   const member = instanceId === null ? group.members.get(memberId) : staticMember(group, instanceId)
-  if (member === undefined) return refuse(errors.UNKNOWN_MEMBER_ID, `${memberId} is no member.`)
+  if (member === undefined)
+    return refuse(errors.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of the group.`)
   if (member.memberId === memberId) return member
-  return refuse(errors.FENCED_INSTANCE_ID, `Instance ${instanceId} is member ${member.memberId}.`)
+  return refuse(
+    errors.FENCED_INSTANCE_ID,
+    `Static member ${memberId} with instance id ${instanceId} was fenced by member ` +
+      `${member.memberId}.`,
+  )
 }
 
 /**
@@ -179,10 +186,17 @@ function classicMember(
   const member = memberNamed(group, request.memberId, request.groupInstanceId)
   if (isRefusal(member)) return member
   if (member.classicMemberMetadata === null) {
-    return refuse(errors.UNKNOWN_MEMBER_ID, `${member.memberId} uses the consumer protocol.`)
+    return refuse(
+      errors.UNKNOWN_MEMBER_ID,
+      `Member ${member.memberId} does not use the classic protocol.`,
+    )
   }
   if (member.epoch === request.generationId) return member
-  return refuse(errors.ILLEGAL_GENERATION, `${member.memberId} is at epoch ${member.epoch}.`)
+  return refuse(
+    errors.ILLEGAL_GENERATION,
+    `Generation ${request.generationId} does not match epoch ${member.epoch} of member ` +
+      `${member.memberId}.`,
+  )
 }
 
 export function syncWithConsumerGroup(

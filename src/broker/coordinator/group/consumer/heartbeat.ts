@@ -151,13 +151,15 @@ function admitStatic(
     // A static member that uses the classic protocol can be replaced without leaving first, so that
     // it can restart with the consumer protocol.
     if (known.epoch !== STATIC_LEAVE_EPOCH && !usesClassicProtocol(known)) {
-      const message = `Instance ${instanceId} is member ${known.memberId}, which has not left.`
+      const message =
+        `Static member ${memberId} with instance id ${instanceId} cannot join the group ` +
+        `because the instance id is owned by member ${known.memberId}.`
       return refuse(errors.UNRELEASED_INSTANCE_ID, message)
     }
     return replaceStaticMember(draft, known, memberId)
   }
   if (known === undefined) {
-    return refuse(errors.UNKNOWN_MEMBER_ID, `Instance ${instanceId} is unknown.`)
+    return refuse(errors.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`)
   }
   return namedMember(known, { groupId: draft.groupId, memberId, instanceId })
 }

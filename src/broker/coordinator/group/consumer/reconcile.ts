@@ -56,8 +56,8 @@ function startOver(member: ConsumerMember, around: Surroundings): ConsumerMember
   if (around.reported?.size === 0) return advance({ ...member, epoch: around.targetEpoch }, around)
   return refuse(
     errors.FENCED_MEMBER_EPOCH,
-    `Member ${member.memberId} is in a state that this release does not know: ` +
-      'it has to give up all its partitions and join again.',
+    `Member ${member.memberId} is in a state that this broker version does not recognize. ` +
+      'The member must abandon all its partitions and rejoin.',
   )
 }
 

@@ -58,7 +58,7 @@ export function topicPattern(text: string): TopicPattern {
 }
 
 function tooLarge(): InvalidPattern {
-  return new InvalidPattern('it is too large for names of topics')
+  return new InvalidPattern('the pattern is too long or too complex')
 }
 
 type Library = typeof import('re2js')

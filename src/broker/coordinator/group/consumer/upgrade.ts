@@ -35,7 +35,10 @@ export function upgradeGroup(turn: Turn, classic: ClassicGroup): Draft | Refusal
   try {
     const members = Array.from(classic.members.values(), (member) => move(turn, classic, member))
     if (!members.every((member) => member !== undefined)) {
-      return refuseUpgrade(groupId, 'its assignor is not one of the client library')
+      return refuseUpgrade(
+        groupId,
+        'it uses a custom assignor that stores user data in the assignment',
+      )
     }
     writeMembers(draft, classic.generationId, members)
     // Replacing a static member does not bump the epoch, so bump it here. Otherwise the unfinished
@@ -46,12 +49,12 @@ export function upgradeGroup(turn: Turn, classic: ClassicGroup): Draft | Refusal
     return draft
   } catch (error) {
     if (!(error instanceof MalformedFrame)) throw error
-    return refuseUpgrade(groupId, 'a subscription or an assignment in it is malformed')
+    return refuseUpgrade(groupId, "a member's subscription or assignment is malformed")
   }
 }
 
 function refuseUpgrade(groupId: string, why: string): Refusal {
-  const message = `Classic group ${groupId} cannot become a consumer group: ${why}.`
+  const message = `Cannot upgrade classic group ${groupId} to a consumer group because ${why}.`
   return refuse(errors.GROUP_ID_NOT_FOUND, message)
 }
 
@@ -59,8 +62,10 @@ function faultOf(turn: Turn, { protocolType, members }: ClassicGroup): string | 
   const { settings } = turn.around.image
   const maxSize = settings.broker['group.consumer.max.size']
   if (!mayMigrate(settings, 'UPGRADE')) return 'group.consumer.migration.policy does not allow it'
-  if (protocolType !== 'consumer') return 'its members are not consumers'
-  return members.size > maxSize ? `it has more than ${maxSize} members` : undefined
+  if (protocolType !== 'consumer') return "its protocol type is not 'consumer'"
+  return members.size > maxSize
+    ? `it has more than ${maxSize} members (group.consumer.max.size)`
+    : undefined
 }
 
 function move(turn: Turn, classic: ClassicGroup, member: Member): Moved | undefined {

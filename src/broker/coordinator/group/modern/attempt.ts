@@ -12,7 +12,9 @@ export function attempt<Result extends object>(
   const before = { records: records.length, effects: effects.length }
   let result = act()
   if (!isRefusal(result) && !fits(turn, [])) {
-    const message = 'The group has too many members or partitions for one batch of its log.'
+    const message =
+      'The group has too many members or partitions: its records exceed max.message.bytes of ' +
+      '__consumer_offsets.'
     result = refuse(errors.UNKNOWN_SERVER_ERROR, message)
   }
   if (isRefusal(result)) {

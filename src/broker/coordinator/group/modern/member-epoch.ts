@@ -20,7 +20,7 @@ export function checkMemberEpoch(
   if (isPrevious && mayHaveMissedReply) return undefined
   return refuse(
     errors.FENCED_MEMBER_EPOCH,
-    `Member ${member.memberId} is at epoch ${member.epoch} and sent ${received}: ` +
-      'it has to give up all its partitions and join again.',
+    `Member ${member.memberId} sent epoch ${received}, but the group coordinator expects ` +
+      `epoch ${member.epoch}. The member must abandon all its partitions and rejoin.`,
   )
 }

@@ -30,7 +30,9 @@ export function namedMember<Member extends ModernMember>(
     return refuse(errors.UNKNOWN_MEMBER_ID, message)
   }
   if (found.memberId === memberId) return found
-  const message = `Instance ${instanceId} is now member ${found.memberId}.`
+  const message =
+    `Static member ${memberId} with instance id ${instanceId} was fenced by member ` +
+    `${found.memberId}.`
   return refuse(errors.FENCED_INSTANCE_ID, message)
 }
 

@@ -57,7 +57,10 @@ function negativePartition(turn: Turn, { topics }: AlterOffsetsRequest): Refusal
       topicsByName.has(topicName) && partitions.some(({ partitionIndex }) => partitionIndex < 0),
   )
   if (found === undefined) return undefined
-  return refuse(errors.UNKNOWN_SERVER_ERROR, `Topic ${found.topicName} has no negative partitions.`)
+  return refuse(
+    errors.UNKNOWN_SERVER_ERROR,
+    `Invalid partition index for topic ${found.topicName}: the index must not be negative.`,
+  )
 }
 
 function alter(

@@ -76,14 +76,16 @@ function join(turn: Turn, request: StreamsHeartbeatRequest): Admitted | Refusal 
   const former = instanceId === null ? undefined : staticMember(group, instanceId)
   const maxSize = turn.around.image.settings.broker['group.streams.max.size']
   if (known === undefined && former === undefined && group.members.size >= maxSize) {
-    const message = `Group ${groupId} has ${maxSize} members, and may not have more.`
+    const message = `Streams group ${groupId} has reached its maximum capacity of ${maxSize} members.`
     return refuse(errors.GROUP_MAX_SIZE_REACHED, message)
   }
   if (former === undefined) {
     return { group, member: known ?? createMember(memberId), formerId: null }
   }
   if (former.epoch !== STATIC_LEAVE_EPOCH) {
-    const message = `Instance ${instanceId} is in use by member ${former.memberId}.`
+    const message =
+      `Static member ${memberId} with instance id ${instanceId} cannot join the group because ` +
+      `the instance id is owned by member ${former.memberId}.`
     return refuse(errors.UNRELEASED_INSTANCE_ID, message)
   }
   return { group, member: replace(turn, group, former, memberId), formerId: former.memberId }

@@ -58,13 +58,23 @@ export function renewTarget(
   const { group, epoch, member, formerId } = plan
   const { groupId, assignmentEpoch } = group
   if (isRunning(turn, delayOf(groupId))) {
-    return { epoch: assignmentEpoch, tasks: NO_TASKS, delay: delayed('more members may join') }
+    return {
+      epoch: assignmentEpoch,
+      tasks: NO_TASKS,
+      delay: delayed(
+        'the group is waiting for more members to join (streams.initial.rebalance.delay.ms)',
+      ),
+    }
   }
   const before = group.target.get(formerId ?? member.memberId) ?? NO_TASKS
   if (assignmentEpoch >= epoch) return { epoch: assignmentEpoch, tasks: before, delay: null }
   const intervalMs = turn.around.image.settings.of(groupId)['streams.assignment.interval.ms']
   if (!mayAssign(group, intervalMs, turn.around.now)) {
-    return { epoch: assignmentEpoch, tasks: before, delay: delayed('the last one is too new') }
+    return {
+      epoch: assignmentEpoch,
+      tasks: before,
+      delay: delayed('the previous assignment is too recent (streams.assignment.interval.ms)'),
+    }
   }
   const members = new Map(group.members)
   const target = new Map(group.target)
@@ -79,7 +89,7 @@ export function renewTarget(
 }
 
 function delayed(why: string): GroupStatus {
-  return status(STATUS.ASSIGNMENT_DELAYED, `The next assignment waits: ${why}.`)
+  return status(STATUS.ASSIGNMENT_DELAYED, `The assignment is delayed because ${why}.`)
 }
 
 /** Computes the first assignment when the initial rebalance delay has passed. */

@@ -10,7 +10,7 @@ export function checkHeartbeat(request: StreamsHeartbeatRequest): Refusal | unde
   const { memberEpoch, topology } = request
   const subtopologies = topology?.subtopologies ?? []
   if (subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0)) {
-    return invalid('Patterns for source topics are not supported in streams groups.')
+    return invalid('Regular expressions for source topics are not supported in streams groups.')
   }
   for (const name of ['memberId', 'groupId', 'instanceId', 'rackId'] as const) {
     if (request[name]?.trim() === '') return invalid(`${name} must not be empty.`)
@@ -18,33 +18,40 @@ export function checkHeartbeat(request: StreamsHeartbeatRequest): Refusal | unde
   const fault = memberEpoch === 0 ? checkJoin(request) : undefined
   if (fault !== undefined) return fault
   if (memberEpoch === STATIC_LEAVE_EPOCH && request.instanceId === null) {
-    return invalid(`memberEpoch ${STATIC_LEAVE_EPOCH} needs an instanceId.`)
+    return invalid(`instanceId must not be null when memberEpoch is ${STATIC_LEAVE_EPOCH}.`)
   }
   if (memberEpoch < STATIC_LEAVE_EPOCH) {
-    return invalid(`memberEpoch is ${memberEpoch}; the lowest one is ${STATIC_LEAVE_EPOCH}.`)
+    return invalid(`memberEpoch is ${memberEpoch}, but must be at least ${STATIC_LEAVE_EPOCH}.`)
   }
   const named = tasksIn(request).filter((tasks) => tasks !== null)
   if (named.length % 3 !== 0) {
-    return invalid('activeTasks, standbyTasks and warmupTasks are sent together or not at all.')
+    return invalid(
+      'activeTasks, standbyTasks and warmupTasks must be either all null or all non-null.',
+    )
   }
   if (memberEpoch !== 0 && topology !== null)
-    return invalid('Only a member that joins has a topology.')
+    return invalid('A topology can only be provided when joining the group.')
   return undefined
 }
 
 function checkJoin(request: StreamsHeartbeatRequest): Refusal | undefined {
   if (request.rebalanceTimeoutMs === -1)
-    return invalid('A member that joins has a rebalanceTimeoutMs.')
+    return invalid('rebalanceTimeoutMs must be provided when joining the group.')
   if (tasksIn(request).some((tasks) => tasks?.length !== 0)) {
-    return invalid('A member that joins has no tasks, and says so.')
+    return invalid(
+      'activeTasks, standbyTasks and warmupTasks must be empty lists when joining the group.',
+    )
   }
-  if (request.topology === null) return invalid('A member that joins has a topology.')
+  if (request.topology === null)
+    return invalid('A topology must be provided when joining the group.')
   const sized = request.topology.subtopologies
     .flatMap(({ stateChangelogTopics }) => stateChangelogTopics)
     .find(({ partitions }) => partitions !== 0)
   if (sized === undefined) return undefined
   const { name, partitions } = sized
-  return invalidTopology(`Changelog topic ${name} cannot choose ${partitions} partitions.`)
+  return invalidTopology(
+    `Changelog topic ${name} must not specify a partition count, but it specifies ${partitions}.`,
+  )
 }
 
 function tasksIn({ activeTasks, standbyTasks, warmupTasks }: StreamsHeartbeatRequest) {

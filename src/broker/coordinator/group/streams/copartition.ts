@@ -24,7 +24,8 @@ export function copartition(
       const names = namesOf(subtopology, group)
       if (names === undefined) {
         return invalidTopology(
-          `Subtopology ${subtopology.subtopologyId} joins topics that it has not.`,
+          `A copartition group of subtopology ${subtopology.subtopologyId} refers to a ` +
+            'topic that is not one of its source topics.',
         )
       }
       if (names.length === 0) continue
@@ -35,12 +36,17 @@ export function copartition(
       const sizes = new Set(leading.map(countOf))
       if (sizes.size > 1) {
         const list = leading.map((name) => `${name}: ${countOf(name)}`).sort()
-        return misfit(`Joined topics differ in their number of partitions (${list.join(', ')}).`)
+        return misfit(
+          `Co-partitioned topics must have the same number of partitions (${list.join(', ')}).`,
+        )
       }
       const [size = maxOf(names.map(countOf))] = sizes
       for (const name of names.filter((one) => internal.has(one))) {
         if (fixed.has(name) && countOf(name) !== size) {
-          return misfit(`Repartition topic ${name} has ${countOf(name)} partitions, not ${size}.`)
+          return misfit(
+            `Repartition topic ${name} has ${countOf(name)} partitions, but the topics that ` +
+              `it is co-partitioned with have ${size}.`,
+          )
         }
         counts.set(name, size)
       }

@@ -97,10 +97,18 @@ function topologyOf(
 ): Topology | Refusal {
   if (known !== null) {
     const isOther = given !== null && given.epoch >= known.epoch && !isSameTopology(given, known)
-    return isOther ? invalid(`Group ${groupId} has another topology, and cannot change it.`) : known
+    return isOther
+      ? invalid(
+          `Group ${groupId} already has a different topology. Topology updates are not supported.`,
+        )
+      : known
   }
   if (given === null) {
-    return refuse(errors.UNKNOWN_SERVER_ERROR, `The topology of group ${groupId} is lost.`)
+    return refuse(
+      errors.UNKNOWN_SERVER_ERROR,
+      `The coordinator has no topology for group ${groupId}, and the request does not provide ` +
+        'one.',
+    )
   }
   write(turn, 'StreamsGroupTopology', { groupId }, given)
   return given
@@ -115,7 +123,8 @@ function checkTasks(
     for (const task of tasks.keys()) {
       const { subtopologyId, partition } = placeOf(task)
       const count = subtopologies.get(subtopologyId)?.tasks ?? 0
-      if (!(partition >= 0 && partition < count)) return invalid(`There is no task ${task}.`)
+      if (!(partition >= 0 && partition < count))
+        return invalid(`Task ${task} does not exist in the group's topology.`)
     }
   }
   return undefined
@@ -143,7 +152,8 @@ function offsetsOf(
   const offsets = new Map<TaskId, number>()
   for (const { subtopologyId, partition, offset } of list) {
     const task = taskId(subtopologyId, partition)
-    if (offsets.has(task)) return invalid(`Task ${task} has two offsets.`)
+    if (offsets.has(task))
+      return invalid(`The request lists more than one offset for task ${task}.`)
     offsets.set(task, offset)
   }
   return offsets
@@ -264,13 +274,18 @@ function endpoints(
 }
 
 function stale({ metadata }: StreamsMember, { epoch }: Topology): GroupStatus {
-  const detail = `The member has topology epoch ${metadata.topologyEpoch}, its group has ${epoch}.`
+  const detail =
+    `The member's topology epoch ${metadata.topologyEpoch} is behind the group's topology ` +
+    `epoch ${epoch}.`
   return status(STATUS.STALE_TOPOLOGY, detail)
 }
 
 function shutdown({ shutdownBy }: Activity): GroupStatus | null {
   if (shutdownBy === null) return null
-  return status(STATUS.SHUTDOWN_APPLICATION, `Member ${shutdownBy} ends the whole application.`)
+  return status(
+    STATUS.SHUTDOWN_APPLICATION,
+    `Member ${shutdownBy} requested a shutdown of the entire application.`,
+  )
 }
 
 /**
@@ -286,6 +301,8 @@ function missingTags(
   const wanted = configs.get(RACK_AWARE_TAGS)?.split(',') ?? []
   const missing = wanted.filter((tag) => !known.has(tag))
   if (apiVersion < 1 || missing.length === 0) return []
-  const detail = `The member has no client.tag for ${missing.join(', ')}.`
+  const detail =
+    'The member is missing these client tags, which streams.rack.aware.assignment.tags ' +
+    `requires: ${missing.join(', ')}.`
   return [status(STATUS.MISSING_CLIENT_TAGS, detail)]
 }

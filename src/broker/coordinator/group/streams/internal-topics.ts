@@ -86,7 +86,9 @@ function compareWithExisting(
     const found = topicsByName.get(topic.name)?.partitions.length
     if (found === undefined) missing.set(topic.name, newTopic(topic, expected))
     else if (found !== expected) {
-      const detail = `Topic ${topic.name} has ${found} partitions where ${expected} are needed.`
+      const detail =
+        `Internal topic ${topic.name} has ${found} partitions, but the topology requires ` +
+        `${expected}.`
       return unfit(status(STATUS.INCORRECTLY_PARTITIONED_TOPICS, detail))
     }
   }
@@ -142,13 +144,14 @@ function repartitionCounts(
     }
     if (isOpen && counts.size === before) {
       return invalidTopology(
-        'Repartition topics that depend on each other have no number of partitions.',
+        'Cannot determine the partition counts of the repartition topics, because they ' +
+          'depend on each other in a cycle.',
       )
     }
   }
   for (const subtopology of subtopologies) {
     if (sourceTopicsOf(subtopology).length === 0) {
-      return invalidTopology(`Subtopology ${subtopology.subtopologyId} reads no topic.`)
+      return invalidTopology(`Subtopology ${subtopology.subtopologyId} has no source topics.`)
     }
     const unwritten = subtopology.repartitionSourceTopics.find(({ name }) => !counts.has(name))
     if (unwritten !== undefined) {
