@@ -186,7 +186,7 @@ const OPEN_TO_OTHERS = [
   'partition/partition.ts',
   'partition/rounds.ts',
   'raft/control-records.ts',
-  'raft/driver.ts',
+  'raft/raft-client.ts',
   'raft/quorum-state.ts',
   'raft/quorum.ts',
   'raft/snapshot.ts',

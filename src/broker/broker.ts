@@ -1,33 +1,33 @@
 // The broker's composition root, like Apache Kafka's BrokerServer. It creates and connects all
-// components, which start in the order of `partsOf` and stop in reverse order. It has no logic of
+// components, which start in the order of `brokerComponents` and stop in reverse order. It has no logic of
 // its own, and uses the host system only through injected interfaces. `local-broker.ts` supplies
 // the real implementations.
 import { writeCleanShutdown } from '../../storage/directory/identity.ts'
 import { BrokerLinks } from './assembly/broker-links.ts'
-import { type ClaimedNode, claimNode, type Server } from './assembly/claimed-node.ts'
+import { type ClaimedNode, claimNode, type RequestServer } from './assembly/claimed-node.ts'
 import { isBroker, ownHost } from './assembly/cluster.ts'
 import { CoordinatorShards } from './assembly/coordinator-shards.ts'
 import { type DirectoryWatch, directoryWatch } from './assembly/directory-watch.ts'
 import { groupCoordinator, type GroupParts } from './assembly/groups.ts'
-import { mendInternalTopics } from './assembly/internal-topics.ts'
-import { careForLogs, type LogCare } from './assembly/log-care.ts'
+import { repairInternalTopics } from './assembly/internal-topics.ts'
+import { createLogMaintenance, type LogMaintenance } from './assembly/log-maintenance.ts'
 import { logTriggers } from './assembly/log-triggers.ts'
 import { nodeOf, type NodeParts } from './assembly/node.ts'
 import { layersOf, openMetadata } from './assembly/open-metadata.ts'
-import { type Part, Parts } from './assembly/parts.ts'
+import { type Component, Components } from './assembly/components.ts'
 import { partitionsOf } from './assembly/partitions.ts'
 import { type Membership, membership } from './assembly/registration.ts'
 import { replicaChanges } from './assembly/replica-changes.ts'
 import { replication } from './assembly/replication.ts'
 import { requestTrace } from './assembly/request-trace.ts'
-import { tellOfMinimum } from './assembly/overridden-minimum.ts'
-import type { BrokerOptions, Seams } from './assembly/broker-options.ts'
+import { warnIfMinIsrOverridden } from './assembly/min-isr-warning.ts'
+import type { BrokerOptions, HostInterfaces } from './assembly/broker-options.ts'
 import type { RunningBroker } from './assembly/running.ts'
-import { roomFailure } from './assembly/start-failures.ts'
-import { type Surroundings, surroundingsOf } from './assembly/surroundings.ts'
+import { resourceFailure } from './assembly/start-failures.ts'
+import { type BrokerEnvironment, createEnvironment } from './assembly/environment.ts'
 import { topicsChange } from './assembly/topics-change.ts'
 import { shareCoordinator } from './assembly/share-coordinator.ts'
-import { ShareStateCalls } from './assembly/share-state-calls.ts'
+import { PersisterStateManager } from './assembly/persister-state-manager.ts'
 import { transactionCoordinator } from './assembly/transactions.ts'
 import type { ConfigLayers } from '../config/layers.ts'
 import { METADATA_VERSION } from './controller/features.ts'
@@ -41,11 +41,11 @@ import {
 import type { Node } from './handlers/node.ts'
 import type { ReplicationManager } from './partition/replication-manager.ts'
 
-export type { BrokerOptions, Seams } from './assembly/broker-options.ts'
+export type { BrokerOptions, HostInterfaces } from './assembly/broker-options.ts'
 export type { BoundListener, RunningBroker } from './assembly/running.ts'
 
 /** The broker internals that simulations and tests can inspect. */
-export type BrokerParts = Pick<
+export type BrokerInternals = Pick<
   Node,
   | 'authorizer'
   | 'certificates'
@@ -68,47 +68,47 @@ export type BrokerParts = Pick<
  * because starting blocks for as long as required nodes are unavailable.
  */
 export async function startBrokerOn(
-  seams: Seams,
+  host: HostInterfaces,
   options: BrokerOptions,
-  watch?: (parts: BrokerParts) => void,
+  watch?: (components: BrokerInternals) => void,
 ): Promise<RunningBroker> {
-  const startedAt = seams.clock.monotonic()
-  const on = surroundingsOf(seams, options)
-  const parts = new Parts(({ name }, error) => {
-    on.log.error(`failed to close ${name} cleanly: ${String(error)}`)
+  const startedAt = host.clock.monotonic()
+  const env = createEnvironment(host, options)
+  const components = new Components(({ name }, error) => {
+    env.log.error(`failed to close ${name} cleanly: ${String(error)}`)
   })
   try {
-    const claimed = await claimNode(on, parts)
-    const broker = makeBroker(on, claimed, parts, options)
-    addStepsOfTurn(broker)
+    const claimed = await claimNode(env, components)
+    const broker = createBroker(env, claimed, components, options)
+    addEndOfTickSteps(broker)
     claimed.serveWith(serverOf(broker, options))
     watch?.(broker.node)
-    await parts.start(partsOf(broker))
-    parts.run()
-    return runningBroker(broker, parts, {
-      dataDirectory: options.memory === true ? null : on.directory,
-      startedInMs: seams.clock.monotonic() - startedAt,
+    await components.start(brokerComponents(broker))
+    components.run()
+    return runningBroker(broker, components, {
+      dataDirectory: options.memory === true ? null : env.directory,
+      startedInMs: host.clock.monotonic() - startedAt,
       firstLevel: claimed.identity.fresh
         ? broker.metadata.image().features.get(METADATA_VERSION)
         : undefined,
     })
   } catch (error) {
-    await parts.stop()
-    throw roomFailure(seams.fs, on.directory, error)
+    await components.stop()
+    throw resourceFailure(host.fs, env.directory, error)
   }
 }
 
 function runningBroker(
-  { on, node, listeners, replicas, care }: Broker,
-  parts: Parts,
+  { env, node, listeners, replicas, maintenance }: Broker,
+  components: Components,
   facts: Pick<RunningBroker, 'dataDirectory' | 'startedInMs' | 'firstLevel'>,
 ): RunningBroker {
   const { partitions, groups, transactions, shareStates } = node
   const logs = logTriggers({
     partitions,
-    care,
-    isRunning: () => parts.state === 'running',
-    touched: (partition) => on.turn.dirty(partition),
+    maintenance,
+    isRunning: () => components.state === 'running',
+    touched: (partition) => env.turn.dirty(partition),
     cleared: (topics) => {
       groups.topicsCleared(topics)
       shareStates.topicsCleared(topics.map(({ id }) => id))
@@ -125,33 +125,33 @@ function runningBroker(
       groups.expire()
       transactions.expire()
       shareStates.prune()
-      care.upkeep.expireProducers()
+      maintenance.upkeep.expireProducers()
       const compacted = [...partitions.opened()].filter(({ settings }) => settings.compacted)
       const topics = new Set(compacted.map(({ topic }) => topic))
       await Promise.all(Array.from(topics, (topic) => logs.compact(topic)))
     },
     report: async (question) => {
-      const { telemetry, fs, reports } = on
+      const { telemetry, fs, reports } = env
       if (telemetry === undefined || reports === undefined) return undefined
       return (await reports()).reportOf({ node, fs, telemetry, replicas }, question)
     },
     unref: () => listeners.unref(),
-    stop: (ending) => parts.stop(ending?.withAll),
+    stop: (ending) => components.stop(ending?.withAll),
   }
 }
 
 interface Broker {
-  readonly on: Surroundings
+  readonly env: BrokerEnvironment
   readonly node: Node
   readonly listeners: ClaimedNode['listeners']
   readonly links: BrokerLinks
-  readonly shareCalls: ShareStateCalls
+  readonly shareCalls: PersisterStateManager
   readonly metadata: Metadata
   readonly member: Membership
   /** Undefined for a standalone node, which has no leaders to follow. */
   readonly replicas: ReplicationManager | undefined
   readonly coordinators: CoordinatorShards
-  readonly care: LogCare
+  readonly maintenance: LogMaintenance
   readonly directories: DirectoryWatch
 }
 
@@ -159,22 +159,22 @@ interface Broker {
  * Creates all components and opens the metadata log. Callbacks may refer to components that are
  * created later, because they are not called until all components exist.
  */
-function makeBroker(
-  on: Surroundings,
+function createBroker(
+  env: BrokerEnvironment,
   claimed: ClaimedNode,
-  parts: Parts,
+  components: Components,
   options: BrokerOptions,
 ): Broker {
   const { listeners, controllers } = claimed
   const { nodeId } = claimed.identity
-  const layers = (): ConfigLayers => layersOf(on.config, nodeId, metadata.image())
-  const around = { ...on, nodeId, image: () => metadata.image(), layers }
-  const partitions = partitionsOf(around, {
+  const layers = (): ConfigLayers => layersOf(env.config, nodeId, metadata.image())
+  const nodeEnv = { ...env, nodeId, image: () => metadata.image(), layers }
+  const partitions = partitionsOf(nodeEnv, {
     logDirectories: claimed.logDirectories,
     moves: () => directories,
     directoryFailed: (directory) => directories.failed(directory),
     // No requests for a partition can arrive before the listeners are open.
-    isStarting: () => parts.state === 'starting',
+    isStarting: () => components.state === 'starting',
     wasDeleted: (topicId) => metadata.wasDeleted(topicId),
     isRegistered: () => metadata.self.isKnown,
     fenced(partition) {
@@ -189,38 +189,38 @@ function makeBroker(
   })
   let failure: unknown = undefined
   const fail = (error: unknown, what = 'the controller'): void => {
-    if (parts.state === 'stopping' || parts.state === 'stopped') return
+    if (components.state === 'stopping' || components.state === 'stopped') return
     failure = error
-    on.log.error(`stopping the broker because ${what} failed: ${String(error)}`)
+    env.log.error(`stopping the broker because ${what} failed: ${String(error)}`)
     options.failed?.(error)
   }
-  const metadata = openMetadata(on, claimed, partitions, fail)
-  metadata.onImage((image, delta) => parts.publish(image, delta))
+  const metadata = openMetadata(env, claimed, partitions, fail)
+  metadata.onImage((image, delta) => components.publish(image, delta))
   const member = membership({
-    ...on,
+    ...env,
     metadata,
     controllers,
-    endpoints: listeners.endpoints(false, ownHost(controllers, nodeId, on.network)),
+    endpoints: listeners.endpoints(false, ownHost(controllers, nodeId, env.network)),
     lacksReplica: () => partitions.hasFencedReplica(),
     controllerFailure: () => failure ?? metadata.failure(),
     replaced: () => fail(new Error(replacedLine(nodeId))),
   })
-  const coordinators = new CoordinatorShards(on, partitions)
-  const note = (line: string): void => on.notices.once(line)
-  const toBrokers = { ...around, network: claimed.toBrokers, note }
+  const coordinators = new CoordinatorShards(env, partitions)
+  const note = (line: string): void => env.notices.once(line)
+  const toBrokers = { ...nodeEnv, network: claimed.toBrokers, note }
   const replicas = replication({ ...toBrokers, metadata, partitions })
   const directories = directoryWatch({
-    ...around,
+    ...nodeEnv,
     metadata,
     partitions,
     beatNow: () => member.fitnessChanged(),
     fail: (why) => fail(new Error(why), 'a log directory'),
   })
-  const care = careForLogs({ ...around, partitions })
+  const maintenance = createLogMaintenance({ ...nodeEnv, partitions })
   const links = new BrokerLinks(toBrokers)
-  const made = { partitions, metadata, replicas, care, links }
-  const { node, shareCalls } = nodeWithCoordinators(around, { claimed, coordinators, made })
-  return { ...made, on, node, listeners, shareCalls, member, coordinators, directories }
+  const made = { partitions, metadata, replicas, care: maintenance, links }
+  const { node, shareCalls } = nodeWithCoordinators(nodeEnv, { claimed, coordinators, made })
+  return { ...made, env, node, listeners, shareCalls, member, coordinators, directories }
 }
 
 interface NodeContext {
@@ -230,30 +230,30 @@ interface NodeContext {
 }
 
 function nodeWithCoordinators(
-  around: Surroundings & Pick<GroupParts, 'image' | 'layers'>,
+  nodeEnv: BrokerEnvironment & Pick<GroupParts, 'image' | 'layers'>,
   { claimed, coordinators, made }: NodeContext,
 ): Pick<Broker, 'node' | 'shareCalls'> {
   const groups = groupCoordinator({
-    ...around,
+    ...nodeEnv,
     failed: coordinators.failedIn(GROUP_METADATA_TOPIC),
   })
   const shareStates = shareCoordinator({
-    ...around,
+    ...nodeEnv,
     partitions: made.partitions,
-    retention: made.care.retention,
+    retention: made.maintenance.retention,
     failed: coordinators.failedIn(SHARE_GROUP_STATE_TOPIC),
   })
-  const node = nodeOf(around, claimed, {
+  const node = nodeOf(nodeEnv, claimed, {
     ...made,
     groups,
     shareStates,
     transactions: () => transactions,
     shareCalls: () => shareCalls,
   })
-  const shareCalls = new ShareStateCalls(node)
+  const shareCalls = new PersisterStateManager(node)
   const transactions = transactionCoordinator({
     node,
-    codecs: around.codecs,
+    codecs: nodeEnv.codecs,
     failed: coordinators.failedIn(TRANSACTION_STATE_TOPIC),
   })
   coordinators.add(GROUP_METADATA_TOPIC, groups)
@@ -266,9 +266,9 @@ function replacedLine(id: number): string {
   return `node ${id} was unregistered, or another process has registered as node ${id}`
 }
 
-function serverOf({ on, node, metadata }: Broker, options: BrokerOptions): Server {
+function serverOf({ env, node, metadata }: Broker, options: BrokerOptions): RequestServer {
   const { groups } = node
-  const dispatch = new Dispatch(node, requestTrace(on.log), options.interceptor)
+  const dispatch = new Dispatch(node, requestTrace(env.log), options.interceptor)
   return {
     layers: () => node.configLayers(),
     image: () => metadata.image(),
@@ -284,8 +284,8 @@ function serverOf({ on, node, metadata }: Broker, options: BrokerOptions): Serve
  * Registers the work that runs at the end of each tick. State machines run first, so that their
  * responses are flushed in the same tick.
  */
-function addStepsOfTurn({ on, node, metadata, replicas }: Broker): void {
-  const { turn, flushQueue } = on
+function addEndOfTickSteps({ env, node, metadata, replicas }: Broker): void {
+  const { turn, flushQueue } = env
   turn.addStep(() => metadata.flush())
   turn.addStep(() => node.groups.committed())
   turn.addStep(() => node.transactions.committed())
@@ -295,12 +295,12 @@ function addStepsOfTurn({ on, node, metadata, replicas }: Broker): void {
 }
 
 /** Returns the components in startup order. */
-function partsOf(broker: Broker): Part[] {
-  const { on, node, listeners, shareCalls, metadata, member } = broker
-  const { turn, fs } = on
+function brokerComponents(broker: Broker): Component[] {
+  const { env, node, listeners, shareCalls, metadata, member } = broker
+  const { turn, fs } = env
   const { partitions, groups, transactions, shareStates } = node
-  const fromOthers = (waited: Promise<void>): Promise<void> =>
-    metadata.isOnlyController() ? waited : on.fromOthers(waited)
+  const abortable = (waited: Promise<void>): Promise<void> =>
+    metadata.isOnlyController() ? waited : env.abortable(waited)
   const close = (): Promise<void> => {
     const closing = listeners.close()
     // Each stopped request removes itself from the set.
@@ -337,17 +337,17 @@ function partsOf(broker: Broker): Part[] {
     { name: 'the controller', start: () => listeners.open('controller'), stop: close },
     {
       name: 'the registration',
-      start: () => fromOthers(member.join()),
+      start: () => abortable(member.join()),
       async stop({ wasRunning }) {
         if (wasRunning && !member.leavesFirst) await member.leave()
         member.stop()
       },
     },
-    ...(isBroker(on.config) ? partsOfTopics(broker) : []),
+    ...(isBroker(env.config) ? brokerRoleComponents(broker) : []),
     {
       name: 'the client listeners',
       async start() {
-        await fromOthers(member.serve())
+        await abortable(member.serve())
         await listeners.resolveNames()
         listeners.open('clients')
       },
@@ -361,15 +361,15 @@ function partsOf(broker: Broker): Part[] {
 }
 
 /** Returns the components that a broker needs but a controller-only node does not. */
-function partsOfTopics({
-  on,
+function brokerRoleComponents({
+  env,
   node,
   links,
   replicas,
   coordinators,
-  care,
+  maintenance,
   directories,
-}: Broker): Part[] {
+}: Broker): Component[] {
   const { partitions, groups, shareStates, metadata } = node
   return [
     { name: 'the connections to other brokers', stop: () => links.stop() },
@@ -378,8 +378,8 @@ function partsOfTopics({
       start() {
         partitions.registered()
         partitions.settleDirectories(metadata.image())
-        mendInternalTopics({ ...on, metadata })
-        tellOfMinimum(on.config, metadata.image(), (line) => on.log.warn(line))
+        repairInternalTopics({ ...env, metadata })
+        warnIfMinIsrOverridden(env.config, metadata.image(), (line) => env.log.warn(line))
         return partitions.settled()
       },
     },
@@ -400,14 +400,14 @@ function partsOfTopics({
       published(image, delta) {
         const { removed } = topicsChange(image, delta)
         partitions.whenSettled(() => coordinators.follow(delta.topics.map(({ name }) => name)))
-        for (const { name } of removed) on.notices.topicDeleted(name)
+        for (const { name } of removed) env.notices.topicDeleted(name)
         if (removed.length === 0) return
         groups.topicsDeleted(removed)
         shareStates.topicsDeleted(removed.map(({ id }) => id))
       },
     },
-    ...(on.telemetry === undefined ? [] : [replicaChanges(on.telemetry, node.id)]),
-    { name: 'log maintenance', start: () => care.start(), stop: () => care.stop() },
+    ...(env.telemetry === undefined ? [] : [replicaChanges(env.telemetry, node.id)]),
+    { name: 'log maintenance', start: () => maintenance.start(), stop: () => maintenance.stop() },
   ]
 }
 
@@ -415,7 +415,7 @@ function partsOfTopics({
  * Updates the certificates from each published image. Until the first image, the node uses the
  * certificates from its local metadata log.
  */
-function certificatesOf(node: Node): Part {
+function certificatesOf(node: Node): Component {
   const follow = (): void => {
     if (node.metadata.image().offset >= 0) node.certificates?.follow(node.configLayers())
   }

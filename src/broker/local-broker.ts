@@ -6,7 +6,7 @@ import { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import {
   type BrokerOptions,
-  type BrokerParts,
+  type BrokerInternals,
   type RunningBroker,
   startBrokerOn,
 } from './broker.ts'
@@ -18,7 +18,7 @@ import { tcpNetwork } from '../net/tcp-network.ts'
 export function startBroker(
   options: BrokerOptions,
   network: Network = tcpNetwork(),
-  watch?: (parts: BrokerParts) => void,
+  watch?: (parts: BrokerInternals) => void,
 ): Promise<RunningBroker> {
   const clock = systemClock()
   const defer = (run: () => void): void => clock.endOfTurn(run)

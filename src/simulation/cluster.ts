@@ -8,9 +8,9 @@ import { META_PROPERTIES } from '../../storage/directory/identity.ts'
 import { FaultyFileSystem } from '../../storage/fs/faulty-fs.ts'
 import { MemoryFileSystem, type Survival } from '../../storage/fs/memory-fs.ts'
 import {
-  type BrokerParts,
+  type BrokerInternals,
   type RunningBroker,
-  type Seams,
+  type HostInterfaces,
   startBrokerOn,
 } from '../broker/broker.ts'
 import { type BrokerConfig, loadConfig } from '../config/load.ts'
@@ -34,7 +34,7 @@ export interface SimulatedNode {
   state: 'starting' | 'running' | 'stopping' | 'failed'
   /** When it last began to run, was resumed, or got a disk that works; Infinity before. */
   wellSince: number
-  parts: BrokerParts | undefined
+  parts: BrokerInternals | undefined
   broker: RunningBroker | undefined
 }
 
@@ -48,7 +48,7 @@ export interface ClusterOptions {
   /** The directories are formatted by the nodes themselves: nobody told them a cluster id. */
   readonly findsClusterId?: boolean
   /** For nodes whose listeners ask for a login. */
-  readonly security?: NonNullable<Seams['security']>
+  readonly security?: NonNullable<HostInterfaces['security']>
   /** Wall time at the start, in milliseconds. */
   readonly epoch?: number
   /** Fills the disk of a node before its first start. */
@@ -60,7 +60,8 @@ export interface ClusterOptions {
   readonly said?: (line: string) => void
 }
 
-type Settings = Required<Omit<ClusterOptions, 'epoch' | 'security'>> & Pick<Seams, 'security'>
+type Settings = Required<Omit<ClusterOptions, 'epoch' | 'security'>> &
+  Pick<HostInterfaces, 'security'>
 
 const SMALL = ['log.dirs=/data', 'offsets.topic.num.partitions=3', 'log.index.size.max.bytes=4096']
 export const CLUSTER_ID = 'Xb3u5nTGQMK2y4bZfW9gKA'

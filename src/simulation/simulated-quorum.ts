@@ -96,7 +96,7 @@ export class SimulatedQuorum {
     const [last, ...few] = staying
     note(`node ${last} is gone as well`)
     cluster.killNow(last!)
-    const isLed = (): boolean => few.some((id) => cluster.node(id)!.parts!.quorum.driver.isLeader())
+    const isLed = (): boolean => few.some((id) => cluster.node(id)!.parts!.quorum.raft.isLeader())
     await until(() => !isLed(), MOST_LEADING_MS)
     const end = this.#highWatermark(few)
     const { clock } = cluster
@@ -108,7 +108,7 @@ export class SimulatedQuorum {
 
   #highWatermark(ids: readonly number[]): number {
     const { cluster } = this.#options
-    return Math.max(-1, ...ids.map((id) => cluster.node(id)!.parts!.quorum.driver.highWatermark()))
+    return Math.max(-1, ...ids.map((id) => cluster.node(id)!.parts!.quorum.raft.highWatermark()))
   }
 
   #mayMiss(id: number): boolean {

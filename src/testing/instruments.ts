@@ -8,7 +8,7 @@ import { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import {
   type BrokerOptions,
-  type BrokerParts,
+  type BrokerInternals,
   type RunningBroker,
   startBrokerOn,
 } from '../broker/broker.ts'
@@ -44,7 +44,7 @@ export class Instruments {
   startBroker(
     options: BrokerOptions,
     fs = options.memory === true ? this.memoryFiles() : nodeFileSystem(),
-    watch?: (parts: BrokerParts) => void,
+    watch?: (parts: BrokerInternals) => void,
   ): Promise<RunningBroker> {
     const { clock, network, traffic } = this
     return startBrokerOn(

@@ -4,7 +4,7 @@ import type { Uuid } from '../../base/uuid.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema/message.ts'
 import type { ShareFetch } from '../../protocol/api/78-share-fetch.ts'
-import type { BrokerParts } from '../broker/broker.ts'
+import type { BrokerInternals } from '../broker/broker.ts'
 import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
 import type { Connection } from '../net/connection.ts'
 import { partitionKey } from '../broker/share/share-sessions.ts'
@@ -32,7 +32,7 @@ const ANY_EPOCH = -1
 
 export class ShareReaders {
   /** By node id. Those that have stopped lead nothing. */
-  readonly #nodes = new Map<number, BrokerParts>()
+  readonly #nodes = new Map<number, BrokerInternals>()
   /** By member id. */
   readonly #sessions = new Map<string, Sessions>()
   /** The leader's live state, by partition and group. A broker drops it with the last member. */
@@ -43,7 +43,7 @@ export class ShareReaders {
     this.#states.clear()
   }
 
-  brokerStarts(parts: BrokerParts): void {
+  brokerStarts(parts: BrokerInternals): void {
     this.#nodes.set(parts.id, parts)
   }
 

@@ -5,7 +5,7 @@ import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import * as listenerSecurity from '../../src/broker/assembly/listener-security.ts'
 import * as nodeReport from '../../src/broker/assembly/node-report.ts'
-import { type BrokerParts, type RunningBroker, startBrokerOn } from '../../src/broker/broker.ts'
+import { type BrokerInternals, type RunningBroker, startBrokerOn } from '../../src/broker/broker.ts'
 import type { Interceptor } from '../../src/broker/handlers/interceptor.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
@@ -58,7 +58,7 @@ export class BrokerBench {
   readonly failures: unknown[] = []
   network: Network
   /** Of the last start. */
-  parts: BrokerParts | undefined
+  parts: BrokerInternals | undefined
   readonly #options: BenchOptions
   #broker: RunningBroker | undefined
   #starts = 0

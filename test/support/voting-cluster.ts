@@ -60,11 +60,11 @@ export class VotingCluster {
 
   get leader(): number {
     const ids = [1, 2, 3, 4, 5].filter((id) => this.cluster.node(id)?.parts !== undefined)
-    return ids.find((id) => this.quorum(id).driver.isLeader()) ?? -1
+    return ids.find((id) => this.quorum(id).raft.isLeader()) ?? -1
   }
 
   votersAt(id: number): readonly number[] {
-    return this.quorum(id).driver.rules.voters
+    return this.quorum(id).raft.rules.voters
   }
 
   async add(id: number, more: object = {}) {

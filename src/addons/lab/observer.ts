@@ -129,8 +129,8 @@ export class Observer {
     const state = stateOf(node)
     const diskIsFull = before?.diskIsFull ?? false
     const parts = node?.parts
-    const driver = parts?.quorum.driver
-    const isOpen = state !== 'failed' && driver?.copy.isOpen === true
+    const driver = parts?.quorum.raft
+    const isOpen = state !== 'failed' && driver?.log.isOpen === true
     if (!isOpen) {
       const last = { epoch: before?.epoch ?? 0, votedFor: before?.votedFor ?? -1 }
       this.#rounds.delete(id)
@@ -140,7 +140,7 @@ export class Observer {
     const { role, epoch, leaderId: leader, votedId: votedFor, highWatermark } = driver.quorum
     const row = { state, role: role.name, epoch, leader, votedFor, diskIsFull }
     this.#book.set('nodes', String(id), { ...row, ...this.#electionOf(id, role, before) })
-    const { copy, quorum } = driver
+    const { log: copy, quorum } = driver
     const [start, end] = [copy.startOffset, quorum.logEnd.offset]
     const committed = Math.max(0, highWatermark)
     const signature = `${role.name} ${epoch} ${start} ${end} ${committed}`

@@ -3,16 +3,16 @@
 import { superUsers } from '../../config/supported.ts'
 import { Authorizer } from '../controller/authorizer.ts'
 import type { MetadataImage } from '../controller/image.ts'
-import { RefusalLog } from '../controller/refusal-log.ts'
-import type { Surroundings } from './surroundings.ts'
+import { DenialLog } from '../controller/denial-log.ts'
+import type { BrokerEnvironment } from './environment.ts'
 
 /** Returns null if no authorizer is configured, in which case every operation is allowed. */
 export function authorizerOf(
-  { config, clock, log }: Pick<Surroundings, 'config' | 'clock' | 'log'>,
+  { config, clock, log }: Pick<BrokerEnvironment, 'config' | 'clock' | 'log'>,
   image: () => MetadataImage,
 ): Authorizer | null {
   if (config.get('authorizer.class.name') === '') return null
-  const refusals = new RefusalLog(clock, (line) => log.info(line))
+  const refusals = new DenialLog(clock, (line) => log.info(line))
   return new Authorizer({
     superUsers: new Set(superUsers(config)),
     allowsUnlisted: config.get('allow.everyone.if.no.acl.found'),

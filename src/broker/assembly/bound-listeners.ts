@@ -13,12 +13,12 @@ import type { Listener as ListenerConfig } from '../../config/listeners.ts'
 import type { EndpointImage } from '../controller/image.ts'
 import { registeredEndpoint } from './registered-endpoint.ts'
 import type { BoundListener } from './running.ts'
-import type { Door } from './listener-security.ts'
+import type { ListenerSecurity } from './listener-security.ts'
 import { bindFailure } from './start-failures.ts'
 
-export interface ListenerSurroundings {
+export interface ListenerEnvironment {
   /** The TLS and SASL setup by listener name. Plaintext listeners have no entry. */
-  readonly doors: ReadonlyMap<string, Door>
+  readonly securityByListener: ReadonlyMap<string, ListenerSecurity>
   readonly network: Network
   readonly count: ConnectionCount
   readonly rates: ConnectionRates
@@ -32,7 +32,7 @@ export interface ListenerSurroundings {
 export class BoundListeners {
   /** Resolves the host names that appear in per-address connection limits. */
   readonly names: HostNames
-  #around: ListenerSurroundings | undefined
+  #env: ListenerEnvironment | undefined
   readonly #listeners: { readonly config: ListenerConfig; readonly listener: Listener }[] = []
 
   constructor(names: HostNames) {
@@ -40,20 +40,20 @@ export class BoundListeners {
   }
 
   /** Binds all listeners. Throws StartFailure for the first listener that cannot be bound. */
-  async bind(configs: readonly ListenerConfig[], around: ListenerSurroundings): Promise<void> {
-    this.#around = around
+  async bind(configs: readonly ListenerConfig[], env: ListenerEnvironment): Promise<void> {
+    this.#env = env
     const movedByPort = configs.find((config) => !config.isController)
     for (const config of configs) {
       const { name, host, port } = config
       try {
-        const door = around.doors.get(name)
+        const security = env.securityByListener.get(name)
         const address = { host, port }
         const listener = await Listener.bind({
           ...this.gateOptions(name, config.isController),
-          ...around,
+          ...env,
           address,
-          tls: door?.tls && { ...door.tls, patienceMs: around.handshakeMs },
-          admit: (connection) => door?.admit(connection),
+          tls: security?.tls && { ...security.tls, patienceMs: env.handshakeMs },
+          admit: (connection) => security?.admit(connection),
         })
         this.#listeners.push({ config, listener })
       } catch (error) {
@@ -66,13 +66,13 @@ export class BoundListeners {
    * Returns the options that make a port's connections count toward the broker's connection limits.
    */
   gateOptions(name: string, isController = false): GateOptions {
-    const { count, rates, context } = this.#around!
+    const { count, rates, context } = this.#env!
     return { name, count, context, pace: (host) => rates.arrived(host, name, isController) }
   }
 
   /** Resolves the host names in per-address connection limits. Never rejects. */
   async resolveNames(): Promise<void> {
-    await Promise.all([this.#around?.count.prepare(), this.#around?.rates.prepare()])
+    await Promise.all([this.#env?.count.prepare(), this.#env?.rates.prepare()])
   }
 
   /** Starts reading requests on the controller listeners or on the client listeners. */
@@ -84,7 +84,7 @@ export class BoundListeners {
 
   /** Admits waiting connections after a configuration change, which may have raised the limits. */
   limitsChanged(): void {
-    this.#around?.count.callWaiting()
+    this.#env?.count.callWaiting()
     // Until a new host name is resolved, the default limits apply to its addresses.
     void this.resolveNames()
   }

@@ -28,7 +28,7 @@ export interface BrokerOptions {
   readonly telemetry?: Telemetry | undefined
 }
 
-export interface Seams {
+export interface HostInterfaces {
   readonly clock: Clock
   readonly random: Random
   readonly fs: FileSystem

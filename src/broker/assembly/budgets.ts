@@ -17,9 +17,9 @@ export interface Budgets {
  * Descriptors reserved for Node.js itself, listeners, the directory lock and briefly opened files.
  */
 const RESERVED_DESCRIPTORS = 64
-const LEAST_DESCRIPTORS = 16
+const MIN_DESCRIPTORS = 16
 /** Keeping more files open would use kernel memory without making the logs faster. */
-const MOST_OPEN_FILES = 8192
+const MAX_OPEN_FILES = 8192
 
 export function budgets(fs: FileSystem, config: BrokerConfig): Budgets {
   const shares = descriptorShares(fs.descriptorLimit(), config.get('samsa.open.files.max'))
@@ -42,7 +42,7 @@ export function descriptorShares(
   configured: number | null,
 ): { readonly files: number; readonly connections: number } {
   const free = limit - RESERVED_DESCRIPTORS
-  const half = Math.min(Math.floor(free / 2), MOST_OPEN_FILES)
-  const files = configured ?? Math.max(LEAST_DESCRIPTORS, half)
-  return { files, connections: Math.max(LEAST_DESCRIPTORS, free - files) }
+  const half = Math.min(Math.floor(free / 2), MAX_OPEN_FILES)
+  const files = configured ?? Math.max(MIN_DESCRIPTORS, half)
+  return { files, connections: Math.max(MIN_DESCRIPTORS, free - files) }
 }

@@ -22,22 +22,22 @@ import {
   type Controllers,
   controllersOf,
   isController,
-  isFirstAlone,
+  startedAsSoleVoter,
 } from './cluster.ts'
-import { sharedClusterId } from './cluster-id.ts'
+import { discoverClusterId } from './cluster-id.ts'
 import { connectionContext } from './connection-context.ts'
 import { OtherDirectories } from './other-directories.ts'
-import type { Parts } from './parts.ts'
+import type { Components } from './components.ts'
 import { connectionRates } from './quotas.ts'
-import type { Door, NodeCertificates } from './listener-security.ts'
-import { configuredFeatures } from './first-features.ts'
+import type { ListenerSecurity, NodeCertificates } from './listener-security.ts'
+import { configuredFeatures } from './initial-features.ts'
 import { storedLayers } from './stored-layers.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { BrokerEnvironment } from './environment.ts'
 
 /**
  * Handles the requests that the listeners receive. It is set before the first listener is opened.
  */
-export interface Server {
+export interface RequestServer {
   readonly onRequest: OnRequest
   readonly closed: (connection: Connection) => void
   readonly image: () => MetadataImage
@@ -63,40 +63,43 @@ export interface ClaimedNode {
    */
   readonly takeLoaded: () => LoadedDirectory | undefined
   /** Sets the request handler. Call it once, before any listener is opened. */
-  serveWith(server: Server): void
+  serveWith(server: RequestServer): void
 }
 
 /**
  * Locks the directories, binds the ports and determines the node's identity. Each resource is added
- * to `parts` and released when they stop. Throws StartFailure.
+ * to `components` and released when they stop. Throws StartFailure.
  */
-export async function claimNode(on: Surroundings, parts: Parts): Promise<ClaimedNode> {
-  const { config, fs, directory, deadlines } = on
-  await parts.start([{ name: 'timers', stop: () => deadlines.stop() }])
-  const found = await claimDirectories(on, parts)
+export async function claimNode(
+  env: BrokerEnvironment,
+  components: Components,
+): Promise<ClaimedNode> {
+  const { config, fs, directory, deadlines } = env
+  await components.start([{ name: 'timers', stop: () => deadlines.stop() }])
+  const found = await claimDirectories(env, components)
   const { inspection, expected } = found
 
-  let server: Server | undefined
-  const secured = await securityOf(on, inspection, () => server?.image())
-  const { doors, certificates, toControllers, toBrokers, users } = secured
-  const names = new HostNames({ ...on, warn: (line) => on.log.warn(line) })
+  let server: RequestServer | undefined
+  const secured = await securityOf(env, inspection, () => server?.image())
+  const { securityByListener, certificates, toControllers, toBrokers, users } = secured
+  const names = new HostNames({ ...env, warn: (line) => env.log.warn(line) })
   const listeners = new BoundListeners(names)
   const layers = (): ConfigLayers => server?.layers() ?? staticLayers(config)
   const bind = (): Promise<void> =>
     listeners.bind(config.listeners, {
-      doors,
-      network: on.network,
-      count: new ConnectionCount(() => connectionLimits(layers()), on.budgets.connections, names),
-      rates: connectionRates(on, () => server?.image(), layers, names),
+      securityByListener,
+      network: env.network,
+      count: new ConnectionCount(() => connectionLimits(layers()), env.budgets.connections, names),
+      rates: connectionRates(env, () => server?.image(), layers, names),
       context: connectionContext(config, {
-        ...on,
+        ...env,
         onRequest: (slot, frame, start, end) => server!.onRequest(slot, frame, start, end),
       }),
       handshakeMs: config.get('samsa.login.timeout.ms'),
       closed: (connection) => server?.closed(connection),
     })
   // Register the cleanup first, because binding can fail after some listeners are already bound.
-  await parts.start([{ name: 'listeners', stop: () => listeners.close() }])
+  await components.start([{ name: 'listeners', stop: () => listeners.close() }])
   await names.prepare(connectionLimits(layers()).exceptions)
   await bind()
   for (const { name } of config.listeners) {
@@ -104,12 +107,12 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
   }
 
   const { controllers, others } = found
-  const asking = { ...on, toControllers }
-  const clusterId = await on.fromOthers(clusterIdToTake(asking, inspection, controllers))
-  const { identity, logDirectories } = openDirectories(on, others, { clusterId, users })
+  const asking = { ...env, toControllers }
+  const clusterId = await env.abortable(chooseClusterId(asking, inspection, controllers))
+  const { identity, logDirectories } = openDirectories(env, others, { clusterId, users })
   let loaded: LoadedDirectory | undefined =
     inspection.unchanged() ?? loadDirectory(fs, directory, identity, expected)
-  const serveWith = (given: Server): void => {
+  const serveWith = (given: RequestServer): void => {
     server = given
   }
   const takeLoaded = (): LoadedDirectory | undefined => {
@@ -117,39 +120,40 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
     loaded = undefined
     return taken
   }
-  const ways = { certificates, toControllers, toBrokers }
-  return { identity, logDirectories, controllers, listeners, ...ways, takeLoaded, serveWith }
+  const networks = { certificates, toControllers, toBrokers }
+  return { identity, logDirectories, controllers, listeners, ...networks, takeLoaded, serveWith }
 }
 
 /** Inspects all directories before locking any, so that a rejected directory is left unchanged. */
-async function claimDirectories(on: Surroundings, parts: Parts) {
-  const { config, fs, directory } = on
-  const others = new OtherDirectories(on)
+async function claimDirectories(env: BrokerEnvironment, components: Components) {
+  const { config, fs, directory } = env
+  const others = new OtherDirectories(env)
   const expected = { ...expectedQuorum(config), hasSeveralDirectories: others.areConfigured }
   const inspection = inspectDirectory(fs, directory, configuredNodeId(config), expected)
   const nodeId = inspection.owner?.nodeId ?? config.nodeId
   others.check({ ...inspection.owner, nodeId })
   const lock = await claimDataDirectory(fs, directory)
-  await parts.start([{ name: 'the data directory lock', stop: () => lock.release() }])
+  await components.start([{ name: 'the data directory lock', stop: () => lock.release() }])
   const controllers = controllersOf(config, nodeId, inspection.voters)
-  if (inspection.owner === undefined && isFirstAlone(controllers, nodeId)) others.refuseOrphans()
-  await others.lock(parts)
+  if (inspection.owner === undefined && startedAsSoleVoter(controllers, nodeId))
+    others.rejectOrphanedPartitions()
+  await others.lock(components)
   return { others, expected, inspection, controllers }
 }
 
 /** Opens the data directories and formats any that are new. */
 function openDirectories(
-  on: Surroundings,
+  env: BrokerEnvironment,
   others: OtherDirectories,
   { clusterId, users }: { readonly clusterId: string | undefined } & Pick<Security, 'users'>,
 ): Pick<ClaimedNode, 'identity' | 'logDirectories'> {
   const own = openIdentity({
-    ...on,
+    ...env,
     clusterId: clusterId ?? others.owner?.clusterId,
-    nodeId: configuredNodeId(on.config),
-    features: configuredFeatures(on.config, users.length > 0),
+    nodeId: configuredNodeId(env.config),
+    features: configuredFeatures(env.config, users.length > 0),
     users,
-    warn: (sentence) => on.log.warn(sentence),
+    warn: (message) => env.log.warn(message),
   })
   others.check(own)
   const { logDirectories, cleanShutdownEpoch } = others.open(own)
@@ -157,45 +161,45 @@ function openDirectories(
 }
 
 interface Security extends Pick<ClaimedNode, 'certificates' | 'toBrokers' | 'toControllers'> {
-  readonly doors: ReadonlyMap<string, Door>
+  readonly securityByListener: ReadonlyMap<string, ListenerSecurity>
   /** The SCRAM users to create when the directory is formatted. */
   readonly users: readonly ScramUser[]
 }
 
 async function securityOf(
-  on: Surroundings,
+  env: BrokerEnvironment,
   inspection: Inspection,
   image: () => MetadataImage | undefined,
 ): Promise<Security> {
-  if (!needsSecurity(on.config)) {
-    const ways = { toControllers: on.network, toBrokers: on.network }
-    return { doors: new Map(), certificates: undefined, ...ways, users: [] }
+  if (!needsSecurity(env.config)) {
+    const networks = { toControllers: env.network, toBrokers: env.network }
+    return { securityByListener: new Map(), certificates: undefined, ...networks, users: [] }
   }
-  const security = await on.security?.()
+  const security = await env.security?.()
   if (security === undefined) {
     throw usageFailure(
       'This broker supports only plaintext listeners. Remove the TLS and SASL settings.',
     )
   }
-  const certificates = new security.NodeCertificates(on, storedLayers(on.config, inspection))
-  const doors = security.openDoors(on, certificates, image)
-  const ways = security.waysToOthers(on, certificates)
-  return { doors, certificates, ...ways, users: security.firstUsers(on) }
+  const certificates = new security.NodeCertificates(env, storedLayers(env.config, inspection))
+  const securityByListener = security.createListenerSecurity(env, certificates, image)
+  const networks = security.createOutgoingNetworks(env, certificates)
+  return { securityByListener, certificates, ...networks, users: security.initialScramUsers(env) }
 }
 
 /**
  * Returns the cluster ID to use for an unformatted directory, or undefined to generate a new one.
  */
-async function clusterIdToTake(
-  on: Surroundings & Pick<ClaimedNode, 'toControllers'>,
+async function chooseClusterId(
+  env: BrokerEnvironment & Pick<ClaimedNode, 'toControllers'>,
   { owner: known }: Inspection,
   controllers: Controllers,
 ): Promise<string | undefined> {
-  const { config } = on
+  const { config } = env
   const configured = config.get('samsa.cluster.id') ?? undefined
   if (known !== undefined || configured !== undefined) return configured
   const { nodeId } = config
-  return sharedClusterId({ ...on, controllers, nodeId, note: (line) => on.log.info(line) })
+  return discoverClusterId({ ...env, controllers, nodeId, note: (line) => env.log.info(line) })
 }
 
 function expectedQuorum(config: BrokerConfig): ExpectedQuorum {

@@ -14,7 +14,12 @@ import { Link } from '../../net/link.ts'
 import { BufferPool } from '../../net/buffer-pool.ts'
 import type { Address, Network } from '../../net/network.ts'
 import { PeerError } from '../../net/peer.ts'
-import { type Controllers, named, PATIENCE_MS, waitingFor } from './cluster.ts'
+import {
+  type Controllers,
+  formatControllers,
+  WAITING_NOTICE_MS,
+  waitingMessage,
+} from './cluster.ts'
 
 /** The DescribeCluster endpoint type for a request sent to a controller listener. */
 const CONTROLLERS = 2
@@ -23,7 +28,7 @@ const MAX_REPLY_BYTES = 1024 * 1024
  * The request timeout. A new node that is looking for the cluster ID accepts connections but does
  * not respond yet.
  */
-const SILENCE_MS = 1000
+const PROBE_TIMEOUT_MS = 1000
 const RETRY_MS = 200
 
 export interface ClusterIdParts {
@@ -43,13 +48,13 @@ export interface ClusterIdParts {
  * responding, which means that the cluster is new. Returns undefined for a standalone node. Rejects
  * with StartFailure on timeout.
  */
-export async function sharedClusterId(parts: ClusterIdParts): Promise<Uuid | undefined> {
+export async function discoverClusterId(parts: ClusterIdParts): Promise<Uuid | undefined> {
   const { config, controllers, nodeId, clock, deadlines } = parts
   const others = [...controllers.voters].filter(([id]) => id !== nodeId)
   const addresses = [...others.map(([, address]) => address), ...controllers.bootstrap]
   if (addresses.length === 0) return undefined
-  const waiting = deadlines.set(clock.monotonic() + PATIENCE_MS, () =>
-    parts.note(waitingFor(controllers)),
+  const waiting = deadlines.set(clock.monotonic() + WAITING_NOTICE_MS, () =>
+    parts.note(waitingMessage(controllers)),
   )
   const until = clock.monotonic() + config.get('initial.broker.registration.timeout.ms')
   try {
@@ -65,7 +70,7 @@ export async function sharedClusterId(parts: ClusterIdParts): Promise<Uuid | und
   }
   throw new StartFailure(
     `The directory ${config.metadataDirectory} is new, and no controller reported a cluster ` +
-      `ID for it. Start the controllers ${named(controllers)}, or correct their addresses.`,
+      `ID for it. Start the controllers ${formatControllers(controllers)}, or correct their addresses.`,
   )
 }
 
@@ -92,7 +97,7 @@ function ask(
         pool,
         address,
         clientId: `node-${nodeId}`,
-        requestTimeoutMs: SILENCE_MS,
+        requestTimeoutMs: PROBE_TIMEOUT_MS,
         maxFrameBytes: MAX_REPLY_BYTES,
         maxInFlight: 1,
       })
@@ -127,10 +132,10 @@ function findListener(
     if (!isOver) done(isThere)
     isOver = true
   }
-  const patience = deadlines.set(clock.monotonic() + SILENCE_MS, () => end(false))
+  const timeout = deadlines.set(clock.monotonic() + PROBE_TIMEOUT_MS, () => end(false))
   const deaf = { bytes: () => undefined, drained: () => undefined, closed: () => undefined }
   network.connect(address, deaf, (result) => {
-    deadlines.cancel(patience)
+    deadlines.cancel(timeout)
     if (!isError(result)) result.destroy()
     end(!isError(result))
   })

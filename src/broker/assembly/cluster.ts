@@ -30,9 +30,9 @@ const MAX_IN_FLIGHT = 1000
 const FIRST_BOOTSTRAP_ID = -2
 
 /** If startup takes longer than this, the node logs that it is waiting for other nodes. */
-export const PATIENCE_MS = 1500
+export const WAITING_NOTICE_MS = 1500
 
-export interface ClusterParts {
+export interface ClusterDependencies {
   readonly config: BrokerConfig
   readonly identity: OpenedIdentity
   readonly controllers: Controllers
@@ -51,12 +51,12 @@ export interface Controllers {
   readonly bootstrap: readonly Address[]
 }
 
-export function clusterOptions(parts: ClusterParts): ClusterOptions | undefined {
+export function clusterOptions(parts: ClusterDependencies): ClusterOptions | undefined {
   const { config, identity, controllers } = parts
   const { nodeId } = identity
   const voters = [...controllers.voters.keys()]
   const hasPort = config.listeners.some(({ isController }) => isController)
-  const isAlone = isFirstAlone(controllers, nodeId)
+  const isAlone = startedAsSoleVoter(controllers, nodeId)
   if (isAlone && !hasPort) return undefined
   const addresses = new Map(controllers.voters)
   const network = quorumNetwork(parts, addresses)
@@ -94,7 +94,7 @@ export function clusterOptions(parts: ClusterParts): ClusterOptions | undefined 
  * Whether this node was the only controller when it started. Other controllers may have joined
  * since.
  */
-export function isFirstAlone({ voters }: Controllers, nodeId: number): boolean {
+export function startedAsSoleVoter({ voters }: Controllers, nodeId: number): boolean {
   return voters.size === 1 && voters.has(nodeId)
 }
 
@@ -102,7 +102,7 @@ export function isFirstAlone({ voters }: Controllers, nodeId: number): boolean {
  * `addresses` maps node IDs to addresses. It starts with the configured addresses and is updated
  * from the metadata log and from responses.
  */
-function quorumNetwork(parts: ClusterParts, addresses: Map<number, Address>): QuorumNetwork {
+function quorumNetwork(parts: ClusterDependencies, addresses: Map<number, Address>): QuorumNetwork {
   const { config, identity, controllers } = parts
   const { nodeId } = identity
   const listener = config.get('controller.listener.names')?.[0]?.toUpperCase() ?? ''
@@ -154,7 +154,7 @@ function quorumNetwork(parts: ClusterParts, addresses: Map<number, Address>): Qu
   }
 }
 
-export function named({ voters, bootstrap }: Controllers): string {
+export function formatControllers({ voters, bootstrap }: Controllers): string {
   return [
     ...[...voters].map(([id, { host, port }]) => `${id}@${host}:${port}`),
     ...bootstrap.map(({ host, port }) => `${host}:${port}`),
@@ -162,16 +162,16 @@ export function named({ voters, bootstrap }: Controllers): string {
 }
 
 /** Returns the log message that lists the controllers that this node is waiting for. */
-export function waitingFor(controllers: Controllers): string {
+export function waitingMessage(controllers: Controllers): string {
   const rule =
     controllers.voters.size > 1
       ? ': a new cluster needs all of them for its first start, and only a majority afterwards'
       : ''
-  return `Waiting for the controllers ${named(controllers)}${rule}`
+  return `Waiting for the controllers ${formatControllers(controllers)}${rule}`
 }
 
 function linkTo(
-  parts: ClusterParts,
+  parts: ClusterDependencies,
   /** Called for each new connection, because a node's address can change. */
   addressNow: () => Address,
   more: { readonly pool: BufferPool; readonly lost?: () => void },
@@ -262,7 +262,7 @@ export function ownHost(
   nodeId: number,
   { hostName = 'localhost' }: Pick<Network, 'hostName'>,
 ): string | undefined {
-  if (isFirstAlone(controllers, nodeId)) return undefined
+  if (startedAsSoleVoter(controllers, nodeId)) return undefined
   return controllers.voters.get(nodeId)?.host ?? hostName
 }
 

@@ -20,7 +20,7 @@ import { errors } from '../../../protocol/errors.ts'
 
 export function configValidators(layers: () => ConfigLayers): ConfigValidators {
   return {
-    validate: ({ type, name }, after) => fault(layers(), { type, name }, after),
+    validate: ({ type, name }, after) => validateResource(layers(), { type, name }, after),
     isList: (type, name) => keyOf(type, name)?.kind === 'list',
     defaultValue: (type, name) => keyOf(type, name)?.initial ?? undefined,
     effectiveTopicConfigs: (overrides) =>
@@ -39,27 +39,27 @@ export function configValidators(layers: () => ConfigLayers): ConfigValidators {
   }
 }
 
-function fault(
+function validateResource(
   layers: ConfigLayers,
   { type, name }: { type: number; name: string },
   after: ReadonlyMap<string, string>,
 ): ApiError | undefined {
   switch (type) {
     case RESOURCE_TOPIC:
-      return refused(validateTopicConfigs(layers, after), errors.INVALID_CONFIG)
+      return toApiError(validateTopicConfigs(layers, after), errors.INVALID_CONFIG)
     case RESOURCE_BROKER: {
       const isOfOther = name !== '' && Number(name) !== layers.broker.nodeId
-      const sentence = isOfOther
+      const message = isOfOther
         ? validateOtherBrokerConfigs(after)
         : validateBrokerConfigs(layers, after, name !== '')
-      return refused(sentence, errors.INVALID_REQUEST)
+      return toApiError(message, errors.INVALID_REQUEST)
     }
     case RESOURCE_GROUP:
-      return refused(validateGroupConfigs(layers, after), errors.INVALID_CONFIG)
+      return toApiError(validateGroupConfigs(layers, after), errors.INVALID_CONFIG)
     case RESOURCE_CLIENT_METRICS: {
       const found = clientMetricsFault(name, after)
       const code = found?.kind === 'request' ? errors.INVALID_REQUEST : errors.INVALID_CONFIG
-      return refused(found?.sentence, code)
+      return toApiError(found?.sentence, code)
     }
     default:
       return apiError(
@@ -69,8 +69,8 @@ function fault(
   }
 }
 
-function refused(sentence: string | undefined, code: number): ApiError | undefined {
-  return sentence === undefined ? undefined : apiError(code, sentence)
+function toApiError(message: string | undefined, code: number): ApiError | undefined {
+  return message === undefined ? undefined : apiError(code, message)
 }
 
 function keyOf(type: number, name: string): Key | undefined {

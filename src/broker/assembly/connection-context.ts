@@ -13,7 +13,7 @@ import { ReceiveBudget } from '../../net/receive-budget.ts'
  * When receive memory is exhausted, only one connection keeps reading. This is its timeout for
  * completing the request.
  */
-const RECEIVE_PATIENCE_MS = 10_000
+const RECEIVE_TIMEOUT_MS = 10_000
 
 export interface ConnectionParts {
   readonly clock: Clock
@@ -32,7 +32,7 @@ export function connectionContext(config: BrokerConfig, parts: ConnectionParts):
     flushQueue,
     budget: new ReceiveBudget(clock, deadlines, {
       maxBytes: config.get('samsa.in.flight.bytes'),
-      patienceMs: RECEIVE_PATIENCE_MS,
+      patienceMs: RECEIVE_TIMEOUT_MS,
     }),
     log: peers,
     heartbeats: new Heartbeats(),

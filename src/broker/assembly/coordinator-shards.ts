@@ -3,21 +3,21 @@
 import type { Partition } from '../partition/partition.ts'
 import type { ReplicaManager } from '../partition/replica-manager.ts'
 import { type ElectionParts, ShardElections } from './shard-elections.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { BrokerEnvironment } from './environment.ts'
 
 export class CoordinatorShards {
-  readonly #on: Surroundings
+  readonly #env: BrokerEnvironment
   readonly #partitions: ReplicaManager
   /** The shard elections of each coordinator, keyed by the name of its internal topic. */
   readonly #elections = new Map<string, ShardElections>()
 
-  constructor(on: Surroundings, partitions: ReplicaManager) {
-    this.#on = on
+  constructor(env: BrokerEnvironment, partitions: ReplicaManager) {
+    this.#env = env
     this.#partitions = partitions
   }
 
   add(topic: string, shards: ElectionParts['shards']): void {
-    this.#elections.set(topic, new ShardElections({ ...this.#on, shards }))
+    this.#elections.set(topic, new ShardElections({ ...this.#env, shards }))
   }
 
   /** Elects the shards of all partitions that this broker leads. */
@@ -36,7 +36,7 @@ export class CoordinatorShards {
    */
   failedIn(topic: string): (partition: number, error: unknown) => void {
     return (partition, error) => {
-      this.#on.log.error(`the coordinator of ${topic}-${partition} stopped: ${String(error)}`)
+      this.#env.log.error(`the coordinator of ${topic}-${partition} stopped: ${String(error)}`)
       this.#elections.get(topic)?.stopped(partition)
     }
   }

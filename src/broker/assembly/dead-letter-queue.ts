@@ -21,10 +21,10 @@ import type { SharePartitionKey } from '../share/persister.ts'
 import type { DeadLetterQueue } from '../share/share-leader.ts'
 import type { DeadLetters } from '../share/share-partition.ts'
 
-const MOST_ATTEMPTS = 5
-const FIRST_WAIT_MS = 1000
+const MAX_ATTEMPTS = 5
+const INITIAL_BACKOFF_MS = 1000
 
-const PASSING: ReadonlySet<number> = new Set([
+const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   errors.NOT_LEADER_OR_FOLLOWER,
   errors.UNKNOWN_TOPIC_OR_PARTITION,
   errors.LEADER_NOT_AVAILABLE,
@@ -142,13 +142,13 @@ export class DeadLetterWriter implements DeadLetterQueue {
 
   #again(delivery: Delivery, errorCode: number): void {
     const { clock, deadlines } = this.#node
-    if (!PASSING.has(errorCode) || ++delivery.attempts >= MOST_ATTEMPTS) {
+    if (!RETRIABLE_ERRORS.has(errorCode) || ++delivery.attempts >= MAX_ATTEMPTS) {
       return this.#giveUp(delivery, errorName(errorCode))
     }
     // A newly created topic appears in the metadata almost immediately, so the first retry does not
     // wait.
     const isNew = errorCode === errors.LEADER_NOT_AVAILABLE && delivery.attempts === 1
-    const waitMs = isNew ? 0 : FIRST_WAIT_MS * 2 ** (delivery.attempts - 1)
+    const waitMs = isNew ? 0 : INITIAL_BACKOFF_MS * 2 ** (delivery.attempts - 1)
     deadlines.set(clock.monotonic() + waitMs, () => this.#write(delivery))
   }
 

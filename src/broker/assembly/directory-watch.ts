@@ -2,7 +2,7 @@
 // replica, and which directories have failed.
 import type { Uuid } from '../../../base/uuid.ts'
 import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
-import { ALL_RIGHTS } from '../controller/active-controller.ts'
+import { ALL_PERMISSIONS } from '../controller/active-controller.ts'
 import { assignsDirectories, metadataVersionOf } from '../controller/features.ts'
 import type { Metadata } from '../controller/metadata.ts'
 import { RECOVERING } from '../controller/partition-change.ts'
@@ -11,10 +11,10 @@ import type { MoveRules } from '../partition/directory-moves.ts'
 import { DirectoryReports } from '../partition/directory-reports.ts'
 import type { LogDirectory } from '../partition/log-directory.ts'
 import type { ReplicaManager } from '../partition/replica-manager.ts'
-import type { Part } from './parts.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { Component } from './components.ts'
+import type { BrokerEnvironment } from './environment.ts'
 
-export interface DirectoryWatchParts extends Surroundings {
+export interface DirectoryWatchParts extends BrokerEnvironment {
   readonly nodeId: number
   readonly metadata: Metadata
   readonly partitions: ReplicaManager
@@ -25,7 +25,7 @@ export interface DirectoryWatchParts extends Surroundings {
   fail(why: string): void
 }
 
-export interface DirectoryWatch extends Part, MoveRules {
+export interface DirectoryWatch extends Component, MoveRules {
   failed(directory: LogDirectory): void
 }
 
@@ -116,7 +116,7 @@ function reportsOf(parts: DirectoryWatchParts): DirectoryReports {
       return partitions.toAssign(topic, index, topicId)
     },
     assignReplicas(request, answer) {
-      metadata.controller.submit('assignReplicasToDirs', request, ALL_RIGHTS, answer)
+      metadata.controller.submit('assignReplicasToDirs', request, ALL_PERMISSIONS, answer)
       turn.schedule()
     },
     later: (again) => void deadlines.set(clock.monotonic() + RETRY_MS, again),

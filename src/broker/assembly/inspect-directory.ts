@@ -9,7 +9,7 @@ import { readFile } from '../../../storage/fs/whole-file.ts'
 import { META_PROPERTIES, type MetaProperties } from '../../../storage/directory/identity.ts'
 import { directoryFailure } from '../../config/data-directory.ts'
 import { StartFailure } from '../../config/start-failure.ts'
-import { identityOf, METADATA_DIRECTORY, refuseForeignFiles } from '../controller/format.ts'
+import { identityOf, METADATA_DIRECTORY, rejectUnknownFiles } from '../controller/format.ts'
 import { type ExpectedQuorum, loadDirectory, type LoadedDirectory } from '../controller/load.ts'
 import type { Voter } from '../raft/control-records.ts'
 import { newestVoters } from '../raft/voter-history.ts'
@@ -76,10 +76,10 @@ function inspect(
   { found, expected }: { found: MetaProperties | undefined; expected: ExpectedQuorum },
 ): LoadedDirectory | undefined {
   if (found === undefined) {
-    refuseForeignFiles(fs, directory)
+    rejectUnknownFiles(fs, directory)
     return undefined
   }
-  refuseLonelyPartitions(fs, directory)
+  rejectPartitionsWithoutMetadata(fs, directory)
   let loaded
   try {
     const identity = { ...found, directoryId: found.directoryId ?? ZERO_UUID }
@@ -110,7 +110,7 @@ function stampOf(fs: FileSystem, directory: string): string | undefined {
  * treated as strays. This happens if the directory is one of several log.dirs, or if
  * metadata.log.dir pointed elsewhere.
  */
-function refuseLonelyPartitions(fs: FileSystem, directory: string): void {
+function rejectPartitionsWithoutMetadata(fs: FileSystem, directory: string): void {
   if (fs.stat(join(directory, METADATA_DIRECTORY)) !== undefined) return
   const partition = partitionIn(fs, directory)
   if (partition === undefined) return

@@ -7,7 +7,7 @@ import { RESOURCE_TOPIC } from '../controller/image.ts'
 import { INTERNAL_TOPICS, internalTopic } from '../handlers/internal-topics.ts'
 import type { Node } from '../handlers/node.ts'
 
-export interface MendedParts {
+export interface RepairOptions {
   readonly config: BrokerConfig
   readonly metadata: Node['metadata']
   readonly note: (level: 'info' | 'warn', line: string) => void
@@ -17,7 +17,7 @@ export interface MendedParts {
  * Adds the missing settings to each internal topic that has no `cleanup.policy` override. The
  * partition count stays the same, because it determines which partition holds each group.
  */
-export function mendInternalTopics({ config, metadata, note }: MendedParts): void {
+export function repairInternalTopics({ config, metadata, note }: RepairOptions): void {
   const image = metadata.image()
   for (const name of INTERNAL_TOPICS) {
     const own = image.config(RESOURCE_TOPIC, name)

@@ -34,13 +34,13 @@ import { StoreError } from '../../security/stores.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { isBroker } from './cluster.ts'
 import type { NodeCertificates } from './node-certificates.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { BrokerEnvironment } from './environment.ts'
 import { type TokenCredentials, tokenCredentials } from './token-credentials.ts'
 
 export { NodeCertificates } from './node-certificates.ts'
 
 /** The TLS and SASL setup of one listener. */
-export interface Door {
+export interface ListenerSecurity {
   readonly tls: TlsListening | undefined
   /** Called for each new connection before any of its data is read. */
   admit(connection: Connection): void
@@ -50,26 +50,26 @@ export interface Door {
  * Returns the TLS and SASL setup by listener name. Plaintext listeners have no entry. `image` is
  * called whenever a client authenticates. Throws StartFailure.
  */
-export function openDoors(
-  on: Surroundings,
+export function createListenerSecurity(
+  env: BrokerEnvironment,
   certificates: NodeCertificates,
   image: () => MetadataImage | undefined,
-): ReadonlyMap<string, Door> {
-  const doors = new Map<string, Door>()
-  for (const listener of on.config.listeners) {
+): ReadonlyMap<string, ListenerSecurity> {
+  const securityByListener = new Map<string, ListenerSecurity>()
+  for (const listener of env.config.listeners) {
     if (listener.protocol === 'PLAINTEXT') continue
-    doors.set(
+    securityByListener.set(
       listener.name,
-      withListenerErrors(listener, () => doorOf(on, listener, certificates, image)),
+      withListenerErrors(listener, () => securityForListener(env, listener, certificates, image)),
     )
   }
-  return doors
+  return securityByListener
 }
 
 /** Reads the key stores and SASL settings of all listeners as a start would, without opening a
  * port. Throws StartFailure. */
 export function checkListeners(
-  { fs, clock, random }: Pick<Surroundings, 'fs' | 'clock' | 'random'>,
+  { fs, clock, random }: Pick<BrokerEnvironment, 'fs' | 'clock' | 'random'>,
   layers: ConfigLayers,
 ): void {
   const config = layers.broker
@@ -102,45 +102,45 @@ function withListenerErrors<Value>({ name, protocol }: ListenerConfig, build: ()
   }
 }
 
-function doorOf(
-  on: Surroundings,
+function securityForListener(
+  env: BrokerEnvironment,
   { name, protocol }: ListenerConfig,
   certificates: NodeCertificates,
   image: () => MetadataImage | undefined,
-): Door {
-  const value = listenerValues(staticLayers(on.config), name)
+): ListenerSecurity {
+  const value = listenerValues(staticLayers(env.config), name)
   const line = (host: string, why: string): void =>
-    on.peers.turnedAway(
+    env.peers.turnedAway(
       { host, clientId: null, software: null, reason: why },
       `connection from ${host} on ${name} rejected: ${why}`,
     )
   const hasTls = protocol === 'SSL' || protocol === 'SASL_SSL'
   const tls = hasTls ? { tls: serverTls(certificates.of(name)()), refused: line } : undefined
-  if (protocol === 'SASL_SSL') warnOfUnusedClientAuth(on, name)
+  if (protocol === 'SASL_SSL') warnOfUnusedClientAuth(env, name)
   if (protocol === 'SSL') {
     const map = principalMapping(value('ssl.principal.mapping.rules'))
     return { tls, admit: (connection) => nameByCertificate(connection, map) }
   }
-  const secretKey = on.config.get('delegation.token.secret.key')
-  const ofTokens = secretKey ? tokenCredentials(secretKey, on.random) : undefined
+  const secretKey = env.config.get('delegation.token.secret.key')
+  const ofTokens = secretKey ? tokenCredentials(secretKey, env.random) : undefined
   const sasl = saslListener(name, value, {
-    clock: on.clock,
-    random: on.random,
-    jaasFile: jaasFileOf(on),
+    clock: env.clock,
+    random: env.random,
+    jaasFile: jaasFileOf(env),
     find: (mechanism) => credentials(mechanism, image, ofTokens),
-    load: (url) => loadText(on, url),
-    warn: (warning) => on.log.warn(warning),
+    load: (url) => loadText(env, url),
+    warn: (warning) => env.log.warn(warning),
   })
-  return { tls, admit: (connection) => askForLogin(on, connection, sasl, line) }
+  return { tls, admit: (connection) => requireAuthentication(env, connection, sasl, line) }
 }
 
-function warnOfUnusedClientAuth({ config, log }: Surroundings, listener: string): void {
-  const wish = config.explicit.get('ssl.client.auth')?.trim() ?? 'none'
+function warnOfUnusedClientAuth({ config, log }: BrokerEnvironment, listener: string): void {
+  const clientAuth = config.explicit.get('ssl.client.auth')?.trim() ?? 'none'
   const own = `${listenerPrefix(listener)}ssl.client.auth`
-  if (wish === 'none' || config.explicit.has(own)) return
+  if (clientAuth === 'none' || config.explicit.has(own)) return
   log.warn(
-    `ssl.client.auth=${wish} applies only to SSL listeners. ${listener} uses SASL_SSL and ` +
-      `does not request a client certificate unless you set ${own}=${wish}`,
+    `ssl.client.auth=${clientAuth} applies only to SSL listeners. ${listener} uses SASL_SSL and ` +
+      `does not request a client certificate unless you set ${own}=${clientAuth}`,
   )
 }
 
@@ -158,26 +158,26 @@ function nameByCertificate(connection: Connection, map: MapName): void {
  * Requires SASL authentication on a connection. Until the client has authenticated, its request
  * size is limited and a timeout applies.
  */
-function askForLogin(
-  { clock, deadlines, config }: Surroundings,
+function requireAuthentication(
+  { clock, deadlines, config }: BrokerEnvironment,
   connection: Connection,
   listener: SaslListener,
   line: (host: string, why: string) => void,
 ): void {
   const { host } = connection.socket.remote
   const patienceMs = config.get('samsa.login.timeout.ms')
-  const patience = deadlines.set(clock.monotonic() + patienceMs, () =>
+  const timeout = deadlines.set(clock.monotonic() + patienceMs, () =>
     connection.refuse(
       `the client did not authenticate within ${patienceMs} ms (samsa.login.timeout.ms)`,
     ),
   )
-  connection.whenClosed(() => deadlines.cancel(patience))
+  connection.whenClosed(() => deadlines.cancel(timeout))
   connection.limitFrames(listener.maxReceiveBytes)
   connection.session = new SaslSession({
     listener,
     clock,
     opened(principal) {
-      deadlines.cancel(patience)
+      deadlines.cancel(timeout)
       connection.principal = principal
       connection.limitFrames(config.get('socket.request.max.bytes'))
     },
@@ -197,29 +197,32 @@ function credentials(
   }
 }
 
-type Files = Pick<Surroundings, 'fs' | 'configFiles'>
+type Files = Pick<BrokerEnvironment, 'fs' | 'configFiles'>
 
 function fileReader({ fs, configFiles = fs }: Files): ReadFile {
   return (path) => readFile(configFiles, path)
 }
 
-function jaasFileOf(on: Files & Pick<Surroundings, 'config'>): string | undefined {
-  const path = on.config.get('samsa.jaas.file')
+function jaasFileOf(env: Files & Pick<BrokerEnvironment, 'config'>): string | undefined {
+  const path = env.config.get('samsa.jaas.file')
   if (path === null) return undefined
-  const bytes = fileReader(on)(path)
+  const bytes = fileReader(env)(path)
   if (bytes === undefined) throw new SaslError(`The JAAS file ${path} does not exist.`)
   const text = textOf(bytes)
   if (text === undefined) throw new SaslError(`The JAAS file ${path} is not a text file.`)
   return text
 }
 
-async function loadText(on: Files & Pick<Surroundings, 'fetchText'>, url: string): Promise<string> {
+async function loadText(
+  env: Files & Pick<BrokerEnvironment, 'fetchText'>,
+  url: string,
+): Promise<string> {
   if (!url.startsWith('file:')) {
-    if (on.fetchText === undefined) throw new Error('this broker cannot fetch HTTP URLs')
-    return on.fetchText(url)
+    if (env.fetchText === undefined) throw new Error('this broker cannot fetch HTTP URLs')
+    return env.fetchText(url)
   }
   const path = decodeURIComponent(new URL(url).pathname)
-  const bytes = fileReader(on)(path)
+  const bytes = fileReader(env)(path)
   if (bytes === undefined) throw new Error(`${path} does not exist`)
   return bytes.toString('utf8')
 }
@@ -229,26 +232,36 @@ async function loadText(on: Files & Pick<Surroundings, 'fetchText'>, url: string
  * protocol and login module of the corresponding listener. A standalone node makes no such
  * connections. Throws StartFailure.
  */
-export function waysToOthers(
-  on: Surroundings,
+export function createOutgoingNetworks(
+  env: BrokerEnvironment,
   certificates: NodeCertificates,
 ): { readonly toControllers: Network; readonly toBrokers: Network } {
-  const { config } = on
+  const { config } = env
   const ofBrokers = isBroker(config) ? interBrokerListener(config) : undefined
   const ofControllers = controllerListener(config)
   return {
-    toControllers: wayTo(on, certificates, ofControllers, 'sasl.mechanism.controller.protocol'),
-    toBrokers: wayTo(on, certificates, ofBrokers, 'sasl.mechanism.inter.broker.protocol'),
+    toControllers: createOutgoingNetwork(
+      env,
+      certificates,
+      ofControllers,
+      'sasl.mechanism.controller.protocol',
+    ),
+    toBrokers: createOutgoingNetwork(
+      env,
+      certificates,
+      ofBrokers,
+      'sasl.mechanism.inter.broker.protocol',
+    ),
   }
 }
 
-function wayTo(
-  on: Surroundings,
+function createOutgoingNetwork(
+  env: BrokerEnvironment,
   certificates: NodeCertificates,
   listener: string | undefined,
   mechanismKey: 'sasl.mechanism.controller.protocol' | 'sasl.mechanism.inter.broker.protocol',
 ): Network {
-  const { config, network } = on
+  const { config, network } = env
   const protocol = config.protocols.get(listener ?? '') ?? 'PLAINTEXT'
   if (listener === undefined || protocol === 'PLAINTEXT' || isAlone(config)) return network
   const value = listenerValues(staticLayers(config), listener)
@@ -262,10 +275,10 @@ function wayTo(
       )
     }
     const login = protocol.startsWith('SASL')
-      ? loginOf(mechanism, loginModule(listener, mechanism, value, jaasFileOf(on)).options)
+      ? loginOf(mechanism, loginModule(listener, mechanism, value, jaasFileOf(env)).options)
       : undefined
-    return withRefusalLog(securedNetwork(network, { tls, login }, on), on.clock, (address, why) =>
-      on.log.warn(`cannot connect to the node at ${address} (${listener}, ${protocol}): ${why}`),
+    return withRefusalLog(securedNetwork(network, { tls, login }, env), env.clock, (address, why) =>
+      env.log.warn(`cannot connect to the node at ${address} (${listener}, ${protocol}): ${why}`),
     )
   } catch (error) {
     if (!(error instanceof StoreError || error instanceof SaslError)) throw error
@@ -273,7 +286,7 @@ function wayTo(
       `Cannot set up ${protocol} connections to other nodes on listener ${listener}: ` +
       `${error.message}`
     if (!isFirstNode(config)) throw usageFailure(why)
-    on.log.warn(`Other nodes will not be able to join this node. ${why}`)
+    env.log.warn(`Other nodes will not be able to join this node. ${why}`)
     return network
   }
 }
@@ -282,7 +295,7 @@ function wayTo(
  * Parses samsa.scram.users, the users to create when the directory is formatted. Throws
  * StartFailure.
  */
-export function firstUsers({ config, random }: Surroundings): ScramUser[] {
+export function initialScramUsers({ config, random }: BrokerEnvironment): ScramUser[] {
   const text = config.get('samsa.scram.users')
   if (text === null || text.trim() === '') return []
   try {

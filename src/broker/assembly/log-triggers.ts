@@ -13,7 +13,7 @@ import type { LogTriggers } from './running.ts'
 
 export interface TriggeredParts {
   readonly partitions: ReplicaManager
-  readonly care: { readonly retention: Retention; readonly cleaner: LogCleaner }
+  readonly maintenance: { readonly retention: Retention; readonly cleaner: LogCleaner }
   isRunning(): boolean
   /** Called after a write or a failed write: wakes requests that wait for the partition. */
   touched(partition: Partition): void
@@ -36,7 +36,7 @@ export function logTriggers(parts: TriggeredParts): LogTriggers {
     retain: (topic, partition) =>
       attempt(() => {
         const partitions = chosen(parts, topic, partition)
-        return new Promise((resolve) => parts.care.retention.run(partitions, resolve))
+        return new Promise((resolve) => parts.maintenance.retention.run(partitions, resolve))
       }),
     compact: (topic, partition) =>
       attempt(() => {
@@ -45,7 +45,7 @@ export function logTriggers(parts: TriggeredParts): LogTriggers {
           throw new Error(`Cannot compact ${topic}: its cleanup.policy does not include 'compact'.`)
         }
         return new Promise((resolve, reject) => {
-          parts.care.cleaner.compact(partitions, (round) => {
+          parts.maintenance.cleaner.compact(partitions, (round) => {
             if (isError(round)) reject(round)
             else resolve(round)
           })

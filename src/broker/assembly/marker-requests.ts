@@ -14,12 +14,12 @@ export interface MarkerRequest {
   readonly partitions: readonly TopicPartitions[]
 }
 
-interface Asked extends MarkerRequest {
+interface QueuedMarker extends MarkerRequest {
   readonly done: (outcome: MarkerOutcome) => void
 }
 
 /** The maximum number of markers in one request. */
-const MOST_MARKERS = 1000
+const MAX_MARKERS = 1000
 
 export class MarkerRequests {
   readonly #brokers: BrokerCalls
@@ -27,7 +27,7 @@ export class MarkerRequests {
    * The markers queued for each broker. A broker has an entry only while a request to it is in
    * flight.
    */
-  readonly #queues = new Map<number, Asked[]>()
+  readonly #queues = new Map<number, QueuedMarker[]>()
 
   constructor(brokers: BrokerCalls) {
     this.#brokers = brokers
@@ -47,8 +47,8 @@ export class MarkerRequests {
     this.#sendNext(brokerId, first)
   }
 
-  #sendNext(brokerId: number, queue: Asked[]): void {
-    const asked = queue.splice(0, MOST_MARKERS)
+  #sendNext(brokerId: number, queue: QueuedMarker[]): void {
+    const asked = queue.splice(0, MAX_MARKERS)
     if (asked.length === 0) {
       this.#queues.delete(brokerId)
       return
@@ -56,7 +56,7 @@ export class MarkerRequests {
     const call = { api: WriteTxnMarkers, draft: () => ({ markers: asked.map(draftOf) }) }
     this.#brokers.call({ brokerId, purpose: 'markers' }, call, (result) => {
       this.#sendNext(brokerId, queue)
-      const answers = new Map<number, Answer>()
+      const answers = new Map<number, MarkerResult>()
       if ('reply' in result)
         for (const one of result.reply.markers) answers.set(one.producerId, one)
       const missing = 'reply' in result ? errors.UNKNOWN_SERVER_ERROR : errors.NETWORK_EXCEPTION
@@ -74,9 +74,9 @@ function draftOf({ marker, partitions }: MarkerRequest) {
   return { ...fields, transactionResult, topics }
 }
 
-type Answer = ResponseOf<typeof WriteTxnMarkers>['markers'][number]
+type MarkerResult = ResponseOf<typeof WriteTxnMarkers>['markers'][number]
 
-function outcomeOf(answer: Answer | undefined, missing: number): MarkerOutcome {
+function outcomeOf(answer: MarkerResult | undefined, missing: number): MarkerOutcome {
   const codes = new Map<string, number>()
   for (const { name, partitions } of answer?.topics ?? []) {
     for (const one of partitions) codes.set(`${name}-${one.partitionIndex}`, one.errorCode)

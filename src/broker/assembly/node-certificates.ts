@@ -24,7 +24,7 @@ import {
   startingTls,
 } from '../../security/listener-tls.ts'
 import { StoreError } from '../../security/stores.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { BrokerEnvironment } from './environment.ts'
 
 /**
  * How often the files are checked. They are compared by content, because some tools preserve
@@ -41,7 +41,7 @@ const TEXT_AND_FILE = [
   ['ssl.truststore.certificates', 'ssl.truststore.location'],
 ] as const
 
-interface Held {
+interface ListenerStores {
   inUse: ListenerTls
   /** The certificate of `inUse`, parsed once for checking its validity period. */
   own: X509Certificate | undefined
@@ -55,16 +55,16 @@ interface Held {
 }
 
 export class NodeCertificates implements Certificates {
-  readonly #on: Surroundings
+  readonly #env: BrokerEnvironment
   readonly #read: ReadFile
   /** The TLS state of each listener, keyed by its upper-case name. */
-  readonly #held = new Map<string, Held>()
+  readonly #stores = new Map<string, ListenerStores>()
   #layers: ConfigLayers
 
   /** `layers` includes the changes that AlterConfigs made before this startup. */
-  constructor(on: Surroundings, layers: ConfigLayers) {
-    this.#on = on
-    this.#read = storeReader(on.configFiles ?? on.fs)
+  constructor(env: BrokerEnvironment, layers: ConfigLayers) {
+    this.#env = env
+    this.#read = storeReader(env.configFiles ?? env.fs)
     this.#layers = layers
   }
 
@@ -74,15 +74,15 @@ export class NodeCertificates implements Certificates {
    */
   of(listener: string): () => ListenerTls {
     const name = listener.toUpperCase()
-    const held = this.#held.get(name) ?? this.#first(name)
-    return () => held.inUse
+    const stores = this.#stores.get(name) ?? this.#loadInitial(name)
+    return () => stores.inUse
   }
 
   watch(listener: string, renew: (tls: ServerTls) => void): void {
-    const held = this.#held.get(listener)
-    if (held === undefined) return
-    held.watchers.push(renew)
-    renew(serverTls(held.inUse))
+    const stores = this.#stores.get(listener)
+    if (stores === undefined) return
+    stores.watchers.push(renew)
+    renew(serverTls(stores.inUse))
   }
 
   follow(layers: ConfigLayers): void {
@@ -102,13 +102,14 @@ export class NodeCertificates implements Certificates {
     this.#refresh()
     const layers = { ...this.#layers, brokerOverrides: after }
     for (const name of this.#listenersOf(names)) {
-      const { inUse } = this.#held.get(name)!
+      const { inUse } = this.#stores.get(name)!
       const next = this.#load(name, layers)
       const fault =
-        hiddenFault(name, layers, names) ??
+        validateTextOrFile(name, layers, names) ??
         (next instanceof StoreError
           ? next.message
-          : (this.#stepFault(name, inUse, next) ?? this.#fault(name, inUse, next)))
+          : (this.#validateRollingChange(name, inUse, next) ??
+            this.#validateStores(name, inUse, next)))
       if (fault !== undefined) return `Cannot apply this change to listener ${name}: ${fault}.`
     }
     return undefined
@@ -119,68 +120,70 @@ export class NodeCertificates implements Certificates {
   }
 
   #listenersOf(keys: readonly string[]): string[] {
-    return [...this.#held.keys()].filter((name) =>
+    return [...this.#stores.keys()].filter((name) =>
       keys.some((key) => key.startsWith('ssl.') || key.startsWith(`${listenerPrefix(name)}ssl.`)),
     )
   }
 
-  #first(name: string): Held {
+  #loadInitial(name: string): ListenerStores {
     const stamp = this.#stamp(name)
     const { tls: inUse, passedOver } = startingTls(this.#layers, name, this.#read)
     const [found, refusal] = [passedOver ?? inUse, passedOver?.message]
     if (refusal !== undefined) {
-      this.#on.log.warn(
+      this.#env.log.warn(
         `listener ${name} is ignoring a key store or trust store that was set with ` +
           `AlterConfigs: ${refusal}`,
       )
     }
-    const held = { inUse, own: ownCertificate(inUse), stamp, found, refusal, watchers: [] }
-    if (this.#held.size === 0) this.#checkFilesLater()
-    this.#held.set(name, held)
+    const stores = { inUse, own: ownCertificate(inUse), stamp, found, refusal, watchers: [] }
+    if (this.#stores.size === 0) this.#checkFilesLater()
+    this.#stores.set(name, stores)
     this.#warnIfOutdated(name, inUse)
-    this.#warnIfLapsed(name, held)
-    return held
+    this.#warnIfExpired(name, stores)
+    return stores
   }
 
   #checkFilesLater(): void {
-    const { clock, deadlines } = this.#on
+    const { clock, deadlines } = this.#env
     deadlines.set(clock.monotonic() + FILE_CHECK_MS, () => {
       this.#checkFilesLater()
       this.#refresh()
-      for (const [name, held] of this.#held) this.#warnIfLapsed(name, held)
+      for (const [name, stores] of this.#stores) this.#warnIfExpired(name, stores)
     })
   }
 
   #refresh(): void {
-    for (const [name, held] of this.#held) {
+    for (const [name, stores] of this.#stores) {
       const stamp = this.#stamp(name)
-      if (stamp !== held.stamp) {
-        held.stamp = stamp
-        held.found = this.#load(name, this.#layers)
+      if (stamp !== stores.stamp) {
+        stores.stamp = stamp
+        stores.found = this.#load(name, this.#layers)
       }
-      const { inUse, found } = held
+      const { inUse, found } = stores
       if (found === inUse) continue
       // Validate on every refresh, because a certificate that was not yet valid may have become
       // valid.
-      const refusal = found instanceof StoreError ? found.message : this.#fault(name, inUse, found)
-      if (refusal !== undefined && refusal !== held.refusal) {
-        this.#on.log.warn(
+      const refusal =
+        found instanceof StoreError ? found.message : this.#validateStores(name, inUse, found)
+      if (refusal !== undefined && refusal !== stores.refusal) {
+        this.#env.log.warn(
           `listener ${name} rejected the new key store or trust store and keeps the current ` +
             `ones: ${refusal}`,
         )
       }
-      held.refusal = refusal
-      if (refusal === undefined && !(found instanceof StoreError)) this.#take(name, held, found)
+      stores.refusal = refusal
+      if (refusal === undefined && !(found instanceof StoreError))
+        this.#activate(name, stores, found)
     }
   }
 
-  #take(name: string, held: Held, next: ListenerTls): void {
-    const isSame = JSON.stringify(next) === JSON.stringify(held.inUse)
-    held.inUse = next
+  #activate(name: string, stores: ListenerStores, next: ListenerTls): void {
+    const isSame = JSON.stringify(next) === JSON.stringify(stores.inUse)
+    stores.inUse = next
     if (isSame) return
-    held.own = ownCertificate(next)
-    for (const renew of held.watchers) renew(serverTls(next))
-    this.#on.log.info(`listener ${name} reloaded its TLS settings, which apply to new connections`)
+    stores.own = ownCertificate(next)
+    for (const renew of stores.watchers) renew(serverTls(next))
+    this.#env.log.info(`listener ${name} reloaded its TLS settings, which apply to new connections`)
     this.#warnIfOutdated(name, next)
   }
 
@@ -189,30 +192,30 @@ export class NodeCertificates implements Certificates {
    * the new certificate. That check is skipped if the current stores fail it too, because the nodes
    * then use different stores and nothing can be concluded about them.
    */
-  #fault(name: string, inUse: ListenerTls, next: ListenerTls): string | undefined {
-    const { config, clock } = this.#on
+  #validateStores(name: string, inUse: ListenerTls, next: ListenerTls): string | undefined {
+    const { config, clock } = this.#env
     const value = listenerValues(this.#layers, name)
     const dnChanges = value('ssl.allow.dn.changes')
     const fault = nameFault(inUse, next, { dnChanges, sanChanges: value('ssl.allow.san.changes') })
     const isBetweenNodes = [controllerListener(config), interBrokerListener(config)].includes(name)
     if (fault !== undefined || !isBetweenNodes || isAlone(config)) return fault
-    const stranger = meetingFault(next, next, clock.now())
-    if (stranger === undefined || meetingFault(inUse, inUse, clock.now()) !== undefined) {
+    const trustError = meetingFault(next, next, clock.now())
+    if (trustError === undefined || meetingFault(inUse, inUse, clock.now()) !== undefined) {
       return undefined
     }
-    return `nodes with the new stores would not accept each other: ${stranger}`
+    return `nodes with the new stores would not accept each other: ${trustError}`
   }
 
   /**
    * Validates a change through AlterConfigs, which updates one broker while the others keep their
    * stores.
    */
-  #stepFault(name: string, inUse: ListenerTls, next: ListenerTls): string | undefined {
+  #validateRollingChange(name: string, inUse: ListenerTls, next: ListenerTls): string | undefined {
     if (inUse.trusted === undefined && next.trusted !== undefined) {
       return 'it was started without a trust store, and adding one requires a restart'
     }
-    if (name !== interBrokerListener(this.#on.config)) return undefined
-    const now = this.#on.clock.now()
+    if (name !== interBrokerListener(this.#env.config)) return undefined
+    const now = this.#env.clock.now()
     const fault = meetingFault(inUse, next, now) ?? meetingFault(next, inUse, now)
     // Allow the change if the current stores are already invalid, so that an expired certificate
     // can be replaced.
@@ -240,10 +243,10 @@ export class NodeCertificates implements Certificates {
    * Warns about a certificate outside its validity period, because clients that reject it do not
    * report why. As in Apache Kafka, the certificate is still served.
    */
-  #warnIfLapsed(name: string, { own }: Held): void {
-    const lapse = own && lapseOf(own, this.#on.clock.now())
+  #warnIfExpired(name: string, { own }: ListenerStores): void {
+    const lapse = own && lapseOf(own, this.#env.clock.now())
     if (lapse === undefined) return
-    this.#on.notices.once(
+    this.#env.notices.once(
       `listener ${name} presents a certificate that clients will reject: ${lapse}`,
     )
   }
@@ -251,7 +254,7 @@ export class NodeCertificates implements Certificates {
   #warnIfOutdated(name: string, { chain = [], trusted = [] }: ListenerTls): void {
     const outdated = [...chain, ...trusted].map(outdatedPart).find((part) => part !== undefined)
     if (outdated === undefined) return
-    this.#on.notices.once(
+    this.#env.notices.once(
       `listener ${name}: ${outdated}, which clients that use OpenSSL may reject. While its ` +
         'stores contain such a certificate, this listener accepts SHA-1 signatures and ' +
         '1024-bit keys, as Java does',
@@ -263,7 +266,7 @@ export class NodeCertificates implements Certificates {
  * Rejects a change that sets both the inline text and the file of a store, because the file would
  * be ignored.
  */
-function hiddenFault(
+function validateTextOrFile(
   listener: string,
   layers: ConfigLayers,
   names: readonly string[],

@@ -12,29 +12,29 @@ import { counter, gauge } from '../../telemetry/families.ts'
 import type { ApiTotal, Telemetry, TopicTraffic } from '../../telemetry/telemetry.ts'
 import type { MetricFamily, Sample } from '../../telemetry/report.ts'
 
-export interface Measured {
+export interface MetricSources {
   readonly node: Node
   readonly telemetry: Telemetry
   readonly replicas: ReplicationManager | undefined
 }
 
-export async function nodeMetrics(of: Measured): Promise<MetricFamily[]> {
+export async function nodeMetrics(of: MetricSources): Promise<MetricFamily[]> {
   const { node, telemetry, replicas } = of
   const image = node.metadata.image()
   return [
     gauge('kafka_server_kafkaserver_brokerstate', 'Broker state (3 means running)', [
       [{}, RUNNING],
     ]),
-    ...ofCluster(node, image),
-    ...ofReplicas(node, image, telemetry),
-    ...ofTopics(telemetry),
-    ...ofRequests(telemetry),
-    ...ofConnections(telemetry, node.clock.monotonic()),
-    ...(await ofGroups(node)),
+    ...clusterMetrics(node, image),
+    ...replicaMetrics(node, image, telemetry),
+    ...topicMetrics(telemetry),
+    ...requestMetrics(telemetry),
+    ...connectionMetrics(telemetry, node.clock.monotonic()),
+    ...(await groupMetrics(node)),
     gauge(
       'kafka_server_replicafetchermanager_minfetchrate',
       'Lowest rate of follower fetches from this node to any leader, per second',
-      [[{ clientid: 'Replica' }, leastFetches(telemetry, replicas, node.clock.monotonic())]],
+      [[{ clientid: 'Replica' }, minFetchRate(telemetry, replicas, node.clock.monotonic())]],
     ),
     gauge(
       'kafka_server_fetchsessioncache_numincrementalfetchsessions',
@@ -62,7 +62,7 @@ const ONLY_IN_APACHE = [
   'kafka_server_brokertopicmetrics_fetchmessageconversionspersec',
 ]
 
-function ofCluster(node: Node, image: MetadataImage): MetricFamily[] {
+function clusterMetrics(node: Node, image: MetadataImage): MetricFamily[] {
   const { leaderId } = node.metadata.describeQuorum(METADATA_LOG).topics[0]!.partitions[0]!
   const brokers = [...image.brokers.values()]
   let partitions = 0
@@ -108,7 +108,7 @@ const METADATA_LOG = {
   topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }],
 }
 
-function ofReplicas(node: Node, image: MetadataImage, telemetry: Telemetry): MetricFamily[] {
+function replicaMetrics(node: Node, image: MetadataImage, telemetry: Telemetry): MetricFamily[] {
   const held = [...node.partitions.all()].filter(({ state }) => state !== 'deleted')
   const led = held.filter(({ leads }) => leads)
   const stateOf = ({ topic, index }: Partition): PartitionImage | undefined =>
@@ -129,7 +129,7 @@ function ofReplicas(node: Node, image: MetadataImage, telemetry: Telemetry): Met
     gauge(
       `kafka_log_log_${name}`,
       help,
-      held.map((each) => [placeOf(each), value(each)]),
+      held.map((each) => [partitionLabels(each), value(each)]),
     )
   const { isrShrinks, isrExpands, uncleanElections } = telemetry.changes
   const lag = maxOf(
@@ -170,7 +170,7 @@ function ofReplicas(node: Node, image: MetadataImage, telemetry: Telemetry): Met
     gauge(
       'kafka_cluster_partition_underminisr',
       '1 if the ISR is below min.insync.replicas, otherwise 0',
-      held.map((each) => [placeOf(each), tooFew.has(each) ? 1 : 0]),
+      held.map((each) => [partitionLabels(each), tooFew.has(each) ? 1 : 0]),
     ),
     log('size', 'Log size in bytes', ({ log }) => log.sizeInBytes()),
     log('logstartoffset', 'Log start offset', ({ log: { logStartOffset } }) => logStartOffset),
@@ -178,7 +178,7 @@ function ofReplicas(node: Node, image: MetadataImage, telemetry: Telemetry): Met
   ]
 }
 
-function placeOf({ topic, index }: Partition): {
+function partitionLabels({ topic, index }: Partition): {
   readonly topic: string
   readonly partition: number
 } {
@@ -195,7 +195,7 @@ const TRAFFIC: readonly (readonly [name: string, key: keyof TopicTraffic, help: 
   ['failedfetchrequests', 'failedFetched', 'Fetches that failed with an unexpected error'],
 ]
 
-function ofTopics({ traffic }: Telemetry): MetricFamily[] {
+function topicMetrics({ traffic }: Telemetry): MetricFamily[] {
   return TRAFFIC.map(([name, key, help]) => {
     const samples = Array.from(traffic, ([topic, each]): Sample => [{ topic }, each[key]])
     return counter(`kafka_server_brokertopicmetrics_${name}persec`, help, samples)
@@ -213,7 +213,7 @@ function namesOf({ api: { name }, isOfNodes }: ApiTotal): string[] {
   return [isOfNodes ? 'FetchFollower' : 'FetchConsumer']
 }
 
-function ofRequests(telemetry: Telemetry): MetricFamily[] {
+function requestMetrics(telemetry: Telemetry): MetricFamily[] {
   const totals = [...telemetry.totals.values()]
   const counts = new Map(totals.map((total) => [total, total.count]))
   for (const { asked, clientId } of telemetry.connections) {
@@ -254,7 +254,7 @@ function ofRequests(telemetry: Telemetry): MetricFamily[] {
 }
 
 /** Returns the lowest rate at which this node fetches from any leader. */
-function leastFetches(
+function minFetchRate(
   { rates }: Telemetry,
   replicas: ReplicationManager | undefined,
   now: number,
@@ -265,7 +265,7 @@ function leastFetches(
   return found.length === 0 ? 0 : minOf(found)
 }
 
-function ofConnections({ connections, opened, rates }: Telemetry, now: number): MetricFamily[] {
+function connectionMetrics({ connections, opened, rates }: Telemetry, now: number): MetricFamily[] {
   const open = new Map<string, number>(Array.from(opened.keys(), (listener) => [listener, 0]))
   const bySoftware = new Map<string, number>()
   for (const { listenerName, softwareName, softwareVersion } of connections) {
@@ -301,7 +301,7 @@ function ofConnections({ connections, opened, rates }: Telemetry, now: number): 
 
 const GROUP_STATES = ['Stable', 'PreparingRebalance', 'CompletingRebalance', 'Empty', 'Dead']
 
-async function ofGroups({ groups }: Node): Promise<MetricFamily[]> {
+async function groupMetrics({ groups }: Node): Promise<MetricFamily[]> {
   const caller = { apiVersion: 5, clientId: '', clientHost: '', connection: -1 }
   const request = { statesFilter: [], typesFilter: ['classic'] }
   const found = await new Promise<readonly { readonly groupState: string }[]>((resolve) => {

@@ -17,7 +17,7 @@ import type {
 } from '../../telemetry/report.ts'
 import { nodeMetrics } from './node-metrics.ts'
 
-export interface Reported {
+export interface ReportSources {
   readonly node: Node
   readonly fs: FileSystem
   readonly telemetry: Telemetry
@@ -26,20 +26,20 @@ export interface Reported {
 }
 
 export async function reportOf<About extends keyof Reports>(
-  of: Reported,
+  of: ReportSources,
   question: QuestionAbout<About>,
 ): Promise<Reports[About]> {
   return REPORTS[question.about](of, question)
 }
 
-type Answers = {
+type ReportBuilders = {
   readonly [About in keyof Reports]: (
-    of: Reported,
+    of: ReportSources,
     question: QuestionAbout<About>,
   ) => Reports[About] | Promise<Reports[About]>
 }
 
-const REPORTS: Answers = {
+const REPORTS: ReportBuilders = {
   refused: ({ telemetry }) => {
     return { count: telemetry.refusals.list().filter(({ isUsual }) => !isUsual).length }
   },
@@ -49,7 +49,7 @@ const REPORTS: Answers = {
   segments: segmentsOf,
 }
 
-function clientsOf({ node, telemetry }: Reported): ClientsReport {
+function clientsOf({ node, telemetry }: ReportSources): ClientsReport {
   const clients = [...telemetry.connections].filter(({ clientId }) => !isOwn(clientId))
   return {
     nodeId: node.id,
@@ -79,7 +79,10 @@ function connectionReport(connection: Connection): ConnectionReport {
   }
 }
 
-function segmentsOf({ node, fs }: Reported, { topic }: QuestionAbout<'segments'>): SegmentsReport {
+function segmentsOf(
+  { node, fs }: ReportSources,
+  { topic }: QuestionAbout<'segments'>,
+): SegmentsReport {
   const partitions: Record<number, PartitionSegments> = {}
   for (const partition of node.partitions.ofTopic(topic)) {
     if (partition.state === 'deleted') continue

@@ -15,13 +15,13 @@ import type { ReplicaManager } from '../partition/replica-manager.ts'
 import type { ReplicationManager } from '../partition/replication-manager.ts'
 import { authorizerOf } from './authorizer.ts'
 import type { ClaimedNode } from './claimed-node.ts'
-import type { LogCare } from './log-care.ts'
-import { askedMetadata } from './open-metadata.ts'
+import type { LogMaintenance } from './log-maintenance.ts'
+import { metadataForHandlers } from './open-metadata.ts'
 import { allocateProducerIds } from './producer-id-blocks.ts'
-import type { ShareStateCalls } from './share-state-calls.ts'
+import type { PersisterStateManager } from './persister-state-manager.ts'
 import { clientQuotas, replicationThrottle } from './quotas.ts'
 import { shareGroups } from './share-groups.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { BrokerEnvironment } from './environment.ts'
 
 export interface NodeParts {
   readonly partitions: ReplicaManager
@@ -31,9 +31,9 @@ export interface NodeParts {
   readonly transactions: () => TransactionCoordinator
   readonly shareStates: ShareCoordinator
   /** A getter for the same reason as `transactions`. */
-  readonly shareCalls: () => ShareStateCalls
+  readonly shareCalls: () => PersisterStateManager
   readonly replicas: ReplicationManager | undefined
-  readonly care: LogCare
+  readonly maintenance: LogMaintenance
   readonly links: Node['brokers']
 }
 
@@ -42,32 +42,32 @@ const FETCH_SESSION_EVICTION_MS = 120_000
 const MAX_FETCH_SESSION_PARTITIONS = 1_000_000
 
 export function nodeOf(
-  on: Surroundings & { readonly layers: () => ConfigLayers },
+  env: BrokerEnvironment & { readonly layers: () => ConfigLayers },
   { identity, listeners, certificates, toBrokers }: ClaimedNode,
   parts: NodeParts,
 ): Node {
-  const { config, clock, random, turn } = on
-  const { partitions, groups, shareStates, links, care, replicas } = parts
+  const { config, clock, random, turn } = env
+  const { partitions, groups, shareStates, links, maintenance, replicas } = parts
   const { nodeId: id, clusterId } = identity
-  const metadata = askedMetadata(parts.metadata, turn)
-  const takesMetrics = on.telemetry !== undefined && config.get('samsa.profile') !== 'kafka'
+  const metadata = metadataForHandlers(parts.metadata, turn)
+  const takesMetrics = env.telemetry !== undefined && config.get('samsa.profile') !== 'kafka'
   const ofClients = takesMetrics ? handlersWithMetrics : handlers
-  const around = { ...on, nodeId: id, metadata }
+  const quotaEnv = { ...env, nodeId: id, metadata }
   const node: Node = {
     id,
     clusterId,
     config,
-    authorizer: authorizerOf(on, () => parts.metadata.image()),
+    authorizer: authorizerOf(env, () => parts.metadata.image()),
     clock,
     random,
-    deadlines: on.deadlines,
+    deadlines: env.deadlines,
     turn,
-    unexpected: on.unexpected,
-    logger: on.log,
-    notices: on.notices,
-    telemetry: on.telemetry,
+    unexpected: env.unexpected,
+    logger: env.log,
+    notices: env.notices,
+    telemetry: env.telemetry,
     partitions,
-    retention: care.retention,
+    retention: maintenance.retention,
     groups,
     get transactions() {
       return parts.transactions()
@@ -76,7 +76,7 @@ export function nodeOf(
     get sharePersister() {
       return parts.shareCalls()
     },
-    ...shareGroups(on, () => node),
+    ...shareGroups(env, () => node),
     verifications: new Verifications(),
     brokers: links,
     toBrokers,
@@ -92,8 +92,8 @@ export function nodeOf(
       () => clock.monotonic(),
       () => random.uint32(),
     ),
-    quotas: clientQuotas(around, (name) => listeners.isController(name)),
-    leaderThrottle: replicationThrottle('leader', around),
+    quotas: clientQuotas(quotaEnv, (name) => listeners.isController(name)),
+    leaderThrottle: replicationThrottle('leader', quotaEnv),
     metadata,
     replicaFetched: (partition) => replicas?.fetched(partition),
     quorum: parts.metadata.server,
@@ -102,7 +102,7 @@ export function nodeOf(
     ownEndpoint: (listener) =>
       listeners.endpoints(listeners.isController(listener)).find(({ name }) => name === listener)!,
     supportedFeatures: [...SUPPORTED_FEATURES].map(([name, range]) => ({ name, ...range })),
-    configLayers: on.layers,
+    configLayers: env.layers,
     certificates,
     groupConfig: (groupId) => groups.settings().of(groupId),
     parked: new Set<Parked>(),

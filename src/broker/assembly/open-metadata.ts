@@ -3,7 +3,7 @@ import { topicConfig } from '../../config/topic.ts'
 import { type ConfigLayers, staticLayers } from '../../config/layers.ts'
 import type { TokenRules } from '../controller/delegation-tokens.ts'
 import { RESOURCE_BROKER, type MetadataImage } from '../controller/image.ts'
-import { ALL_RIGHTS } from '../controller/active-controller.ts'
+import { ALL_PERMISSIONS } from '../controller/active-controller.ts'
 import { Metadata } from '../controller/metadata.ts'
 import type { Node } from '../handlers/node.ts'
 import { topicLimits } from '../partition/limits.ts'
@@ -13,7 +13,7 @@ import type { BrokerConfig } from '../../config/load.ts'
 import type { ClaimedNode } from './claimed-node.ts'
 import { clusterOptions, isBroker, ownHost } from './cluster.ts'
 import { configValidators } from './config-validators.ts'
-import { brokerLimits, type Surroundings } from './surroundings.ts'
+import { brokerLimits, type BrokerEnvironment } from './environment.ts'
 
 /** The maximum number of pending controller requests. */
 const MAX_OPEN_REQUESTS = 10_000
@@ -23,19 +23,19 @@ const MAX_OPEN_REQUESTS = 10_000
  * `failed` is called if the controller fails permanently. Throws StartFailure or LogFailure.
  */
 export function openMetadata(
-  on: Surroundings,
+  env: BrokerEnvironment,
   { identity, controllers, listeners, toControllers, takeLoaded }: ClaimedNode,
   partitions: ReplicaManager,
   failed: (error: unknown) => void,
 ): Metadata {
-  const { config } = on
+  const { config } = env
   // The controller validates configurations while it loads, before there is an image.
   let metadata: Metadata | undefined = undefined
   const layers = (): ConfigLayers => layersOf(config, identity.nodeId, metadata?.image())
   const limits = topicLimits(topicConfig(staticLayers(config), new Map()), brokerLimits(config))
   metadata = Metadata.open({
-    ...on,
-    tail: on.budgets.tail,
+    ...env,
+    tail: env.budgets.tail,
     identity,
     loaded: takeLoaded(),
     validators: configValidators(layers),
@@ -49,11 +49,11 @@ export function openMetadata(
     maxOpenRequests: MAX_OPEN_REQUESTS,
     tokens: tokenRules(config),
     cluster: clusterOptions({
-      ...on,
+      ...env,
       network: toControllers,
       identity,
       controllers,
-      note: (line) => on.notices.once(line),
+      note: (line) => env.notices.once(line),
     }),
     logDirectories: () =>
       partitions.directories.all.map(({ id, path, isOnline, isFailureHeldBack }) => ({
@@ -64,12 +64,12 @@ export function openMetadata(
     mayForget: () => !isBroker(config) || partitions.mayForgetDeleted(),
     controllerEndpoints: listeners.endpoints(
       true,
-      ownHost(controllers, identity.nodeId, on.network),
+      ownHost(controllers, identity.nodeId, env.network),
     ),
-    voterEndpoints: listeners.endpoints(true, on.network.hostName ?? 'localhost'),
+    voterEndpoints: listeners.endpoints(true, env.network.hostName ?? 'localhost'),
     failed,
     starved: (log, failure) => partitions.resourceWaiter.add(log, failure),
-    report: (report) => on.log.warn(`${report.what}: ${report.file}`),
+    report: (report) => env.log.warn(`${report.what}: ${report.file}`),
   })
   return metadata
 }
@@ -101,7 +101,7 @@ export function layersOf(
 }
 
 /** Returns the interface through which request handlers use the metadata and the controller. */
-export function askedMetadata(metadata: Metadata, turn: TickScheduler): Node['metadata'] {
+export function metadataForHandlers(metadata: Metadata, turn: TickScheduler): Node['metadata'] {
   return {
     image: () => metadata.image(),
     isActive: () => metadata.controller.isHere(),
@@ -109,11 +109,11 @@ export function askedMetadata(metadata: Metadata, turn: TickScheduler): Node['me
     changeVoters: (kind, request, by, answer) =>
       metadata.controller.changeVoters(kind, request, by, answer),
     describeQuorum: (request) => metadata.describeQuorum(request),
-    call: (kind, request, answer, by = ALL_RIGHTS) => {
+    call: (kind, request, answer, by = ALL_PERMISSIONS) => {
       metadata.controller.submit(kind, request, by, answer)
       turn.schedule()
     },
-    callHere: (kind, request, answer, by = ALL_RIGHTS) => {
+    callHere: (kind, request, answer, by = ALL_PERMISSIONS) => {
       metadata.submitHere(kind, request, by, answer)
       turn.schedule()
     },

@@ -19,11 +19,11 @@ import {
   identityOf,
   METADATA_DIRECTORY,
   type OpenedIdentity,
-  refuseForeignFiles,
+  rejectUnknownFiles,
 } from '../controller/format.ts'
 import { type ConfiguredDirectory, isDiskFailure } from '../partition/log-directories.ts'
-import type { Parts } from './parts.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { Components } from './components.ts'
+import type { BrokerEnvironment } from './environment.ts'
 
 /**
  * Returns the directory for the metadata log. This is the configured directory, unless one of
@@ -73,7 +73,7 @@ export function partitionIn(fs: FileSystem, directory: string): string | undefin
 }
 
 export class OtherDirectories {
-  readonly #on: Surroundings
+  readonly #env: BrokerEnvironment
   /**
    * The meta.properties of each usable directory, keyed by path. The value is undefined if the
    * directory is not formatted yet.
@@ -82,12 +82,12 @@ export class OtherDirectories {
   #hasOffline = false
 
   /** Inspects the directories without writing to them. Throws StartFailure. */
-  constructor(on: Surroundings) {
-    this.#on = on
-    for (const path of on.config.logDirectories.filter((each) => each !== on.directory)) {
+  constructor(env: BrokerEnvironment) {
+    this.#env = env
+    for (const path of env.config.logDirectories.filter((each) => each !== env.directory)) {
       try {
-        const found = identityOf(on.fs, path, undefined)
-        if (found === undefined) refuseForeignFiles(on.fs, path)
+        const found = identityOf(env.fs, path, undefined)
+        if (found === undefined) rejectUnknownFiles(env.fs, path)
         this.#found.set(path, found)
       } catch (error) {
         this.#failed(path, error)
@@ -111,7 +111,7 @@ export class OtherDirectories {
    */
   check(own: Partial<MetaProperties>): void {
     const { nodeId = this.owner?.nodeId, clusterId = this.owner?.clusterId } = own
-    const seen = new Map<Uuid | undefined, string>([[own.directoryId, this.#on.directory]])
+    const seen = new Map<Uuid | undefined, string>([[own.directoryId, this.#env.directory]])
     for (const [path, found] of this.#found) {
       if (found === undefined) continue
       if (found.nodeId !== nodeId || found.clusterId !== clusterId) {
@@ -137,8 +137,8 @@ export class OtherDirectories {
    * Throws StartFailure if any directory contains partitions. Called when the node has no metadata
    * log and no other node to fetch it from.
    */
-  refuseOrphans(): void {
-    const { fs, directory } = this.#on
+  rejectOrphanedPartitions(): void {
+    const { fs, directory } = this.#env
     for (const [path, found] of this.#found) {
       const partition = found && partitionIn(fs, path)
       if (partition === undefined) continue
@@ -151,12 +151,12 @@ export class OtherDirectories {
     }
   }
 
-  /** Locks each directory and adds the lock to `parts`. Throws StartFailure. */
-  async lock(parts: Parts): Promise<void> {
+  /** Locks each directory and adds the lock to `components`. Throws StartFailure. */
+  async lock(components: Components): Promise<void> {
     for (const path of this.#found.keys()) {
       try {
-        const lock = await claimDataDirectory(this.#on.fs, path)
-        await parts.start([{ name: `the lock on ${path}`, stop: () => lock.release() }])
+        const lock = await claimDataDirectory(this.#env.fs, path)
+        await components.start([{ name: `the lock on ${path}`, stop: () => lock.release() }])
       } catch (error) {
         this.#failed(path, error)
       }
@@ -171,7 +171,7 @@ export class OtherDirectories {
     readonly logDirectories: readonly ConfiguredDirectory[]
     readonly cleanShutdownEpoch: number | undefined
   } {
-    const { config, directory } = this.#on
+    const { config, directory } = this.#env
     const opened = config.logDirectories.map((path) =>
       path === directory
         ? { path, id: identity.directoryId, epoch: identity.cleanShutdownEpoch }
@@ -194,7 +194,7 @@ export class OtherDirectories {
   }
 
   #open(path: string, { clusterId, nodeId }: OpenedIdentity) {
-    const { fs, random } = this.#on
+    const { fs, random } = this.#env
     const offline = { id: undefined, epoch: undefined }
     if (!this.#found.has(path)) return offline
     try {
@@ -215,6 +215,6 @@ export class OtherDirectories {
     this.#found.delete(path)
     this.#hasOffline = true
     const { message } = (error instanceof StartFailure ? error.cause : error) as Error
-    this.#on.log.error(`the log directory ${path} is offline until the next start: ${message}`)
+    this.#env.log.error(`the log directory ${path} is offline until the next start: ${message}`)
   }
 }

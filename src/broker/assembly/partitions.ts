@@ -6,17 +6,17 @@ import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
 import { topicLimits } from '../partition/limits.ts'
 import { ReplicaManager, type ReplicaManagerOptions } from '../partition/replica-manager.ts'
 import { isrLimits } from './replication.ts'
-import { brokerLimits, type Surroundings } from './surroundings.ts'
+import { brokerLimits, type BrokerEnvironment } from './environment.ts'
 
-interface Around extends Surroundings {
+interface PartitionsEnvironment extends BrokerEnvironment {
   readonly nodeId: number
   image(): MetadataImage
   layers(): ConfigLayers
 }
 
 export function partitionsOf(
-  around: Around,
-  told: Pick<
+  env: PartitionsEnvironment,
+  hooks: Pick<
     ReplicaManagerOptions,
     | 'logDirectories'
     | 'moves'
@@ -29,24 +29,24 @@ export function partitionsOf(
     isRegistered(): boolean
   },
 ): ReplicaManager {
-  const { config, clock, turn, budgets } = around
+  const { config, clock, turn, budgets } = env
   const limits = brokerLimits(config)
   return new ReplicaManager({
-    ...around,
-    ...told,
+    ...env,
+    ...hooks,
     onError: around.unexpected,
     tail: budgets.tail,
     shared: budgets.logs,
-    producerIdExpirationMs: () => effectiveValue(around.layers(), 'producer.id.expiration.ms'),
+    producerIdExpirationMs: () => effectiveValue(env.layers(), 'producer.id.expiration.ms'),
     isCordoned: (path) =>
-      effectiveValue(around.layers(), 'cordoned.log.dirs').some(
+      effectiveValue(env.layers(), 'cordoned.log.dirs').some(
         (each) => each === '*' || isSamePath(each, path),
       ),
     repair: config.get('samsa.log.repair'),
     settingsOf: (image, topic) =>
-      topicLimits(topicConfig(around.layers(), image.config(RESOURCE_TOPIC, topic)), limits),
+      topicLimits(topicConfig(env.layers(), image.config(RESOURCE_TOPIC, topic)), limits),
     isrLimits: () =>
-      told.isRegistered() ? [isrLimits(around.image(), config), clock.monotonic()] : undefined,
+      hooks.isRegistered() ? [isrLimits(env.image(), config), clock.monotonic()] : undefined,
     settleSoon: (partition) => turn.dirty(partition),
   })
 }

@@ -11,7 +11,7 @@ import { ConnectionRates } from '../quotas/connection-rates.ts'
 import { ReplicationThrottle } from '../quotas/replication-throttle.ts'
 import type { RateWindow } from '../quotas/windowed-rate.ts'
 
-interface QuotaSurroundings {
+interface QuotaEnvironment {
   readonly nodeId: number
   readonly clock: Clock
   readonly config: BrokerConfig
@@ -20,7 +20,7 @@ interface QuotaSurroundings {
 }
 
 export function clientQuotas(
-  { clock, config, metadata }: Pick<QuotaSurroundings, 'clock' | 'config' | 'metadata'>,
+  { clock, config, metadata }: Pick<QuotaEnvironment, 'clock' | 'config' | 'metadata'>,
   isControllerListener: (name: string) => boolean,
 ): ClientQuotas {
   return new ClientQuotas({
@@ -36,7 +36,7 @@ export function clientQuotas(
  * loaded.
  */
 export function connectionRates(
-  { clock, config }: Pick<QuotaSurroundings, 'clock' | 'config'>,
+  { clock, config }: Pick<QuotaEnvironment, 'clock' | 'config'>,
   image: () => MetadataImage | undefined,
   layers: () => ConfigLayers,
   names: HostNames,
@@ -54,7 +54,7 @@ const NO_QUOTAS: MetadataImage['quotas'] = new Map()
 
 export function replicationThrottle(
   side: 'leader' | 'follower',
-  { nodeId, clock, config, metadata, layers }: QuotaSurroundings,
+  { nodeId, clock, config, metadata, layers }: QuotaEnvironment,
 ): ReplicationThrottle {
   const window = windowOf(config, 'replication')
   return new ReplicationThrottle(side, {

@@ -4,34 +4,40 @@
 import { assert } from '../../../base/assert.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { ALL_RIGHTS } from '../controller/active-controller.ts'
+import { ALL_PERMISSIONS } from '../controller/active-controller.ts'
 import type { Metadata } from '../controller/metadata.ts'
 import type { SelfRegistration } from '../controller/own-registrations.ts'
 import type { EndpointImage } from '../controller/image.ts'
-import { BrokerLifecycle } from '../controller/broker-lifecycle.ts'
+import { BrokerLifecycleManager } from '../controller/broker-lifecycle.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import type { TickScheduler } from '../partition/tick-scheduler.ts'
-import { type Controllers, isBroker, isFirstAlone, PATIENCE_MS, waitingFor } from './cluster.ts'
+import {
+  type Controllers,
+  isBroker,
+  startedAsSoleVoter,
+  WAITING_NOTICE_MS,
+  waitingMessage,
+} from './cluster.ts'
 import { registrationFailure } from './start-failures.ts'
 
 /**
  * The timeout for a controlled shutdown. Without a controller, no other broker can take over the
  * leaderships.
  */
-const LEAVE_MS = 3000
+const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 3000
 /**
  * The number of shutdown requests that are repeated without a delay. Further requests are delayed
  * while other brokers learn of the new leaders. Without other brokers, the second request is the
  * last.
  */
-const PROMPT_QUESTIONS = 2
-const ASK_AGAIN_MS = 10
+const IMMEDIATE_RETRIES = 2
+const RETRY_BACKOFF_MS = 10
 /**
  * How long a broker keeps serving after it was the last unfenced one. Without this, brokers whose
  * disks are all full would yield to each other forever.
  */
-const STAY_MS = 30_000
+const YIELD_DELAY_MS = 30_000
 
 export interface MembershipOptions {
   readonly metadata: Metadata
@@ -78,12 +84,14 @@ export interface Membership {
 }
 
 export function membership(options: MembershipOptions): Membership {
-  if (!isBroker(options.config)) return onlyController(options)
+  if (!isBroker(options.config)) return controllerOnlyMembership(options)
   const { metadata, controllers } = options
   // If the quorum has ever had other voters, the controller expects heartbeats from every broker.
-  const wasFirst = isFirstAlone(controllers, metadata.self.brokerId)
-  if (!wasFirst || !metadata.isOnlyController()) return oneOfMany(options)
-  return metadata.controller.hasOthers() ? aloneAtFirst(options) : alone(options)
+  const wasFirst = startedAsSoleVoter(controllers, metadata.self.brokerId)
+  if (!wasFirst || !metadata.isOnlyController()) return heartbeatMembership(options)
+  return metadata.controller.hasOthers()
+    ? initiallyStandaloneMembership(options)
+    : standaloneMembership(options)
 }
 
 /**
@@ -91,22 +99,22 @@ export function membership(options: MembershipOptions): Membership {
  * another node can become the active controller, this broker has to send heartbeats to avoid being
  * fenced.
  */
-function aloneAtFirst(options: MembershipOptions): Membership {
+function initiallyStandaloneMembership(options: MembershipOptions): Membership {
   const { metadata } = options
-  const first = alone(options)
+  const first = standaloneMembership(options)
   let now = first
-  const look = (): void => {
+  const checkForOtherVoters = (): void => {
     if (now !== first || metadata.isOnlyController() || metadata.brokerEpoch() < 0) return
     first.stop()
-    now = oneOfMany(options, metadata.brokerEpoch())
+    now = heartbeatMembership(options, metadata.brokerEpoch())
   }
-  metadata.controller.whenHeartbeatsLost(look)
-  metadata.onImage(look)
+  metadata.controller.whenHeartbeatsLost(checkForOtherVoters)
+  metadata.onImage(checkForOtherVoters)
   return {
     join: () => first.join(),
     serve: () => now.serve(),
     get leavesFirst() {
-      look()
+      checkForOtherVoters()
       return now.leavesFirst
     },
     leave: () => now.leave(),
@@ -119,7 +127,7 @@ function selfOf({ endpoints, config }: MembershipOptions): SelfRegistration {
   return { listeners: endpoints, rack: config.get('broker.rack') }
 }
 
-function alone(options: MembershipOptions): Membership {
+function standaloneMembership(options: MembershipOptions): Membership {
   const { metadata, turn, clock, deadlines, config, controllerFailure } = options
   let isMember = false
   const join = (done: (errorCode: number) => void): void => {
@@ -154,12 +162,12 @@ function alone(options: MembershipOptions): Membership {
     leave: () =>
       new Promise((resolve) => {
         isMember = false
-        const until = clock.monotonic() + LEAVE_MS
+        const until = clock.monotonic() + CONTROLLED_SHUTDOWN_TIMEOUT_MS
         let asked = 0
         const later = (again: () => void): void => {
-          if (++asked <= PROMPT_QUESTIONS) return again()
+          if (++asked <= IMMEDIATE_RETRIES) return again()
           if (clock.monotonic() >= until) return resolve()
-          deadlines.set(clock.monotonic() + ASK_AGAIN_MS, () => {
+          deadlines.set(clock.monotonic() + RETRY_BACKOFF_MS, () => {
             again()
             turn.schedule()
           })
@@ -178,7 +186,7 @@ function alone(options: MembershipOptions): Membership {
  * Membership for a controller-only node, which does not register as a broker and leads no
  * partitions.
  */
-function onlyController({ metadata }: MembershipOptions): Membership {
+function controllerOnlyMembership({ metadata }: MembershipOptions): Membership {
   return {
     join: () => Promise.resolve(),
     serve: () => Promise.resolve(),
@@ -193,7 +201,7 @@ function onlyController({ metadata }: MembershipOptions): Membership {
  * Membership for a broker that sends heartbeats. `epoch` is the broker epoch if this process is
  * already registered.
  */
-function oneOfMany(options: MembershipOptions, epoch?: number): Membership {
+function heartbeatMembership(options: MembershipOptions, epoch?: number): Membership {
   const { metadata, clock, deadlines, config, controllerFailure, replaced } = options
   const { brokerId } = metadata.self
   const request = epoch === undefined ? metadata.self.registration(selfOf(options)) : undefined
@@ -203,11 +211,11 @@ function oneOfMany(options: MembershipOptions, epoch?: number): Membership {
    * write. The last unfenced broker keeps serving, so that clients can still read and can delete
    * topics to free space.
    */
-  function givesWay(): boolean {
+  function shouldYield(): boolean {
     if (!options.lacksReplica()) return false
     const brokers = [...metadata.image().brokers.values()]
     const hasOthers = brokers.some(({ id, fenced }) => id !== brokerId && !fenced)
-    if (!hasOthers) staysUntil = clock.monotonic() + STAY_MS
+    if (!hasOthers) staysUntil = clock.monotonic() + YIELD_DELAY_MS
     return clock.monotonic() >= staysUntil
   }
   /** Called once an image contains this broker's registration. */
@@ -215,12 +223,12 @@ function oneOfMany(options: MembershipOptions, epoch?: number): Membership {
   metadata.onImage(() => {
     if (metadata.self.isKnown) arrived?.()
   })
-  const lifecycle = new BrokerLifecycle({
+  const lifecycle = new BrokerLifecycleManager({
     clock,
     deadlines,
     register(answer) {
       assert(request !== undefined, 'a broker must register only once')
-      metadata.controller.submit('registerBroker', request, ALL_RIGHTS, answer)
+      metadata.controller.submit('registerBroker', request, ALL_PERMISSIONS, answer)
     },
     heartbeat: (beat, answer) => metadata.controller.heartbeat(beat, answer),
     brokerId,
@@ -228,7 +236,7 @@ function oneOfMany(options: MembershipOptions, epoch?: number): Membership {
     directories: () => metadata.self.directories(),
     heartbeatMs: config.get('broker.heartbeat.interval.ms'),
     registrationMs: config.get('initial.broker.registration.timeout.ms'),
-    isFit: () => !givesWay(),
+    isFit: () => !shouldYield(),
     replaced,
   })
   metadata.controller.whenHeartbeatsLost(() => lifecycle.beatNow())
@@ -236,8 +244,8 @@ function oneOfMany(options: MembershipOptions, epoch?: number): Membership {
   return {
     join: () =>
       new Promise((resolve, reject) => {
-        const waiting = deadlines.set(clock.monotonic() + PATIENCE_MS, () =>
-          options.note('info', waitingFor(options.controllers)),
+        const waiting = deadlines.set(clock.monotonic() + WAITING_NOTICE_MS, () =>
+          options.note('info', waitingMessage(options.controllers)),
         )
         lifecycle.register((errorCode) => {
           deadlines.cancel(waiting)
@@ -255,7 +263,7 @@ function oneOfMany(options: MembershipOptions, epoch?: number): Membership {
     leave: async () => {
       if (config.get('controlled.shutdown.enable')) {
         await new Promise<void>((resolve) => {
-          deadlines.set(clock.monotonic() + LEAVE_MS, resolve)
+          deadlines.set(clock.monotonic() + CONTROLLED_SHUTDOWN_TIMEOUT_MS, resolve)
           lifecycle.leave(resolve)
         })
       }

@@ -2,12 +2,12 @@
 // traffic counters of deleted topics.
 import type { PartitionImage } from '../controller/image.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
-import type { Part } from './parts.ts'
+import type { Component } from './components.ts'
 
 /** The value of leaderRecoveryState after an unclean election. */
 const RECOVERING = 1
 
-export function replicaChanges({ changes, traffic }: Telemetry, nodeId: number): Part {
+export function replicaChanges({ changes, traffic }: Telemetry, nodeId: number): Component {
   const count = (before: PartitionImage, after: PartitionImage): void => {
     if (after.leader !== nodeId) return
     if (after.isr.length < before.isr.length) changes.isrShrinks++

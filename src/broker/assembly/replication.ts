@@ -5,7 +5,7 @@ import type { Deadlines } from '../../../base/deadlines.ts'
 import type { ConfigLayers } from '../../config/layers.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { MetadataImage } from '../controller/image.ts'
-import { ALL_RIGHTS } from '../controller/active-controller.ts'
+import { ALL_PERMISSIONS } from '../controller/active-controller.ts'
 import type { Metadata } from '../controller/metadata.ts'
 import { interBrokerListener } from '../../config/inter-broker.ts'
 import { Link } from '../../net/link.ts'
@@ -80,7 +80,7 @@ export function replication(parts: ReplicationParts): ReplicationManager | undef
       })
     },
     alterPartition(request, answer) {
-      metadata.controller.submit('alterPartition', request, ALL_RIGHTS, answer)
+      metadata.controller.submit('alterPartition', request, ALL_PERMISSIONS, answer)
       turn.schedule()
     },
   })

@@ -9,7 +9,7 @@ import type { Partition } from '../partition/partition.ts'
 import { PartitionShardLog } from '../partition/shard-log.ts'
 import type { TickScheduler } from '../partition/tick-scheduler.ts'
 
-interface Led {
+interface LedShard {
   readonly partition: Partition
   leaderEpoch: number
   /**
@@ -21,8 +21,8 @@ interface Led {
   electedAt: number
 }
 
-const FIRST_WAIT_MS = 100
-const LONGEST_WAIT_MS = 60_000
+const INITIAL_BACKOFF_MS = 100
+const MAX_BACKOFF_MS = 60_000
 
 export interface ElectionParts {
   readonly shards: {
@@ -37,7 +37,7 @@ export interface ElectionParts {
 
 export class ShardElections {
   readonly #parts: ElectionParts
-  readonly #led = new Map<number, Led>()
+  readonly #led = new Map<number, LedShard>()
 
   constructor(parts: ElectionParts) {
     this.#parts = parts
@@ -76,15 +76,15 @@ export class ShardElections {
     if (led === undefined) return
     const { clock, deadlines } = this.#parts
     const now = clock.monotonic()
-    if (now - led.electedAt > LONGEST_WAIT_MS) led.stops = 0
-    const wait = Math.min(FIRST_WAIT_MS * 2 ** led.stops++, LONGEST_WAIT_MS)
+    if (now - led.electedAt > MAX_BACKOFF_MS) led.stops = 0
+    const wait = Math.min(INITIAL_BACKOFF_MS * 2 ** led.stops++, MAX_BACKOFF_MS)
     deadlines.set(now + wait, () => {
       const isStillOurs = this.#led.get(index) === led && led.partition.state === 'leader'
       if (isStillOurs) this.#elect(led)
     })
   }
 
-  #elect(led: Led): void {
+  #elect(led: LedShard): void {
     const { shards, turn, clock } = this.#parts
     const { partition } = led
     led.electedAt = clock.monotonic()

@@ -49,13 +49,13 @@ export function registrationFailure(errorCode: number, cause: unknown): StartFai
  * Converts an out-of-space or too-many-open-files error during startup into a StartFailure with
  * advice. Other errors are returned unchanged.
  */
-export function roomFailure(fs: FileSystem, directory: string, error: unknown): unknown {
+export function resourceFailure(fs: FileSystem, directory: string, error: unknown): unknown {
   const shortage = shortageOf(error)
   const isTold = error instanceof StartFailure && !(error.cause instanceof LogFailure)
   if (shortage === undefined || isTold) return error
   if (shortage === 'descriptors') {
-    const sentence = 'This process has too many open files. Raise the limit with ulimit -n.'
-    return new StartFailure(sentence, 1, error)
+    const message = 'This process has too many open files. Raise the limit with ulimit -n.'
+    return new StartFailure(message, 1, error)
   }
   const { usableBytes } = fs.space(directory)
   return new StartFailure(

@@ -25,7 +25,7 @@ type Creation = CreateAclsRequest['creations'][number]
 /**
  * The maximum number of records per request. More would not fit into one batch of the metadata log.
  */
-const MOST_RECORDS = 10_000
+const MAX_RECORDS = 10_000
 
 /** UNKNOWN and ANY have the same codes in all ACL enumerations. */
 const UNKNOWN = 0
@@ -51,14 +51,14 @@ export function createAcls(
   random: Random,
 ): { readonly records: readonly MetadataRecord[]; readonly reply: CreateAclsResponse } {
   const allowsNetworks = supportsNetworksInAcls(metadataVersionOf(state))
-  const faults = creations.map((acl) => faultOf(acl) ?? hostFault(acl.host, allowsNetworks))
+  const faults = creations.map((acl) => validateAcl(acl) ?? validateHost(acl.host, allowsNetworks))
   const wanted = new Map<string, Creation>()
   for (const [i, creation] of creations.entries()) {
     if (faults[i] === undefined) wanted.set(keyOf(creation, creation.resourcePatternType), creation)
   }
   // Creating an ACL that already exists succeeds and changes nothing.
   for (const acl of state.acls.values()) wanted.delete(keyOf(acl, acl.patternType))
-  const isTooLarge = wanted.size > MOST_RECORDS
+  const isTooLarge = wanted.size > MAX_RECORDS
   const results = faults.map((fault) => {
     const { code, message } = fault ?? (isTooLarge ? TOO_LARGE : apiError(errors.NONE, ''))
     return { errorCode: code, errorMessage: message }
@@ -81,7 +81,7 @@ function keyOf(acl: Omit<Acl, 'id' | 'patternType'>, patternType: number): strin
   return JSON.stringify([...codes, resourceName, principal, host])
 }
 
-function faultOf(acl: Creation): ApiError | undefined {
+function validateAcl(acl: Creation): ApiError | undefined {
   const { resourceType, resourcePatternType, operation, permissionType, resourceName } = acl
   if (resourceType === RESOURCE_TYPES.CLUSTER && resourceName !== CLUSTER_NAME) {
     return invalid(`The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`)
@@ -110,7 +110,7 @@ function faultOf(acl: Creation): ApiError | undefined {
   )
 }
 
-function hostFault(host: string, allowsNetworks: boolean): ApiError | undefined {
+function validateHost(host: string, allowsNetworks: boolean): ApiError | undefined {
   if (host === '') return invalid('Host pattern cannot be null or empty')
   if (host === WILDCARD || !host.includes('/')) return undefined
   if (!allowsNetworks) {
@@ -141,14 +141,14 @@ export function deleteAcls(
   const filterResults = filters.map((filter): DeleteAclsResponse['filterResults'][number] => {
     const { code, message } = unknownPart(filter) ?? NO_ERROR
     const matching = code === errors.NONE ? matchingAcls(state, filter) : []
-    const told = matching.map(({ id, ...acl }) => {
+    const results = matching.map(({ id, ...acl }) => {
       removed.add(id)
       return { errorCode: errors.NONE, errorMessage: null, ...acl }
     })
-    return { errorCode: code, errorMessage: message, matchingAcls: told }
+    return { errorCode: code, errorMessage: message, matchingAcls: results }
   })
-  if (removed.size > MOST_RECORDS) {
-    const errorMessage = `Cannot remove more than ${MOST_RECORDS} acls in a single delete operation.`
+  if (removed.size > MAX_RECORDS) {
+    const errorMessage = `Cannot remove more than ${MAX_RECORDS} acls in a single delete operation.`
     const refused = { errorCode: errors.INVALID_REQUEST, errorMessage, matchingAcls: [] }
     return { records: [], reply: { throttleTimeMs: 0, filterResults: filters.map(() => refused) } }
   }

@@ -3,9 +3,9 @@
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { RaftDriver } from '../raft/driver.ts'
+import type { KafkaRaftClient } from '../raft/raft-client.ts'
 import type { QuorumNetwork } from '../raft/quorum-network.ts'
-import type { CallRights } from './call.ts'
+import type { CallPermissions } from './call.ts'
 import type { CallKind, ReplyTo, RequestTo } from './calls.ts'
 import type { DescribeQuorumRequest, DescribeQuorumResponse } from './describe-quorum.ts'
 import type { Client } from './envelope.ts'
@@ -15,10 +15,10 @@ import { RemoteController } from './remote-controller.ts'
  * Receives the response, or an error code if there is none: NOT_CONTROLLER, REQUEST_TIMED_OUT, or
  * KAFKA_STORAGE_ERROR while the disk of the metadata log is full.
  */
-export type Answer<Reply> = (reply: Reply | { readonly refused: number }) => void
+export type ControllerCallback<Reply> = (reply: Reply | { readonly refused: number }) => void
 
 /** Describes the caller of a controller request. */
-export interface Asker extends CallRights {
+export interface Caller extends CallPermissions {
   /** The API version of the client's request. Absent for this node's own requests. */
   readonly version?: number | undefined
   /** The client that a remote controller must authorize. Absent for this node's own requests. */
@@ -26,12 +26,15 @@ export interface Asker extends CallRights {
 }
 
 /** Permissions that allow everything, for requests that need no authorization. */
-export const ALL_RIGHTS: Pick<CallRights, 'may' | 'has'> = { may: () => true, has: () => true }
+export const ALL_PERMISSIONS: Pick<CallPermissions, 'may' | 'has'> = {
+  may: () => true,
+  has: () => true,
+}
 
 export interface ActiveControllerOptions {
   readonly clock: Clock
   readonly deadlines: Deadlines
-  readonly raft: RaftDriver
+  readonly raft: KafkaRaftClient
   /** The connection settings for other nodes. Absent for a standalone node. */
   readonly cluster?:
     | { readonly network: QuorumNetwork; readonly requestTimeoutMs: number }
@@ -44,8 +47,8 @@ export interface ActiveControllerOptions {
   submitHere<Kind extends CallKind>(
     kind: Kind,
     request: RequestTo<Kind>,
-    by: Asker,
-    answer: Answer<ReplyTo<Kind>>,
+    by: Caller,
+    answer: ControllerCallback<ReplyTo<Kind>>,
   ): void
   describeQuorum(request: DescribeQuorumRequest): DescribeQuorumResponse
 }
@@ -73,8 +76,8 @@ export class ActiveController {
   submit<Kind extends CallKind>(
     kind: Kind,
     request: RequestTo<Kind>,
-    by: Asker,
-    answer: Answer<ReplyTo<Kind>>,
+    by: Caller,
+    answer: ControllerCallback<ReplyTo<Kind>>,
   ): void {
     const options = this.#options
     const remote = this.#remote
@@ -96,10 +99,10 @@ export class ActiveController {
   /** Sends this broker's heartbeat to the active controller. */
   heartbeat(
     request: RequestTo<'brokerHeartbeat'>,
-    answer: Answer<ReplyTo<'brokerHeartbeat'>>,
+    answer: ControllerCallback<ReplyTo<'brokerHeartbeat'>>,
   ): void {
     if (this.#remote === undefined || this.isHere()) {
-      this.#options.submitHere('brokerHeartbeat', request, ALL_RIGHTS, answer)
+      this.#options.submitHere('brokerHeartbeat', request, ALL_PERMISSIONS, answer)
     } else this.#remote.heartbeat(request, answer)
   }
 
@@ -114,8 +117,8 @@ export class ActiveController {
   /** Describes the quorum as its leader sees it. */
   describeQuorum(
     request: DescribeQuorumRequest,
-    by: Pick<Asker, 'client' | 'version'>,
-    answer: Answer<DescribeQuorumResponse>,
+    by: Pick<Caller, 'client' | 'version'>,
+    answer: ControllerCallback<DescribeQuorumResponse>,
   ): void {
     if (this.#remote === undefined || this.isHere()) answer(this.#options.describeQuorum(request))
     else this.#remote.call('describeQuorum', request, answer, by)
@@ -125,8 +128,8 @@ export class ActiveController {
   changeVoters<Kind extends 'addRaftVoter' | 'removeRaftVoter'>(
     kind: Kind,
     request: RequestTo<Kind>,
-    by: Pick<Asker, 'client' | 'version'>,
-    answer: Answer<ReplyTo<Kind>>,
+    by: Pick<Caller, 'client' | 'version'>,
+    answer: ControllerCallback<ReplyTo<Kind>>,
   ): void {
     this.#remote!.call(kind, request, answer, by)
   }

@@ -96,9 +96,9 @@ function limitsOf(entity: Alteration['entity']): Limits | ApiError {
 function valueFault(limits: Limits, key: string, value: number): string | undefined {
   if (!Object.hasOwn(limits, key)) return `${key} is not a valid quota key for this type of entity.`
   if (!(value > 0)) return `${key} must be greater than 0.`
-  const most = limits[key]
-  if (most === undefined) return undefined
-  if (value > most) return `${key} must be at most ${most}.`
+  const max = limits[key]
+  if (max === undefined) return undefined
+  if (value > max) return `${key} must be at most ${max}.`
   return value % 1 > 1e-6 ? `${key} must be an integer.` : undefined
 }
 

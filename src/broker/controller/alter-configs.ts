@@ -4,8 +4,8 @@
 import { pushAll } from '../../../base/arrays.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, type ApiError, NO_ERROR } from './api-error.ts'
-import { CLUSTER_NAME, type Rights } from './authorizer.ts'
-import type { CallRights } from './call.ts'
+import { CLUSTER_NAME, type Permissions } from './authorizer.ts'
+import type { CallPermissions } from './call.ts'
 import {
   changeConfigs,
   type ConfigChanges,
@@ -16,7 +16,7 @@ import {
   SET,
   SUBTRACT,
 } from './configs.ts'
-import { clearedBy, minimumError } from './eligible-leaders.ts'
+import { clearElrRecords, minIsrChangeError } from './eligible-leaders.ts'
 import { cordonsDirectories, metadataVersionOf } from './features.ts'
 import {
   RESOURCE_BROKER,
@@ -42,7 +42,7 @@ export interface ConfigsDecision {
 
 export interface AlterConfigsContext {
   readonly validators: ConfigValidators
-  readonly rights: Pick<CallRights, 'may' | 'isDirect'>
+  readonly rights: Pick<CallPermissions, 'may' | 'isDirect'>
 }
 
 /** Sets, deletes, appends to or subtracts from individual values. */
@@ -109,7 +109,7 @@ function alterResources(
     let error = malformedResource(each.configs, isRepeated) ?? firstError(state, each)
     // For broker resources, validation errors take precedence over authorization errors. In Kafka,
     // the broker validates before the controller authorizes.
-    const denial = error === undefined ? rightsError(context.rights, each) : undefined
+    const denial = error === undefined ? authorizationError(context.rights, each) : undefined
     if (each.resourceType !== RESOURCE_BROKER) error ??= denial ?? operationError(each)
     else if (context.rights.isDirect === true) error ??= denial ?? newCordonError(state, each)
     if (error === undefined) {
@@ -124,7 +124,7 @@ function alterResources(
     return { errorCode: error.code, errorMessage: error.message, resourceType, resourceName }
   })
   return {
-    records: request.validateOnly ? [] : [...records, ...clearedBy(state, records)],
+    records: request.validateOnly ? [] : [...records, ...clearElrRecords(state, records)],
     reply: { throttleTimeMs: 0, responses },
   }
 }
@@ -168,7 +168,7 @@ function firstError(state: MetadataState, resource: AlteredResource): ApiError |
           return apiError(errors.BROKER_ID_NOT_REGISTERED, `No node with id ${id} found.`)
         }
       }
-      const strange = strangeOperation(resource)
+      const strange = unknownOperation(resource)
       return strange === undefined ? undefined : refuse(`Unknown operations type ${strange}`)
     }
     case RESOURCE_TOPIC:
@@ -180,18 +180,18 @@ function firstError(state: MetadataState, resource: AlteredResource): ApiError |
   }
 }
 
-function strangeOperation({ configs }: AlteredResource): number | undefined {
+function unknownOperation({ configs }: AlteredResource): number | undefined {
   return configs.find(({ operation }) => operation < SET || operation > SUBTRACT)?.operation
 }
 
 /** Kafka's controller responds to an unknown operation with UNKNOWN_SERVER_ERROR. */
 function operationError(resource: AlteredResource): ApiError | undefined {
-  const isKnown = strangeOperation(resource) === undefined
+  const isKnown = unknownOperation(resource) === undefined
   return isKnown ? undefined : apiError(errors.UNKNOWN_SERVER_ERROR, null)
 }
 
-function rightsError(
-  rights: Pick<Rights, 'may'>,
+function authorizationError(
+  rights: Pick<Permissions, 'may'>,
   { resourceType, resourceName }: AlteredResource,
 ): ApiError | undefined {
   if (resourceType === RESOURCE_TOPIC) {
@@ -214,7 +214,7 @@ function controllersError(
 ): ApiError {
   const isCordon = resource.type === RESOURCE_BROKER && changes.has(CORDONED)
   if (isCordon && !cordonsDirectories(metadataVersionOf(state))) return NO_CORDON
-  return minimumError(state, resource, changes) ?? NO_ERROR
+  return minIsrChangeError(state, resource, changes) ?? NO_ERROR
 }
 
 /** A controller does not know the paths of a broker, so it accepts only the removal of cordons. */

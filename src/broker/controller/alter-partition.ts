@@ -11,8 +11,8 @@ import type { MetadataState } from './state.ts'
 import { changed } from './topics.ts'
 import type { ConfigValidators } from './validators.ts'
 
-type Asked = AlterPartitionRequest['topics'][number]['partitions'][number]
-type Answer = AlterPartitionResponse['topics'][number]['partitions'][number]
+type PartitionRequest = AlterPartitionRequest['topics'][number]['partitions'][number]
+type PartitionResult = AlterPartitionResponse['topics'][number]['partitions'][number]
 
 export function alterPartition(
   state: MetadataState,
@@ -25,12 +25,12 @@ export function alterPartition(
   const records: MetadataRecord[] = []
   const topics = request.topics.map(({ topicId, partitions }) => ({
     topicId: topicId ?? ZERO_UUID,
-    partitions: partitions.map((asked): Answer => {
+    partitions: partitions.map((asked): PartitionResult => {
       const topic = state.topicsById.get(topicId)
       if (topic === undefined) return refused(asked, errors.UNKNOWN_TOPIC_ID)
       const partition = topic.partitions[asked.partitionIndex]
       if (partition === undefined) return refused(asked, errors.UNKNOWN_TOPIC_OR_PARTITION)
-      const refusal = refusalOf(state, brokerId, partition, asked)
+      const refusal = validateIsrChange(state, brokerId, partition, asked)
       if (refusal !== errors.NONE) return refused(asked, refusal)
       const record = partitionChange(state, partition, {
         isr: membersOf(asked).map((member) => member.brokerId),
@@ -48,11 +48,11 @@ export function alterPartition(
   return { records, reply: { throttleTimeMs: 0, errorCode: errors.NONE, topics } }
 }
 
-function refusalOf(
+function validateIsrChange(
   state: MetadataState,
   brokerId: number,
   partition: PartitionImage,
-  asked: Asked,
+  asked: PartitionRequest,
 ): number {
   const { leader, leaderEpoch, partitionEpoch, replicas } = partition
   if (asked.leaderEpoch > leaderEpoch || asked.partitionEpoch > partitionEpoch) {
@@ -76,7 +76,7 @@ function refusalOf(
   return isEligible ? errors.NONE : errors.INELIGIBLE_REPLICA
 }
 
-function answered(partition: PartitionImage): Answer {
+function answered(partition: PartitionImage): PartitionResult {
   const { index, leader, leaderEpoch, isr, leaderRecoveryState, partitionEpoch } = partition
   return {
     partitionIndex: index,
@@ -90,12 +90,14 @@ function answered(partition: PartitionImage): Answer {
 }
 
 /** Returns the requested ISR. Before version 3, the request has no broker epochs. */
-function membersOf(asked: Asked): { readonly brokerId: number; readonly brokerEpoch: number }[] {
+function membersOf(
+  asked: PartitionRequest,
+): { readonly brokerId: number; readonly brokerEpoch: number }[] {
   if (asked.newIsrWithEpochs.length > 0) return [...asked.newIsrWithEpochs]
   return asked.newIsr.map((brokerId) => ({ brokerId, brokerEpoch: -1 }))
 }
 
-function refused({ partitionIndex }: Asked, errorCode: number): Answer {
+function refused({ partitionIndex }: PartitionRequest, errorCode: number): PartitionResult {
   return {
     partitionIndex,
     errorCode,

@@ -12,7 +12,7 @@ import type {
   ListPartitionReassignmentsResponse,
 } from './messages.ts'
 import { electionOf, partitionChange } from './partition-change.ts'
-import { isReassigning, reverted, towards } from './reassignment.ts'
+import { isReassigning, reverted, startReassignment } from './reassignment.ts'
 import type { MetadataRecord } from './records.ts'
 import type { MetadataState } from './state.ts'
 import type { ConfigValidators } from './validators.ts'
@@ -38,7 +38,7 @@ export function alterPartitionReassignments(
         topic === undefined || partition === undefined
           ? missing(topic, name, partitionIndex)
           : replicas === null
-            ? takeBack(state, { topic, partition }, validators)
+            ? cancelReassignment(state, { topic, partition }, validators)
             : begin(state, partition, { replicas, allowReplicationFactorChange })
       if ('record' in outcome && outcome.record !== undefined) records.push(outcome.record)
       const { code, message } = 'error' in outcome ? outcome.error : NO_ERROR
@@ -79,7 +79,7 @@ function begin(
     const text = `The replication factor is changed from ${factor} to ${replicas.length}`
     return { error: apiError(errors.INVALID_REPLICATION_FACTOR, text) }
   }
-  const assignment = towards(partition, replicas)
+  const assignment = startReassignment(partition, replicas)
   return { record: partitionChange(state, partition, { assignment, election: 'online' }) }
 }
 
@@ -91,7 +91,7 @@ function replicationFactorOf({ replicas, removingReplicas }: PartitionImage): nu
   return replicas.filter((id) => !removingReplicas.includes(id)).length
 }
 
-function takeBack(
+function cancelReassignment(
   state: MetadataState,
   { topic, partition }: { readonly topic: TopicImage; readonly partition: PartitionImage },
   validators: ConfigValidators,

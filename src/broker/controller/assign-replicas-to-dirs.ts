@@ -64,7 +64,7 @@ function assigned(
   // keep the old assignment. Apache Kafka records the new, empty replica instead and may elect it
   // as leader.
   const isGone = !hasDirectory(state, brokerId, directoryIn(partition, brokerId))
-  if (isGone && leader !== brokerId && isLastHope(partition, brokerId)) return undefined
+  if (isGone && leader !== brokerId && isOnlyElectable(partition, brokerId)) return undefined
   // A replica that restarts with an empty log is not an eligible leader.
   const moved = { election, directories: new Map([[brokerId, directory]]) }
   const change = isGone ? { ...moved, uncleanBroker: brokerId } : moved
@@ -80,7 +80,7 @@ function assigned(
  * Whether this replica is the only one that can be elected cleanly, or was the last leader. The
  * last leader is elected once all eligible replicas have returned from unclean shutdowns.
  */
-function isLastHope(partition: PartitionImage, id: number): boolean {
+function isOnlyElectable(partition: PartitionImage, id: number): boolean {
   const { isr, eligibleLeaderReplicas: eligible, lastKnownElr } = partition
   const isOnly = (ids: readonly number[]): boolean => ids.length === 1 && ids[0] === id
   return isr.length > 0 ? isOnly(isr) : isOnly(eligible) || isOnly(lastKnownElr)

@@ -16,7 +16,7 @@ import { javaAddress } from '../../net/java-address.ts'
 import { HOST_PROGRAM, type Principal } from '../../net/session.ts'
 import type { MetadataImage } from './image.ts'
 import type { ValueOf } from './records.ts'
-import type { RefusedRight } from './refusal-log.ts'
+import type { DeniedOperation } from './denial-log.ts'
 
 export type Operation = words.Operation
 export type ResourceType = words.ResourceType
@@ -52,7 +52,7 @@ const EVERYONE = 'User:*'
 const EVERYTHING = setOf(Object.keys(OPERATIONS) as Operation[])
 
 /** The maximum number of topics whose permissions are cached per connection. */
-const MOST_KEPT = 64
+const MAX_CACHED_TOPICS = 64
 
 export interface AuthorizerOptions {
   /** The super users, formatted as `type:name`. */
@@ -61,14 +61,14 @@ export interface AuthorizerOptions {
   readonly allowsUnlisted: boolean
   image(): Pick<MetadataImage, 'offset' | 'acls'>
   /** Called whenever `may` denies an operation. */
-  readonly refused?: (right: RefusedRight) => void
+  readonly refused?: (right: DeniedOperation) => void
 }
 
 /**
  * The permissions of one principal connecting from one host. Each call uses the latest metadata
  * image.
  */
-export interface Rights {
+export interface Permissions {
   readonly principal: Principal
   /** The client address, in the format that Java uses. */
   readonly host: string
@@ -92,23 +92,26 @@ export class Authorizer {
   readonly #options: AuthorizerOptions
   #rules = NOTHING_KNOWN
   #source: MetadataImage['acls'] | undefined
-  readonly #ofConnections = new WeakMap<Connection, Rights>()
+  readonly #ofConnections = new WeakMap<Connection, Permissions>()
 
   constructor(options: AuthorizerOptions) {
     this.#options = options
   }
 
   /** Returns the permissions of the client on this connection. */
-  rightsOn(connection: Connection): Rights {
+  permissionsOn(connection: Connection): Permissions {
     const known = this.#ofConnections.get(connection)
     // Authentication changes the principal, which invalidates the cached permissions.
     if (known?.principal === connection.principal) return known
-    const made = this.rightsOf(connection.principal, javaAddress(connection.socket.remote.host))
+    const made = this.permissionsOf(
+      connection.principal,
+      javaAddress(connection.socket.remote.host),
+    )
     this.#ofConnections.set(connection, made)
     return made
   }
 
-  rightsOf(principal: Principal, host: string): Rights {
+  permissionsOf(principal: Principal, host: string): Permissions {
     const name = nameOf(principal)
     const isOwn = principal.type === HOST_PROGRAM.type
     const isSuperUser = isOwn || this.#options.superUsers.has(name)
@@ -127,11 +130,11 @@ export class Authorizer {
       const before = known.get(resource)
       if (before !== undefined) return before
       const operations = current.operationsOn({ name, host }, type, resource)
-      if (known.size >= MOST_KEPT) known.clear()
+      if (known.size >= MAX_CACHED_TOPICS) known.clear()
       known.set(resource, operations)
       return operations
     }
-    const has: Rights['has'] = (operation, type, resource) =>
+    const has: Permissions['has'] = (operation, type, resource) =>
       (operationsOn(type, resource) & (1 << OPERATIONS[operation])) !== 0
     const { refused } = this.#options
     return {
@@ -174,7 +177,7 @@ type Acl = Pick<
   | 'permissionType'
 >
 
-interface Asker {
+interface Caller {
   readonly name: string
   readonly host: string
 }
@@ -244,7 +247,7 @@ class Rules {
     }
   }
 
-  operationsOn(by: Asker, type: ResourceType, resource: string): number {
+  operationsOn(by: Caller, type: ResourceType, resource: string): number {
     let allowed = 0
     let denied = 0
     for (const patterns of this.#patternsFor(by, type)) {
@@ -260,7 +263,7 @@ class Rules {
     return allowed & ~denied
   }
 
-  mayAny(by: Asker, operation: Operation, type: ResourceType): boolean {
+  mayAny(by: Caller, operation: Operation, type: ResourceType): boolean {
     const allowed = new Patterns()
     const denied = new Patterns()
     const bit = 1 << OPERATIONS[operation]
@@ -282,7 +285,7 @@ class Rules {
     return [...allowed.prefixed.keys()].some(isOpen)
   }
 
-  #patternsFor(by: Asker, type: ResourceType): Patterns[] {
+  #patternsFor(by: Caller, type: ResourceType): Patterns[] {
     const ofType = this.#byType.get(RESOURCE_TYPES[type])
     if (ofType === undefined) return []
     return [ofType.get(by.name), ofType.get(EVERYONE)].filter((found) => found !== undefined)

@@ -39,7 +39,7 @@ export interface LifecycleOptions {
  * The shorter heartbeat interval that applies while the broker waits to be unfenced or to shut
  * down, or has no controller.
  */
-const HURRIED_MS = 50
+const FAST_HEARTBEAT_MS = 50
 /** The initial backoff after a retriable registration error. It doubles with each attempt. */
 const FIRST_RETRY_MS = 100
 
@@ -47,17 +47,17 @@ const FIRST_RETRY_MS = 100
  * The retriable registration errors. After kill -9, the controller may consider the previous
  * process alive for a while. A controller with a full disk resumes once space is freed.
  */
-const PASSING: ReadonlySet<number> = new Set([
+const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   errors.NOT_CONTROLLER,
   errors.DUPLICATE_BROKER_REGISTRATION,
   errors.KAFKA_STORAGE_ERROR,
 ])
 
-export class BrokerLifecycle {
+export class BrokerLifecycleManager {
   readonly #options: LifecycleOptions
   #epoch = -1
-  #wish: 'fenced' | 'serving' | 'leaving' | 'gone' = 'fenced'
-  #isAsking = false
+  #target: 'fenced' | 'serving' | 'leaving' | 'gone' = 'fenced'
+  #isInFlight = false
   /**
    * True if the state changed while a heartbeat was in flight, so the next one must follow
    * immediately.
@@ -92,7 +92,7 @@ export class BrokerLifecycle {
    * the broker leads are open.
    */
   serve(done: () => void): void {
-    this.#want('serving', done)
+    this.#setTarget('serving', done)
   }
 
   /**
@@ -108,7 +108,7 @@ export class BrokerLifecycle {
    */
   leave(done: () => void): void {
     if (this.#epoch < 0) done()
-    else this.#want('leaving', done)
+    else this.#setTarget('leaving', done)
   }
 
   /**
@@ -116,13 +116,13 @@ export class BrokerLifecycle {
    * dead.
    */
   beatNow(): void {
-    if (this.#epoch < 0 || this.#wish === 'gone') return
+    if (this.#epoch < 0 || this.#target === 'gone') return
     this.#cancel()
-    this.#beat()
+    this.#sendHeartbeat()
   }
 
   stop(): void {
-    this.#wish = 'gone'
+    this.#target = 'gone'
     this.#granted = undefined
     this.#cancel()
   }
@@ -134,84 +134,84 @@ export class BrokerLifecycle {
   }): void {
     const { clock, deadlines } = this.#options
     this.#options.register((reply) => {
-      if (this.#wish === 'gone') return
+      if (this.#target === 'gone') return
       const errorCode = 'refused' in reply ? reply.refused : reply.errorCode
       if ('brokerEpoch' in reply && errorCode === errors.NONE) {
         this.#epoch = reply.brokerEpoch
         attempt.done(errorCode)
-        this.#beat()
+        this.#sendHeartbeat()
         return
       }
-      const isPassing = PASSING.has(errorCode)
+      const isPassing = RETRIABLE_ERRORS.has(errorCode)
       const at = clock.monotonic() + attempt.waitMs
       if (!isPassing || at >= attempt.until) return attempt.done(errorCode)
       const waitMs = Math.min(attempt.waitMs * 2, 1000)
       deadlines.set(at, () => {
-        if (this.#wish !== 'gone') this.#register({ ...attempt, waitMs })
+        if (this.#target !== 'gone') this.#register({ ...attempt, waitMs })
       })
     })
   }
 
-  #want(wish: 'serving' | 'leaving', done: () => void): void {
-    this.#wish = wish
+  #setTarget(target: 'serving' | 'leaving', done: () => void): void {
+    this.#target = target
     this.#granted = done
     this.#cancel()
-    this.#beat()
+    this.#sendHeartbeat()
   }
 
-  #beat(): void {
-    if (this.#wish === 'gone') return
-    if (this.#isAsking) {
+  #sendHeartbeat(): void {
+    if (this.#target === 'gone') return
+    if (this.#isInFlight) {
       this.#isDue = true
       return
     }
-    this.#isAsking = true
+    this.#isInFlight = true
     this.#isDue = false
-    const wish = this.#wish
+    const target = this.#target
     const isFit = this.#options.isFit()
     const request = {
       brokerId: this.#options.brokerId,
       brokerEpoch: this.#epoch,
       currentMetadataOffset: this.#options.appliedOffset(),
-      wantFence: wish === 'fenced' || (wish === 'serving' && !isFit),
-      wantShutDown: wish === 'leaving',
+      wantFence: target === 'fenced' || (target === 'serving' && !isFit),
+      wantShutDown: target === 'leaving',
       ...this.#options.directories(),
     }
     this.#options.heartbeat(request, (reply) => {
-      this.#isAsking = false
-      if (this.#wish === 'gone') return
+      this.#isInFlight = false
+      if (this.#target === 'gone') return
       if (!('refused' in reply)) {
-        this.#answered(wish, reply)
-        this.#isHeldBack = wish === 'serving' && isFit && reply.isFenced
+        this.#answered(target, reply)
+        this.#isHeldBack = target === 'serving' && isFit && reply.isFenced
       }
-      if (this.#isDue) return this.#beat()
+      if (this.#isDue) return this.#sendHeartbeat()
       // Retry soon if the controller changed, because a new controller expects a prompt heartbeat.
       this.#later('refused' in reply || reply.errorCode === errors.NOT_CONTROLLER)
     })
   }
 
-  #answered(wish: 'fenced' | 'serving' | 'leaving', reply: ReplyTo<'brokerHeartbeat'>): void {
+  #answered(target: 'fenced' | 'serving' | 'leaving', reply: ReplyTo<'brokerHeartbeat'>): void {
     if (reply.errorCode === errors.STALE_BROKER_EPOCH) {
       this.stop()
       this.#options.replaced()
       return
     }
-    if (reply.errorCode !== errors.NONE || wish !== this.#wish) return
-    const isGranted = wish === 'leaving' ? reply.shouldShutDown : !reply.isFenced
-    if (!isGranted || wish === 'fenced') return
+    if (reply.errorCode !== errors.NONE || target !== this.#target) return
+    const isGranted = target === 'leaving' ? reply.shouldShutDown : !reply.isFenced
+    if (!isGranted || target === 'fenced') return
     const granted = this.#granted
     this.#granted = undefined
-    if (wish === 'leaving') this.stop()
+    if (target === 'leaving') this.stop()
     granted?.()
   }
 
   #later(isLookingForController: boolean): void {
     const { clock, deadlines, heartbeatMs } = this.#options
     const isHurried = isLookingForController || this.#isHeldBack || this.#granted !== undefined
-    if (this.#wish === 'gone') return
-    const waitMs = isHurried ? Math.min(HURRIED_MS, heartbeatMs) : heartbeatMs
+    if (this.#target === 'gone') return
+    const waitMs = isHurried ? Math.min(FAST_HEARTBEAT_MS, heartbeatMs) : heartbeatMs
     this.#cancel()
-    this.#next = deadlines.set(clock.monotonic() + waitMs, () => this.#beat())
+    this.#next = deadlines.set(clock.monotonic() + waitMs, () => this.#sendHeartbeat())
   }
 
   #cancel(): void {

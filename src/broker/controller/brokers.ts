@@ -27,7 +27,7 @@ import type {
   UnregisterControllerRequest,
   UnregisterControllerResponse,
 } from './messages.ts'
-import { afterUncleanStop, withBroker, withoutBroker } from './partition-change.ts'
+import { handleUncleanShutdown, electOnUnfence, removeBrokerFromIsrs } from './partition-change.ts'
 import { newRecord, type ValueOf, type MetadataRecord } from './records.ts'
 import type { MetadataState } from './state.ts'
 import type { ConfigValidators } from './validators.ts'
@@ -151,7 +151,7 @@ export function registerBroker(
   const amends = existing?.incarnationId === request.incarnationId
   if (!amends) {
     const isClean = existing?.epoch === request.previousBrokerEpoch
-    const leave = isClean ? withoutBroker : afterUncleanStop
+    const leave = isClean ? removeBrokerFromIsrs : handleUncleanShutdown
     pushAll(records, leave(state, request.brokerId, context.validators))
   }
   const brokerEpoch = amends ? existing.epoch : context.nextOffset + records.length
@@ -281,18 +281,18 @@ export function brokerHeartbeat(
   const records: MetadataRecord[] = []
   if (next === 'unfenced' && broker.fenced) {
     records.push(registrationChange(broker, { fenced: UNFENCE }))
-    pushAll(records, withBroker(state, broker.id, validators))
+    pushAll(records, electOnUnfence(state, broker.id, validators))
   } else if ((next === 'fenced' || next === 'shutdown-now') && !broker.fenced) {
-    pushAll(records, withoutBroker(state, broker.id, validators))
+    pushAll(records, removeBrokerFromIsrs(state, broker.id, validators))
     records.push(registrationChange(broker, { fenced: FENCE }))
   } else if (next === 'controlled-shutdown' && !broker.inControlledShutdown) {
     records.push(registrationChange(broker, { inControlledShutdown: IN_CONTROLLED_SHUTDOWN }))
-    pushAll(records, withoutBroker(state, broker.id, validators))
+    pushAll(records, removeBrokerFromIsrs(state, broker.id, validators))
   }
   const failed = broker.directories.filter((id) => request.offlineLogDirs.includes(id))
   if (failed.length > 0) {
     const directories = broker.directories.filter((id) => !failed.includes(id))
-    pushAll(records, withoutBroker(state, broker.id, validators, failed))
+    pushAll(records, removeBrokerFromIsrs(state, broker.id, validators, failed))
     records.push(registrationChange(broker, { directories }))
   }
   const { cordonedLogDirs: cordoned } = request
@@ -348,7 +348,7 @@ export function unregisterBroker(
     const errorCode = errors.BROKER_ID_NOT_REGISTERED
     return { records: [], reply: { throttleTimeMs: 0, errorCode, errorMessage } }
   }
-  const records = withoutBroker(state, brokerId, validators)
+  const records = removeBrokerFromIsrs(state, brokerId, validators)
   const body = { brokerId, brokerEpoch: broker.epoch }
   records.push(newRecord('UnregisterBrokerRecord', 0, body))
   return { records, reply: { throttleTimeMs: 0, errorCode: 0, errorMessage: null } }
@@ -358,14 +358,17 @@ export function unregisterBroker(
  * Returns the records that fence a broker whose session has expired and move its leaderships to
  * other brokers.
  */
-export function fenceSilent(
+export function fenceExpiredBroker(
   state: MetadataState,
   id: number,
   validators: ConfigValidators,
 ): readonly MetadataRecord[] {
   const broker = state.brokers.get(id)
   if (broker === undefined || broker.fenced) return []
-  return [...withoutBroker(state, id, validators), registrationChange(broker, { fenced: FENCE })]
+  return [
+    ...removeBrokerFromIsrs(state, id, validators),
+    registrationChange(broker, { fenced: FENCE }),
+  ]
 }
 
 /**

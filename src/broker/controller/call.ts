@@ -1,12 +1,12 @@
 // The types that describe one controller request in the table in `calls.ts`.
 import type { Api, RequestOf, ResponseDraft, ResponseOf } from '../../../protocol/schema/message.ts'
-import type { Surroundings } from '../machine/machine.ts'
-import type { Operation, Rights } from './authorizer.ts'
-import type { BrokerSessions } from './broker-sessions.ts'
+import type { DecisionContext } from '../machine/machine.ts'
+import type { Operation, Permissions } from './authorizer.ts'
+import type { BrokerHeartbeatManager } from './broker-heartbeat-manager.ts'
 import type { ControllerOptions } from './controller.ts'
 import type { MutationQuota } from './mutation-quota.ts'
 import type { MetadataRecord } from './records.ts'
-import type { Refusal } from './refusals.ts'
+import type { RequestError } from './request-errors.ts'
 import type { MetadataState } from './state.ts'
 
 /**
@@ -14,7 +14,7 @@ import type { MetadataState } from './state.ts'
  * permissions are checked before the request reaches the controller. Permissions on individual
  * resources are checked in `decide`.
  */
-export type CallRights = Pick<Rights, 'may' | 'has'> & {
+export type CallPermissions = Pick<Permissions, 'may' | 'has'> & {
   /** The caller's controller mutation quota, or undefined if it is unlimited. */
   readonly mutations?: MutationQuota | undefined
   /** The client sent the request to a controller listener, so no broker has validated it. */
@@ -22,14 +22,14 @@ export type CallRights = Pick<Rights, 'may' | 'has'> & {
 }
 
 /** The context that `decide` receives in addition to the metadata and the request. */
-export interface Deciding {
+export interface CallContext {
   readonly options: ControllerOptions
-  readonly around: Surroundings<null>
-  readonly sessions: BrokerSessions
-  readonly rights: CallRights
+  readonly context: DecisionContext<null>
+  readonly sessions: BrokerHeartbeatManager
+  readonly rights: CallPermissions
 }
 
-export interface Decided<Reply> {
+export interface ControllerResult<Reply> {
   readonly records: readonly MetadataRecord[]
   readonly reply: Reply
 }
@@ -43,16 +43,16 @@ export type Guard =
   | { readonly from: 'clients'; readonly right: Operation | 'on what it names' }
   | { readonly from: 'nodes'; readonly right: 'CLUSTER_ACTION' }
 
-export type Served<A extends Api = Api> = Guard & {
+export type ServedApi<A extends Api = Api> = Guard & {
   readonly api: A
   /** The supported version range, in the format that `handle` takes. */
   readonly versions: string
 }
 
-export interface Decision<A extends Api, Request, Refused = ResponseDraft<A>> {
-  decide(state: MetadataState, request: Request, by: Deciding): Decided<ResponseOf<A>>
+export interface CallHandler<A extends Api, Request, Refused = ResponseDraft<A>> {
+  decide(state: MetadataState, request: Request, by: CallContext): ControllerResult<ResponseOf<A>>
   /** Builds a response that fails every item in the request with the same error. */
-  readonly refuse: (request: Request, why: Refusal, version: number) => Refused
+  readonly refuse: (request: Request, why: RequestError, version: number) => Refused
   /**
    * Returns the topics in the request. Defined only for requests that fail without being executed
    * if their timeout is zero or negative.
@@ -60,7 +60,7 @@ export interface Decision<A extends Api, Request, Refused = ResponseDraft<A>> {
   topics?(request: Request): readonly string[]
 }
 
-export type Call<A extends Api, Request> = Served<A> & Decision<A, Request>
+export type Call<A extends Api, Request> = ServedApi<A> & CallHandler<A, Request>
 
 /**
  * Defines one table entry. `Request` is the decoded request plus any fields that its handler adds.
@@ -68,9 +68,9 @@ export type Call<A extends Api, Request> = Served<A> & Decision<A, Request>
 export function call<A extends Api, Request extends RequestOf<A> = RequestOf<A>>(
   api: A,
   versions: string,
-  row: Guard & Decision<A, Request, Omit<ResponseDraft<A>, 'throttleTimeMs'>>,
+  row: Guard & CallHandler<A, Request, Omit<ResponseDraft<A>, 'throttleTimeMs'>>,
 ): Call<A, Request> {
-  const refuse = (request: Request, why: Refusal, version: number) =>
+  const refuse = (request: Request, why: RequestError, version: number) =>
     ({ throttleTimeMs: 0, ...row.refuse(request, why, version) }) as ResponseDraft<A>
   return { api, versions, ...row, refuse }
 }

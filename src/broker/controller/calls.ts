@@ -44,17 +44,17 @@ import {
   unregisterBroker,
   unregisterController,
 } from './brokers.ts'
-import { type Call, call, type Served } from './call.ts'
+import { type Call, call, type ServedApi } from './call.ts'
 import { createPartitions } from './create-partitions.ts'
 import { createTopics } from './create-topics.ts'
 import { createToken, expireToken, renewToken, type Requested } from './delegation-tokens.ts'
 import { deleteTopics } from './delete-topics.ts'
 import { electLeaders } from './elections.ts'
-import { safetyRecords } from './eligible-leaders.ts'
+import { enableElrRecords } from './eligible-leaders.ts'
 import type { BrokerImage } from './image.ts'
 import { allocateProducerIds } from './producer-ids.ts'
-import type { Refusal } from './refusals.ts'
-import { namesVoters, updateFeatures } from './update-features.ts'
+import type { RequestError } from './request-errors.ts'
+import { upgradesKraftVersion, updateFeatures } from './update-features.ts'
 
 /**
  * Defines a delegation token request. Its result depends on the requesting principal, which is not
@@ -68,8 +68,8 @@ const ROWS = {
   createTopics: call(CreateTopics, '2-7', {
     from: 'clients',
     right: 'on what it names',
-    decide: (state, request, { options: { validators, ignoresCase }, around, rights }) =>
-      createTopics(state, request, { random: around.random, validators, ignoresCase, rights }),
+    decide: (state, request, { options: { validators, ignoresCase }, context, rights }) =>
+      createTopics(state, request, { random: context.random, validators, ignoresCase, rights }),
     refuse: ({ topics }, why) => ({
       topics: topics.map(({ name }) => ({ ...why, name, topicId: ZERO_UUID, configs: [] })),
     }),
@@ -80,14 +80,14 @@ const ROWS = {
     right: 'on what it names',
     decide: (state, request, { rights }) => deleteTopics(state, request, rights),
     refuse: (request, why) => ({
-      responses: doomedTopics(request).map(({ name, topicId }) => ({ ...why, name, topicId })),
+      responses: topicsToDelete(request).map(({ name, topicId }) => ({ ...why, name, topicId })),
     }),
-    topics: (request) => doomedTopics(request).map(({ name, topicId }) => name ?? topicId),
+    topics: (request) => topicsToDelete(request).map(({ name, topicId }) => name ?? topicId),
   }),
   createAcls: call(CreateAcls, '1-3', {
     from: 'clients',
     right: 'ALTER',
-    decide: (state, request, { around }) => createAcls(state, request, around.random),
+    decide: (state, request, { context }) => createAcls(state, request, context.random),
     refuse: ({ creations }, why) => ({ results: creations.map(() => why) }),
   }),
   deleteAcls: call(DeleteAcls, '1-3', {
@@ -108,7 +108,7 @@ const ROWS = {
   createPartitions: call(CreatePartitions, '0-3', {
     from: 'clients',
     right: 'on what it names',
-    decide: (state, request, { around: { random }, rights }) =>
+    decide: (state, request, { context: { random }, rights }) =>
       createPartitions(state, request, { random, rights }),
     refuse: ({ topics }, why) => ({ results: topics.map(({ name }) => ({ ...why, name })) }),
     topics: ({ topics }) => topics.map(({ name }) => name),
@@ -117,7 +117,7 @@ const ROWS = {
     from: 'clients',
     right: 'on what it names',
     decide: (state, request, by) =>
-      createToken(state, request, { ...by.around, rules: by.options.tokens }),
+      createToken(state, request, { ...by.context, rules: by.options.tokens }),
     refuse: (_request, { errorCode }, version) => ({
       errorCode,
       principalType: ANONYMOUS.type,
@@ -137,14 +137,14 @@ const ROWS = {
     from: 'clients',
     right: 'on what it names',
     decide: (state, request, by) =>
-      renewToken(state, request, { ...by.around, rules: by.options.tokens }),
+      renewToken(state, request, { ...by.context, rules: by.options.tokens }),
     refuse: (_request, { errorCode }) => ({ errorCode, expiryTimestampMs: 0 }),
   }),
   expireDelegationToken: tokenCall(ExpireDelegationToken, '1-2', {
     from: 'clients',
     right: 'on what it names',
     decide: (state, request, by) =>
-      expireToken(state, request, { ...by.around, rules: by.options.tokens }),
+      expireToken(state, request, { ...by.context, rules: by.options.tokens }),
     refuse: (_request, { errorCode }) => ({ errorCode, expiryTimestampMs: 0 }),
   }),
   electLeaders: call(ElectLeaders, '0-2', {
@@ -224,9 +224,11 @@ const ROWS = {
     from: 'clients',
     right: 'ALTER',
     decide(state, request, { options }) {
-      const deciding = namesVoters(request, options) ? { ...options, kraftVersion: 1 } : options
+      const deciding = upgradesKraftVersion(request, options)
+        ? { ...options, kraftVersion: 1 }
+        : options
       const { records, reply } = updateFeatures(state, request, deciding)
-      const safety = safetyRecords(state, records, options.validators.staticMinInsyncReplicas())
+      const safety = enableElrRecords(state, records, options.validators.staticMinInsyncReplicas())
       return { records: [...safety, ...records], reply }
     },
     refuse: (_request, why) => ({ ...why, results: [] }),
@@ -234,12 +236,12 @@ const ROWS = {
   registerBroker: call(BrokerRegistration, '0-4', {
     from: 'nodes',
     right: 'CLUSTER_ACTION',
-    decide(state, request, { options, sessions, around }) {
+    decide(state, request, { options, sessions, context }) {
       const { clusterId, nodeId, validators } = options
       // A previous incarnation of this node cannot be alive, because this process now holds its
       // directory.
       const hasLiveSession = ({ id, fenced }: BrokerImage): boolean =>
-        id !== nodeId && !fenced && sessions.isAlive(id, around.monotonic)
+        id !== nodeId && !fenced && sessions.isAlive(id, context.monotonic)
       const at = { clusterId, nextOffset: options.nextOffset() }
       return registerBroker(state, request, { ...at, validators, hasLiveSession })
     },
@@ -300,7 +302,7 @@ export const QUORUM_CALLS = {
   describeQuorum: { api: DescribeQuorum, versions: '0-2', from: 'clients', right: 'DESCRIBE' },
   addRaftVoter: { api: AddRaftVoter, versions: '0-1', from: 'clients', right: 'ALTER' },
   removeRaftVoter: { api: RemoveRaftVoter, versions: '0', from: 'clients', right: 'ALTER' },
-} as const satisfies Record<string, Served>
+} as const satisfies Record<string, ServedApi>
 
 type Rows = typeof ROWS & typeof QUORUM_CALLS
 /** The requests that the controller state machine handles. */
@@ -325,7 +327,7 @@ export const CALLS: { readonly [Kind in CallKind]: Call<ApiOf<Kind>, RequestTo<K
 export const LEADER_CALLS = { ...CALLS, ...QUORUM_CALLS }
 
 /** The APIs that a broker forwards for its clients. An Envelope may contain only these. */
-export const PASSED_ON: readonly string[] = Object.values(LEADER_CALLS)
+export const FORWARDED_APIS: readonly string[] = Object.values(LEADER_CALLS)
   .filter(({ from }) => from === 'clients')
   .map(({ api }) => api.name)
 
@@ -333,7 +335,7 @@ export const PASSED_ON: readonly string[] = Object.values(LEADER_CALLS)
  * Returns the topics to delete. Up to version 5 they are in `topicNames`, and from version 6 in
  * `topics`. The other list is empty.
  */
-function doomedTopics({
+function topicsToDelete({
   topics,
   topicNames,
 }: RequestOf<typeof DeleteTopics>): readonly { name: string | null; topicId: string }[] {
@@ -342,7 +344,7 @@ function doomedTopics({
 
 function refusedResources(
   resources: readonly { readonly resourceType: number; readonly resourceName: string }[],
-  why: Refusal,
+  why: RequestError,
 ) {
   return {
     responses: resources.map(({ resourceType, resourceName }) => {

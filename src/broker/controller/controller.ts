@@ -2,30 +2,30 @@
 // into records and responses, using the table in `calls.ts`. This file manages the timers and the
 // activation of a new controller, which writes the bootstrap records to an empty log and aborts any
 // transaction that the previous controller left open.
-import type { Effect, Machine } from '../machine/machine.ts'
-import { BrokerSessions, type SessionLimits } from './broker-sessions.ts'
-import { brokerEpochError, fenceSilent } from './brokers.ts'
-import type { CallRights, Decided, Deciding } from './call.ts'
+import type { Effect, StateMachine } from '../machine/machine.ts'
+import { BrokerHeartbeatManager, type SessionLimits } from './broker-heartbeat-manager.ts'
+import { brokerEpochError, fenceExpiredBroker } from './brokers.ts'
+import type { CallPermissions, ControllerResult, CallContext } from './call.ts'
 import { type CallKind, CALLS, type ReplyTo, type RequestTo } from './calls.ts'
 import { nextSweep, sweepTokens, TOKEN_SWEEP, type TokenRules } from './delegation-tokens.ts'
-import { balanceLeaders, electUncleanLeaders, MOST_ELECTIONS } from './elections.ts'
-import { safetyRecords } from './eligible-leaders.ts'
+import { balanceLeaders, electUncleanLeaders, MAX_ELECTIONS } from './elections.ts'
+import { enableElrRecords } from './eligible-leaders.ts'
 import { hasMetadataTransactions, METADATA_VERSION } from './features.ts'
 import { newRecord, type MetadataRecord } from './records.ts'
 import { emptyState, type MetadataState, replay } from './state.ts'
-import { namesVoters } from './update-features.ts'
+import { upgradesKraftVersion } from './update-features.ts'
 import type { ConfigValidators } from './validators.ts'
 
 export type ControllerReply = ReplyTo<CallKind>
 
-interface Asked<Kind extends CallKind> {
+interface CallInput<Kind extends CallKind> {
   readonly kind: Kind
   readonly request: RequestTo<Kind>
-  readonly rights: CallRights
+  readonly rights: CallPermissions
 }
 
 export type ControllerInput<Token> =
-  | { [Kind in CallKind]: Asked<Kind> & { readonly token: Token } }[CallKind]
+  | { [Kind in CallKind]: CallInput<Kind> & { readonly token: Token } }[CallKind]
   | { readonly kind: 'brokerDisconnected'; readonly brokerId: number }
   /** The response to the broker's heartbeat has been sent. */
   | { readonly kind: 'brokerAnswered'; readonly brokerId: number }
@@ -43,7 +43,7 @@ export interface ControllerOptions {
   readonly kraftVersion: number
   readonly voterIds: () => readonly number[]
   /** Whether the leader knows enough about all voters to upgrade kraft.version to 1. */
-  mayNameVoters?(): boolean
+  canUpgradeKraftVersion?(): boolean
   readonly sessions: SessionLimits
   /** Returns the previous quorum leader, or -1 if it is unknown. */
   readonly predecessor: () => number
@@ -78,14 +78,14 @@ export interface ControllerTypes<Token> {
 
 export function controllerMachine<Token>(
   options: ControllerOptions,
-): Machine<ControllerTypes<Token>> {
-  let sessions = new BrokerSessions(options.sessions)
+): StateMachine<ControllerTypes<Token>> {
+  let sessions = new BrokerHeartbeatManager(options.sessions)
   /** Reschedules the session timer for the next session expiry. */
-  function watch(): Effect<Token, ControllerReply>[] {
+  function scheduleSessionCheck(): Effect<Token, ControllerReply>[] {
     const at = sessions.nextEnd()
     return at === Infinity ? [] : [{ kind: 'timer', key: SESSIONS, at }]
   }
-  function searchAgain(key: string, now: number): Effect<Token, ControllerReply>[] {
+  function scheduleElections(key: string, now: number): Effect<Token, ControllerReply>[] {
     const { balanceMs, uncleanMs } = options.elections
     const at = now + (key === BALANCE ? balanceMs : uncleanMs)
     return at === Infinity ? [] : [{ kind: 'timer', key, at }]
@@ -94,57 +94,67 @@ export function controllerMachine<Token>(
    * Runs the periodic elections. Elections that do not fit into one batch follow shortly
    * afterwards.
    */
-  function search(state: MetadataState, key: string, now: number) {
+  function runElections(state: MetadataState, key: string, now: number) {
     const records =
       key === BALANCE ? balanceLeaders(state) : electUncleanLeaders(state, options.validators)
-    const isMore = records.length === MOST_ELECTIONS
+    const isMore = records.length === MAX_ELECTIONS
     const atOnce = { kind: 'timer' as const, key, at: now + NEXT_PASS_MS }
-    return { records, effects: isMore ? [atOnce] : searchAgain(key, now) }
+    return { records, effects: isMore ? [atOnce] : scheduleElections(key, now) }
   }
   return {
     name: 'controller',
     create() {
-      sessions = new BrokerSessions(options.sessions)
+      sessions = new BrokerHeartbeatManager(options.sessions)
       return emptyState(() => new Map(), undefined)
     },
     apply: replay,
-    decide(state, input, around) {
-      const now = around.monotonic
+    decide(state, input, context) {
+      const now = context.monotonic
       switch (input.kind) {
         case 'loaded': {
           sessions.begin(state, now, options.predecessor())
-          const searches = [searchAgain(BALANCE, now), searchAgain(UNCLEAN_LEADERS, now)].flat()
-          const effects = [...watch(), ...searches, ...nextSweep(options.tokens, now)]
+          const searches = [
+            scheduleElections(BALANCE, now),
+            scheduleElections(UNCLEAN_LEADERS, now),
+          ].flat()
+          const effects = [
+            ...scheduleSessionCheck(),
+            ...searches,
+            ...nextSweep(options.tokens, now),
+          ]
           return { records: activationRecords(state, options), effects }
         }
         case 'timer': {
-          if (input.key === TOKEN_SWEEP) return sweepTokens(state, options.tokens, around)
-          if (input.key !== SESSIONS) return search(state, input.key, now)
+          if (input.key === TOKEN_SWEEP) return sweepTokens(state, options.tokens, context)
+          if (input.key !== SESSIONS) return runElections(state, input.key, now)
           // Fence one broker at a time, because each fencing depends on the state that the previous
           // one left.
-          const silent = sessions.nextSilent(state, now)
-          if (silent === undefined) return { records: [], effects: watch() }
+          const silent = sessions.nextExpired(state, now)
+          if (silent === undefined) return { records: [], effects: scheduleSessionCheck() }
           const again = { kind: 'timer' as const, key: SESSIONS, at: now }
-          return { records: fenceSilent(state, silent, options.validators), effects: [again] }
+          return {
+            records: fenceExpiredBroker(state, silent, options.validators),
+            effects: [again],
+          }
         }
         case 'brokerDisconnected':
           sessions.disconnected(input.brokerId, now)
-          return { records: [], effects: watch() }
+          return { records: [], effects: scheduleSessionCheck() }
         case 'brokerAnswered':
           sessions.answered(input.brokerId, now)
-          return { records: [], effects: watch() }
+          return { records: [], effects: scheduleSessionCheck() }
         default: {
-          const { records, reply } = decideCall(state, input, { options, around, sessions })
+          const { records, reply } = decideCall(state, input, { options, context, sessions })
           const effects: Effect<Token, ControllerReply, 'name the voters'>[] = [
             { kind: 'answer', token: input.token, reply },
           ]
-          if (input.kind === 'updateFeatures' && isRaise(input.request, reply, options)) {
+          if (input.kind === 'updateFeatures' && isKraftUpgrade(input.request, reply, options)) {
             effects.unshift({ kind: 'send', message: 'name the voters' })
           }
           if (input.kind !== 'brokerHeartbeat') return { records, effects }
           const { brokerId, brokerEpoch } = input.request
           if (brokerEpochError(state, brokerId, brokerEpoch) === 0) sessions.asked(brokerId, now)
-          return { records, effects: [...effects, ...watch()] }
+          return { records, effects: [...effects, ...scheduleSessionCheck()] }
         }
       }
     },
@@ -159,19 +169,19 @@ const NEXT_PASS_MS = 10
 
 function decideCall<Kind extends CallKind>(
   state: MetadataState,
-  { kind, request, rights }: Asked<Kind>,
-  by: Omit<Deciding, 'rights'>,
-): Decided<ReplyTo<Kind>> {
+  { kind, request, rights }: CallInput<Kind>,
+  by: Omit<CallContext, 'rights'>,
+): ControllerResult<ReplyTo<Kind>> {
   return CALLS[kind].decide(state, request, { ...by, rights })
 }
 
-function isRaise(
+function isKraftUpgrade(
   request: RequestTo<'updateFeatures'>,
   reply: ControllerReply,
   options: ControllerOptions,
 ): boolean {
   const isTaken = 'errorCode' in reply && reply.errorCode === 0 && !request.validateOnly
-  return isTaken && namesVoters(request, options)
+  return isTaken && upgradesKraftVersion(request, options)
 }
 
 function activationRecords(
@@ -186,7 +196,7 @@ function activationRecords(
   if (state.features.has(METADATA_VERSION)) return records
   const minInsync = options.validators.staticMinInsyncReplicas()
   const { bootstrapRecords: first } = options
-  const bootstrap = [...first, ...safetyRecords(state, first, minInsync)]
+  const bootstrap = [...first, ...enableElrRecords(state, first, minInsync)]
   if (!bootstrapsInTransaction(bootstrap)) return [...records, ...bootstrap]
   return [
     ...records,

@@ -5,7 +5,7 @@ import type { Random } from '../../../base/random.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, NO_ERROR, type ApiError } from './api-error.ts'
 import {
-  type CreationRights,
+  type CreationPermissions,
   deadAssignmentError,
   manualAssignmentError,
   MAX_PARTITIONS_PER_REQUEST,
@@ -22,7 +22,7 @@ type GrowingTopic = CreatePartitionsRequest['topics'][number]
 
 export interface GrowthContext {
   readonly random: Random
-  readonly rights: CreationRights
+  readonly rights: CreationPermissions
 }
 
 export function createPartitions(

@@ -7,9 +7,9 @@ import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { randomUuid, type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, NO_ERROR, type ApiError } from './api-error.ts'
-import { CLUSTER_NAME, type Rights } from './authorizer.ts'
+import { CLUSTER_NAME, type Permissions } from './authorizer.ts'
 import { changeConfigs } from './configs.ts'
-import { clearedBy } from './eligible-leaders.ts'
+import { clearElrRecords } from './eligible-leaders.ts'
 import { assignsDirectories, metadataVersionOf, partitionRecordVersion } from './features.ts'
 import { type BrokerImage, RESOURCE_TOPIC } from './image.ts'
 import type { CreateTopicsRequest, CreateTopicsResponse } from './messages.ts'
@@ -26,7 +26,7 @@ export const MAX_PARTITIONS_PER_REQUEST = 10_000
 const CLUSTER_METADATA_TOPIC = '__cluster_metadata'
 
 /** The caller's permissions and controller mutation quota. */
-export type CreationRights = Pick<Rights, 'may' | 'has'> & {
+export type CreationPermissions = Pick<Permissions, 'may' | 'has'> & {
   readonly mutations?: MutationQuota | undefined
 }
 
@@ -38,7 +38,7 @@ export interface CreationContext {
    * directories.
    */
   readonly ignoresCase: boolean
-  readonly rights: CreationRights
+  readonly rights: CreationPermissions
 }
 
 type CreatableTopic = CreateTopicsRequest['topics'][number]
@@ -175,7 +175,7 @@ function createTopic(
     records: [
       newRecord('TopicRecord', 0, { name: topic.name, topicId }),
       ...(configs?.records ?? []),
-      ...clearedBy(state, configs?.records ?? []),
+      ...clearElrRecords(state, configs?.records ?? []),
       ...partitions,
     ],
   }

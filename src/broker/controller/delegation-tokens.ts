@@ -6,7 +6,7 @@ import type { Random } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Principal } from '../../net/session.ts'
-import type { Decided } from './call.ts'
+import type { ControllerResult } from './call.ts'
 import { metadataVersionOf, supportsDelegationTokens } from './features.ts'
 import type {
   CreateDelegationTokenRequest,
@@ -41,7 +41,7 @@ export const NO_TOKENS: TokenRules = {
 /** A request with the principal of the original client, even if another broker forwarded it. */
 export type Requested<Request> = Request & { readonly requester: Principal }
 
-interface By {
+interface TokenContext {
   readonly rules: TokenRules
   /** The wall-clock time in milliseconds. */
   readonly now: number
@@ -79,8 +79,8 @@ const NO_BYTES = Buffer.alloc(0)
 export function createToken(
   state: MetadataState,
   request: Requested<CreateDelegationTokenRequest>,
-  { rules, now, random }: By,
-): Decided<CreateDelegationTokenResponse> {
+  { rules, now, random }: TokenContext,
+): ControllerResult<CreateDelegationTokenResponse> {
   const { requester, renewers } = request
   const owner = askedOwner(request, requester)
   const named = {
@@ -90,7 +90,7 @@ export function createToken(
     tokenRequesterPrincipalType: requester.type,
     tokenRequesterPrincipalName: requester.name,
   }
-  const refused = (errorCode: number): Decided<CreateDelegationTokenResponse> => {
+  const refused = (errorCode: number): ControllerResult<CreateDelegationTokenResponse> => {
     const none = { issueTimestampMs: 0, expiryTimestampMs: 0, maxTimestampMs: 0, tokenId: '' }
     return { records: [], reply: { ...named, ...none, errorCode, hmac: NO_BYTES } }
   }
@@ -131,8 +131,8 @@ export function createToken(
 export function renewToken(
   state: MetadataState,
   request: Requested<RenewDelegationTokenRequest>,
-  { rules, now }: By,
-): Decided<RenewDelegationTokenResponse> {
+  { rules, now }: TokenContext,
+): ControllerResult<RenewDelegationTokenResponse> {
   const token = findToken(state, request, rules)
   if (typeof token === 'number') return refusedChange(token)
   if (isOver(token, now)) return refusedChange(errors.DELEGATION_TOKEN_EXPIRED)
@@ -145,8 +145,8 @@ export function renewToken(
 export function expireToken(
   state: MetadataState,
   request: Requested<ExpireDelegationTokenRequest>,
-  { rules, now }: By,
-): Decided<ExpireDelegationTokenResponse> {
+  { rules, now }: TokenContext,
+): ControllerResult<ExpireDelegationTokenResponse> {
   const token = findToken(state, request, rules)
   if (typeof token === 'number') return refusedChange(token)
   if (!mayChange(token, request.requester)) {
@@ -165,7 +165,7 @@ export const TOKEN_SWEEP = 'expired delegation tokens'
 /**
  * The maximum number of removals per batch. Any remaining tokens are removed shortly afterwards.
  */
-const MOST_REMOVALS = 1000
+const MAX_REMOVALS = 1000
 const NEXT_BATCH_MS = 10
 
 export function nextSweep({ secretKey, sweepMs }: TokenRules, monotonic: number): SweepTimer[] {
@@ -181,7 +181,7 @@ export function sweepTokens(
   const records: MetadataRecord[] = []
   for (const token of delegationTokens.values()) {
     if (isOver(token, now)) records.push(removal(token))
-    if (records.length < MOST_REMOVALS) continue
+    if (records.length < MAX_REMOVALS) continue
     return { records, effects: [sweepAt(monotonic + NEXT_BATCH_MS)] }
   }
   return { records, effects: nextSweep(rules, monotonic) }
@@ -231,9 +231,9 @@ function isOver(token: DelegationToken, now: number): boolean {
 
 function endingAt(
   token: DelegationToken,
-  wished: number,
-): Decided<RenewDelegationTokenResponse & ExpireDelegationTokenResponse> {
-  const expirationTimestamp = Math.min(token.maxTimestamp, wished)
+  requested: number,
+): ControllerResult<RenewDelegationTokenResponse & ExpireDelegationTokenResponse> {
+  const expirationTimestamp = Math.min(token.maxTimestamp, requested)
   return {
     records: [newRecord('DelegationTokenRecord', 0, { ...token, expirationTimestamp })],
     reply: { throttleTimeMs: 0, errorCode: errors.NONE, expiryTimestampMs: expirationTimestamp },
@@ -242,7 +242,7 @@ function endingAt(
 
 function refusedChange(
   errorCode: number,
-): Decided<RenewDelegationTokenResponse & ExpireDelegationTokenResponse> {
+): ControllerResult<RenewDelegationTokenResponse & ExpireDelegationTokenResponse> {
   return { records: [], reply: { throttleTimeMs: 0, errorCode, expiryTimestampMs: 0 } }
 }
 

@@ -4,7 +4,7 @@ import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, NO_SUCH_TOPIC_PARTITION, type ApiError } from './api-error.ts'
 import { CLUSTER_NAME } from './authorizer.ts'
-import type { CreationRights } from './create-topics.ts'
+import type { CreationPermissions } from './create-topics.ts'
 import type { TopicImage } from './image.ts'
 import type { DeleteTopicsRequest, DeleteTopicsResponse } from './messages.ts'
 import { quotaError } from './mutation-quota.ts'
@@ -14,7 +14,7 @@ import type { MetadataState } from './state.ts'
 type Result = DeleteTopicsResponse['responses'][number]
 
 /** The caller's permissions on topics. */
-interface DeletionRights {
+interface DeletionPermissions {
   mayDescribe(topic: string): boolean
   mayDelete(topic: string): boolean
 }
@@ -22,20 +22,20 @@ interface DeletionRights {
 export function deleteTopics(
   state: MetadataState,
   request: DeleteTopicsRequest,
-  { may, has, mutations }: CreationRights,
+  { may, has, mutations }: CreationPermissions,
 ): { readonly records: readonly MetadataRecord[]; readonly reply: DeleteTopicsResponse } {
   const mayDeleteAll = has('DELETE', 'CLUSTER', CLUSTER_NAME)
-  const rights: DeletionRights = {
+  const rights: DeletionPermissions = {
     mayDescribe: (topic) => mayDeleteAll || may('DESCRIBE', 'TOPIC', topic),
     mayDelete: (topic) => mayDeleteAll || may('DELETE', 'TOPIC', topic),
   }
   const responses: Result[] = []
   const asked = askedTopics(request, responses)
-  const doomed = new Map<Uuid, TopicImage>()
+  const toDelete = new Map<Uuid, TopicImage>()
   for (const id of asked.ids) {
     const topic = state.topicsById.get(id)
     if (topic === undefined) responses.push(failed(null, id, unknownTopicId()))
-    else if (rights.mayDelete(topic.name)) doomed.set(id, topic)
+    else if (rights.mayDelete(topic.name)) toDelete.set(id, topic)
     else {
       const name = rights.mayDescribe(topic.name) ? topic.name : null
       responses.push(failed(name, id, notAuthorized()))
@@ -45,15 +45,15 @@ export function deleteTopics(
     const topic = state.topicsByName.get(name)
     const error = namedTopicError(name, topic, rights)
     if (error !== undefined) responses.push(failed(name, ZERO_UUID, error))
-    else if (topic !== undefined && !doomed.has(topic.id)) doomed.set(topic.id, topic)
+    else if (topic !== undefined && !toDelete.has(topic.id)) toDelete.set(topic.id, topic)
     else if (topic !== undefined) {
-      doomed.delete(topic.id)
+      toDelete.delete(topic.id)
       const text = 'The provided topic name maps to an ID that was already supplied.'
       responses.push(failed(name, topic.id, apiError(errors.INVALID_REQUEST, text)))
     }
   }
   const records: MetadataRecord[] = []
-  for (const { id, name, partitions } of doomed.values()) {
+  for (const { id, name, partitions } of toDelete.values()) {
     const exhausted = quotaError(mutations, partitions.length)
     if (exhausted !== undefined) {
       responses.push(failed(name, id, exhausted))
@@ -68,7 +68,7 @@ export function deleteTopics(
 function namedTopicError(
   name: string,
   topic: TopicImage | undefined,
-  rights: DeletionRights,
+  rights: DeletionPermissions,
 ): ApiError | undefined {
   if (!rights.mayDescribe(name)) return notAuthorized()
   if (topic === undefined) {

@@ -5,7 +5,7 @@ import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Voter, VoterEndpoint } from '../raft/control-records.ts'
-import type { RaftStatus } from '../raft/driver.ts'
+import type { RaftStatus } from '../raft/raft-client.ts'
 import type { Progress } from '../raft/progress.ts'
 
 export type DescribeQuorumRequest = RequestOf<typeof DescribeQuorum>
@@ -112,13 +112,13 @@ function replicaState(
   }
 }
 
-type Refusal = Pick<Partition, 'errorCode' | 'errorMessage'>
+type PartitionError = Pick<Partition, 'errorCode' | 'errorMessage'>
 
-const UNKNOWN: Refusal = {
+const UNKNOWN: PartitionError = {
   errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION,
   errorMessage: 'This server does not host this topic-partition.',
 }
-const NOT_LEADER: Refusal = {
+const NOT_LEADER: PartitionError = {
   errorCode: errors.NOT_LEADER_OR_FOLLOWER,
   errorMessage:
     'For requests intended only for the leader, this error indicates that the broker is not the ' +
@@ -126,7 +126,7 @@ const NOT_LEADER: Refusal = {
     'is not a replica of the topic partition.',
 }
 
-function refused(partitionIndex: number, refusal: Refusal): Partition {
+function refused(partitionIndex: number, refusal: PartitionError): Partition {
   const nothing = {
     leaderId: 0,
     leaderEpoch: 0,

@@ -14,7 +14,7 @@ export const PREFERRED = 0
 export const UNCLEAN = 1
 
 /** The maximum number of elections per batch. The rest follow in the next pass. */
-export const MOST_ELECTIONS = 1000
+export const MAX_ELECTIONS = 1000
 
 export function electLeaders(
   state: MetadataState,
@@ -107,7 +107,7 @@ function electWhere(
   const records: MetadataRecord[] = []
   for (const { name, partitions } of state.topicsById.values()) {
     for (const partition of partitions) {
-      if (records.length === MOST_ELECTIONS) return records
+      if (records.length === MAX_ELECTIONS) return records
       const election = electionFor(partition, name)
       if (election === undefined) continue
       const record = partitionChange(state, partition, { election })

@@ -63,7 +63,7 @@ export function lastLeaderAfter(
 }
 
 /** Rejects changes that would let nodes disagree about min.insync.replicas while ELR is enabled. */
-export function minimumError(
+export function minIsrChangeError(
   state: MetadataState,
   { type, name }: ConfigResource,
   changes: ConfigChanges,
@@ -83,7 +83,7 @@ export function minimumError(
  * Returns the ClearElrRecords that must follow a change of min.insync.replicas. Replicas that were
  * eligible under the old value may lack records that are committed under the new one.
  */
-export function clearedBy(
+export function clearElrRecords(
   state: MetadataState,
   records: readonly MetadataRecord[],
 ): MetadataRecord[] {
@@ -100,7 +100,7 @@ export function clearedBy(
  * min.insync.replicas, remove the broker-level values, and clear any ELR left over from an earlier
  * time.
  */
-export function safetyRecords(
+export function enableElrRecords(
   state: MetadataState,
   changes: readonly MetadataRecord[],
   minInsync: number,

@@ -28,7 +28,7 @@ export interface Client {
 }
 
 /** A forwarded request, in the API version that the client used. */
-export interface Enclosed {
+export interface ForwardedRequest {
   readonly api: Api
   readonly version: number
   readonly request: unknown
@@ -38,8 +38,8 @@ const PRINCIPAL_VERSION = 0
 /** The correlation ID of the inner request is unused, because the Envelope has its own. */
 const CORRELATION_ID = 0
 
-export function enclose(
-  { api, version, request }: Enclosed,
+export function encodeEnvelopeRequest(
+  { api, version, request }: ForwardedRequest,
   { principal, host, clientId }: Client,
 ): RequestDraft<typeof Envelope> {
   const target = new Writer(1024)
@@ -57,7 +57,10 @@ export function enclose(
 }
 
 /** Decodes the response inside an Envelope. Throws MalformedFrame. */
-export function openReply({ api, version }: Omit<Enclosed, 'request'>, bytes: Uint8Array): unknown {
+export function decodeEnvelopeResponse(
+  { api, version }: Omit<ForwardedRequest, 'request'>,
+  bytes: Uint8Array,
+): unknown {
   const source = new Reader(bytes)
   readResponseHeader(source, responseHeaderVersion(api.key, version))
   const reply: unknown = reader(api.response, version)(source)
@@ -65,7 +68,7 @@ export function openReply({ api, version }: Omit<Enclosed, 'request'>, bytes: Ui
   return reply
 }
 
-export interface Opened {
+export interface DecodedEnvelope {
   readonly head: RequestHead
   readonly client: Client
   /** Decodes the request body. Throws MalformedFrame. */
@@ -76,7 +79,9 @@ export interface Opened {
  * Decodes an Envelope. Returns undefined if the client address is invalid or the principal is
  * missing. Throws MalformedFrame.
  */
-export function openRequest(envelope: RequestOf<typeof Envelope>): Opened | undefined {
+export function decodeEnvelopeRequest(
+  envelope: RequestOf<typeof Envelope>,
+): DecodedEnvelope | undefined {
   const { requestData, requestPrincipal, clientHostAddress } = envelope
   const host = addressOf(clientHostAddress)
   if (host === undefined || requestPrincipal === null) return undefined
@@ -93,8 +98,8 @@ export function openRequest(envelope: RequestOf<typeof Envelope>): Opened | unde
   }
 }
 
-export function encloseReply(
-  { api, version }: Omit<Enclosed, 'request'>,
+export function encodeEnvelopeResponse(
+  { api, version }: Omit<ForwardedRequest, 'request'>,
   correlationId: number,
   reply: unknown,
 ): Uint8Array {

@@ -31,7 +31,7 @@ export const METADATA_DIRECTORY = '__cluster_metadata-0'
 export const BOOTSTRAP_CHECKPOINT = 'bootstrap.checkpoint'
 const DEFAULT_NODE_ID = 1
 
-export interface DirectorySeams {
+export interface DirectoryEnvironment {
   readonly fs: FileSystem
   readonly clock: Clock
   readonly random: Random
@@ -39,7 +39,7 @@ export interface DirectorySeams {
   readonly directory: string
 }
 
-export interface FormatOptions extends DirectorySeams {
+export interface FormatOptions extends DirectoryEnvironment {
   readonly clusterId: string
   readonly nodeId: number
   /**
@@ -98,7 +98,7 @@ export function formatLogDirectory(
 }
 
 function prepareDirectory(fs: FileSystem, directory: string): void {
-  refuseForeignFiles(fs, directory)
+  rejectUnknownFiles(fs, directory)
   makeDirectory(fs, directory)
   // A leftover clean shutdown marker would wrongly tell the controller that this broker lost no
   // data.
@@ -134,7 +134,7 @@ function writeFirstVoters(
   replaceFile(fs, join(metadataDirectory, snapshotFile(BOOTSTRAP_SNAPSHOT)), bytes)
 }
 
-export interface IdentityOptions extends DirectorySeams, Pick<FormatOptions, 'users'> {
+export interface IdentityOptions extends DirectoryEnvironment, Pick<FormatOptions, 'users'> {
   /** The feature levels for a new directory, or undefined for the defaults. */
   readonly features?: FormatOptions['features'] | undefined
   /**
@@ -142,7 +142,7 @@ export interface IdentityOptions extends DirectorySeams, Pick<FormatOptions, 'us
    */
   readonly clusterId: string | undefined
   readonly nodeId: number | undefined
-  warn(sentence: string): void
+  warn(message: string): void
 }
 
 export interface OpenedIdentity extends DirectoryIdentity {
@@ -209,7 +209,7 @@ export function identityOf(
 }
 
 /** The files that are allowed in an unformatted directory. */
-const HARMLESS = new Set([
+const ALLOWED_FILES = new Set([
   '.gitignore',
   '.samsa-lock',
   '.lock',
@@ -238,9 +238,9 @@ const HARMLESS = new Set([
 ])
 
 /** Throws StartFailure if an unformatted directory contains unknown files. */
-export function refuseForeignFiles(fs: FileSystem, directory: string): void {
+export function rejectUnknownFiles(fs: FileSystem, directory: string): void {
   if (fs.stat(directory) === undefined) return
-  const foreign = fs.readdir(directory).filter((name) => !mayStand(fs, directory, name))
+  const foreign = fs.readdir(directory).filter((name) => !isAllowedFile(fs, directory, name))
   if (foreign.length === 0) return
   if (foreign.includes('cluster.json')) {
     throw new StartFailure(
@@ -256,8 +256,8 @@ export function refuseForeignFiles(fs: FileSystem, directory: string): void {
   )
 }
 
-function mayStand(fs: FileSystem, directory: string, name: string): boolean {
-  if (HARMLESS.has(name) || name.startsWith('.samsa-lock')) return true
+function isAllowedFile(fs: FileSystem, directory: string, name: string): boolean {
+  if (ALLOWED_FILES.has(name) || name.startsWith('.samsa-lock')) return true
   const path = join(directory, name)
   // macOS stores the extended attributes of NAME in the file ._NAME on foreign file systems. A
   // directory with such a name may be a partition.

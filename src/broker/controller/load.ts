@@ -62,7 +62,7 @@ export function loadDirectory(
       epoch: data.epoch,
     }))
     const state = tryReplay(records, metadataDirectory)
-    const hasOthers = isOneOfMany(scanned, identity, expected)
+    const hasOthers = hasOtherControllers(scanned, identity, expected)
     const isReplaced = hasOthers && hasNewDisk(fs, state, { directory, identity })
     if (!isReplaced && expected.hasSeveralDirectories !== true) {
       checkDirectories(state, directory, identity)
@@ -126,7 +126,7 @@ function hasNewDisk(
 }
 
 /** Whether the configuration or the log names other controllers. */
-function isOneOfMany(
+function hasOtherControllers(
   scanned: LoadedDirectory['scanned'],
   { nodeId }: DirectoryIdentity,
   { voters = [], isObserver = false }: ExpectedQuorum,

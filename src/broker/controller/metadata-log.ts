@@ -1,10 +1,10 @@
 // Holds the metadata records that are not yet in the published image, whether this node appended
 // them or fetched them from the leader. The controller state machine appends here, and the
-// publisher takes the committed records. Encoding and storage are handled by the codec and the Raft
-// driver.
+// loader takes the committed records. Encoding and storage are handled by the codec and the Raft
+// client.
 import type { Clock } from '../../../base/clock.ts'
-import type { Appended, AppendFailure, MachineLog } from '../machine/host.ts'
-import type { RaftDriver } from '../raft/driver.ts'
+import type { Appended, AppendFailure, StateMachineLog } from '../machine/host.ts'
+import type { KafkaRaftClient } from '../raft/raft-client.ts'
 import type { MetadataImage } from './image.ts'
 import { encodeRecord } from './record-codec.ts'
 import type { MetadataRecord } from './records.ts'
@@ -17,7 +17,7 @@ export interface LoggedRecord {
 }
 
 export interface MetadataLogOptions {
-  readonly raft: RaftDriver
+  readonly raft: KafkaRaftClient
   readonly clock: Clock
   /** The records loaded at startup: a snapshot, followed by the log after it. */
   readonly loaded: readonly LoggedRecord[]
@@ -26,7 +26,7 @@ export interface MetadataLogOptions {
   failed(error: unknown): void
 }
 
-export class MetadataLog implements MachineLog<MetadataRecord> {
+export class MetadataLog implements StateMachineLog<MetadataRecord> {
   readonly #options: Omit<MetadataLogOptions, 'loaded'>
   /** The records after the published image, in order. */
   #records: LoggedRecord[]

@@ -14,16 +14,16 @@ import { DiskReserve, RESERVE_FILE } from '../../../storage/directory/reserve.ts
 import type { LogLimits } from '../../../storage/segment/log-context.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { TailCache } from '../../../storage/segment/tail-cache.ts'
-import { MachineHost, type Refusal } from '../machine/host.ts'
+import { StateMachineHost, type RejectionReason } from '../machine/host.ts'
 import type { DataRecord } from '../raft/batches.ts'
 import type { VoterEndpoint } from '../raft/control-records.ts'
-import { RaftDriver } from '../raft/driver.ts'
+import { KafkaRaftClient } from '../raft/raft-client.ts'
 import type { QuorumNetwork } from '../raft/quorum-network.ts'
-import { START_SETTLED_MS } from '../raft/metadata-copy.ts'
+import { START_SETTLED_MS } from '../raft/raft-log.ts'
 import type { QuorumRules } from '../raft/quorum-rules.ts'
 import { RaftServer } from '../raft/server.ts'
-import { ActiveController, ALL_RIGHTS, type Answer } from './active-controller.ts'
-import type { CallRights } from './call.ts'
+import { ActiveController, ALL_PERMISSIONS, type ControllerCallback } from './active-controller.ts'
+import type { CallPermissions } from './call.ts'
 import type { CallKind, ReplyTo, RequestTo } from './calls.ts'
 import {
   controllerMachine,
@@ -38,14 +38,14 @@ import {
   type DescribeQuorumResponse,
 } from './describe-quorum.ts'
 import { supportsControllerRegistration } from './features.ts'
-import type { SessionLimits } from './broker-sessions.ts'
+import type { SessionLimits } from './broker-heartbeat-manager.ts'
 import { NO_TOKENS, type TokenRules } from './delegation-tokens.ts'
 import type { OpenedIdentity } from './format.ts'
 import type { EndpointImage, ImageDelta, MetadataImage } from './image.ts'
 import { decoded, loadDirectory, type LoadedDirectory } from './load.ts'
 import { MetadataLog } from './metadata-log.ts'
 import { OwnRegistrations, type OwnRegistrationsOptions } from './own-registrations.ts'
-import { ImagePublisher } from './publisher.ts'
+import { MetadataLoader } from './metadata-loader.ts'
 import { encodeRecord } from './record-codec.ts'
 import { snapshotRecords } from './snapshot-records.ts'
 import type { ConfigValidators } from './validators.ts'
@@ -125,17 +125,17 @@ export type ImageListener = (image: MetadataImage, delta: ImageDelta) => void
 const RESERVE_BYTES = 64 * 1024
 
 interface Call {
-  readonly answer: Answer<ControllerReply>
+  readonly answer: ControllerCallback<ControllerReply>
   /** The ID of the sending broker, if the request is a heartbeat. */
   readonly heartbeatOf: number | undefined
 }
 
 export class Metadata {
   readonly #options: Omit<MetadataOptions, 'loaded'>
-  readonly #raft: RaftDriver
+  readonly #raft: KafkaRaftClient
   readonly #log: MetadataLog
-  readonly #publisher: ImagePublisher
-  readonly #host: MachineHost<ControllerTypes<Call>>
+  readonly #loader: MetadataLoader
+  readonly #host: StateMachineHost<ControllerTypes<Call>>
   /** The most recent quorum leader other than this node, or -1 if unknown. */
   #otherLeaderId = -1
   /** Serves Raft requests from other nodes. */
@@ -170,11 +170,11 @@ export class Metadata {
     }
     // The directory is about to be written to, so the clean shutdown marker no longer applies.
     removeCleanShutdown(fs, options.directory)
-    this.#publisher = new ImagePublisher(identity.clusterId)
+    this.#loader = new MetadataLoader(identity.clusterId)
     const { directoryId } = identity
     const rules = options.cluster?.rules ?? { ...ALONE, nodeId, directoryId, voters: [nodeId] }
     const isCaseIgnored = ignoresCase(fs, options.directory)
-    this.#raft = new RaftDriver({
+    this.#raft = new KafkaRaftClient({
       fs,
       clock,
       random,
@@ -204,7 +204,7 @@ export class Metadata {
       failed: (error) => this.#fail(error),
     })
     const kraftVersionNow = (): number => this.#raft.voters.now().kraftVersion
-    this.#host = new MachineHost({
+    this.#host = new StateMachineHost({
       machine: controllerMachine<Call>({
         clusterId: identity.clusterId,
         nodeId: identity.nodeId,
@@ -214,7 +214,7 @@ export class Metadata {
         get kraftVersion() {
           return kraftVersionNow()
         },
-        mayNameVoters: () => this.server.changes.mayNameVoters(),
+        canUpgradeKraftVersion: () => this.server.changes.canUpgradeKraftVersion(),
         ignoresCase: isCaseIgnored,
         nextOffset: () => this.#raft.logEndOffset(),
         sessions: options.cluster?.sessions ?? NO_SESSIONS,
@@ -230,14 +230,14 @@ export class Metadata {
       random,
       image: () => null,
       answer: (call, reply) => this.#answer(call, reply),
-      send: () => this.server.changes.nameVoters(),
+      send: () => this.server.changes.upgradeKraftVersion(),
       refuse: (call, why) => call.answer({ refused: this.#refusalCode(why) }),
       broken: (error) => this.#fail(error),
       unexpected: (error) => options.unexpected(error),
       maxOpenRequests: options.maxOpenRequests,
     })
     this.server = new RaftServer({
-      driver: this.#raft,
+      raft: this.#raft,
       clusterId: identity.clusterId,
       clock,
       deadlines,
@@ -257,7 +257,8 @@ export class Metadata {
       ...options,
       image: () => this.image(),
       decided: () => this.#host.state().brokers.get(nodeId),
-      submit: (kind, request, answer) => this.controller.submit(kind, request, ALL_RIGHTS, answer),
+      submit: (kind, request, answer) =>
+        this.controller.submit(kind, request, ALL_PERMISSIONS, answer),
       heartbeat: (request, answer) => this.controller.heartbeat(request, answer),
       flushNow: () => this.#flushNow(),
     })
@@ -269,7 +270,7 @@ export class Metadata {
     this.#settled = clock.at(settledAt, () => this.#snapshotIfDue())
   }
 
-  /** Starts the Raft driver, and closes the log if that fails. */
+  /** Starts the Raft client, and closes the log if that fails. */
   #start(): void {
     try {
       this.#raft.start()
@@ -309,13 +310,13 @@ export class Metadata {
 
   /** Discards all state and loads the snapshot that the leader sent in place of the log. */
   #replaced(records: readonly DataRecord[]): void {
-    this.#publisher.startOver()
+    this.#loader.startOver()
     this.#log.replaced([])
     this.#received(records)
   }
 
   image(): MetadataImage {
-    return this.#publisher.image()
+    return this.#loader.image()
   }
 
   /**
@@ -357,8 +358,8 @@ export class Metadata {
   submitHere<Kind extends CallKind>(
     kind: Kind,
     request: RequestTo<Kind>,
-    rights: CallRights,
-    answer: Answer<ReplyTo<Kind>>,
+    rights: CallPermissions,
+    answer: ControllerCallback<ReplyTo<Kind>>,
   ): void {
     if (this.#state !== 'open') {
       answer({ refused: this.#refusalCode('not-leader') })
@@ -458,12 +459,12 @@ export class Metadata {
     if (this.#state !== 'open') return
     const epoch = this.#raft.leaderEpoch()
     this.#log.takeCommitted(highWatermark, ({ record, offset, epoch: ofRecord }) =>
-      this.#publisher.replay(record, offset, ofRecord),
+      this.#loader.replay(record, offset, ofRecord),
     )
-    this.#publisher.advance(highWatermark - 1, epoch)
+    this.#loader.advance(highWatermark - 1, epoch)
     // Publish only when caught up. An outdated image would make this broker delete logs that are in
     // use again.
-    const published = this.#raft.isCaughtUp() ? this.#publisher.publish() : undefined
+    const published = this.#raft.isCaughtUp() ? this.#loader.publish() : undefined
     if (published !== undefined) {
       this.#log.published()
       for (const listener of this.#listeners) listener(published.image, published.delta)
@@ -486,16 +487,16 @@ export class Metadata {
   }
 
   #snapshotIfDue(): void {
-    if (this.#state !== 'open' || !this.#raft.copy.snapshotDue()) return
+    if (this.#state !== 'open' || !this.#raft.log.snapshotDue()) return
     if (this.#options.mayForget?.() === false) return
     const image = this.image()
     const id = { endOffset: image.offset + 1, epoch: image.epoch }
     // A voter that is still waiting for a majority has nothing newer than its latest snapshot.
-    if (id.endOffset <= (this.#raft.copy.newestSnapshot?.endOffset ?? 0)) return
+    if (id.endOffset <= (this.#raft.log.newestSnapshot?.endOffset ?? 0)) return
     this.#raft.writeSnapshot(id, encoded(image), this.#log.lastTimestampMs())
   }
 
-  #refusalCode(why: Refusal): number {
+  #refusalCode(why: RejectionReason): number {
     if (why === 'full') return errors.REQUEST_TIMED_OUT
     return this.#state === 'starved' ? errors.KAFKA_STORAGE_ERROR : errors.NOT_CONTROLLER
   }
@@ -519,7 +520,7 @@ export class Metadata {
    * Handles a full disk by releasing the reserve file and resuming. If that is not enough, waits to
    * be resumed when space is freed.
    */
-  #awaitRoom(failure: unknown): void {
+  #awaitDiskSpace(failure: unknown): void {
     if (this.#state !== 'starved') return
     const isGivenUp = this.#hasReserve && this.#reserve.giveUp()
     this.#hasReserve = false
@@ -534,7 +535,7 @@ export class Metadata {
     if (shortageOf(error) !== undefined) {
       this.#state = 'starved'
       this.#host.resign()
-      this.#options.clock.endOfTurn(() => this.#awaitRoom(error))
+      this.#options.clock.endOfTurn(() => this.#awaitDiskSpace(error))
       return
     }
     this.#state = 'failed'

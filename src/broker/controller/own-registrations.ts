@@ -13,7 +13,7 @@ import {
 } from './features.ts'
 import type { OpenedIdentity } from './format.ts'
 import type { BrokerImage, EndpointImage, MetadataImage } from './image.ts'
-import type { Answer } from './active-controller.ts'
+import type { ControllerCallback } from './active-controller.ts'
 
 export interface OwnRegistrationsOptions {
   readonly identity: OpenedIdentity
@@ -34,13 +34,16 @@ export interface OwnRegistrationsOptions {
   submit<Kind extends CallKind>(
     kind: Kind,
     request: RequestTo<Kind>,
-    answer: Answer<ReplyTo<Kind>>,
+    answer: ControllerCallback<ReplyTo<Kind>>,
   ): void
   /**
    * Sends a heartbeat over the heartbeat connection. After receiving a heartbeat on a newer
    * connection, a controller rejects heartbeats from an older one.
    */
-  heartbeat(request: RequestTo<'brokerHeartbeat'>, answer: Answer<ReplyTo<'brokerHeartbeat'>>): void
+  heartbeat(
+    request: RequestTo<'brokerHeartbeat'>,
+    answer: ControllerCallback<ReplyTo<'brokerHeartbeat'>>,
+  ): void
   /** Syncs the metadata log immediately. */
   flushNow(): void
 }
@@ -183,10 +186,11 @@ export class OwnRegistrations {
     const isServing = own?.epoch === this.#brokerEpoch && !own.fenced && !own.inControlledShutdown
     if (!isServing) return
     const { offlineLogDirs, cordonedLogDirs } = this.directories()
-    const told = own.cordonedDirectories
+    const registeredCordons = own.cordonedDirectories
     const isCordonKnown =
       !cordonsDirectories(metadataVersionOf(image)) ||
-      (told?.length === cordonedLogDirs.length && told.every((id) => cordonedLogDirs.includes(id)))
+      (registeredCordons?.length === cordonedLogDirs.length &&
+        registeredCordons.every((id) => cordonedLogDirs.includes(id)))
     const isKnown = isCordonKnown && !offlineLogDirs.some((id) => own.directories.includes(id))
     if (!isKnown) this.#heartbeat(false, () => undefined)
   }
@@ -200,7 +204,7 @@ export class OwnRegistrations {
     }
   }
 
-  #heartbeat(wantShutDown: boolean, answer: Answer<ReplyTo<'brokerHeartbeat'>>): void {
+  #heartbeat(wantShutDown: boolean, answer: ControllerCallback<ReplyTo<'brokerHeartbeat'>>): void {
     const options = this.#options
     const request = {
       brokerId: options.identity.nodeId,

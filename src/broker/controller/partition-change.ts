@@ -200,12 +200,12 @@ function electLeader(
  * Returns the changes for a broker that returns from an unclean shutdown. It is removed from the
  * ISRs and, if ELR is enabled, from the ELRs.
  */
-export function afterUncleanStop(
+export function handleUncleanShutdown(
   state: MetadataState,
   broker: number,
   validators: ConfigValidators,
 ): MetadataRecord[] {
-  if (!keepsEligibleLeaders(state)) return withoutBroker(state, broker, validators)
+  if (!keepsEligibleLeaders(state)) return removeBrokerFromIsrs(state, broker, validators)
   return changesWhere(state, validators, {
     concerns: ({ isr, eligibleLeaderReplicas }) =>
       isr.includes(broker) || eligibleLeaderReplicas.includes(broker),
@@ -222,7 +222,7 @@ export function afterUncleanStop(
  * Returns the changes that remove `broker` from every ISR and move its leaderships. If
  * `directories` is given, only its replicas in those directories are affected.
  */
-export function withoutBroker(
+export function removeBrokerFromIsrs(
   state: MetadataState,
   broker: number,
   validators: ConfigValidators,
@@ -241,7 +241,7 @@ export function withoutBroker(
 }
 
 /** Returns the elections for leaderless partitions when `broker` is about to be unfenced. */
-export function withBroker(
+export function electOnUnfence(
   state: MetadataState,
   broker: number,
   validators: ConfigValidators,

@@ -21,7 +21,10 @@ export function isReassigning({ addingReplicas, removingReplicas }: PartitionIma
 /**
  * Returns the assignment that starts a move to `target`. It replaces any reassignment in progress.
  */
-export function towards(partition: PartitionImage, target: readonly number[]): Assignment {
+export function startReassignment(
+  partition: PartitionImage,
+  target: readonly number[],
+): Assignment {
   const { replicas, addingReplicas } = partition
   const removing = without(replicas, target).toSorted((a, b) => a - b)
   const adding = without(target, replicas).toSorted((a, b) => a - b)

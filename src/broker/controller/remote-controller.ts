@@ -10,10 +10,15 @@ import { errors } from '../../../protocol/errors.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
 import { Unencodable } from '../../../protocol/wire/writer.ts'
 import type { Link, LinkCall } from '../../net/link.ts'
-import type { Served } from './call.ts'
+import type { ServedApi } from './call.ts'
 import { LEADER_CALLS, type LeaderKind, type ReplyTo, type RequestTo } from './calls.ts'
 import { isNotLeader } from './describe-quorum.ts'
-import { type Client, enclose, type Enclosed, openReply } from './envelope.ts'
+import {
+  type Client,
+  encodeEnvelopeRequest,
+  type ForwardedRequest,
+  decodeEnvelopeResponse,
+} from './envelope.ts'
 
 export interface RemoteControllerOptions {
   readonly clock: Clock
@@ -44,7 +49,7 @@ interface Origin {
   readonly askedAt?: number
 }
 
-type Answer<Reply> = (reply: Reply | { readonly refused: number }) => void
+type ControllerCallback<Reply> = (reply: Reply | { readonly refused: number }) => void
 
 export class RemoteController {
   readonly #options: RemoteControllerOptions
@@ -70,14 +75,14 @@ export class RemoteController {
   call<Kind extends LeaderKind>(
     kind: Kind,
     request: RequestTo<Kind>,
-    answer: Answer<ReplyTo<Kind>>,
+    answer: ControllerCallback<ReplyTo<Kind>>,
     { version, client, askedAt }: Origin = {},
   ): void {
     const { clock, maxOpenRequests } = this.#options
     if (this.#open >= maxOpenRequests) return answer({ refused: errors.REQUEST_TIMED_OUT })
     this.#open++
     const asked = 'timeoutMs' in request ? request.timeoutMs : this.#options.timeoutMs
-    const done: Answer<ReplyTo<Kind>> = (reply) => {
+    const done: ControllerCallback<ReplyTo<Kind>> = (reply) => {
       this.#open--
       answer(reply)
     }
@@ -89,7 +94,10 @@ export class RemoteController {
    * Sends a heartbeat without retries, on a dedicated connection so that other requests cannot
    * delay it.
    */
-  heartbeat(request: RequestTo<'brokerHeartbeat'>, answer: Answer<ReplyTo<'brokerHeartbeat'>>) {
+  heartbeat(
+    request: RequestTo<'brokerHeartbeat'>,
+    answer: ControllerCallback<ReplyTo<'brokerHeartbeat'>>,
+  ) {
     const leaderId = this.#options.leaderId()
     if (leaderId < 0) {
       this.#options.clock.endOfTurn(() => answer({ refused: errors.NOT_CONTROLLER }))
@@ -149,7 +157,7 @@ export class RemoteController {
       readonly client: Client | undefined
       readonly until: number
     },
-    answer: Answer<ReplyTo<Kind>>,
+    answer: ControllerCallback<ReplyTo<Kind>>,
   ): void {
     const { clock, deadlines, retryBackoffMs } = this.#options
     const again = (): void => {
@@ -162,11 +170,11 @@ export class RemoteController {
     const link = this.#linkTo(leaderId, 'requests')
     const timeoutMs = Math.max(1, ask.until - clock.monotonic())
     const replied = (reply: ReplyTo<Kind> | undefined): void => {
-      if (reply === undefined || isFromOther(reply)) again()
+      if (reply === undefined || isFromFormerLeader(reply)) again()
       else answer(reply)
     }
     const { client, request, version } = ask
-    const { api }: Served = LEADER_CALLS[ask.kind]
+    const { api }: ServedApi = LEADER_CALLS[ask.kind]
     if (client !== undefined) {
       const enclosed = { api, version: version ?? api.versions.max, request }
       const call: LinkCall<
@@ -179,7 +187,7 @@ export class RemoteController {
           // Samsa downgrades the request here instead, which also works for clients that connected
           // under a previous controller.
           enclosed.version = Math.min(enclosed.version, theirs.get(api.key)?.max ?? Infinity)
-          return enclose(enclosed, client)
+          return encodeEnvelopeRequest(enclosed, client)
         },
         timeoutMs,
         isKept: true,
@@ -204,9 +212,9 @@ export class RemoteController {
   }
 }
 
-function opened(enclosed: Omit<Enclosed, 'request'>, bytes: Uint8Array): unknown {
+function opened(enclosed: Omit<ForwardedRequest, 'request'>, bytes: Uint8Array): unknown {
   try {
-    return openReply(enclosed, bytes)
+    return decodeEnvelopeResponse(enclosed, bytes)
   } catch (error) {
     if (error instanceof MalformedFrame) return undefined
     throw error
@@ -220,7 +228,7 @@ function keyOf(controllerId: number, purpose: Purpose): string {
 }
 
 /** Whether the response says that its sender is no longer the quorum leader. */
-function isFromOther(reply: object): boolean {
+function isFromFormerLeader(reply: object): boolean {
   if ('nodes' in reply) return isNotLeader(reply as ReplyTo<'describeQuorum'>)
   if (!('errorCode' in reply)) return false
   const { NOT_CONTROLLER, NOT_LEADER_OR_FOLLOWER } = errors

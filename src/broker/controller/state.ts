@@ -1,5 +1,5 @@
 // The metadata state that results from replaying the log. The controller's copy includes all
-// appended records, and the publisher's copy only the committed ones. Only `replay` modifies it.
+// appended records, and MetadataLoader's copy only the committed ones. Only `replay` modifies it.
 // The records of a metadata transaction take effect together when it ends, and are dropped if it
 // aborts.
 import { assert } from '../../../base/assert.ts'
@@ -14,7 +14,7 @@ import { replayTopic } from './topics.ts'
 import type { MutableMap } from './versioned-map.ts'
 
 /**
- * The entities that have changed since the last image. The publisher resets this after each image.
+ * The entities that have changed since the last image. MetadataLoader resets this for each image.
  */
 export interface Touched {
   readonly topics: Map<Uuid, string>
@@ -48,7 +48,7 @@ export interface MetadataState {
 }
 
 /**
- * Creates an empty state. The publisher passes a VersionedMap factory and `touched`. Other callers
+ * Creates an empty state. MetadataLoader passes a VersionedMap factory and `touched`. Other callers
  * use a plain Map and no `touched`.
  */
 export function emptyState(

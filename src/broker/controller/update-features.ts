@@ -67,7 +67,7 @@ function refusal(reason: string): UpdateFeaturesResponse {
   return { throttleTimeMs: 0, errorCode: errors.INVALID_UPDATE_VERSION, errorMessage, results: [] }
 }
 
-interface Around extends DecidingController {
+interface UpdateContext extends DecidingController {
   /** The cluster's metadata.version after the request. */
   readonly metadataVersion: number
 }
@@ -75,7 +75,7 @@ interface Around extends DecidingController {
 function reasonToRefuse(
   state: MetadataState,
   { feature, maxVersionLevel: level, upgradeType }: FeatureUpdate,
-  around: Around,
+  context: UpdateContext,
 ): string | undefined {
   const refused = (why: string): string =>
     `Invalid update version ${level} for feature ${feature}. ${why}`
@@ -83,10 +83,10 @@ function reasonToRefuse(
     return refused('The controller does not support the given upgrade type.')
   }
   if (level < 0) return refused('A feature version cannot be less than 0.')
-  const unsupported = reasonNotSupported(state, { feature, level }, around)
+  const unsupported = reasonNotSupported(state, { feature, level }, context)
   if (unsupported !== undefined) return refused(unsupported)
   const isKraftVersion = feature === KRAFT_VERSION
-  const current = isKraftVersion ? around.kraftVersion : (state.features.get(feature) ?? 0)
+  const current = isKraftVersion ? context.kraftVersion : (state.features.get(feature) ?? 0)
   if (level < current && upgradeType === UPGRADE) {
     return refused(
       "Can't downgrade the version of this feature without setting the upgrade type to either " +
@@ -106,7 +106,7 @@ function reasonToRefuse(
     )
   }
   if (!FEATURE_LEVELS.has(feature)) return refused(`Feature ${feature} not found.`)
-  const reason = reasonAgainst(feature, level, around.metadataVersion)
+  const reason = reasonAgainst(feature, level, context.metadataVersion)
   return reason && refused(reason)
 }
 
@@ -157,13 +157,13 @@ function reasonNotSupported(
  * Whether the request upgrades kraft.version from 0 to 1 and the quorum is ready for that. The
  * upgrade itself is written by the Raft layer as control records.
  */
-export function namesVoters(
+export function upgradesKraftVersion(
   { featureUpdates }: UpdateFeaturesRequest,
-  quorum: { readonly kraftVersion: number; mayNameVoters?(): boolean },
+  quorum: { readonly kraftVersion: number; canUpgradeKraftVersion?(): boolean },
 ): boolean {
   const isAsked = featureUpdates.some(
     ({ feature, maxVersionLevel, upgradeType }) =>
       feature === KRAFT_VERSION && maxVersionLevel === 1 && upgradeType === 1,
   )
-  return isAsked && quorum.kraftVersion === 0 && quorum.mayNameVoters?.() === true
+  return isAsked && quorum.kraftVersion === 0 && quorum.canUpgradeKraftVersion?.() === true
 }

@@ -10,7 +10,7 @@ import { decodeRecords } from '../../../protocol/records/decode.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
 import { endTxnMarker } from '../../../storage/producers/producers.ts'
 import type { TxnMarker } from '../../../storage/producers/txn-marker.ts'
-import type { AppendFailure, Appended, MachineLog } from '../machine/host.ts'
+import type { AppendFailure, Appended, StateMachineLog } from '../machine/host.ts'
 
 /** Encodes and decodes the records of one state machine. */
 export interface ShardCodec<Stored> {
@@ -63,7 +63,7 @@ export interface ShardLogOptions<Stored> {
 const SLICE_MS = 5
 const READ_BYTES = 64 * 1024
 
-export function machineLog<Stored>(options: ShardLogOptions<Stored>): MachineLog<Stored> {
+export function machineLog<Stored>(options: ShardLogOptions<Stored>): StateMachineLog<Stored> {
   const { log, codec, clock } = options
   return {
     append: (records) => log.append(codec.encode(records, clock.now())),

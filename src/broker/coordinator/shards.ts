@@ -8,11 +8,11 @@ import { gather } from '../../../base/gather.ts'
 import type { Random } from '../../../base/random.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
-import { MachineHost, type Refusal } from '../machine/host.ts'
-import type { Machine, MachineTypes } from '../machine/machine.ts'
+import { StateMachineHost, type RejectionReason } from '../machine/host.ts'
+import type { StateMachine, StateMachineTypes } from '../machine/machine.ts'
 import { type ShardCodec, type ShardLog, machineLog } from './shard-log.ts'
 
-export interface ShardTypes extends MachineTypes {
+export interface ShardTypes extends StateMachineTypes {
   token: number
 }
 
@@ -37,7 +37,7 @@ export interface ShardSurroundings {
 }
 
 export interface ShardsOptions<T extends ShardTypes> extends ShardSurroundings {
-  readonly machine: Machine<T>
+  readonly machine: StateMachine<T>
   readonly codec: ShardCodec<T['record']>
   /** Called for every decision, so that configuration changes take effect immediately. */
   image(): T['image']
@@ -57,7 +57,7 @@ type Settle<Reply> = (outcome: Outcome<Reply>) => void
 
 interface Shard<T extends ShardTypes> {
   readonly log: ShardLog
-  readonly host: MachineHost<T>
+  readonly host: StateMachineHost<T>
   readonly waiting: Map<number, Settle<T['reply']>>
 }
 
@@ -183,7 +183,7 @@ export class Shards<T extends ShardTypes> {
       this.resign(partition)
       options.failed(partition, error)
     }
-    const host = new MachineHost<T>({
+    const host = new StateMachineHost<T>({
       machine: options.machine,
       log: machineLog({ log, codec, clock, codecs, decompressedMaxBytes, failed }),
       clock,
@@ -202,7 +202,7 @@ export class Shards<T extends ShardTypes> {
   }
 }
 
-const REFUSALS: { readonly [Why in Refusal]: number } = {
+const REFUSALS: { readonly [Why in RejectionReason]: number } = {
   loading: errors.COORDINATOR_LOAD_IN_PROGRESS,
   'not-leader': errors.NOT_COORDINATOR,
   full: errors.COORDINATOR_NOT_AVAILABLE,

@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { describedAcls, matchingAcls } from '../controller/acls.ts'
 import { handle, type Later, type RequestContext } from './handler.ts'
-import { CLUSTER_REFUSED } from '../controller/refusals.ts'
+import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
 import { mayOnCluster } from './rights.ts'
 
 type Request = RequestOf<typeof DescribeAcls>
@@ -37,7 +37,7 @@ export const describeAcls = handle(
     }
     if (authorizer === null) return { throttleTimeMs: 0, ...NO_AUTHORIZER, resources: [] }
     if (!mayOnCluster(context, 'DESCRIBE')) {
-      return { throttleTimeMs: 0, ...CLUSTER_REFUSED, resources: [] }
+      return { throttleTimeMs: 0, ...CLUSTER_UNAUTHORIZED, resources: [] }
     }
     const resources = describedAcls(matchingAcls(metadata.image(), request))
     return { throttleTimeMs: 0, errorCode: errors.NONE, errorMessage: '', resources }

@@ -4,7 +4,7 @@ import { CALLS, type RequestTo } from '../controller/calls.ts'
 import { PREFERRED, UNCLEAN } from '../controller/elections.ts'
 import { askController, isDecidedElsewhere, mayCall } from './ask-controller.ts'
 import { handleCall } from './call-handlers.ts'
-import { CLUSTER_REFUSED, type Refusal, TIMED_OUT } from '../controller/refusals.ts'
+import { CLUSTER_UNAUTHORIZED, type RequestError, TIMED_OUT } from '../controller/request-errors.ts'
 
 const { refuse } = CALLS.electLeaders
 
@@ -14,12 +14,12 @@ export const electLeaders = handleCall('electLeaders', (context, request) => {
   if (outcome === undefined) return askController(context, 'electLeaders', request)
   return refuse(
     request,
-    mayCall(context, 'electLeaders') ? outcome : CLUSTER_REFUSED,
+    mayCall(context, 'electLeaders') ? outcome : CLUSTER_UNAUTHORIZED,
     context.version,
   )
 })
 
-function outcomeAtOnce(request: RequestTo<'electLeaders'>): Refusal | undefined {
+function outcomeAtOnce(request: RequestTo<'electLeaders'>): RequestError | undefined {
   const { topicPartitions: asked, electionType, timeoutMs } = request
   if (asked?.length === 0) return { errorCode: errors.NONE, errorMessage: null }
   if (timeoutMs <= 0) return TIMED_OUT

@@ -3,7 +3,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { CALLS } from '../controller/calls.ts'
 import { askController, isDecidedElsewhere, mayCall } from './ask-controller.ts'
 import { handleCall } from './call-handlers.ts'
-import { CLUSTER_REFUSED } from '../controller/refusals.ts'
+import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
 
 const WELL = { errorCode: errors.NONE, errorMessage: '' }
 
@@ -17,7 +17,7 @@ export const alterPartitionReassignments = handleCall(
     const { refuse } = CALLS.alterPartitionReassignments
     return refuse(
       request,
-      mayCall(context, 'alterPartitionReassignments') ? WELL : CLUSTER_REFUSED,
+      mayCall(context, 'alterPartitionReassignments') ? WELL : CLUSTER_UNAUTHORIZED,
       context.version,
     )
   },

@@ -7,7 +7,7 @@ import { QUORUM_CALLS } from '../controller/calls.ts'
 import type { DescribeQuorumResponse } from '../controller/describe-quorum.ts'
 import { askerOf, mayCall } from './ask-controller.ts'
 import { handle, type Later, type RequestContext } from './handler.ts'
-import { CLUSTER_REFUSED } from '../controller/refusals.ts'
+import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
 
 type Request = RequestOf<typeof DescribeQuorum>
 type Reply = ResponseDraft<typeof DescribeQuorum>
@@ -21,7 +21,7 @@ export const describeQuorum = handle(
     const { metadata } = context.node
     const isController = context.node.isControllerListener(context.connection.listenerName)
     if ((isController || metadata.isActive()) && !mayCall(context, 'describeQuorum')) {
-      const { errorCode, errorMessage } = CLUSTER_REFUSED
+      const { errorCode, errorMessage } = CLUSTER_UNAUTHORIZED
       return { errorCode, topics: [], ...(context.version >= 2 && { errorMessage }) }
     }
     if (isController) {

@@ -5,10 +5,15 @@ import { Envelope } from '../../../protocol/api/58-envelope.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
-import type { Rights } from '../controller/authorizer.ts'
+import type { Permissions } from '../controller/authorizer.ts'
 import { type DescribeQuorumResponse, isNotLeader } from '../controller/describe-quorum.ts'
-import { PASSED_ON } from '../controller/calls.ts'
-import { type Client, encloseReply, type Opened, openRequest } from '../controller/envelope.ts'
+import { FORWARDED_APIS } from '../controller/calls.ts'
+import {
+  type Client,
+  encodeEnvelopeResponse,
+  type DecodedEnvelope,
+  decodeEnvelopeRequest,
+} from '../controller/envelope.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { RequestMeter } from '../quotas/request-meter.ts'
 import { handle, type Handler, type Later, type RequestContext } from './handler.ts'
@@ -26,13 +31,16 @@ export const envelope = handle(
     if (!isNode(context)) {
       return { errorCode: errors.CLUSTER_AUTHORIZATION_FAILED }
     }
-    const opened = orRefused(() => openRequest(request), errors.PRINCIPAL_DESERIALIZATION_FAILURE)
+    const opened = orRefused(
+      () => decodeEnvelopeRequest(request),
+      errors.PRINCIPAL_DESERIALIZATION_FAILURE,
+    )
     if (typeof opened === 'number') return { errorCode: opened }
     if (opened === undefined) return { errorCode: errors.INVALID_REQUEST }
     const { apiKey, apiVersion } = opened.head
     const { node, connection } = context
     const handler = node.handlersOn(connection.listenerName).find(({ api }) => api.key === apiKey)
-    if (handler === undefined || !PASSED_ON.includes(handler.api.name)) {
+    if (handler === undefined || !FORWARDED_APIS.includes(handler.api.name)) {
       return { errorCode: errors.INVALID_REQUEST }
     }
     if (apiVersion < handler.min || apiVersion > handler.max) {
@@ -61,21 +69,21 @@ class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
   readonly clientId: string | null
   readonly connection: Connection
   readonly client: Client
-  readonly rights: Rights | null
+  readonly rights: Permissions | null
   readonly meter: RequestMeter | null
   readonly #handler: Handler
   readonly #correlationId: number
   readonly #outer: Context
   readonly #later: Later<Reply>
 
-  constructor(outer: Context, { head, client }: Opened, handler: Handler) {
+  constructor(outer: Context, { head, client }: DecodedEnvelope, handler: Handler) {
     const { node, connection } = outer
     this.node = node
     this.connection = connection
     this.version = head.apiVersion
     this.clientId = head.clientId
     this.client = client
-    this.rights = node.authorizer?.rightsOf(client.principal, client.host) ?? null
+    this.rights = node.authorizer?.permissionsOf(client.principal, client.host) ?? null
     const { principal, clientId } = client
     const named = { user: principal.name, clientId: clientId ?? '' }
     this.meter = node.quotas.meterPassedOn(named, handler.api.key)
@@ -107,7 +115,7 @@ class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
     const enclosed = { api, version: this.version }
     let responseData: Uint8Array
     try {
-      responseData = encloseReply(enclosed, this.#correlationId, told)
+      responseData = encodeEnvelopeResponse(enclosed, this.#correlationId, told)
     } catch (error) {
       // The connection also carries the requests of the broker and of its other clients.
       this.node.unexpected(error)

@@ -5,7 +5,7 @@ import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.
 import { CLUSTER_NAME } from '../controller/authorizer.ts'
 import { answeringNode, controllerEndpoints, registeredEndpoints } from './endpoints.ts'
 import { handle, type RequestContext } from './handler.ts'
-import { CLUSTER_REFUSED } from '../controller/refusals.ts'
+import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
 import { mayOnCluster, operationsOn } from './rights.ts'
 
 type Request = RequestOf<typeof DescribeCluster>
@@ -22,7 +22,7 @@ export const describeCluster = handle(
     const { node, connection } = context
     const own = node.isControllerListener(connection.listenerName) ? CONTROLLERS : BROKERS
     if (own === CONTROLLERS && !mayOnCluster(context, 'ALTER')) {
-      return { throttleTimeMs: 0, ...CLUSTER_REFUSED, clusterId: '', brokers: [] }
+      return { throttleTimeMs: 0, ...CLUSTER_UNAUTHORIZED, clusterId: '', brokers: [] }
     }
     if (endpointType !== own) {
       const known = endpointType === CONTROLLERS || endpointType === BROKERS
@@ -44,7 +44,7 @@ export const describeCluster = handle(
       clusterId: context.node.clusterId,
       // Clients may ask any broker for what the controller does, but of the controllers only one.
       controllerId:
-        own === CONTROLLERS ? node.quorum.driver.quorum.leaderId : (live?.nodeId ?? node.id),
+        own === CONTROLLERS ? node.quorum.raft.quorum.leaderId : (live?.nodeId ?? node.id),
       brokers,
       ...(request.includeClusterAuthorizedOperations
         ? { clusterAuthorizedOperations: ownOperations(context) }

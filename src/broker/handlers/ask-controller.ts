@@ -16,14 +16,14 @@ import {
   type RequestTo,
 } from '../controller/calls.ts'
 import {
-  CLUSTER_REFUSED,
+  CLUSTER_UNAUTHORIZED,
   FAILED,
-  NO_ROOM,
-  type Refusal,
+  DISK_FULL,
+  type RequestError,
   TIMED_OUT,
   TOO_NEW,
-} from '../controller/refusals.ts'
-import { ALL_RIGHTS, type Asker } from '../controller/active-controller.ts'
+} from '../controller/request-errors.ts'
+import { ALL_PERMISSIONS, type Caller } from '../controller/active-controller.ts'
 import { HOST_PROGRAM } from '../../net/session.ts'
 import type { Later, RequestContext } from './handler.ts'
 import { mayOnCluster } from './rights.ts'
@@ -35,14 +35,14 @@ export function askController<Kind extends CallKind, Reply>(
   finish = (reply: ReplyTo<Kind>): ReplyTo<Kind> => reply,
 ): Later<Reply> {
   const later = context.later()
-  const refuse = (why: Refusal): void => {
+  const refuse = (why: RequestError): void => {
     const reply = CALLS[kind].refuse(request, why, context.version)
     later.answer(finish(reply as ReplyTo<Kind>) as Reply)
   }
   const { metadata } = context.node
   const isFromBroker = context.node.isControllerListener(context.connection.listenerName)
   if (metadata.isActive() && !mayCall(context, kind)) {
-    refuse(CLUSTER_REFUSED)
+    refuse(CLUSTER_UNAUTHORIZED)
     return later
   }
   if (isOutOfTime(kind, request)) {
@@ -51,7 +51,7 @@ export function askController<Kind extends CallKind, Reply>(
   }
   const answer = (reply: ReplyTo<Kind> | { readonly refused: number }): void => {
     if (typeof reply !== 'object' || !('refused' in reply)) later.answer(finish(reply) as Reply)
-    else if (reply.refused === errors.KAFKA_STORAGE_ERROR) refuse(NO_ROOM)
+    else if (reply.refused === errors.KAFKA_STORAGE_ERROR) refuse(DISK_FULL)
     else if (reply.refused === errors.UNKNOWN_SERVER_ERROR) refuse(FAILED)
     else if (reply.refused === errors.UNSUPPORTED_VERSION) refuse(TOO_NEW)
     else if (isFromBroker) later.close('this node is not the active controller')
@@ -86,9 +86,9 @@ function isOutOfTime<Kind extends CallKind>(kind: Kind, request: RequestTo<Kind>
  * has an authorizer, and a request without a name would have the rights of the broker. */
 export function askerOf(
   context: Pick<RequestContext<unknown>, 'client' | 'rights' | 'version'>,
-): Asker {
+): Caller {
   const { client, rights, version } = context
-  const { may, has } = rights ?? ALL_RIGHTS
+  const { may, has } = rights ?? ALL_PERMISSIONS
   return { may, has, version, client }
 }
 
@@ -96,7 +96,7 @@ export function askerOf(
  * a CreateTopics of that client, with its rights and its quota. */
 export function creatorOf(
   context: Pick<RequestContext<unknown>, 'client' | 'node' | 'rights'>,
-): Asker {
+): Caller {
   const { client, node, rights } = context
   const version = CreateTopics.versions.max
   const named = { user: client.principal.name, clientId: client.clientId ?? '' }

@@ -2,7 +2,7 @@
 // coordinators need. With Apache Kafka's profile the reply does not wait for it (the client asks
 // again); with samsa.auto.create.wait it does, and names the leader.
 import { errorName, errors } from '../../../protocol/errors.ts'
-import type { Answer, Asker } from '../controller/active-controller.ts'
+import type { ControllerCallback, Caller } from '../controller/active-controller.ts'
 import type { ReplyTo } from '../controller/calls.ts'
 import type { CreateTopicsRequest } from '../controller/messages.ts'
 import { creatorOf } from './ask-controller.ts'
@@ -67,11 +67,11 @@ function create(
   node: Node,
   topics: readonly NewTopic[],
   done: (refusals: Refusals) => void,
-  by?: Asker,
+  by?: Caller,
 ): void {
   const waits = node.config.get('samsa.auto.create.wait')
   const timeoutMs = node.config.get('request.timeout.ms')
-  const answered: Answer<ReplyTo<'createTopics'>> = (reply) => {
+  const answered: ControllerCallback<ReplyTo<'createTopics'>> = (reply) => {
     const results = 'refused' in reply ? [] : reply.topics
     const refusals = new Map<string, number>()
     for (const { name, errorCode, errorMessage } of results) {

@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { QUORUM_CALLS, type RequestTo } from '../controller/calls.ts'
 import { askerOf, mayCall } from './ask-controller.ts'
 import { handle, type Handler, type Later, type RequestContext } from './handler.ts'
-import { CLUSTER_REFUSED, TIMED_OUT, TOO_NEW } from '../controller/refusals.ts'
+import { CLUSTER_UNAUTHORIZED, TIMED_OUT, TOO_NEW } from '../controller/request-errors.ts'
 
 type Kind = 'addRaftVoter' | 'removeRaftVoter'
 
@@ -27,7 +27,7 @@ function changeVoters<Reply>(
   const { metadata, quorum } = context.node
   const isController = context.node.isControllerListener(context.connection.listenerName)
   const isHere = isController || metadata.isActive()
-  if (isHere && !mayCall(context, kind)) tell(CLUSTER_REFUSED)
+  if (isHere && !mayCall(context, kind)) tell(CLUSTER_UNAUTHORIZED)
   else if (isHere) quorum.changes[kind](request as never, tell)
   else {
     metadata.changeVoters(kind, request, askerOf(context), (reply) => {

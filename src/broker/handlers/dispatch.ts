@@ -12,7 +12,7 @@ import {
 } from '../../../protocol/wire/header.ts'
 import { Reader } from '../../../protocol/wire/reader.ts'
 import { Writer } from '../../../protocol/wire/writer.ts'
-import type { Rights } from '../controller/authorizer.ts'
+import type { Permissions } from '../controller/authorizer.ts'
 import type { Asked } from '../../net/asked.ts'
 import type { Client } from '../controller/envelope.ts'
 import type { Connection, Started } from '../../net/connection.ts'
@@ -176,9 +176,9 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     return { principal, host: javaAddress(socket.remote.host), clientId: this.clientId }
   }
 
-  get rights(): Rights | null {
+  get rights(): Permissions | null {
     const { authorizer } = this.node
-    return authorizer === null ? null : authorizer.rightsOn(this.#slot.connection)
+    return authorizer === null ? null : authorizer.permissionsOn(this.#slot.connection)
   }
 
   trace(trace: RequestTrace, request: unknown): void {

@@ -3,7 +3,7 @@
 import type { Connection } from '../../net/connection.ts'
 import { assert } from '../../../base/assert.ts'
 import type { Api, RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import type { Rights } from '../controller/authorizer.ts'
+import type { Permissions } from '../controller/authorizer.ts'
 import type { Client } from '../controller/envelope.ts'
 import type { RequestMeter } from '../quotas/request-meter.ts'
 import type { Node } from './node.ts'
@@ -20,7 +20,7 @@ export interface RequestContext<Reply> {
   readonly isForwarded?: true
   /** What the one who asks may do; null where no authorizer is configured. Handlers ask `rights.ts`,
    * which knows both. */
-  readonly rights: Rights | null
+  readonly rights: Permissions | null
   /** null: no quota is about this client. */
   readonly meter: RequestMeter | null
   /** The place of this reply in the connection's order, to be filled later. Once per request. With

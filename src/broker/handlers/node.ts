@@ -12,7 +12,7 @@ import type {
   DescribeQuorumResponse,
 } from '../controller/describe-quorum.ts'
 import type { EndpointImage, MetadataImage } from '../controller/image.ts'
-import type { Asker } from '../controller/active-controller.ts'
+import type { Caller } from '../controller/active-controller.ts'
 import type { CallKind, ReplyTo, RequestTo } from '../controller/calls.ts'
 import type { GroupCoordinator } from '../coordinator/registry.ts'
 import type { ShareCallKind, ShareExchange } from '../coordinator/share/messages.ts'
@@ -133,28 +133,28 @@ export interface Node {
       kind: Kind,
       request: RequestTo<Kind>,
       answer: (reply: ReplyTo<Kind> | { readonly refused: number }) => void,
-      by?: Asker,
+      by?: Caller,
     ): void
     /** As call, but refused with NOT_CONTROLLER where this node is not the active controller. */
     callHere<Kind extends CallKind>(
       kind: Kind,
       request: RequestTo<Kind>,
       answer: (reply: ReplyTo<Kind> | { readonly refused: number }) => void,
-      by?: Asker,
+      by?: Caller,
     ): void
     /** The active controller is this node. */
     isActive(): boolean
     /** As the leader of the quorum sees it. */
     askQuorum(
       request: DescribeQuorumRequest,
-      by: Pick<Asker, 'client' | 'version'>,
+      by: Pick<Caller, 'client' | 'version'>,
       answer: (reply: DescribeQuorumResponse | { readonly refused: number }) => void,
     ): void
     /** Asks the leader of the quorum, wherever that is. */
     changeVoters<Kind extends 'addRaftVoter' | 'removeRaftVoter'>(
       kind: Kind,
       request: RequestTo<Kind>,
-      by: Pick<Asker, 'client' | 'version'>,
+      by: Pick<Caller, 'client' | 'version'>,
       answer: (reply: ReplyTo<Kind> | { readonly refused: number }) => void,
     ): void
     /** As this node sees it. */

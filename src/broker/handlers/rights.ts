@@ -18,14 +18,14 @@ import {
   nameOf,
   type Operation,
   type ResourceType,
-  type Rights,
+  type Permissions,
   setOf,
 } from '../controller/authorizer.ts'
 import type { RequestContext } from './handler.ts'
 
 /** A RequestContext, or anything else that knows who asks. */
 export interface Asker {
-  readonly rights: Rights | null
+  readonly rights: Permissions | null
 }
 
 export function may(

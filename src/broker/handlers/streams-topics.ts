@@ -1,7 +1,7 @@
 // Internal topics of streams groups: the broker makes them when a member that may create topics
 // asks for its tasks. What went wrong is told with the next heartbeats.
 import { errors } from '../../../protocol/errors.ts'
-import type { Answer, Asker } from '../controller/active-controller.ts'
+import type { ControllerCallback, Caller } from '../controller/active-controller.ts'
 import type { ReplyTo } from '../controller/calls.ts'
 import { STREAMS_VERSION } from '../controller/features.ts'
 import type { StreamsHeartbeatResponse } from '../coordinator/group/messages.ts'
@@ -72,7 +72,7 @@ class TopicCreation {
     this.#node = node
   }
 
-  start(topics: readonly NewTopic[], pauseMs: number, by: Asker): void {
+  start(topics: readonly NewTopic[], pauseMs: number, by: Caller): void {
     const { config, metadata, clock } = this.#node
     const now = clock.monotonic()
     const wanted = topics.filter(({ name }) => {
@@ -86,7 +86,7 @@ class TopicCreation {
     }
     const timeoutMs = config.get('request.timeout.ms')
     const request = { topics: wanted, timeoutMs, validateOnly: false }
-    const answered: Answer<ReplyTo<'createTopics'>> = (reply) => {
+    const answered: ControllerCallback<ReplyTo<'createTopics'>> = (reply) => {
       const until = clock.monotonic() + pauseMs
       const failed = (name: string, sentence: string): void => this.#failed(name, sentence, until)
       if ('refused' in reply) {

@@ -4,7 +4,7 @@
 // of what a request means.
 import { ERROR_CODES, isPresent, type Kind, type Member } from '../../../protocol/schema/kind.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
-import { FAILED, type Refusal } from '../controller/refusals.ts'
+import { FAILED, type RequestError } from '../controller/request-errors.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -37,7 +37,12 @@ const LISTED: ReadonlyMap<string, (request: Fields) => readonly unknown[]> = new
 /** Numbers for which 0 would be a valid answer. */
 const UNKNOWN = /(offset|watermark|epoch|producerId|nodeId|generationId|port)$/i
 
-export function wholeRefusal(api: Api, version: number, request: unknown, why: Refusal): Fields {
+export function wholeRefusal(
+  api: Api,
+  version: number,
+  request: unknown,
+  why: RequestError,
+): Fields {
   const results = LISTED.get(api.name)?.(request as Fields)
   return refusalOf(api, version, results === undefined ? request : { results }, why)
 }
@@ -48,7 +53,7 @@ export function failureInPlaceOf(api: Api, version: number, response: unknown): 
   return refusalOf(api, version, response, FAILED)
 }
 
-function refusalOf(api: Api, version: number, subject: unknown, why: Refusal): Fields {
+function refusalOf(api: Api, version: number, subject: unknown, why: RequestError): Fields {
   const repeats = version <= (REPEATING.get(api.name) ?? -1)
   const answer = (struct: Kind, asked: unknown): Fields => {
     const members = struct.members()!.filter((member) => isPresent(member, version))

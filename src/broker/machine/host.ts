@@ -7,7 +7,13 @@ import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Random } from '../../../base/random.ts'
-import type { Effect, Fired, Machine, MachineTypes, Surroundings } from './machine.ts'
+import type {
+  Effect,
+  HostInput,
+  StateMachine,
+  StateMachineTypes,
+  DecisionContext,
+} from './machine.ts'
 
 export interface Appended {
   readonly firstOffset: number
@@ -18,8 +24,8 @@ export interface AppendFailure {
   readonly failure: string
 }
 
-/** The log of one state machine. It is implemented on top of the Raft driver or of a partition. */
-export interface MachineLog<RecordType> {
+/** The log of one state machine. It is implemented on top of the Raft client or of a partition. */
+export interface StateMachineLog<RecordType> {
   /** Appends the records as one atomic batch with consecutive offsets. */
   append(records: readonly RecordType[]): Appended | AppendFailure
   /** The offset after the last committed record. */
@@ -40,11 +46,11 @@ export interface MachineLog<RecordType> {
  * The reason that a request fails without a response from the state machine. The host's owner maps
  * it to an error code.
  */
-export type Refusal = 'loading' | 'not-leader' | 'full' | 'late'
+export type RejectionReason = 'loading' | 'not-leader' | 'full' | 'late'
 
-export interface HostOptions<T extends MachineTypes> {
-  readonly machine: Machine<T>
-  readonly log: MachineLog<T['record']>
+export interface HostOptions<T extends StateMachineTypes> {
+  readonly machine: StateMachine<T>
+  readonly log: StateMachineLog<T['record']>
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly random: Random
@@ -52,7 +58,7 @@ export interface HostOptions<T extends MachineTypes> {
   answer(token: T['token'], reply: T['reply']): void
   /** Delivers a message. Needed only for state machines that produce 'send' effects. */
   send?(message: T['message']): void
-  refuse(token: T['token'], why: Refusal): void
+  refuse(token: T['token'], why: RejectionReason): void
   /**
    * Called when the state machine stops permanently, because it violated an invariant or could not
    * write while loading.
@@ -69,10 +75,13 @@ export interface HostOptions<T extends MachineTypes> {
   readonly maxHeldMs?: number
 }
 
-type EffectOf<T extends MachineTypes> = Effect<T['token'], T['reply'], T['message']>
-type Outgoing<T extends MachineTypes> = Extract<EffectOf<T>, { readonly kind: 'answer' | 'send' }>
+type EffectOf<T extends StateMachineTypes> = Effect<T['token'], T['reply'], T['message']>
+type Outgoing<T extends StateMachineTypes> = Extract<
+  EffectOf<T>,
+  { readonly kind: 'answer' | 'send' }
+>
 
-interface Held<T extends MachineTypes> {
+interface Held<T extends StateMachineTypes> {
   readonly effect: Outgoing<T>
   /** The log end offset that must be committed before the effect is released. */
   readonly endOffset: number
@@ -80,7 +89,7 @@ interface Held<T extends MachineTypes> {
   readonly heldAt: number
 }
 
-export class MachineHost<T extends MachineTypes> {
+export class StateMachineHost<T extends StateMachineTypes> {
   readonly #options: HostOptions<T>
   #phase: 'idle' | 'loading' | 'leading' | 'broken' = 'idle'
   #state: T['state']
@@ -98,14 +107,14 @@ export class MachineHost<T extends MachineTypes> {
   /**
    * The timer that fails responses that were held too long. It is set while any response is held.
    */
-  #lateness: Deadline | undefined
+  #timeoutCheck: Deadline | undefined
   readonly #timers = new Map<string, Deadline>()
-  readonly #inbox: (T['input'] | Fired)[] = []
+  readonly #inbox: (T['input'] | HostInput)[] = []
   /**
    * Inputs without a token that arrived during loading. They are kept because their senders do not
    * retry.
    */
-  #early: T['input'][] = []
+  #deferredInputs: T['input'][] = []
   #running = false
 
   constructor(options: HostOptions<T>) {
@@ -160,9 +169,9 @@ export class MachineHost<T extends MachineTypes> {
   submit(input: T['input'], token?: T['token']): void {
     const { maxOpenRequests } = this.#options
     if (this.#phase !== 'leading') {
-      const isKept = this.#phase === 'loading' && this.#early.length < maxOpenRequests
+      const isKept = this.#phase === 'loading' && this.#deferredInputs.length < maxOpenRequests
       if (token !== undefined) this.#refuseNew(token)
-      else if (isKept) this.#early.push(input)
+      else if (isKept) this.#deferredInputs.push(input)
       return
     }
     if (token !== undefined) {
@@ -201,7 +210,7 @@ export class MachineHost<T extends MachineTypes> {
     this.#refuse(token, this.#phase === 'loading' ? 'loading' : 'not-leader')
   }
 
-  #take(input: T['input'] | Fired): void {
+  #take(input: T['input'] | HostInput): void {
     this.#inbox.push(input)
     if (this.#running) return
     this.#running = true
@@ -218,14 +227,14 @@ export class MachineHost<T extends MachineTypes> {
     }
   }
 
-  #step(input: T['input'] | Fired): void {
+  #step(input: T['input'] | HostInput): void {
     const { machine, log } = this.#options
     if (log.leaderEpoch() !== this.#leaderEpoch) {
       this.lead()
       return
     }
-    const around = this.#around()
-    const decision = machine.decide(this.#state, input, around)
+    const context = this.#context()
+    const decision = machine.decide(this.#state, input, context)
     if (decision.records.length > 0 && !this.#append(decision.records)) {
       const atLoad = typeof input === 'object' && input !== null && isLoaded(input)
       // Rebuilding would loop forever if the write that fails is the one made on load.
@@ -234,7 +243,7 @@ export class MachineHost<T extends MachineTypes> {
       else this.lead()
       return
     }
-    for (const effect of decision.effects) this.#carryOut(effect, around.monotonic)
+    for (const effect of decision.effects) this.#execute(effect, context.monotonic)
   }
 
   #append(records: readonly T['record'][]): boolean {
@@ -253,7 +262,7 @@ export class MachineHost<T extends MachineTypes> {
     return true
   }
 
-  #carryOut(effect: EffectOf<T>, now: number): void {
+  #execute(effect: EffectOf<T>, now: number): void {
     switch (effect.kind) {
       case 'answer':
       case 'send': {
@@ -278,12 +287,12 @@ export class MachineHost<T extends MachineTypes> {
 
   #watchHeld(since: number): void {
     const { maxHeldMs, deadlines } = this.#options
-    if (maxHeldMs === undefined || this.#lateness !== undefined) return
-    this.#lateness = deadlines.set(since + maxHeldMs, () => this.#refuseLate(maxHeldMs))
+    if (maxHeldMs === undefined || this.#timeoutCheck !== undefined) return
+    this.#timeoutCheck = deadlines.set(since + maxHeldMs, () => this.#refuseLate(maxHeldMs))
   }
 
   #refuseLate(maxHeldMs: number): void {
-    this.#lateness = undefined
+    this.#timeoutCheck = undefined
     const until = this.#options.clock.monotonic() - maxHeldMs
     const late: T['token'][] = []
     this.#held = this.#held.filter(({ effect, heldAt }) => {
@@ -323,7 +332,7 @@ export class MachineHost<T extends MachineTypes> {
     }
   }
 
-  #refuse(token: T['token'], why: Refusal): void {
+  #refuse(token: T['token'], why: RejectionReason): void {
     try {
       this.#options.refuse(token, why)
     } catch (error) {
@@ -331,7 +340,7 @@ export class MachineHost<T extends MachineTypes> {
     }
   }
 
-  #around(): Surroundings<T['image']> {
+  #context(): DecisionContext<T['image']> {
     const { clock, random } = this.#options
     return {
       now: clock.now(),
@@ -362,23 +371,23 @@ export class MachineHost<T extends MachineTypes> {
         if (build !== this.#build) return
         this.#endOffset = endOffset
         this.#phase = 'leading'
-        const early = this.#early
-        this.#early = []
+        const early = this.#deferredInputs
+        this.#deferredInputs = []
         this.#take({ kind: 'loaded' })
         for (const input of early) this.submit(input)
       },
     )
   }
 
-  #drop(why: Refusal): void {
+  #drop(why: RejectionReason): void {
     this.#build++
     for (const timer of this.#timers.values()) this.#options.deadlines.cancel(timer)
     this.#timers.clear()
-    if (this.#lateness !== undefined) this.#options.deadlines.cancel(this.#lateness)
-    this.#lateness = undefined
+    if (this.#timeoutCheck !== undefined) this.#options.deadlines.cancel(this.#timeoutCheck)
+    this.#timeoutCheck = undefined
     this.#held = []
     this.#inbox.length = 0
-    this.#early = []
+    this.#deferredInputs = []
     const open = [...this.#open]
     this.#open.clear()
     for (const token of open) this.#refuse(token, why)

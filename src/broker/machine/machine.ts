@@ -5,7 +5,7 @@
 // executes.
 
 /** The type parameters of a state machine. */
-export interface MachineTypes {
+export interface StateMachineTypes {
   state: unknown
   input: unknown
   /** A record in its log. */
@@ -36,7 +36,7 @@ export type Effect<Token, Reply, Message = never> =
   | { readonly kind: 'timer'; readonly key: string; readonly at: number }
   | { readonly kind: 'cancel'; readonly key: string }
 
-export interface Surroundings<Image> {
+export interface DecisionContext<Image> {
   /** The wall-clock time in milliseconds, for timestamps in records. */
   readonly now: number
   /** The monotonic time in milliseconds, for sessions and timers. */
@@ -45,21 +45,23 @@ export interface Surroundings<Image> {
   readonly image: Image
 }
 
-export interface Decision<T extends MachineTypes> {
+export interface Decision<T extends StateMachineTypes> {
   readonly records: readonly T['record'][]
   readonly effects: readonly Effect<T['token'], T['reply'], T['message']>[]
 }
 
 /** An input that the host itself generates. */
-export type Fired = { readonly kind: 'timer'; readonly key: string } | { readonly kind: 'loaded' }
+export type HostInput =
+  | { readonly kind: 'timer'; readonly key: string }
+  | { readonly kind: 'loaded' }
 
-export interface Machine<T extends MachineTypes> {
+export interface StateMachine<T extends StateMachineTypes> {
   readonly name: string
   create(): T['state']
   decide(
     state: T['state'],
-    input: T['input'] | Fired,
-    around: Surroundings<T['image']>,
+    input: T['input'] | HostInput,
+    context: DecisionContext<T['image']>,
   ): Decision<T>
   /** Applies a record to the state. `offset` is the record's offset in the log. */
   apply(state: T['state'], record: T['record'], offset: number): void

@@ -38,7 +38,7 @@ export const KRAFT_VERSIONS: Voter['kRaftVersionFeature'] = {
   maxSupportedVersion: 1,
 }
 
-export interface BatchPlace {
+export interface BatchPosition {
   readonly baseOffset: number
   readonly epoch: number
   /** The timestamp of every record in the batch. */
@@ -55,7 +55,7 @@ export function leaderChangeRecord(leaderId: number, voterIds: readonly number[]
 /** Creates the first batch of a snapshot. `voterSet` is given from kraft.version 1 on. */
 export function snapshotHeaderBatch(
   lastContainedLogTimestamp: number,
-  place: BatchPlace,
+  place: BatchPosition,
   voterSet?: readonly Voter[],
 ): Buffer {
   const header = encode(SnapshotHeaderRecord, 0, { version: 0, lastContainedLogTimestamp })
@@ -64,7 +64,7 @@ export function snapshotHeaderBatch(
   return controlBatch(records, place)
 }
 
-export function snapshotFooterBatch(place: BatchPlace): Buffer {
+export function snapshotFooterBatch(place: BatchPosition): Buffer {
   const value = encode(SnapshotFooterRecord, 0, { version: 0 })
   return controlBatch([{ type: CONTROL_TYPES.snapshotFooter, value }], place)
 }
@@ -87,7 +87,7 @@ export function votersOf({ value }: ControlRecord): readonly Voter[] {
   return decode(VotersRecord, 0, value).voters
 }
 
-export function controlBatch(records: readonly ControlRecord[], place: BatchPlace): Buffer {
+export function controlBatch(records: readonly ControlRecord[], place: BatchPosition): Buffer {
   const fields = { baseOffset: place.baseOffset, partitionLeaderEpoch: place.epoch }
   return buildControlBatch(records, place.timestampMs, fields)
 }

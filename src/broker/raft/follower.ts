@@ -10,31 +10,33 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { type DataRecord, UnreadableMetadata, visitBatches } from './batches.ts'
-import type { RaftDriver, RaftOptions } from './driver.ts'
+import type { KafkaRaftClient, RaftOptions } from './raft-client.ts'
 import type { QuorumNetwork } from './quorum-network.ts'
 import * as rules from './quorum.ts'
-import { answersForDisk } from './quorum-rules.ts'
+import { mustSyncBeforeAck } from './quorum-rules.ts'
 import { METADATA_TOPIC } from './requests.ts'
 import { readSnapshot } from './snapshot.ts'
 import { SnapshotDownload } from './snapshot-download.ts'
-import type { PlacedControl } from './voter-history.ts'
+import type { ControlRecordAtOffset } from './voter-history.ts'
 
-type Answer = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
-type SnapshotAnswer = ResponseOf<typeof FetchSnapshot>['topics'][number]['partitions'][number]
+type FetchPartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
+type SnapshotPartitionResponse = ResponseOf<
+  typeof FetchSnapshot
+>['topics'][number]['partitions'][number]
 
 /** How long the leader holds a fetch if it has no new data. */
 const MAX_WAIT_MS = 500
 
 export class RaftFollower {
-  readonly #driver: RaftDriver
+  readonly #raft: KafkaRaftClient
   readonly #options: RaftOptions & { readonly network: QuorumNetwork }
   #state: 'idle' | 'busy' | 'stopped' = 'idle'
   #download: SnapshotDownload | undefined
   /** The leader's last reported high watermark, or Infinity before its first response. */
   leaderHighWatermark = Infinity
 
-  constructor(driver: RaftDriver, options: RaftOptions & { readonly network: QuorumNetwork }) {
-    this.#driver = driver
+  constructor(raft: KafkaRaftClient, options: RaftOptions & { readonly network: QuorumNetwork }) {
+    this.#raft = raft
     this.#options = options
   }
 
@@ -50,8 +52,8 @@ export class RaftFollower {
     if (source === undefined) return
     this.#state = 'busy'
     // A former leader may have appended records that are not synced yet.
-    if (this.#isUnsynced() && this.#driver.copy.isOpen) return this.#syncThenPoll()
-    const { epoch } = this.#driver.quorum
+    if (this.#isUnsynced() && this.#raft.log.isOpen) return this.#syncThenPoll()
+    const { epoch } = this.#raft.quorum
     if (this.#download?.isFrom(source, epoch) === false) this.#dropDownload()
     if (this.#download === undefined) this.#fetch(source, epoch)
     else this.#fetchSnapshot(source, epoch, this.#download)
@@ -61,7 +63,7 @@ export class RaftFollower {
    * Returns the node to fetch from: the leader, or a random seed node while the leader is unknown.
    */
   #source(): number | undefined {
-    const { role, leaderId } = this.#driver.quorum
+    const { role, leaderId } = this.#raft.quorum
     const { seeds } = this.#options.network
     if (role.name === 'follower') return leaderId
     if (role.name !== 'unattached') return undefined
@@ -70,11 +72,11 @@ export class RaftFollower {
 
   #fetch(source: number, epoch: number): void {
     const { network } = this.#options
-    const { rules: own } = this.#driver
+    const { rules: own } = this.#raft
     // The leader treats the fetch offset as an acknowledgment, so never report records that are not
     // on disk.
-    const end = this.#isUnsynced() ? this.#driver.copy.syncedEnd : this.#driver.copy.end
-    const highWatermark = this.#driver.quorum.highWatermark
+    const end = this.#isUnsynced() ? this.#raft.log.syncedEnd : this.#raft.log.end
+    const highWatermark = this.#raft.quorum.highWatermark
     const partition = {
       partition: 0,
       currentLeaderEpoch: epoch,
@@ -94,7 +96,7 @@ export class RaftFollower {
       topics: [{ topic: METADATA_TOPIC, topicId: ONE_UUID, partitions: [partition] }],
       forgottenTopicsData: [],
     })
-    this.#driver.linkTo(source, 'fetches').call({ api: Fetch, draft, isKept: true }, (result) => {
+    this.#raft.linkTo(source, 'fetches').call({ api: Fetch, draft, isKept: true }, (result) => {
       if (this.#state === 'stopped') return
       if (!('reply' in result)) return this.#later()
       const answer = result.reply.responses[0]?.partitions[0]
@@ -102,34 +104,34 @@ export class RaftFollower {
       for (const { nodeId, host, port } of result.reply.nodeEndpoints) {
         network.learn(nodeId, { host, port })
       }
-      this.#driver.heard(answer.currentLeader)
+      this.#raft.observeLeader(answer.currentLeader)
       if (!this.#isStill(source, epoch)) return this.#later()
       if (answer.errorCode === errors.NOT_LEADER_OR_FOLLOWER) {
-        this.#driver.step((quorum, moment) =>
-          rules.leaderDenied(this.#driver.rules, quorum, moment),
+        this.#raft.step((quorum, context) =>
+          rules.handleNotLeader(this.#raft.rules, quorum, context),
         )
       }
       // Back off if the local log has failed. Otherwise the leader would immediately return the
       // same records again.
-      if (answer.errorCode !== errors.NONE || !this.#driver.copy.isOpen) return this.#later()
+      if (answer.errorCode !== errors.NONE || !this.#raft.log.isOpen) return this.#later()
       this.#take(source, answer)
     })
   }
 
   #isStill(leaderId: number, epoch: number): boolean {
-    const { quorum } = this.#driver
+    const { quorum } = this.#raft
     return quorum.role.name === 'follower' && quorum.leaderId === leaderId && quorum.epoch === epoch
   }
 
-  #take(source: number, answer: Answer): void {
+  #take(source: number, answer: FetchPartitionResponse): void {
     const { divergingEpoch, snapshotId } = answer
-    const wasCaughtUp = this.#driver.isCaughtUp()
+    const wasCaughtUp = this.#raft.isCaughtUp()
     let highWatermark = -1
     let failure: LogFailure | undefined
-    if (divergingEpoch.epoch >= 0) failure = this.#cut(divergingEpoch)
+    if (divergingEpoch.epoch >= 0) failure = this.#truncate(divergingEpoch)
     else if (snapshotId.endOffset >= 0) {
       const { fs, directory } = this.#options
-      const from = { leaderId: source, epoch: this.#driver.quorum.epoch }
+      const from = { leaderId: source, epoch: this.#raft.quorum.epoch }
       this.#download = new SnapshotDownload(fs, directory, { id: snapshotId, ...from })
     } else {
       failure = this.#append(answer.records)
@@ -137,20 +139,22 @@ export class RaftFollower {
       if (highWatermark >= 0) this.leaderHighWatermark = highWatermark
     }
     if (failure !== undefined) return this.#fail(failure)
-    const isNoted = this.#driver.step((quorum, moment) =>
-      rules.fetchAnswered(this.#driver.rules, quorum, highWatermark, moment),
+    const isNoted = this.#raft.step((quorum, context) =>
+      rules.handleFetchResponse(this.#raft.rules, quorum, highWatermark, context),
     )
     // Back off, because the leader would immediately send the same response again.
     if (!isNoted) return this.#later()
     // A snapshot may have delivered all committed records before the leader reported its high
     // watermark.
-    if (!wasCaughtUp && this.#driver.isCaughtUp())
-      this.#options.committed(this.#driver.highWatermark())
+    if (!wasCaughtUp && this.#raft.isCaughtUp()) this.#options.committed(this.#raft.highWatermark())
     this.#syncThenPoll(highWatermark)
   }
 
-  #cut(diverging: { readonly epoch: number; readonly endOffset: number }): LogFailure | undefined {
-    const { highWatermark } = this.#driver.quorum
+  #truncate(diverging: {
+    readonly epoch: number
+    readonly endOffset: number
+  }): LogFailure | undefined {
+    const { highWatermark } = this.#raft.quorum
     if (diverging.endOffset < highWatermark) {
       const cause = new UnreadableMetadata(
         `the leader's log diverges at offset ${diverging.endOffset}, which is below the ` +
@@ -158,10 +162,10 @@ export class RaftFollower {
       )
       return new LogFailure(this.#options.directory, 'truncate', cause)
     }
-    const end = this.#driver.copy.cutTo(diverging)
+    const end = this.#raft.log.truncateTo(diverging)
     if (end instanceof LogFailure) return end
     this.#options.cutOff(end.offset)
-    this.#driver.logCut()
+    this.#raft.logTruncated()
     return undefined
   }
 
@@ -169,8 +173,8 @@ export class RaftFollower {
   #append(bytes: Buffer | null): LogFailure | undefined {
     if (bytes === null || bytes.length === 0) return undefined
     const records: DataRecord[] = []
-    const controls: PlacedControl[] = []
-    const { copy, quorum } = this.#driver
+    const controls: ControlRecordAtOffset[] = []
+    const { log: copy, quorum } = this.#raft
     let next = copy.end.offset
     try {
       const end = visitBatches(bytes, METADATA_TOPIC, {
@@ -189,22 +193,22 @@ export class RaftFollower {
       const { directory } = this.#options
       return error instanceof LogFailure ? error : new LogFailure(directory, 'append', error)
     }
-    this.#driver.controlsAdded(controls)
+    this.#raft.controlsAdded(controls)
     // An observer needs no fsync. It does not count toward commits, and fetches any lost records
     // again after a restart.
-    if (!answersForDisk(this.#driver.rules)) {
+    if (!mustSyncBeforeAck(this.#raft.rules)) {
       const failure = copy.write()
       if (failure !== undefined) return failure
     }
-    this.#driver.logMoved()
+    this.#raft.logMoved()
     this.#options.received(records)
     return undefined
   }
 
   /** Whether this node must sync before acknowledging records, and has unsynced records. */
   #isUnsynced(): boolean {
-    const { copy, rules: own } = this.#driver
-    return answersForDisk(own) && copy.syncedOffset < copy.end.offset
+    const { log: copy, rules: own } = this.#raft
+    return mustSyncBeforeAck(own) && copy.syncedOffset < copy.end.offset
   }
 
   /**
@@ -212,7 +216,7 @@ export class RaftFollower {
    * the records.
    */
   #syncThenPoll(highWatermark?: number): void {
-    const { copy, quorum } = this.#driver
+    const { log: copy, quorum } = this.#raft
     if (!copy.isOpen) return this.#later()
     if (!this.#isUnsynced()) {
       if (quorum.syncedOffset >= copy.syncedOffset) return this.#next()
@@ -226,12 +230,12 @@ export class RaftFollower {
   }
 
   #synced(highWatermark: number | undefined): void {
-    const { copy } = this.#driver
-    const isNoted = this.#driver.step((quorum, moment) => {
-      const { rules: now } = this.#driver
+    const { log: copy } = this.#raft
+    const isNoted = this.#raft.step((quorum, context) => {
+      const { rules: now } = this.#raft
       const synced = rules.logSynced(now, quorum, copy.syncedOffset)
       if (highWatermark === undefined) return synced
-      return rules.fetchAnswered(now, synced, highWatermark, moment)
+      return rules.handleFetchResponse(now, synced, highWatermark, context)
     })
     if (isNoted) this.#next()
     else this.#later()
@@ -239,7 +243,7 @@ export class RaftFollower {
 
   #fetchSnapshot(source: number, epoch: number, download: SnapshotDownload): void {
     const { network } = this.#options
-    const { rules: own } = this.#driver
+    const { rules: own } = this.#raft
     const partition = {
       partition: 0,
       currentLeaderEpoch: epoch,
@@ -253,27 +257,27 @@ export class RaftFollower {
       maxBytes: network.snapshotMaxBytes,
       topics: [{ name: METADATA_TOPIC, partitions: [partition] }],
     })
-    this.#driver
+    this.#raft
       .linkTo(source, 'fetches')
       .call({ api: FetchSnapshot, draft, isKept: true }, (result) => {
         if (this.#state === 'stopped') return
         if (!('reply' in result)) return this.#later()
         const answer = result.reply.topics[0]?.partitions[0]
         if (answer === undefined) return this.#refused(source, result.reply.errorCode)
-        this.#driver.heard(answer.currentLeader)
+        this.#raft.observeLeader(answer.currentLeader)
         if (!this.#isStill(source, epoch)) return this.#later()
         this.#takePart(download, answer)
       })
   }
 
-  #takePart(download: SnapshotDownload, answer: SnapshotAnswer): void {
+  #takePart(download: SnapshotDownload, answer: SnapshotPartitionResponse): void {
     // The leader no longer has this snapshot. The next fetch response will name another one.
     if (answer.errorCode !== errors.NONE || answer.position !== download.position) {
       this.#dropDownload()
       return this.#later()
     }
-    this.#driver.step((quorum, moment) =>
-      rules.fetchAnswered(this.#driver.rules, quorum, -1, moment),
+    this.#raft.step((quorum, context) =>
+      rules.handleFetchResponse(this.#raft.rules, quorum, -1, context),
     )
     try {
       download.add(answer.unalignedRecords)
@@ -284,15 +288,15 @@ export class RaftFollower {
       return this.#fail(new LogFailure(this.#options.directory, 'write', error))
     }
     this.#download = undefined
-    const { copy } = this.#driver
+    const { log: copy } = this.#raft
     const { id } = download
     const failure = copy.takeSnapshot(id)
     if (failure !== undefined) return this.#fail(failure)
     const content = readSnapshot(this.#options.fs, copy.snapshotPath(id), id)
     assert(content !== undefined, 'a downloaded snapshot must exist on disk')
     this.#options.replaced(content.records)
-    this.#driver.votersReplaced(content.voters)
-    this.#driver.step((quorum) => rules.snapshotTaken(quorum, copy.end))
+    this.#raft.votersReplaced(content.voters)
+    this.#raft.step((quorum) => rules.snapshotTaken(quorum, copy.end))
     this.#next()
   }
 

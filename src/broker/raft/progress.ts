@@ -18,7 +18,7 @@ export interface Progress {
 /** The progress of all voters and observers by node ID, excluding the leader. */
 export type Peers = ReadonlyMap<number, Progress>
 
-export const SILENT: Progress = {
+export const NO_PROGRESS: Progress = {
   endOffset: -1,
   fetchedAt: -Infinity,
   caughtUpAt: -Infinity,
@@ -35,7 +35,7 @@ export function withFetch(
   { logEnd, now }: { readonly logEnd: number; readonly now: number },
 ): Peers {
   const known = peers.get(by.nodeId)
-  const before = known === undefined || isReplaced(known, by) ? SILENT : known
+  const before = known === undefined || isReplaced(known, by) ? NO_PROGRESS : known
   const isCaughtUp = by.offset >= logEnd
   return new Map(peers).set(by.nodeId, {
     directoryId: by.directoryId,
@@ -55,9 +55,9 @@ function isReplaced({ directoryId }: Progress, by: Replica): boolean {
  * count.
  */
 export function progressOf({ directories }: QuorumRules, peers: Peers, voter: number): Progress {
-  const progress = peers.get(voter) ?? SILENT
+  const progress = peers.get(voter) ?? NO_PROGRESS
   const isOther = directories !== undefined && progress.directoryId !== directories.get(voter)
-  return isOther ? SILENT : progress
+  return isOther ? NO_PROGRESS : progress
 }
 
 /** Returns the highest offset below which a majority of voters has synced the log. */

@@ -48,7 +48,7 @@ export function isSoleVoter(rules: QuorumRules): boolean {
 }
 
 /** Whether this node must sync records before acknowledging them. */
-export function answersForDisk(rules: QuorumRules): boolean {
+export function mustSyncBeforeAck(rules: QuorumRules): boolean {
   return rules.mayVote === true || isVoter(rules)
 }
 

@@ -1,6 +1,6 @@
 // The KRaft consensus rules as pure functions from a state and an event to the next state, like
 // Apache Kafka's QuorumState. They use no files, connections or clocks, so a simulation can test
-// any order of events. The driver (driver.ts) performs the I/O: it persists `quorum-state`, appends
+// any order of events. raft-client.ts performs the I/O: it persists `quorum-state`, appends
 // LeaderChange and sends the requests that `requestTo` returns.
 import { assert } from '../../../base/assert.ts'
 import type { Uuid } from '../../../base/uuid.ts'
@@ -10,11 +10,11 @@ import {
   type Peers,
   type Progress,
   progressOf,
-  SILENT,
+  NO_PROGRESS,
   withFetch,
 } from './progress.ts'
 import {
-  answersForDisk,
+  mustSyncBeforeAck,
   isMajority,
   isSoleVoter,
   isVoter,
@@ -23,7 +23,7 @@ import {
 } from './quorum-rules.ts'
 
 /** The clock reading and random source for one state transition. */
-export interface Moment {
+export interface StepContext {
   /** The monotonic time in milliseconds. */
   readonly now: number
   /** Returns a uniform random number in [0, 1). */
@@ -138,7 +138,7 @@ export function openQuorum(
   rules: QuorumRules,
   stored: DurableQuorum,
   logEnd: LogEnd,
-  moment: Moment,
+  context: StepContext,
 ): Quorum {
   const quorum: Quorum = {
     epoch: Math.max(stored.epoch, logEnd.epoch),
@@ -152,19 +152,19 @@ export function openQuorum(
     highWatermark: -1,
     isNew: isVoter(rules) && !isSoleVoter(rules) && (stored.isNew === true || logEnd.offset === 0),
   }
-  if (isSoleVoter(rules)) return campaign(rules, quorum, moment)
+  if (isSoleVoter(rules)) return startElection(rules, quorum, context)
   // A restarted leader has lost its in-memory state for the epoch, and must not lead it again.
   if (stored.epoch === quorum.epoch && stored.leaderId === rules.nodeId) {
     const { nodeId } = rules
-    const role = resignedRole(rules, [], moment)
+    const role = resignedRole(rules, [], context)
     return { ...quorum, leaderId: nodeId, votedId: nodeId, role }
   }
   // A short timeout is safe. A live leader answers the first fetch sooner, and a pre-vote is not
   // disruptive.
   const until =
     rules.isRemoved === true
-      ? moment.now + electionTimeoutMs(rules, moment)
-      : moment.now + FIRST_BACKOFF_MS * (1 + 3 * moment.random())
+      ? context.now + electionTimeoutMs(rules, context)
+      : context.now + FIRST_BACKOFF_MS * (1 + 3 * context.random())
   if (stored.epoch === quorum.epoch && stored.leaderId >= 0) {
     const role: Role = { name: 'follower', hasFetched: false, until }
     return { ...quorum, leaderId: stored.leaderId, role }
@@ -182,31 +182,31 @@ function mayCampaign(rules: QuorumRules, { highWatermark }: Quorum): boolean {
   return rules.isRemoved === true && highWatermark <= (rules.votersOffset ?? -1)
 }
 
-/** Returns the time of the next timeout, at which `timePassed` must be called. */
+/** Returns the time of the next timeout, at which `handleTimeout` must be called. */
 export function wakeAt(quorum: Quorum): number {
   return quorum.role.until
 }
 
-export function timePassed(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
+export function handleTimeout(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
   const { role } = quorum
-  if (moment.now < role.until) return quorum
+  if (context.now < role.until) return quorum
   switch (role.name) {
     case 'leader':
-      return resign(rules, quorum, moment)
+      return resign(rules, quorum, context)
     case 'resigned':
       if (!mayCampaign(rules, quorum)) {
-        return unattached(rules, { ...quorum, epoch: quorum.epoch + 1 }, moment)
+        return unattached(rules, { ...quorum, epoch: quorum.epoch + 1 }, context)
       }
-      return propose(rules, { ...quorum, leaderId: -1 }, moment)
+      return startPreVote(rules, { ...quorum, leaderId: -1 }, context)
     case 'candidate':
-      return propose(rules, lostElection(quorum), moment)
+      return startPreVote(rules, lostElection(quorum), context)
     case 'prospective':
-      return endProposal(rules, quorum, moment)
+      return endPreVote(rules, quorum, context)
     case 'unattached':
     case 'follower':
       return mayCampaign(rules, quorum)
-        ? propose(rules, quorum, moment)
-        : unattached(rules, quorum, moment)
+        ? startPreVote(rules, quorum, context)
+        : unattached(rules, quorum, context)
   }
 }
 
@@ -224,17 +224,17 @@ export interface VoteRequest {
  * Handles a vote request. The caller must already have rejected requests from older epochs with
  * FENCED_LEADER_EPOCH.
  */
-export function voteAsked(
+export function handleVoteRequest(
   rules: QuorumRules,
   before: Quorum,
   request: VoteRequest,
-  moment: Moment,
+  context: StepContext,
 ): { readonly quorum: Quorum; readonly isGranted: boolean } {
   assert(
     request.epoch >= before.epoch,
     'a vote request from an older epoch must be rejected by the caller',
   )
-  const quorum = epochSeen(rules, before, request.epoch, moment)
+  const quorum = epochSeen(rules, before, request.epoch, context)
   const isComplete = compareEnds(request.logEnd, quorum.logEnd) >= 0
   if (request.isPreVote) {
     const { role } = quorum
@@ -251,7 +251,7 @@ export function voteAsked(
   // Granting the vote ends this node's own pre-vote, and restarts its timeout so that the candidate
   // has time to win.
   return {
-    quorum: unattached(rules, { ...quorum, votedId, votedDirectoryId }, moment),
+    quorum: unattached(rules, { ...quorum, votedId, votedDirectoryId }, context),
     isGranted: true,
   }
 }
@@ -266,7 +266,7 @@ function isVotedFor({ votedId, votedDirectoryId }: Quorum, request: VoteRequest)
   return votedDirectoryId === undefined || votedDirectoryId === candidateDirectoryId
 }
 
-export function voteAnswered(
+export function handleVoteResponse(
   rules: QuorumRules,
   quorum: Quorum,
   answer: {
@@ -275,7 +275,7 @@ export function voteAnswered(
     readonly isPreVote: boolean
     readonly isGranted: boolean
   },
-  moment: Moment,
+  context: StepContext,
 ): Quorum {
   const { role, epoch } = quorum
   const isAwaited =
@@ -293,16 +293,16 @@ export function voteAnswered(
     : isMajority(rules, votes.granted)
   if (hasWon) {
     return role.name === 'prospective'
-      ? campaign(rules, counted, moment)
-      : takeLeadership(rules, counted, moment)
+      ? startElection(rules, counted, context)
+      : becomeLeader(rules, counted, context)
   }
   const canStillWin = needsAll
     ? votes.refused.length === 0
     : rules.voters.length - votes.refused.length > rules.voters.length / 2
   if (canStillWin) return counted
-  if (role.name === 'prospective') return endProposal(rules, counted, moment)
+  if (role.name === 'prospective') return endPreVote(rules, counted, context)
   if (role.isBackingOff) return counted
-  const until = moment.now + backoffMs(rules, quorum.lostElections, moment)
+  const until = context.now + backoffMs(rules, quorum.lostElections, context)
   return { ...counted, role: { ...role, votes, isBackingOff: true, until } }
 }
 
@@ -314,10 +314,10 @@ export function leaderLearned(
   rules: QuorumRules,
   quorum: Quorum,
   heard: { readonly epoch: number; readonly leaderId: number },
-  moment: Moment,
+  context: StepContext,
 ): Quorum {
   if (heard.epoch < quorum.epoch) return quorum
-  const next = epochSeen(rules, quorum, heard.epoch, moment)
+  const next = epochSeen(rules, quorum, heard.epoch, context)
   const { leaderId } = heard
   if (leaderId < 0 || leaderId === next.leaderId) return next
   if (next.leaderId >= 0) {
@@ -326,14 +326,14 @@ export function leaderLearned(
   }
   // This node's leadership of that epoch ended when its previous process exited.
   if (leaderId === rules.nodeId) return next
-  return follow(rules, next, leaderId, moment)
+  return follow(rules, next, leaderId, context)
 }
 
 /**
  * Handles EndQuorumEpoch from a resigning leader. The first preferred successor starts an election
  * immediately, and the others wait.
  */
-export function leaderEnded(
+export function handleEndQuorumEpoch(
   rules: QuorumRules,
   before: Quorum,
   end: {
@@ -341,17 +341,17 @@ export function leaderEnded(
     readonly leaderId: number
     readonly successors: readonly number[]
   },
-  moment: Moment,
+  context: StepContext,
 ): Quorum {
-  const quorum = leaderLearned(rules, before, end, moment)
+  const quorum = leaderLearned(rules, before, end, context)
   const { role } = quorum
   if (role.name !== 'follower' || quorum.leaderId !== end.leaderId) return quorum
   if (end.epoch !== quorum.epoch) return quorum
-  const place = end.successors.indexOf(rules.nodeId)
+  const rank = end.successors.indexOf(rules.nodeId)
   const last = end.successors.length - 1
   const longest = rules.electionBackoffMaxMs
-  const waitMs = place < 0 ? longest : place === 0 ? 0 : longest / 2 ** (last - place + 1)
-  const until = Math.min(role.until, moment.now + waitMs)
+  const waitMs = rank < 0 ? longest : rank === 0 ? 0 : longest / 2 ** (last - rank + 1)
+  const until = Math.min(role.until, context.now + waitMs)
   return { ...quorum, role: { name: 'follower', hasFetched: false, until } }
 }
 
@@ -360,30 +360,30 @@ export function leaderEnded(
  * advances its own high watermark only over synced records, because unsynced records could still be
  * lost.
  */
-export function fetchAnswered(
+export function handleFetchResponse(
   rules: QuorumRules,
   quorum: Quorum,
   highWatermark: number,
-  moment: Moment,
+  context: StepContext,
 ): Quorum {
   if (quorum.role.name !== 'follower') return quorum
-  const until = moment.now + rules.fetchTimeoutMs
+  const until = context.now + rules.fetchTimeoutMs
   const role: Role = { name: 'follower', hasFetched: true, until }
   const isNew = quorum.isNew && (highWatermark < 0 || quorum.syncedOffset < highWatermark)
-  const ownEnd = answersForDisk(rules) ? quorum.syncedOffset : quorum.logEnd.offset
+  const ownEnd = mustSyncBeforeAck(rules) ? quorum.syncedOffset : quorum.logEnd.offset
   return committedUpTo({ ...quorum, role, isNew }, Math.min(highWatermark, ownEnd))
 }
 
 /** Handles a fetch on the leader, which acknowledges everything below `offset`. */
-export function fetchAsked(
+export function handleFetchRequest(
   rules: QuorumRules,
   quorum: Quorum,
   by: Replica & { readonly offset: number },
-  moment: Moment,
+  context: StepContext,
 ): Quorum {
   const { role, logEnd } = quorum
   if (role.name !== 'leader') return quorum
-  const peers = withFetch(role.peers, by, { logEnd: logEnd.offset, now: moment.now })
+  const peers = withFetch(role.peers, by, { logEnd: logEnd.offset, now: context.now })
   const until = isSoleVoter(rules)
     ? Infinity
     : Math.max(role.until, lastFetchOfMajority(rules, peers) + majorityTimeoutMs(rules))
@@ -391,42 +391,42 @@ export function fetchAsked(
 }
 
 /** Handles a voter's response to BeginQuorumEpoch or EndQuorumEpoch. */
-export function informed(
+export function handleQuorumEpochResponse(
   rules: QuorumRules,
   quorum: Quorum,
   by: { readonly nodeId: number; readonly epoch: number },
-  moment: Moment,
+  context: StepContext,
 ): Quorum {
   const { role, epoch } = quorum
   if (by.epoch !== epoch) return quorum
   if (role.name === 'leader') {
-    const heard = { ...(role.peers.get(by.nodeId) ?? SILENT), heardAt: moment.now }
+    const heard = { ...(role.peers.get(by.nodeId) ?? NO_PROGRESS), heardAt: context.now }
     return { ...quorum, role: { ...role, peers: new Map(role.peers).set(by.nodeId, heard) } }
   }
   if (role.name !== 'resigned' || role.informed.includes(by.nodeId)) return quorum
-  const told = [...role.informed, by.nodeId]
+  const notified = [...role.informed, by.nodeId]
   // The next leader notifies only voters, so a removed leader has to discover it by fetching.
-  const isDone = !isVoter(rules) && role.successors.every((id) => told.includes(id))
-  if (isDone) return unattached(rules, quorum, moment)
-  return { ...quorum, role: { ...role, informed: told } }
+  const isDone = !isVoter(rules) && role.successors.every((id) => notified.includes(id))
+  if (isDone) return unattached(rules, quorum, context)
+  return { ...quorum, role: { ...role, informed: notified } }
 }
 
 /**
  * Handles a response saying that the leader has stepped down. Voters wait to be notified of the
  * next leader, and observers start looking for it.
  */
-export function leaderDenied(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
+export function handleNotLeader(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
   const isWaiting = quorum.role.name === 'follower' && !mayCampaign(rules, quorum)
-  return isWaiting ? unattached(rules, quorum, moment) : quorum
+  return isWaiting ? unattached(rules, quorum, context) : quorum
 }
 
 /**
  * Handles the leader closing the connection, which usually means that its process has exited. A
  * pre-vote starts soon, without waiting for the fetch timeout.
  */
-export function leaderVanished(quorum: Quorum, moment: Moment): Quorum {
+export function handleLeaderDisconnect(quorum: Quorum, context: StepContext): Quorum {
   if (quorum.role.name !== 'follower') return quorum
-  const until = Math.min(quorum.role.until, moment.now + FIRST_BACKOFF_MS * moment.random())
+  const until = Math.min(quorum.role.until, context.now + FIRST_BACKOFF_MS * context.random())
   return { ...quorum, role: { name: 'follower', hasFetched: false, until } }
 }
 
@@ -456,11 +456,11 @@ export function logSynced(rules: QuorumRules, quorum: Quorum, offset: number): Q
  * Updates the state after the voter set has changed. A new voter set takes effect immediately, even
  * if it is uncommitted.
  */
-export function votersChanged(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
+export function votersChanged(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
   const { role } = quorum
   if (role.name !== 'leader') return quorum
   const hadNoOthers = role.until === Infinity
-  const soon = hadNoOthers ? moment.now + majorityTimeoutMs(rules) : role.until
+  const soon = hadNoOthers ? context.now + majorityTimeoutMs(rules) : role.until
   const until = isSoleVoter(rules) ? Infinity : soon
   return withCommitted(rules, { ...quorum, role: { ...role, until } })
 }
@@ -474,17 +474,17 @@ export function hasLeft(rules: QuorumRules, { role, highWatermark }: Quorum): bo
 }
 
 /** Gives up leadership, on shutdown or after losing contact with a majority. */
-export function resign(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
+export function resign(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
   const { role } = quorum
   if (role.name !== 'leader') return quorum
   const endOf = (voter: number): number => progressOf(rules, role.peers, voter).endOffset
   const others = rules.voters.filter((voter) => voter !== rules.nodeId)
   const successors = others.toSorted((a, b) => endOf(b) - endOf(a))
-  return { ...quorum, role: resignedRole(rules, successors, moment) }
+  return { ...quorum, role: resignedRole(rules, successors, context) }
 }
 
 /**
- * A request that should be in flight to a voter. The driver repeats it for as long as `requestTo`
+ * A request that should be in flight to a voter. The Raft client repeats it while `requestTo`
  * returns it.
  */
 export type QuorumRequest =
@@ -539,50 +539,64 @@ export function compareEnds(a: LogEnd, b: LogEnd): number {
   return a.epoch === b.epoch ? a.offset - b.offset : a.epoch - b.epoch
 }
 
-function epochSeen(rules: QuorumRules, quorum: Quorum, epoch: number, moment: Moment): Quorum {
+function epochSeen(
+  rules: QuorumRules,
+  quorum: Quorum,
+  epoch: number,
+  context: StepContext,
+): Quorum {
   if (epoch <= quorum.epoch) return quorum
-  return unattached(rules, { ...quorum, epoch, votedId: -1, votedDirectoryId: undefined }, moment)
+  return unattached(rules, { ...quorum, epoch, votedId: -1, votedDirectoryId: undefined }, context)
 }
 
-function unattached(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
-  return { ...quorum, leaderId: -1, role: unattachedRole(rules, moment) }
+function unattached(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
+  return { ...quorum, leaderId: -1, role: unattachedRole(rules, context) }
 }
 
-function unattachedRole(rules: QuorumRules, moment: Moment): Role {
-  return { name: 'unattached', until: moment.now + electionTimeoutMs(rules, moment) }
+function unattachedRole(rules: QuorumRules, context: StepContext): Role {
+  return { name: 'unattached', until: context.now + electionTimeoutMs(rules, context) }
 }
 
-function resignedRole(rules: QuorumRules, successors: readonly number[], moment: Moment): Role {
-  const until = moment.now + electionTimeoutMs(rules, moment)
+function resignedRole(
+  rules: QuorumRules,
+  successors: readonly number[],
+  context: StepContext,
+): Role {
+  const until = context.now + electionTimeoutMs(rules, context)
   return { name: 'resigned', successors, informed: [], until }
 }
 
-function follow(rules: QuorumRules, quorum: Quorum, leaderId: number, moment: Moment): Quorum {
-  const until = moment.now + rules.fetchTimeoutMs
+function follow(
+  rules: QuorumRules,
+  quorum: Quorum,
+  leaderId: number,
+  context: StepContext,
+): Quorum {
+  const until = context.now + rules.fetchTimeoutMs
   const role: Role = { name: 'follower', hasFetched: false, until }
   return { ...quorum, leaderId, lostElections: 0, role }
 }
 
-function propose(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
+function startPreVote(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
   const votes = ownVote(rules)
-  const until = moment.now + electionTimeoutMs(rules, moment)
+  const until = context.now + electionTimeoutMs(rules, context)
   const proposing: Quorum = { ...quorum, role: { name: 'prospective', votes, until } }
-  return isMajority(rules, votes.granted) ? campaign(rules, proposing, moment) : proposing
+  return isMajority(rules, votes.granted) ? startElection(rules, proposing, context) : proposing
 }
 
 /**
  * Ends a failed pre-vote, which means that the leader is still alive or another log is more up to
  * date.
  */
-function endProposal(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
+function endPreVote(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
   const { leaderId } = quorum
-  if (leaderId >= 0 && leaderId !== rules.nodeId) return follow(rules, quorum, leaderId, moment)
-  return unattached(rules, quorum, moment)
+  if (leaderId >= 0 && leaderId !== rules.nodeId) return follow(rules, quorum, leaderId, context)
+  return unattached(rules, quorum, context)
 }
 
-function campaign(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
+function startElection(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
   const votes = ownVote(rules)
-  const until = moment.now + electionTimeoutMs(rules, moment)
+  const until = context.now + electionTimeoutMs(rules, context)
   const candidate: Quorum = {
     ...quorum,
     epoch: quorum.epoch + 1,
@@ -591,14 +605,14 @@ function campaign(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
     votedDirectoryId: rules.directories && rules.directoryId,
     role: { name: 'candidate', votes, until, isBackingOff: false },
   }
-  return isMajority(rules, votes.granted) ? takeLeadership(rules, candidate, moment) : candidate
+  return isMajority(rules, votes.granted) ? becomeLeader(rules, candidate, context) : candidate
 }
 
-function takeLeadership(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
+function becomeLeader(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
   const { nodeId, voters } = rules
   const peers = new Map<number, Progress>()
-  for (const voter of voters) if (voter !== nodeId) peers.set(voter, SILENT)
-  const until = isSoleVoter(rules) ? Infinity : moment.now + majorityTimeoutMs(rules)
+  for (const voter of voters) if (voter !== nodeId) peers.set(voter, NO_PROGRESS)
+  const until = isSoleVoter(rules) ? Infinity : context.now + majorityTimeoutMs(rules)
   const startOffset = quorum.logEnd.offset
   const role: Role = { name: 'leader', startOffset, peers, until }
   return { ...quorum, leaderId: nodeId, lostElections: 0, role }
@@ -644,12 +658,12 @@ function committedUpTo(quorum: Quorum, offset: number): Quorum {
  * Returns a randomized timeout, so that voters rarely start elections at the same time. A removed
  * voter waits longer to let the others go first.
  */
-function electionTimeoutMs(rules: QuorumRules, moment: Moment): number {
+function electionTimeoutMs(rules: QuorumRules, context: StepContext): number {
   const rounds = rules.isRemoved === true ? 3 : 1
-  return rules.electionTimeoutMs * rounds * (1 + moment.random())
+  return rules.electionTimeoutMs * rounds * (1 + context.random())
 }
 
-function backoffMs(rules: QuorumRules, lost: number, moment: Moment): number {
+function backoffMs(rules: QuorumRules, lost: number, context: StepContext): number {
   const longest = Math.min(rules.electionBackoffMaxMs, FIRST_BACKOFF_MS * 2 ** lost)
-  return longest * moment.random()
+  return longest * context.random()
 }

@@ -11,10 +11,13 @@ import { isVoter, type QuorumRules, type Replica } from './quorum-rules.ts'
  */
 const CAUGHT_UP_WITHIN_MS = 3_600_000
 
-export type Obstacle = 'epoch not committed' | 'voters not committed'
+export type VoterChangeBlocker = 'epoch not committed' | 'voters not committed'
 
 /** Returns the reason that the voters cannot change now, or undefined if they can. */
-export function obstacleTo(rules: QuorumRules, quorum: Quorum): Obstacle | undefined {
+export function voterChangeBlocker(
+  rules: QuorumRules,
+  quorum: Quorum,
+): VoterChangeBlocker | undefined {
   const { role, highWatermark } = quorum
   if (role.name !== 'leader' || highWatermark <= role.startOffset) return 'epoch not committed'
   return highWatermark <= (rules.votersOffset ?? -1) ? 'voters not committed' : undefined

@@ -8,12 +8,12 @@ import { errors } from '../../../protocol/errors.ts'
 import { Unencodable } from '../../../protocol/wire/writer.ts'
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import type { VoterEndpoint } from './control-records.ts'
-import type { RaftDriver } from './driver.ts'
+import type { KafkaRaftClient } from './raft-client.ts'
 import * as rules from './quorum.ts'
 
 export const METADATA_TOPIC = '__cluster_metadata'
 
-interface Question {
+interface VoterRequest {
   readonly clusterId: string
   readonly directoryId: Uuid
   /** The endpoints of this node's controller. */
@@ -31,30 +31,32 @@ interface Question {
  * Sends the request. `done` receives false if there was no usable response and the request should
  * be retried after a backoff.
  */
-export function askVoter(
-  driver: RaftDriver,
-  question: Question,
+export function sendToVoter(
+  raft: KafkaRaftClient,
+  question: VoterRequest,
   done: (isAnswered: boolean) => void,
 ): void {
   const { request } = question
-  if (request.kind === 'vote') askVote(driver, { ...question, request }, done)
-  else tellEpoch(driver, { ...question, request }, done)
+  if (request.kind === 'vote') sendVote(raft, { ...question, request }, done)
+  else sendQuorumEpoch(raft, { ...question, request }, done)
 }
 
-type Asking<Kind> = Question & { readonly request: Extract<rules.QuorumRequest, { kind: Kind }> }
+type VoterRequestOf<Kind> = VoterRequest & {
+  readonly request: Extract<rules.QuorumRequest, { kind: Kind }>
+}
 
-function askVote(
-  driver: RaftDriver,
-  { clusterId, directoryId, voter, request, learn }: Asking<'vote'>,
+function sendVote(
+  raft: KafkaRaftClient,
+  { clusterId, directoryId, voter, request, learn }: VoterRequestOf<'vote'>,
   done: (isAnswered: boolean) => void,
 ): void {
   const { epoch, isPreVote, logEnd } = request
   const partition = {
     partitionIndex: 0,
     replicaEpoch: epoch,
-    replicaId: driver.rules.nodeId,
+    replicaId: raft.rules.nodeId,
     replicaDirectoryId: directoryId,
-    voterDirectoryId: directoryOf(driver, voter),
+    voterDirectoryId: directoryOf(raft, voter),
     lastOffsetEpoch: logEnd.epoch,
     lastOffset: logEnd.offset,
     preVote: isPreVote,
@@ -65,13 +67,13 @@ function askVote(
   }
   // If the resulting state cannot be persisted, the vote is requested again.
   const count = (grants: (quorum: rules.Quorum) => boolean): void => {
-    const isCounted = driver.step((quorum, moment) => {
+    const isCounted = raft.step((quorum, context) => {
       const vote = { from: voter, epoch, isPreVote, isGranted: grants(quorum) }
-      return rules.voteAnswered(driver.rules, quorum, vote, moment)
+      return rules.handleVoteResponse(raft.rules, quorum, vote, context)
     })
     done(isCounted)
   }
-  driver.linkTo(voter, 'votes').call({ api: Vote, draft, expectsOlder: isPreVote }, (result) => {
+  raft.linkTo(voter, 'votes').call({ api: Vote, draft, expectsOlder: isPreVote }, (result) => {
     // Apache Kafka 3.9 does not support pre-votes, so count this one as granted and let the real
     // vote decide. A new voter counts it as rejected, because only the pre-vote proves that it is
     // not missing records.
@@ -80,34 +82,39 @@ function askVote(
     if (answer === undefined || !('reply' in result)) return done(false)
     // This node's log may have an outdated address for the leader.
     for (const { nodeId, host, port } of result.reply.nodeEndpoints) learn(nodeId, { host, port })
-    driver.heard(answer)
+    raft.observeLeader(answer)
     count(() => answer.errorCode === errors.NONE && answer.voteGranted)
   })
 }
 
-function tellEpoch(
-  driver: RaftDriver,
-  { clusterId, endpoints, voter, request }: Asking<'begin' | 'end'>,
+function sendQuorumEpoch(
+  raft: KafkaRaftClient,
+  { clusterId, endpoints, voter, request }: VoterRequestOf<'begin' | 'end'>,
   done: (isAnswered: boolean) => void,
 ): void {
   const { epoch: leaderEpoch } = request
-  const about = { partitionIndex: 0, leaderId: driver.rules.nodeId, leaderEpoch }
+  const about = { partitionIndex: 0, leaderId: raft.rules.nodeId, leaderEpoch }
   const leaderEndpoints = endpoints.map(({ name, host, port }) => ({ name, host, port }))
   const successors = request.kind === 'end' ? request.successors : []
   const taken = (
     answer: { readonly leaderEpoch: number; readonly leaderId: number } | undefined,
   ): void => {
     if (answer === undefined) return done(false)
-    driver.heard(answer)
+    raft.observeLeader(answer)
     // If the resulting state cannot be persisted, the request is resent after a backoff.
-    const isNoted = driver.step((quorum, moment) =>
-      rules.informed(driver.rules, quorum, { nodeId: voter, epoch: leaderEpoch }, moment),
+    const isNoted = raft.step((quorum, context) =>
+      rules.handleQuorumEpochResponse(
+        raft.rules,
+        quorum,
+        { nodeId: voter, epoch: leaderEpoch },
+        context,
+      ),
     )
     done(isNoted)
   }
-  const link = driver.linkTo(voter, 'votes')
+  const link = raft.linkTo(voter, 'votes')
   if (request.kind === 'begin') {
-    const partitions = [{ ...about, voterDirectoryId: directoryOf(driver, voter) }]
+    const partitions = [{ ...about, voterDirectoryId: directoryOf(raft, voter) }]
     const topics = [{ topicName: METADATA_TOPIC, partitions }]
     const draft = () => ({ clusterId, voterId: voter, topics, leaderEndpoints })
     link.call({ api: BeginQuorumEpoch, draft }, (result) =>
@@ -117,7 +124,7 @@ function tellEpoch(
   }
   const preferredCandidates = successors.map((candidateId) => ({
     candidateId,
-    candidateDirectoryId: directoryOf(driver, candidateId),
+    candidateDirectoryId: directoryOf(raft, candidateId),
   }))
   const partitions = [{ ...about, preferredSuccessors: successors, preferredCandidates }]
   const topics = [{ topicName: METADATA_TOPIC, partitions }]
@@ -127,6 +134,6 @@ function tellEpoch(
   )
 }
 
-function directoryOf({ rules: { directories } }: RaftDriver, voter: number): Uuid {
+function directoryOf({ rules: { directories } }: KafkaRaftClient, voter: number): Uuid {
   return directories?.get(voter) ?? ZERO_UUID
 }

@@ -35,7 +35,7 @@ export interface ScannedLog {
   readonly lastEpoch: number
   readonly lastTimestampMs: number
   /** The size of the log after the snapshot. */
-  readonly bytesBehindSnapshot: number
+  readonly bytesAfterSnapshot: number
 }
 
 const NOTHING: ScannedLog = {
@@ -48,7 +48,7 @@ const NOTHING: ScannedLog = {
   endOffset: 0,
   lastEpoch: 0,
   lastTimestampMs: -1,
-  bytesBehindSnapshot: 0,
+  bytesAfterSnapshot: 0,
 }
 
 /** Throws UnreadableMetadata. */
@@ -82,7 +82,7 @@ interface Found {
   endOffset: number
   lastEpoch: number
   lastTimestampMs: number
-  bytesBehindSnapshot: number
+  bytesAfterSnapshot: number
 }
 
 function scanSegments(fs: FileSystem, directory: string, found: Found): void {
@@ -119,7 +119,7 @@ function scanSegment(bytes: Buffer, path: string, found: Found): number {
       found.endOffset = nextOffset
       found.lastEpoch = partitionLeaderEpoch
       found.lastTimestampMs = maxTimestamp
-      found.bytesBehindSnapshot += sizeInBytes
+      found.bytesAfterSnapshot += sizeInBytes
     },
   })
 }

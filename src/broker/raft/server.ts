@@ -13,14 +13,14 @@ import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft, ResponseOf } from '../../../protocol/schema/message.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
 import type { VoterEndpoint } from './control-records.ts'
-import type { RaftDriver } from './driver.ts'
+import type { KafkaRaftClient } from './raft-client.ts'
 import * as rules from './quorum.ts'
 import { METADATA_TOPIC } from './requests.ts'
 import { VoterChanges } from './voter-changes.ts'
 import { orUnknown } from './voter-set.ts'
 
 export interface RaftServerOptions {
-  readonly driver: RaftDriver
+  readonly raft: KafkaRaftClient
   readonly clusterId: string
   readonly clock: Clock
   readonly deadlines: Deadlines
@@ -32,12 +32,12 @@ export interface RaftServerOptions {
   readonly requestTimeoutMs: number
 }
 
-type FetchAsked = RequestOf<typeof Fetch>
+type FetchRequest = RequestOf<typeof Fetch>
 type FetchDraft = ResponseDraft<typeof Fetch>
-type FetchPartition = FetchAsked['topics'][number]['partitions'][number]
+type FetchPartition = FetchRequest['topics'][number]['partitions'][number]
 
 /** Receives a fetch response. Call `release` after the response has been sent. */
-export type AnswerFetch = (reply: FetchDraft, release?: () => void) => void
+export type FetchCallback = (reply: FetchDraft, release?: () => void) => void
 
 export class RaftServer {
   readonly #options: RaftServerOptions
@@ -55,26 +55,26 @@ export class RaftServer {
   }
 
   /** Exposes the quorum state and the log for inspection. */
-  get driver(): RaftDriver {
-    return this.#options.driver
+  get raft(): KafkaRaftClient {
+    return this.#options.raft
   }
 
   kraftVersion(): number {
-    return this.#options.driver.voters.now().kraftVersion
+    return this.#options.raft.voters.now().kraftVersion
   }
 
   /** Responds to all waiting fetches immediately. */
   stop(): void {
     this.#isStopped = true
     this.changes.close()
-    this.#options.driver.wake()
+    this.#options.raft.wake()
   }
 
   vote(request: RequestOf<typeof Vote>): ResponseDraft<typeof Vote> {
     const asked = onlyPartition(request.topics)
     const refused = this.#refusal(request.clusterId, asked !== undefined)
     if (asked === undefined || refused !== errors.NONE) return { errorCode: refused, topics: [] }
-    const { driver } = this.#options
+    const { raft } = this.#options
     const { replicaEpoch: epoch, lastOffset: offset, lastOffsetEpoch, preVote } = asked
     const logEnd = { epoch: lastOffsetEpoch, offset }
     let errorCode: number = errors.NONE
@@ -83,17 +83,17 @@ export class RaftServer {
     // record.
     const isTooNew = preVote ? lastOffsetEpoch > epoch : lastOffsetEpoch >= epoch
     if (offset < 0 || lastOffsetEpoch < 0 || isTooNew) errorCode = errors.INVALID_REQUEST
-    else if (epoch < driver.quorum.epoch) errorCode = errors.FENCED_LEADER_EPOCH
-    else if (!this.#isMeant(request.voterId, asked.voterDirectoryId)) {
-      driver.heard({ leaderEpoch: epoch, leaderId: -1 })
+    else if (epoch < raft.quorum.epoch) errorCode = errors.FENCED_LEADER_EPOCH
+    else if (!this.#isAddressedToThisNode(request.voterId, asked.voterDirectoryId)) {
+      raft.observeLeader({ leaderEpoch: epoch, leaderId: -1 })
       errorCode = errors.INVALID_VOTER_KEY
     } else {
       let isGranted = false
-      const isWritten = driver.step((quorum, moment) => {
-        const candidateDirectoryId = driver.rules.directories && asked.replicaDirectoryId
+      const isWritten = raft.step((quorum, context) => {
+        const candidateDirectoryId = raft.rules.directories && asked.replicaDirectoryId
         const candidate = { candidateId: asked.replicaId, candidateDirectoryId }
         const vote = { ...candidate, epoch, logEnd, isPreVote: preVote }
-        const result = rules.voteAsked(driver.rules, quorum, vote, moment)
+        const result = rules.handleVoteRequest(raft.rules, quorum, vote, context)
         isGranted = result.isGranted
         return result.quorum
       })
@@ -105,21 +105,21 @@ export class RaftServer {
   }
 
   beginEpoch(request: RequestOf<typeof BeginQuorumEpoch>): ResponseDraft<typeof BeginQuorumEpoch> {
-    return this.#noted(request, (asked) => {
-      this.#options.driver.heard(asked)
-      const isMeant = this.#isMeant(request.voterId, asked.voterDirectoryId)
+    return this.#handleQuorumEpoch(request, (asked) => {
+      this.#options.raft.observeLeader(asked)
+      const isMeant = this.#isAddressedToThisNode(request.voterId, asked.voterDirectoryId)
       return isMeant ? errors.NONE : errors.INVALID_VOTER_KEY
     })
   }
 
   endEpoch(request: RequestOf<typeof EndQuorumEpoch>): ResponseDraft<typeof EndQuorumEpoch> {
-    return this.#noted(request, (asked) => {
+    return this.#handleQuorumEpoch(request, (asked) => {
       const { leaderId, leaderEpoch: epoch, preferredSuccessors, preferredCandidates } = asked
       const named = preferredCandidates.map(({ candidateId }) => candidateId)
       const successors = named.length > 0 ? named : preferredSuccessors
-      const { driver } = this.#options
-      driver.step((quorum, moment) =>
-        rules.leaderEnded(driver.rules, quorum, { epoch, leaderId, successors }, moment),
+      const { raft } = this.#options
+      raft.step((quorum, context) =>
+        rules.handleEndQuorumEpoch(raft.rules, quorum, { epoch, leaderId, successors }, context),
       )
       return errors.NONE
     })
@@ -134,7 +134,7 @@ export class RaftServer {
   }
 
   /** Serves a fetch. If there is no new data, waits up to the request's maxWaitMs. */
-  fetch(request: FetchAsked, answer: AnswerFetch): void {
+  fetch(request: FetchRequest, answer: FetchCallback): void {
     const topic = request.topics[0]
     const isMetadata = topic?.topicId === ONE_UUID || topic?.topic === METADATA_TOPIC
     const asked = onlyPartition(request.topics, isMetadata)
@@ -157,19 +157,19 @@ export class RaftServer {
     const asked = request.topics[0]?.partitions[0]
     const refused = this.#refusal(request.clusterId, asked !== undefined)
     if (asked === undefined || refused !== errors.NONE) return { errorCode: refused, topics: [] }
-    const { driver } = this.#options
+    const { raft } = this.#options
     const { position, snapshotId } = asked
     const { name } = request.topics[0]!
     const errorCode =
       name === METADATA_TOPIC && asked.partition === 0
         ? this.#leaderError(asked.currentLeaderEpoch)
         : errors.UNKNOWN_TOPIC_OR_PARTITION
-    const bytes = errorCode === errors.NONE ? driver.copy.readSnapshot(snapshotId) : undefined
+    const bytes = errorCode === errors.NONE ? raft.log.readSnapshot(snapshotId) : undefined
     const isInside = bytes !== undefined && position >= 0 && position < bytes.length
     if (isInside) {
       const directoryId = orUnknown(asked.replicaDirectoryId)
       const by = { nodeId: request.replicaId, directoryId, offset: 0 }
-      driver.step((quorum, moment) => rules.fetchAsked(driver.rules, quorum, by, moment))
+      raft.step((quorum, context) => rules.handleFetchRequest(raft.rules, quorum, by, context))
     }
     const missing = bytes === undefined ? errors.SNAPSHOT_NOT_FOUND : errors.POSITION_OUT_OF_RANGE
     const partition = {
@@ -188,15 +188,15 @@ export class RaftServer {
   }
 
   #serve(
-    request: FetchAsked,
+    request: FetchRequest,
     asked: FetchPartition,
-    wait: { readonly answer: AnswerFetch; readonly until: number },
+    wait: { readonly answer: FetchCallback; readonly until: number },
   ): void {
-    const { driver, clock } = this.#options
+    const { raft, clock } = this.#options
     const errorCode = this.#leaderError(asked.currentLeaderEpoch)
     if (errorCode !== errors.NONE) return wait.answer(this.#fetched({ errorCode }))
     const { fetchOffset: offset, lastFetchedEpoch: epoch } = asked
-    const comparison = driver.copy.compare({ epoch, offset })
+    const comparison = raft.log.compare({ epoch, offset })
     if (comparison.kind === 'diverging') {
       const { kind: _kind, ...divergingEpoch } = comparison
       return wait.answer(this.#fetched({ divergingEpoch }))
@@ -206,9 +206,9 @@ export class RaftServer {
     }
     const { replicaId: nodeId } = request.replicaState
     const by = { nodeId, directoryId: orUnknown(asked.replicaDirectoryId), offset }
-    driver.step((quorum, moment) => rules.fetchAsked(driver.rules, quorum, by, moment))
-    const slice = driver.copy.read(offset, request.maxBytes)
-    const { highWatermark } = driver.quorum
+    raft.step((quorum, context) => rules.handleFetchRequest(raft.rules, quorum, by, context))
+    const slice = raft.log.read(offset, request.maxBytes)
+    const { highWatermark } = raft.quorum
     const isNews = slice.byteLength > 0 || highWatermark > asked.highWatermark
     if (isNews || this.#isStopped || clock.monotonic() >= wait.until) {
       return wait.answer(this.#fetched({ slice }), () => slice.release())
@@ -218,14 +218,14 @@ export class RaftServer {
   }
 
   #wait(until: number, again: () => void): void {
-    const { driver, deadlines } = this.#options
+    const { raft, deadlines } = this.#options
     const wake = (): void => {
       deadlines.cancel(deadline)
-      driver.forget(wake)
+      raft.forget(wake)
       again()
     }
     const deadline = deadlines.set(until, wake)
-    driver.whenMoved(wake)
+    raft.whenMoved(wake)
   }
 
   #fetched(found: {
@@ -238,8 +238,8 @@ export class RaftServer {
     const partition = {
       partitionIndex: 0,
       errorCode,
-      highWatermark: this.#options.driver.quorum.highWatermark,
-      logStartOffset: this.#options.driver.copy.startOffset,
+      highWatermark: this.#options.raft.quorum.highWatermark,
+      logStartOffset: this.#options.raft.log.startOffset,
       divergingEpoch: found.divergingEpoch ?? NOWHERE,
       snapshotId: found.snapshotId ?? NOWHERE,
       currentLeader: this.#leader(),
@@ -253,7 +253,9 @@ export class RaftServer {
     }
   }
 
-  #noted<Asked extends Indexed & { readonly leaderId: number; readonly leaderEpoch: number }>(
+  #handleQuorumEpoch<
+    Asked extends Indexed & { readonly leaderId: number; readonly leaderEpoch: number },
+  >(
     request: {
       readonly clusterId: string | null
       readonly topics: readonly {
@@ -268,9 +270,9 @@ export class RaftServer {
     const asked = onlyPartition(request.topics)
     const refused = this.#refusal(request.clusterId, asked !== undefined)
     if (asked === undefined || refused !== errors.NONE) return { errorCode: refused, topics: [] }
-    const { driver } = this.#options
-    const isPast = asked.leaderEpoch < driver.quorum.epoch
-    if (!isPast) driver.learn(asked.leaderId, request.leaderEndpoints)
+    const { raft } = this.#options
+    const isPast = asked.leaderEpoch < raft.quorum.epoch
+    if (!isPast) raft.learn(asked.leaderId, request.leaderEndpoints)
     const errorCode = isPast ? errors.FENCED_LEADER_EPOCH : take(asked)
     const partitions = [{ partitionIndex: 0, errorCode, ...this.#leader() }]
     const topics = [{ topicName: METADATA_TOPIC, partitions }]
@@ -278,8 +280,8 @@ export class RaftServer {
   }
 
   /** Whether the request is addressed to this node and its directory, or has no addressee. */
-  #isMeant(voterId: number, directoryId: Uuid): boolean {
-    const { rules: own } = this.#options.driver
+  #isAddressedToThisNode(voterId: number, directoryId: Uuid): boolean {
+    const { rules: own } = this.#options.raft
     if (voterId < 0) return true
     return voterId === own.nodeId && (orUnknown(directoryId) ?? own.directoryId) === own.directoryId
   }
@@ -296,7 +298,7 @@ export class RaftServer {
    * with.
    */
   #leaderError(epoch: number): number {
-    const { quorum, copy } = this.#options.driver
+    const { quorum, log: copy } = this.#options.raft
     if (!copy.isOpen) return errors.BROKER_NOT_AVAILABLE
     if (epoch < quorum.epoch) return errors.FENCED_LEADER_EPOCH
     if (epoch > quorum.epoch) return errors.UNKNOWN_LEADER_EPOCH
@@ -308,12 +310,12 @@ export class RaftServer {
    * back to it.
    */
   #leader(): { readonly leaderId: number; readonly leaderEpoch: number } {
-    const { leaderId, epoch: leaderEpoch, role } = this.#options.driver.quorum
+    const { leaderId, epoch: leaderEpoch, role } = this.#options.raft.quorum
     return { leaderId: role.name === 'resigned' ? -1 : leaderId, leaderEpoch }
   }
 
   #endpoints() {
-    const { leaderId: nodeId } = this.#options.driver.quorum
+    const { leaderId: nodeId } = this.#options.raft.quorum
     const endpoint = nodeId < 0 ? undefined : this.#options.endpointOf(nodeId)
     if (endpoint === undefined) return []
     const { host, port } = endpoint

@@ -100,7 +100,7 @@ export function readSnapshot(
   return { records, voters: newestVoters(history) }
 }
 
-export interface SnapshotFacts {
+export interface SnapshotInfo {
   readonly id: SnapshotId
   /** The timestamp of the last record that the snapshot contains. */
   readonly lastContainedLogTimestamp: number
@@ -110,18 +110,18 @@ export interface SnapshotFacts {
 
 /** Builds a complete snapshot in memory. Used for the small snapshots that formatting writes. */
 export function snapshotBytes(
-  facts: SnapshotFacts,
+  info: SnapshotInfo,
   values: readonly Uint8Array[],
   timestampMs: number,
 ): Buffer {
-  const { epoch } = facts.id
+  const { epoch } = info.id
   const parts: Buffer[] = []
   let baseOffset = 0
   function add(part: Buffer, records: number): void {
     parts.push(part)
     baseOffset += records
   }
-  const { lastContainedLogTimestamp, voters } = facts
+  const { lastContainedLogTimestamp, voters } = info
   const place = { baseOffset: 0, epoch, timestampMs }
   const header = snapshotHeaderBatch(lastContainedLogTimestamp, place, voters)
   add(header, voters === undefined ? 1 : 3)
@@ -146,7 +146,7 @@ export function dataBatch(
 export class SnapshotWriter {
   readonly #fs: FileSystem
   readonly #clock: Clock
-  readonly #facts: SnapshotFacts
+  readonly #facts: SnapshotInfo
   readonly #path: string
   readonly #file: FileHandle
   #position = 0
@@ -155,15 +155,15 @@ export class SnapshotWriter {
   #isClosed = false
 
   constructor(
-    seams: { readonly fs: FileSystem; readonly clock: Clock },
+    host: { readonly fs: FileSystem; readonly clock: Clock },
     directory: string,
-    facts: SnapshotFacts,
+    info: SnapshotInfo,
   ) {
-    this.#fs = seams.fs
-    this.#clock = seams.clock
-    this.#facts = facts
-    this.#path = join(directory, snapshotFile(facts.id))
-    this.#file = seams.fs.open(`${this.#path}.part`, 'create')
+    this.#fs = host.fs
+    this.#clock = host.clock
+    this.#facts = info
+    this.#path = join(directory, snapshotFile(info.id))
+    this.#file = host.fs.open(`${this.#path}.part`, 'create')
     this.#file.truncate(0)
   }
 
@@ -174,10 +174,10 @@ export class SnapshotWriter {
   write(values: Iterator<Uint8Array>, done: (error: unknown) => void): void {
     try {
       const { lastContainedLogTimestamp, voters } = this.#facts
-      const header = snapshotHeaderBatch(lastContainedLogTimestamp, this.#place(), voters)
+      const header = snapshotHeaderBatch(lastContainedLogTimestamp, this.#batchPosition(), voters)
       this.#put(header, voters === undefined ? 1 : 3)
     } catch (error) {
-      this.#give(error, done)
+      this.#fail(error, done)
       return
     }
     this.#next(values, done)
@@ -202,7 +202,7 @@ export class SnapshotWriter {
         if (more) this.#next(values, done)
         else this.#finish(done)
       } catch (error) {
-        this.#give(error, done)
+        this.#fail(error, done)
       }
     })
   }
@@ -214,16 +214,16 @@ export class SnapshotWriter {
       some.push(next.value)
       if (some.length === RECORDS_PER_BATCH) break
     }
-    if (some.length > 0) this.#put(dataBatch(some, this.#place()), some.length)
+    if (some.length > 0) this.#put(dataBatch(some, this.#batchPosition()), some.length)
     return next.done !== true
   }
 
   #finish(done: (error: unknown) => void): void {
-    this.#put(snapshotFooterBatch(this.#place()), 1)
+    this.#put(snapshotFooterBatch(this.#batchPosition()), 1)
     this.#file.syncLater((error) => {
       if (this.#state !== 'writing') return
       if (error !== null) {
-        this.#give(error, done)
+        this.#fail(error, done)
         return
       }
       try {
@@ -232,14 +232,14 @@ export class SnapshotWriter {
         this.#fs.syncDirectory(parentOf(this.#path))
         this.#state = 'done'
       } catch (cause) {
-        this.#give(cause, done)
+        this.#fail(cause, done)
         return
       }
       done(undefined)
     })
   }
 
-  #give(error: unknown, done: (error: unknown) => void): void {
+  #fail(error: unknown, done: (error: unknown) => void): void {
     assert(this.#state === 'writing', 'a snapshot must not end twice')
     this.abandon()
     done(this.#removePart() ?? error)
@@ -255,7 +255,7 @@ export class SnapshotWriter {
     }
   }
 
-  #place(): { baseOffset: number; epoch: number; timestampMs: number } {
+  #batchPosition(): { baseOffset: number; epoch: number; timestampMs: number } {
     const timestampMs = this.#clock.now()
     return { baseOffset: this.#baseOffset, epoch: this.#facts.id.epoch, timestampMs }
   }

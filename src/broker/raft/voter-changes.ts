@@ -17,9 +17,9 @@ import {
   type VoterEndpoint,
   votersRecord,
 } from './control-records.ts'
-import type { RaftDriver } from './driver.ts'
+import type { KafkaRaftClient } from './raft-client.ts'
 import type { Replica } from './quorum-rules.ts'
-import { isCaughtUp, obstacleTo } from './reconfiguration.ts'
+import { isCaughtUp, voterChangeBlocker } from './reconfiguration.ts'
 import {
   endpointOn,
   orUnknown,
@@ -33,7 +33,7 @@ import {
 } from './voter-set.ts'
 
 export interface VoterChangesOptions {
-  readonly driver: RaftDriver
+  readonly raft: KafkaRaftClient
   readonly clusterId: string
   /** Returns the endpoint of a node's controller. */
   endpointOf(nodeId: number): VoterEndpoint | undefined
@@ -82,7 +82,7 @@ export class VoterChanges {
     request: RequestOf<typeof AddRaftVoter>,
     answer: (reply: ChangeReply) => void,
   ): void {
-    const { driver, listener } = this.#options
+    const { raft, listener } = this.#options
     const refusal = this.#refusal(request.clusterId)
     if (refusal !== undefined) return answer(refusal)
     const replica = replicaOf(request)
@@ -99,13 +99,13 @@ export class VoterChanges {
       const errorMessage = `The voter id for ${replicaText(replica)} is ${known}.`
       return answer({ errorCode: errors.DUPLICATE_VOTER, errorMessage })
     }
-    if (!driver.hasOthers()) {
+    if (!raft.hasOthers()) {
       return answer(late(`New voter ${replicaText(replica)} is not ready to receive requests`))
     }
     const change = this.#begin(answer)
-    driver.learn(replica.nodeId, request.listeners)
+    raft.learn(replica.nodeId, request.listeners)
     const draft = () => CLIENT_SOFTWARE
-    driver
+    raft
       .linkTo(replica.nodeId, 'votes')
       .call({ api: ApiVersions, draft, isKept: true }, (result) => {
         if (this.#open !== change) return
@@ -149,7 +149,7 @@ export class VoterChanges {
    * changed. Returns an error code.
    */
   update(request: RequestOf<typeof UpdateRaftVoter>): number {
-    const { driver, clusterId, listener } = this.#options
+    const { raft, clusterId, listener } = this.#options
     if (request.clusterId !== null && request.clusterId !== clusterId) {
       return errors.INCONSISTENT_CLUSTER_ID
     }
@@ -160,17 +160,17 @@ export class VoterChanges {
     const { minSupportedVersion: min, maxSupportedVersion: max } = versions
     const isWhole = replica !== undefined && endpointOn(listeners, listener) !== undefined
     if (!isWhole || min < 0 || max < min) return errors.INVALID_REQUEST
-    const obstacle = obstacleTo(driver.rules, driver.quorum)
+    const obstacle = voterChangeBlocker(raft.rules, raft.quorum)
     if (this.#open !== undefined || obstacle === 'epoch not committed') {
       return errors.REQUEST_TIMED_OUT
     }
     if (obstacle !== undefined) return errors.REQUEST_TIMED_OUT
-    const { kraftVersion, voters } = driver.voters.now()
+    const { kraftVersion, voters } = raft.voters.now()
     if (!isInside(kraftVersion, versions)) return errors.INVALID_REQUEST
     const { nodeId, directoryId } = replica
     const voter = voterOf(nodeId, directoryId!, listeners, versions)
     if (kraftVersion === 0 || voters === undefined) {
-      if (!driver.rules.voters.includes(nodeId)) return errors.VOTER_NOT_FOUND
+      if (!raft.rules.voters.includes(nodeId)) return errors.VOTER_NOT_FOUND
       this.#stated.set(nodeId, voter)
       return errors.NONE
     }
@@ -183,30 +183,30 @@ export class VoterChanges {
    * Whether this node is the leader and knows every configured voter well enough to write the voter
    * set to the log.
    */
-  mayNameVoters(): boolean {
-    const { driver } = this.#options
-    return driver.isLeader() && this.#staticVoters().length === driver.rules.voters.length
+  canUpgradeKraftVersion(): boolean {
+    const { raft } = this.#options
+    return raft.isLeader() && this.#staticVoters().length === raft.rules.voters.length
   }
 
   /**
    * Upgrades to kraft.version 1 by writing the voter set to the log. From then on, the voters can
    * change.
    */
-  nameVoters(): void {
-    const { driver, clock } = this.#options
-    if (!this.mayNameVoters() || driver.voters.now().kraftVersion > 0) return
-    driver.appendControls([kraftVersionRecord(1), votersRecord(this.#staticVoters())])
-    clock.endOfTurn(() => driver.flush())
+  upgradeKraftVersion(): void {
+    const { raft, clock } = this.#options
+    if (!this.canUpgradeKraftVersion() || raft.voters.now().kraftVersion > 0) return
+    raft.appendControls([kraftVersionRecord(1), votersRecord(this.#staticVoters())])
+    clock.endOfTurn(() => raft.flush())
   }
 
   /**
    * Returns the configured voters whose directory IDs this leader has learned from their fetches.
    */
   #staticVoters(): VoterSet {
-    const { driver } = this.#options
-    const { peers } = driver.status()
-    return driver.rules.voters.flatMap((nodeId) => {
-      if (nodeId === driver.rules.nodeId) return driver.voters.own() ?? []
+    const { raft } = this.#options
+    const { peers } = raft.status()
+    return raft.rules.voters.flatMap((nodeId) => {
+      if (nodeId === raft.rules.nodeId) return raft.voters.own() ?? []
       const directoryId = peers.get(nodeId)?.directoryId
       const stated = this.#stated.get(nodeId)
       if (stated !== undefined && stated.voterDirectoryId === directoryId) return stated
@@ -225,9 +225,9 @@ export class VoterChanges {
     asked: RequestOf<typeof AddRaftVoter> & { readonly replica: Replica },
     range: FeatureRange | undefined,
   ): void {
-    const { driver, clock } = this.#options
+    const { raft, clock } = this.#options
     const { replica, listeners, ackWhenCommitted } = asked
-    const { kraftVersion, voters = [] } = driver.voters.now()
+    const { kraftVersion, voters = [] } = raft.voters.now()
     const { minVersion = 0, maxVersion = 0 } = range ?? {}
     const versions = { minSupportedVersion: minVersion, maxSupportedVersion: maxVersion }
     const aborted = `Aborted add voter operation for ${replicaText(replica)} since`
@@ -237,7 +237,7 @@ export class VoterChanges {
       const why = `the ${FEATURE} range ${known} doesn't support the finalized version ${kraftVersion}`
       return this.#end(invalid(`${aborted} ${why}`))
     }
-    if (!isCaughtUp(driver.rules, driver.quorum, replica, clock.monotonic())) {
+    if (!isCaughtUp(raft.rules, raft.quorum, replica, clock.monotonic())) {
       return this.#end(late(`${aborted} it is lagging behind`))
     }
     const { nodeId, directoryId } = replica
@@ -249,28 +249,28 @@ export class VoterChanges {
 
   /** Returns the current voters if they may change now, and otherwise the error response. */
   #changeable(what: 'adding' | 'removing'): { readonly voters: VoterSet } | ChangeReply {
-    const { driver } = this.#options
+    const { raft } = this.#options
     const timedOut = 'Request timed out waiting for'
     if (this.#open !== undefined) {
       return late(`${timedOut} leader to handle previous voter change request`)
     }
-    const obstacle = obstacleTo(driver.rules, driver.quorum)
+    const obstacle = voterChangeBlocker(raft.rules, raft.quorum)
     if (obstacle === 'epoch not committed') {
       return late(`${timedOut} leader to establish HWM and fence previous voter changes`)
     }
-    const { kraftVersion, voters, offset } = driver.voters.now()
+    const { kraftVersion, voters, offset } = raft.voters.now()
     if (kraftVersion === 0 || voters === undefined) {
       const why = `because the ${FEATURE} feature is ${kraftVersion}`
       const errorMessage = `Cluster doesn't support ${what} voter ${why}`
       return { errorCode: errors.UNSUPPORTED_VERSION, errorMessage }
     }
     if (obstacle === undefined) return { voters }
-    const at = `at Optional[${offset}] with HWM ${driver.highWatermark()}`
+    const at = `at Optional[${offset}] with HWM ${raft.highWatermark()}`
     return late(`${timedOut} voters to commit the latest voter change ${at}`)
   }
 
   #begin(answer: (reply: ChangeReply) => void): Change {
-    const { driver, clock, deadlines, requestTimeoutMs } = this.#options
+    const { raft, clock, deadlines, requestTimeoutMs } = this.#options
     const until = clock.monotonic() + requestTimeoutMs
     const deadline = deadlines.set(until, () => this.#end(late(null)))
     let isAnswered = false
@@ -278,7 +278,7 @@ export class VoterChanges {
       if (!isAnswered) answer(reply)
       isAnswered = true
     }
-    const change = { answer: once, deadline, epoch: driver.quorum.epoch, offset: undefined }
+    const change = { answer: once, deadline, epoch: raft.quorum.epoch, offset: undefined }
     this.#open = change
     this.#watch(change)
     return change
@@ -307,41 +307,41 @@ export class VoterChanges {
   }
 
   #write(voters: VoterSet): number | undefined {
-    const { driver, clock } = this.#options
-    const offset = driver.appendControls([votersRecord(voters)])
-    clock.endOfTurn(() => driver.flush())
+    const { raft, clock } = this.#options
+    const offset = raft.appendControls([votersRecord(voters)])
+    clock.endOfTurn(() => raft.flush())
     return offset
   }
 
   /** Waits until the change is committed or the leader changes. */
   #watch(change: Change): void {
-    const { driver } = this.#options
-    driver.whenMoved(() => {
+    const { raft } = this.#options
+    raft.whenMoved(() => {
       if (this.#open !== change) return
       // A leader that removes itself resigns only after this check has run.
-      if (driver.highWatermark() > (change.offset ?? Infinity)) return this.#end(DONE)
-      if (driver.isLeader() && driver.quorum.epoch === change.epoch) this.#watch(change)
+      if (raft.highWatermark() > (change.offset ?? Infinity)) return this.#end(DONE)
+      if (raft.isLeader() && raft.quorum.epoch === change.epoch) this.#watch(change)
       else this.close()
     })
   }
 
   #refusal(clusterId: string | null): ChangeReply | undefined {
-    const { clusterId: own, driver } = this.#options
+    const { clusterId: own, raft } = this.#options
     if (clusterId !== null && clusterId !== own) {
       const errorMessage = `The given id "${clusterId}" doesn't match the cluster id "${own}"`
       return { errorCode: errors.INCONSISTENT_CLUSTER_ID, errorMessage }
     }
-    const errorCode = this.#leaderError(driver.quorum.epoch)
+    const errorCode = this.#leaderError(raft.quorum.epoch)
     return errorCode === errors.NONE ? undefined : { errorCode, errorMessage: null }
   }
 
   #leaderError(epoch: number): number {
-    const { driver } = this.#options
-    const { quorum } = driver
+    const { raft } = this.#options
+    const { quorum } = raft
     if (epoch < quorum.epoch) return errors.FENCED_LEADER_EPOCH
     if (epoch > quorum.epoch) return errors.UNKNOWN_LEADER_EPOCH
-    if (!driver.isLeader()) return errors.NOT_LEADER_OR_FOLLOWER
-    return driver.copy.isOpen ? errors.NONE : errors.BROKER_NOT_AVAILABLE
+    if (!raft.isLeader()) return errors.NOT_LEADER_OR_FOLLOWER
+    return raft.log.isOpen ? errors.NONE : errors.BROKER_NOT_AVAILABLE
   }
 }
 

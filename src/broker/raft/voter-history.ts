@@ -20,7 +20,7 @@ export interface VotersAt {
 /** The entries, oldest first. The list is never empty. */
 export type VoterHistory = readonly VotersAt[]
 
-export interface PlacedControl {
+export interface ControlRecordAtOffset {
   readonly record: ControlRecord
   readonly offset: number
 }
@@ -34,7 +34,7 @@ export function newestVoters(history: VoterHistory): VotersAt {
 /** Adds the records to the history. Returns the same object if none of them affects the voters. */
 export function withControls(
   history: VoterHistory,
-  records: readonly PlacedControl[],
+  records: readonly ControlRecordAtOffset[],
 ): VoterHistory {
   let next = history
   for (const { record, offset } of records) {

@@ -2,7 +2,7 @@
 // the order of their start and end, and what people see of both.
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { MirrorTarget } from '../../broker/assembly/mirror-target.ts'
-import type { BrokerParts } from '../../broker/broker.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
 import { type Client, connectClient } from '../../client/client.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
@@ -29,7 +29,7 @@ export { mirrorDeclaration }
 
 /** Makes the broker of the copy, and the way to it from this process. */
 export type LocalBroker = (
-  watch: (parts: BrokerParts) => void,
+  watch: (parts: BrokerInternals) => void,
 ) => Pick<OwnBroker, 'startBroker' | 'network'>
 
 interface Run {

@@ -1,7 +1,7 @@
 // The broker of `samsa start --control-port`: one that a test controls over HTTP.
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import type { RunningBroker } from '../../broker/assembly/running.ts'
-import type { BrokerParts } from '../../broker/broker.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
 import type { Address } from '../../net/network.ts'
 import { Clusters } from '../../testing/clusters.ts'
 import {
@@ -25,7 +25,7 @@ export interface Controlled extends ControlPort, OwnBroker {
 export async function openControlled(address: Address, token?: string): Promise<Controlled> {
   const instruments = new Instruments()
   let broker: RunningBroker
-  let parts: BrokerParts | undefined
+  let parts: BrokerInternals | undefined
   let clusters: Clusters | undefined
   let ready: (target: ControlTarget) => void
   const target = new Promise<ControlTarget>((resolve) => {

@@ -1,7 +1,7 @@
 // Another port of a broker lets clients in as one of the broker's listeners does: with its TLS, its
 // users and the names that it makes of certificates.
 import { readFile } from '../../../storage/fs/whole-file.ts'
-import type { BrokerParts } from '../../broker/broker.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
 import { scramKey } from '../../broker/controller/access.ts'
 import { staticLayers } from '../../config/layers.ts'
 import { listenerValues } from '../../config/listener-values.ts'
@@ -25,7 +25,7 @@ export interface GuardSurroundings {
   readonly config: BrokerConfig
   readonly refused: TlsListening['refused']
   /** Of the broker; undefined before it starts. */
-  readonly parts: () => BrokerParts | undefined
+  readonly parts: () => BrokerInternals | undefined
 }
 
 /** The one whose interface, TLS and users another port has: where some listeners are open and

@@ -4,13 +4,13 @@
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { ALL_RIGHTS, type Guard } from '../../addons/mqtt/guard.ts'
-import type { BrokerParts } from '../../broker/broker.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
 import { KafkaError } from '../../client/index.ts'
 import { staticLayers } from '../../config/layers.ts'
 import type { Listener } from '../../config/listeners.ts'
 import { listenerValues } from '../../config/listener-values.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import type { Answer } from '../../broker/controller/active-controller.ts'
+import type { ControllerCallback } from '../../broker/controller/active-controller.ts'
 import { CLUSTER_NAME } from '../../broker/controller/authorizer.ts'
 import type { ReplyTo } from '../../broker/controller/calls.ts'
 import type { Client } from '../../broker/controller/envelope.ts'
@@ -25,7 +25,7 @@ const LISTENER_NAME = 'MQTT'
 /** Throws StartFailure. */
 export function mqttGuard(listener: Listener, around: GuardSurroundings): Guard {
   // The port asks these when the broker has started.
-  const broker = (): BrokerParts => around.parts()!
+  const broker = (): BrokerInternals => around.parts()!
   return {
     ...entrance(listener, around, { option: '--mqtt-port', who: 'devices' }),
     ...loginTime(listener, around.config),
@@ -53,7 +53,7 @@ function loginTime({ name, protocol }: Listener, config: BrokerConfig): Pick<Gua
 /** By the ACLs of Kafka's topics. */
 function rightsBy({ parts }: GuardSurroundings): Guard['rightsOf'] {
   return (principal, host) => {
-    const rights = parts()?.authorizer?.rightsOf(principal, javaAddress(host))
+    const rights = parts()?.authorizer?.permissionsOf(principal, javaAddress(host))
     if (rights === undefined) return ALL_RIGHTS
     return {
       mayWrite: (topic) => rights.may('WRITE', 'TOPIC', topic),
@@ -77,16 +77,16 @@ const CONTROLLER_PATIENCE_MS = 30_000
 /** The port creates topics with the rights of its process. The active controller may have an
  * authorizer where this broker has none, so it is asked first, in the name of the device. */
 async function controllerLetsCreate(
-  { authorizer, metadata }: BrokerParts,
+  { authorizer, metadata }: BrokerInternals,
   client: Client,
   name: string,
 ): Promise<boolean> {
-  const rights = authorizer?.rightsOf(client.principal, client.host) ?? null
+  const rights = authorizer?.permissionsOf(client.principal, client.host) ?? null
   const by = askerOf({ client, rights, version: CreateTopics.versions.max })
   const topic = { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
   const request = { topics: [topic], timeoutMs: CONTROLLER_PATIENCE_MS, validateOnly: true }
   const errorCode = await new Promise<number>((resolve) => {
-    const answer: Answer<ReplyTo<'createTopics'>> = (reply) =>
+    const answer: ControllerCallback<ReplyTo<'createTopics'>> = (reply) =>
       resolve('refused' in reply ? errors.REQUEST_TIMED_OUT : reply.topics[0]!.errorCode)
     metadata.call('createTopics', request, answer, by)
   })

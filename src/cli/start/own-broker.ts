@@ -1,7 +1,7 @@
 // A broker of this process that the process uses itself, as the MQTT port does: through memory,
 // where no listener asks for a login.
 import { systemClock } from '../../../base/clock.ts'
-import type { BrokerParts } from '../../broker/broker.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
 import { startBroker } from '../../broker/local-broker.ts'
 import { interBrokerListener } from '../../config/inter-broker.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -17,16 +17,16 @@ export interface OwnBroker {
   /** Hands a connection to the broker's listener at that port. */
   accept(socket: Socket, port: number): SocketEvents | undefined
   /** undefined before the start. */
-  parts(): BrokerParts | undefined
+  parts(): BrokerInternals | undefined
 }
 
 /** `watch` is told the parts of the broker before they start. */
-export function ownBroker(watch?: (parts: BrokerParts) => void): OwnBroker {
+export function ownBroker(watch?: (parts: BrokerInternals) => void): OwnBroker {
   const tcp = tcpNetwork()
   const network = new InsideNetwork(tcp, systemClock(), 0)
   // Other nodes are other processes, also where their ports have the same numbers as those here.
   const outer: Network = { ...network.outer, connect: tcp.connect.bind(tcp) }
-  let parts: BrokerParts | undefined
+  let parts: BrokerInternals | undefined
   return {
     startBroker: (options) =>
       startBroker(options, outer, (made) => {
@@ -68,7 +68,7 @@ export function toOwnCluster(
 /** The address on `listener` of the broker that advertises an address to clients. undefined: no
  * other broker advertises it. */
 export function otherBroker(
-  { id, metadata }: BrokerParts,
+  { id, metadata }: BrokerInternals,
   listener: string,
   { host, port }: Address,
 ): Address | undefined {

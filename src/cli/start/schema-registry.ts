@@ -1,6 +1,6 @@
 // The schema registry of `samsa start`: a client of the running broker, whose port is open to those
 // to whom the broker's listener is.
-import type { BrokerParts } from '../../broker/broker.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
 import type { Listener } from '../../config/listeners.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { javaAddress } from '../../net/java-address.ts'
@@ -100,7 +100,7 @@ function guardOf(listener: Listener, { context, config, log, own }: Surroundings
       }
       return {
         mayWrite(topic) {
-          const rights = own.parts()?.authorizer?.rightsOf(principal, javaAddress(caller.host))
+          const rights = own.parts()?.authorizer?.permissionsOf(principal, javaAddress(caller.host))
           return rights?.may('WRITE', 'TOPIC', topic) ?? true
         },
       }
@@ -111,7 +111,7 @@ function guardOf(listener: Listener, { context, config, log, own }: Surroundings
 /** The name under which registries of other nodes reach this one. Brokers in containers advertise
  * localhost to the host, and their own name on another listener. */
 function hostForOthers(
-  { id, metadata }: BrokerParts,
+  { id, metadata }: BrokerInternals,
   { name }: Listener,
   ownName = 'localhost',
 ): string {

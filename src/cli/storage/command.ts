@@ -16,7 +16,7 @@ import {
   formatLogDirectory,
   type FormatOptions,
   identityOf,
-  refuseForeignFiles,
+  rejectUnknownFiles,
 } from '../../broker/controller/format.ts'
 import {
   FEATURE_LEVELS,
@@ -191,7 +191,7 @@ function check({ fs }: CommandContext, config: BrokerConfig): number {
     try {
       if (directory === config.metadataDirectory)
         inspectDirectory(fs, directory, undefined, anyLayout)
-      else if (identityOf(fs, directory, undefined) === undefined) refuseForeignFiles(fs, directory)
+      else if (identityOf(fs, directory, undefined) === undefined) rejectUnknownFiles(fs, directory)
     } catch (error) {
       throw directoryFailure(directory, error)
     }

@@ -11,7 +11,7 @@
 // - a partition whose log was damaged is not served again by the process that damaged it.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
-import type { BrokerParts } from '../../broker/broker.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
 import type { PartitionImage } from '../../broker/controller/image.ts'
 import type { Partition } from '../../broker/partition/partition.ts'
 import type { Quorum } from '../../broker/raft/quorum.ts'
@@ -87,8 +87,8 @@ export class Checker {
     }
   }
 
-  #lookAtQuorum(id: number, { driver }: BrokerParts['quorum']): void {
-    const { copy, quorum } = driver
+  #lookAtQuorum(id: number, { raft: driver }: BrokerInternals['quorum']): void {
+    const { log: copy, quorum } = driver
     if (!copy.isOpen) return
     const { epoch, role, highWatermark, votedId, leaderId } = quorum
     // With a leader the votes of an epoch are over.
@@ -115,8 +115,8 @@ export class Checker {
     throw new Error(`the metadata: node ${id} ${vote}, and a crash would take that back`)
   }
 
-  #lookAtSnapshots(id: number, driver: BrokerParts['quorum']['driver']): void {
-    const { copy, quorum } = driver
+  #lookAtSnapshots(id: number, driver: BrokerInternals['quorum']['raft']): void {
+    const { log: copy, quorum } = driver
     const newest = copy.newestSnapshot
     const seen = this.#snapshots.get(driver)
     if (newest === undefined || (seen?.epoch === quorum.epoch && seen.newest === newest)) return

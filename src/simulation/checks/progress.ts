@@ -55,7 +55,7 @@ export class Progress {
     for (const id of this.#nodes) {
       const node = this.#cluster.node(id)
       if (node?.state !== 'running') continue
-      const { epoch, role } = node.parts!.quorum.driver.quorum
+      const { epoch, role } = node.parts!.quorum.raft.quorum
       if (epoch > newest) found = undefined
       newest = Math.max(newest, epoch)
       if (epoch === newest && role.name === 'leader') found = id

@@ -75,7 +75,7 @@ export function* describeNodes(cluster: Cluster, nodes: readonly number[]): Gene
     const node = cluster.node(id)
     yield `node ${id} is ${node?.state ?? 'dead'}`
     if (node?.broker === undefined) continue
-    const { role, epoch, leaderId, highWatermark } = node.parts!.quorum.driver.quorum
+    const { role, epoch, leaderId, highWatermark } = node.parts!.quorum.raft.quorum
     const isFenced = cluster.metadata?.brokers.get(id)?.fenced !== false
     const own = `${isFenced ? 'fenced, ' : ''}${role.name} of epoch ${epoch} under ${leaderId}`
     yield `  ${own}, metadata up to ${highWatermark}`

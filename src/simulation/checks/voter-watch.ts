@@ -9,7 +9,7 @@
 // It remembers of each disk what it last held, also when the node is down.
 import type { Uuid } from '../../../base/uuid.ts'
 import type { Voter } from '../../broker/raft/control-records.ts'
-import type { RaftDriver } from '../../broker/raft/driver.ts'
+import type { KafkaRaftClient } from '../../broker/raft/raft-client.ts'
 import type { Quorum } from '../../broker/raft/quorum.ts'
 import type { VotersAt } from '../../broker/raft/voter-history.ts'
 import type { Cluster } from '../cluster.ts'
@@ -122,11 +122,11 @@ export class VoterWatch {
     return { before, now, wasUnclear }
   }
 
-  #driverOf(id: number): RaftDriver | undefined {
+  #driverOf(id: number): KafkaRaftClient | undefined {
     const node = this.#cluster.node(id)
     if (node?.parts === undefined || node.state === 'failed') return undefined
-    const { driver } = node.parts.quorum
-    return driver.copy.isOpen ? driver : undefined
+    const { raft: driver } = node.parts.quorum
+    return driver.log.isOpen ? driver : undefined
   }
 
   #lookAtLeader({ before, now, wasUnclear }: Change): void {

@@ -21,7 +21,7 @@ export function findPlace(
 ): Place | undefined {
   const places = nodes.flatMap((leader) => {
     const { quorum, partitions } = cluster.node(leader)!.parts!
-    const controller = quorum.driver.quorum.leaderId
+    const controller = quorum.raft.quorum.leaderId
     if (controller < 0 || controller === leader) return []
     return [...partitions.opened()].flatMap(({ topic, index, replicas, highWatermark }) =>
       (highWatermark > 0 ? (replicas?.assignment.isr ?? []) : [])

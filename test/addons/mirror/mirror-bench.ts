@@ -5,7 +5,7 @@ import type { VirtualClock } from '../../../base/virtual-clock.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
-import { type BrokerParts, startBrokerOn } from '../../../src/broker/broker.ts'
+import { type BrokerInternals, startBrokerOn } from '../../../src/broker/broker.ts'
 import type { ArrivedRequest, Intervention } from '../../../src/broker/handlers/interceptor.ts'
 import { mirror } from '../../../src/cli/mirror/command.ts'
 import { loadConfig } from '../../../src/config/load.ts'
@@ -37,7 +37,7 @@ export class MirrorBench {
   readonly clock: VirtualClock
   files: MemoryFileSystem
   /** Of the local broker that was started last. */
-  parts: BrokerParts | undefined
+  parts: BrokerInternals | undefined
   readonly #source: () => Network
   readonly #network: Network
   #starts = 0

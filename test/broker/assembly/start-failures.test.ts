@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import {
   BoundListeners,
-  type ListenerSurroundings,
+  type ListenerEnvironment,
 } from '../../../src/broker/assembly/bound-listeners.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 
@@ -20,7 +20,7 @@ async function bind(listeners: string, taken: number): Promise<void> {
     network,
     doors: new Map(),
     count: { watch: () => undefined },
-  } as unknown as ListenerSurroundings)
+  } as unknown as ListenerEnvironment)
 }
 
 const BOTH = 'CONTROLLER://:9093,PLAINTEXT://:9092'

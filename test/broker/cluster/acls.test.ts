@@ -44,7 +44,7 @@ async function logIn(bench, link, user) {
 test('a broker passes requests on with the rights of the client', async () => {
   const security = () => Promise.resolve(listenerSecurity)
   const bench = await ClusterBench.start({ security, set: SET })
-  const active = bench.node(1).parts.quorum.driver.quorum.leaderId
+  const active = bench.node(1).parts.quorum.raft.quorum.leaderId
   const other = [1, 2, 3].find((id) => id !== active)
   const alice = await logIn(bench, bench.link(other), 'alice')
   const create = async () => {

@@ -58,7 +58,7 @@ describe('three nodes', () => {
 
   test('decide what a controller without a majority was asked, if there is another in time', async () => {
     const bench = await ClusterBench.start()
-    const { leaderId } = bench.node(1)!.parts!.quorum.driver.quorum
+    const { leaderId } = bench.node(1)!.parts!.quorum.raft.quorum
     const others = [1, 2, 3].filter((id) => id !== leaderId)
     const create = (name: string, timeoutMs: number) =>
       bench.link(leaderId).send(CreateTopics, 7, { ...topicNamed(name, 1), timeoutMs })
@@ -205,7 +205,7 @@ describe('three replicas', () => {
       return codeOf(first) === errors.NONE
     })
     // A controller that stands still would leave the ISR as soon as there is a new one.
-    const controller = bench.node(coordinator)!.parts!.quorum.driver.quorum.leaderId
+    const controller = bench.node(coordinator)!.parts!.quorum.raft.quorum.leaderId
     bench.pause([1, 2, 3].find((id) => id !== coordinator && id !== controller)!)
     const late = commit()
     await bench.until(() => late.reply !== undefined, 5500)

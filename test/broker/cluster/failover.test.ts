@@ -59,7 +59,7 @@ async function pauses(seed: number, isControllerNew = false): Promise<number[]> 
 }
 
 function controllerOf(bench: ClusterBench): number {
-  return NODES.find((id) => bench.node(id)!.parts!.quorum.driver.isLeader())!
+  return NODES.find((id) => bench.node(id)!.parts!.quorum.raft.isLeader())!
 }
 
 test('writes go on within a second of virtual time, whichever node is killed', async () => {

@@ -4,7 +4,7 @@ import { ClusterBench } from '../../support/cluster-bench.ts'
 
 test('a broker whose link has healed is not fenced when its old connection ends', async () => {
   const bench = await ClusterBench.start()
-  const { leaderId: controller } = bench.node(1)!.parts!.quorum.driver.quorum
+  const { leaderId: controller } = bench.node(1)!.parts!.quorum.raft.quorum
   const follower = (controller % 3) + 1
   const isFenced = () =>
     bench.node(controller)!.parts!.metadata.image().brokers.get(follower)!.fenced

@@ -77,7 +77,7 @@ test('an unclean election leaves no partition to a leader whose disk is offline'
 
 test('a broker that tells of a cordon is heard afterwards too', async () => {
   const bench = await ClusterBench.start()
-  const controller = (id) => bench.node(id)!.parts!.quorum.driver.quorum.leaderId
+  const controller = (id) => bench.node(id)!.parts!.quorum.raft.quorum.leaderId
   // The first connection to a new controller is that for heartbeats; that for requests is newer.
   const former = controller(1)
   const others = [1, 2, 3].filter((id) => id !== former)

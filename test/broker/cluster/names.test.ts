@@ -9,7 +9,7 @@ import { produced, produceDraft } from '../../support/requests.ts'
 
 test('a broker that hears of both at once follows every partition of the new topic', async () => {
   const bench = await ClusterBench.start()
-  const { leaderId: controller } = bench.node(1)!.parts!.quorum.driver.quorum
+  const { leaderId: controller } = bench.node(1)!.parts!.quorum.raft.quorum
   const late = controller === 3 ? 2 : 3
   const partitions = Array.from({ length: 12 }, () => [1, late])
   await bench.createTopic('t', ...partitions)

@@ -11,7 +11,7 @@ import { SaslAuthenticate } from '../../../protocol/api/36-sasl-authenticate.ts'
 import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import * as listenerSecurity from '../../../src/broker/assembly/listener-security.ts'
-import { PASSED_ON } from '../../../src/broker/controller/calls.ts'
+import { FORWARDED_APIS } from '../../../src/broker/controller/calls.ts'
 import { handlers } from '../../../src/broker/handlers/index.ts'
 import { plainToken } from '../../../src/security/plain.ts'
 import { WORD_COUNT } from '../coordinator/group/streams/topologies.ts'
@@ -165,7 +165,7 @@ function codesIn(reply): string[] {
 }
 
 test('each request that is passed on has a case here', () => {
-  expect(new Set(REQUESTS.map(([name]) => name))).toEqual(new Set(PASSED_ON))
+  expect(new Set(REQUESTS.map(([name]) => name))).toEqual(new Set(FORWARDED_APIS))
 })
 
 test.each(REQUESTS)('%s of an anonymous client gets %s', async (name, refusal, draft) => {

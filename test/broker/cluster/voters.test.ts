@@ -25,7 +25,7 @@ test('a leader that removes itself hands over and follows', async () => {
   const former = voting.leader
   expect(await voting.remove(former)).toEqual(DONE)
   await voting.until(() => voting.leader > 0 && voting.leader !== former)
-  await voting.until(() => voting.quorum(former).driver.quorum.role.name === 'follower')
+  await voting.until(() => voting.quorum(former).raft.quorum.role.name === 'follower')
   expect(voting.votersAt(former)).not.toContain(former)
   expect(voting.cluster.failures).toEqual([])
 })
@@ -55,10 +55,10 @@ test('a voter whose disk fails claims no record that it has not synced', async (
     const isOfLog = kind === 'sync' && path.includes('__cluster_metadata-0/0')
     return isOfLog ? { kind: 'fail', code: 'EIO' } : undefined
   })
-  const { copy } = voting.quorum(broken).driver
+  const { log: copy } = voting.quorum(broken).raft
   expect((await voting.remove(6 - leader - broken)).errorCode).toBe(errors.REQUEST_TIMED_OUT)
   expect(copy.syncedOffset).toBeLessThan(copy.end.offset)
-  const claimed = voting.quorum(leader).driver.status().peers.get(broken)!.endOffset
+  const claimed = voting.quorum(leader).raft.status().peers.get(broken)!.endOffset
   expect(claimed).toBe(copy.syncedOffset)
 })
 
@@ -104,7 +104,7 @@ test('whoever has no vote finds the next leader soon when one is removed', async
   expect(await voting.remove(former)).toEqual(DONE)
   const { clock } = voting.cluster
   const removedAt = clock.monotonic()
-  const leaderAt = (id: number) => voting.quorum(id).driver.quorum.leaderId
+  const leaderAt = (id: number) => voting.quorum(id).raft.quorum.leaderId
   await voting.until(() => [1, 2, 3].every((id) => leaderAt(id) === 3 - former))
   expect(clock.monotonic() - removedAt).toBeLessThan(1000)
   expect(voting.cluster.failures).toEqual([])
@@ -139,8 +139,7 @@ test('a controller with a new disk has its former vote removed and asks for anot
   voting.cluster.replaceDisk(lost)
   await voting.boot(lost)
   await voting.until(() => {
-    const directories =
-      voting.leader < 0 ? [] : voting.quorum(voting.leader).driver.rules.directories
+    const directories = voting.leader < 0 ? [] : voting.quorum(voting.leader).raft.rules.directories
     const now = new Map(directories).get(lost)
     return now !== undefined && now !== directoryId(lost)
   })
@@ -171,13 +170,13 @@ test('a controller with a new disk may die at any moment of its first start', as
 test('fixed voters become voters that change, and a start keeps them', async () => {
   const voting = new VotingCluster(3, [], true)
   await voting.boot(1, 2, 3)
-  await voting.until(() => voting.quorum(voting.leader).changes.mayNameVoters())
+  await voting.until(() => voting.quorum(voting.leader).changes.canUpgradeKraftVersion())
   expect((await voting.remove(1)).errorCode).toBe(errors.UNSUPPORTED_VERSION)
-  voting.quorum(voting.leader).changes.nameVoters()
+  voting.quorum(voting.leader).changes.upgradeKraftVersion()
   await voting.until(() => [1, 2, 3].every((id) => voting.quorum(id).kraftVersion() === 1))
   for (const id of [1, 2, 3]) voting.cluster.killNow(id)
   await voting.boot(1, 2, 3)
   await voting.until(() => voting.leader > 0)
-  expect(voting.quorum(voting.leader).driver.rules.directories?.size).toBe(3)
+  expect(voting.quorum(voting.leader).raft.rules.directories?.size).toBe(3)
   expect(voting.cluster.failures).toEqual([])
 })

@@ -4,7 +4,7 @@ import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-al
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { Envelope } from '../../../protocol/api/58-envelope.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { enclose } from '../../../src/broker/controller/envelope.ts'
+import { encodeEnvelopeRequest } from '../../../src/broker/controller/envelope.ts'
 import { readCheckpoint } from '../../../src/broker/partition/read-checkpoint.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
@@ -40,7 +40,7 @@ test('a broker that passes DescribeQuorum to a follower is told to look for the 
     host: '127.0.0.1',
     clientId: 'admin',
   }
-  const draft = enclose({ api: DescribeQuorum, version: 2, request }, client)
+  const draft = encodeEnvelopeRequest({ api: DescribeQuorum, version: 2, request }, client)
   const codeAt = async (id) => (await asked(bench.controllerLink(id), Envelope, 0, draft)).errorCode
   expect(await codeAt(other)).toBe(errors.NOT_CONTROLLER)
   expect(await codeAt(active)).toBe(errors.NONE)

@@ -36,7 +36,7 @@ function authorizer(acls, { superUsers = [], allowsUnlisted = false, offset = 1 
   return new Authorizer({ superUsers: new Set(superUsers), allowsUnlisted, image: () => image })
 }
 
-const alice = (acls, options = {}) => authorizer(acls, options).rightsOf(ALICE, HOME)
+const alice = (acls, options = {}) => authorizer(acls, options).permissionsOf(ALICE, HOME)
 
 test.each([
   ['nothing is allowed without an ACL', [], 'READ', false],
@@ -100,14 +100,16 @@ test('allow.everyone.if.no.acl.found opens what no ACL names', () => {
 test('before the first image only super users are served', () => {
   const options = { allowsUnlisted: true, offset: -1, superUsers: ['User:admin'] }
   const early = authorizer([], options)
-  expect(early.rightsOf(ALICE, HOME).may('READ', 'TOPIC', 'a')).toBe(false)
-  expect(early.rightsOf({ type: 'User', name: 'admin' }, HOME).may('READ', 'TOPIC', 'a')).toBe(true)
+  expect(early.permissionsOf(ALICE, HOME).may('READ', 'TOPIC', 'a')).toBe(false)
+  expect(early.permissionsOf({ type: 'User', name: 'admin' }, HOME).may('READ', 'TOPIC', 'a')).toBe(
+    true,
+  )
 })
 
 test('rights follow the newest image', () => {
   let image = { offset: 1, acls: new Map() }
   const options = { superUsers: new Set<string>(), allowsUnlisted: false, image: () => image }
-  const rights = new Authorizer(options).rightsOf(ALICE, HOME)
+  const rights = new Authorizer(options).permissionsOf(ALICE, HOME)
   expect(rights.may('READ', 'TOPIC', 'orders')).toBe(false)
   image = { offset: 2, acls: new Map([['1', acl()]]) }
   expect(rights.may('READ', 'TOPIC', 'orders')).toBe(true)
@@ -187,7 +189,7 @@ test.each(seedsOf(1, 20))('random ACLs decide as the rules say (seed %i)', (seed
       pick(names),
     ]
     const [name, host, operation, topic] = asked
-    const rights = decider.rightsOf({ type: 'User', name }, host)
+    const rights = decider.permissionsOf({ type: 'User', name }, host)
     const expected = naively(acls, allowsUnlisted, asked)
     expect([asked, rights.may(operation, 'TOPIC', topic)]).toEqual([asked, expected])
   }
@@ -206,6 +208,6 @@ test.each([
   ['::1/128', '::1', true],
   ['::/0', '127.0.0.1', false],
 ])('an ACL for %s holds for a client from %s: %s', (host, from, isAllowed) => {
-  const rights = authorizer([acl({ host })]).rightsOf(ALICE, javaAddress(from))
+  const rights = authorizer([acl({ host })]).permissionsOf(ALICE, javaAddress(from))
   expect(rights.may('READ', 'TOPIC', 'orders')).toBe(isAllowed)
 })

@@ -2,14 +2,14 @@
 import { expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerLifecycle } from '../../../src/broker/controller/broker-lifecycle.ts'
+import { BrokerLifecycleManager } from '../../../src/broker/controller/broker-lifecycle.ts'
 import { ManualClock } from '../machine/manual-clock.ts'
 
 function registered(replies: number[]) {
   const clock = new ManualClock()
   const left = [...replies]
   const outcomes: number[] = []
-  const lifecycle = new BrokerLifecycle({
+  const lifecycle = new BrokerLifecycleManager({
     clock,
     deadlines: new Deadlines(clock),
     register: (answer) => answer({ throttleTimeMs: 0, errorCode: left.shift()!, brokerEpoch: 7 }),

@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { decode, encode } from '../../../protocol/schema/codec.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
 import { CALLS, LEADER_CALLS } from '../../../src/broker/controller/calls.ts'
-import { TIMED_OUT } from '../../../src/broker/controller/refusals.ts'
+import { TIMED_OUT } from '../../../src/broker/controller/request-errors.ts'
 import { controllerHandlers, handlers } from '../../../src/broker/handlers/index.ts'
 
 const resources = [{ resourceType: 2, resourceName: 't', configs: [] }]

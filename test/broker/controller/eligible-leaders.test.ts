@@ -1,7 +1,7 @@
 // Eligible leader replicas (KIP-966): what the records say of them, and who becomes one.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
-import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import { MetadataLoader } from '../../../src/broker/controller/metadata-loader.ts'
 import { type MetadataRecord, newRecord } from '../../../src/broker/controller/records.ts'
 import { explain } from './explained.ts'
 import { goldenRecords } from './golden-records.ts'
@@ -43,7 +43,7 @@ describe('the records', () => {
   ]
 
   function after(...records: MetadataRecord[]): string[] {
-    const publisher = new ImagePublisher('c')
+    const publisher = new MetadataLoader('c')
     for (const [offset, record] of [...TOPICS, ...records].entries()) {
       publisher.replay(record, offset, 1)
     }

@@ -3,10 +3,10 @@ import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { Envelope } from '../../../protocol/api/58-envelope.ts'
 import { decode, encode } from '../../../protocol/schema/codec.ts'
 import {
-  enclose,
-  encloseReply,
-  openReply,
-  openRequest,
+  encodeEnvelopeRequest,
+  encodeEnvelopeResponse,
+  decodeEnvelopeResponse,
+  decodeEnvelopeRequest,
 } from '../../../src/broker/controller/envelope.ts'
 
 const principal = { type: 'User', name: 'alice', isTokenAuthenticated: true }
@@ -15,7 +15,11 @@ const request = { topics: [], timeoutMs: 5000, validateOnly: true }
 const enclosed = { api: CreateTopics, version: 7, request }
 
 function sent(asked = client) {
-  return decode(Envelope.request, 0, encode(Envelope.request, 0, enclose(enclosed, asked)))
+  return decode(
+    Envelope.request,
+    0,
+    encode(Envelope.request, 0, encodeEnvelopeRequest(enclosed, asked)),
+  )
 }
 
 test('the principal is written as by Java: its version, then type, name and kind of login', () => {
@@ -26,7 +30,7 @@ test('the principal is written as by Java: its version, then type, name and kind
 })
 
 test('a request arrives with its client', () => {
-  const opened = openRequest(sent())!
+  const opened = decodeEnvelopeRequest(sent())!
   expect(opened.head).toMatchObject({ apiKey: 19, apiVersion: 7, clientId: 'app' })
   expect(opened.client).toEqual(client)
   expect(opened.body()).toEqual(request)
@@ -34,14 +38,16 @@ test('a request arrives with its client', () => {
 
 test('IPv6 addresses arrive as ACLs name them', () => {
   const host = 'fe80:0:0:0:0:0:0:1'
-  expect(openRequest(sent({ ...client, host: `${host}%eth0` }))!.client.host).toBe(host)
+  expect(decodeEnvelopeRequest(sent({ ...client, host: `${host}%eth0` }))!.client.host).toBe(host)
 })
 
 test('an address of no known length is refused', () => {
-  expect(openRequest({ ...sent(), clientHostAddress: Buffer.alloc(3) })).toBeUndefined()
+  expect(decodeEnvelopeRequest({ ...sent(), clientHostAddress: Buffer.alloc(3) })).toBeUndefined()
 })
 
 test('a reply comes back', () => {
   const reply = { throttleTimeMs: 0, topics: [] }
-  expect(openReply(enclosed, encloseReply(enclosed, 0, reply))).toEqual(reply)
+  expect(decodeEnvelopeResponse(enclosed, encodeEnvelopeResponse(enclosed, 0, reply))).toEqual(
+    reply,
+  )
 })

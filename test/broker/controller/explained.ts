@@ -1,12 +1,12 @@
 // A metadata log of Apache Kafka, read again: each change of a partition in it has to be what our controller
 // writes for the event that the records around it tell of, or for the leader's word on who is in sync.
-import { fenceSilent } from '../../../src/broker/controller/brokers.ts'
+import { fenceExpiredBroker } from '../../../src/broker/controller/brokers.ts'
 import { keepsEligibleLeaders } from '../../../src/broker/controller/features.ts'
 import {
-  afterUncleanStop,
+  handleUncleanShutdown,
   partitionChange,
-  withBroker,
-  withoutBroker,
+  electOnUnfence,
+  removeBrokerFromIsrs,
 } from '../../../src/broker/controller/partition-change.ts'
 import type { MetadataRecord } from '../../../src/broker/controller/records.ts'
 import { emptyState, type MetadataState, replay } from '../../../src/broker/controller/state.ts'
@@ -63,19 +63,19 @@ function decisions(
 function afterwards(state: MetadataState, record: MetadataRecord | undefined) {
   if (record?.name !== 'BrokerRegistrationChangeRecord') return []
   const { brokerId, fenced, inControlledShutdown } = record.value
-  if (fenced < 0) return withBroker(state, brokerId, validators)
-  return inControlledShutdown === 0 ? [] : withoutBroker(state, brokerId, validators)
+  if (fenced < 0) return electOnUnfence(state, brokerId, validators)
+  return inControlledShutdown === 0 ? [] : removeBrokerFromIsrs(state, brokerId, validators)
 }
 
 /** And before one is fenced, or comes back as a new process. */
 function beforehand(state: MetadataState, record: MetadataRecord | undefined) {
   if (record?.name === 'RegisterBrokerRecord') {
     const { brokerId } = record.value
-    const clean = withoutBroker(state, brokerId, validators)
-    return [...clean, ...afterUncleanStop(state, brokerId, validators)]
+    const clean = removeBrokerFromIsrs(state, brokerId, validators)
+    return [...clean, ...handleUncleanShutdown(state, brokerId, validators)]
   }
   if (record?.name !== 'BrokerRegistrationChangeRecord' || record.value.fenced <= 0) return []
-  return fenceSilent(state, record.value.brokerId, validators)
+  return fenceExpiredBroker(state, record.value.brokerId, validators)
 }
 
 /** Without the directories, where Apache Kafka also writes those that stay as they are. */

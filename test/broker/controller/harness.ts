@@ -12,10 +12,10 @@ import {
 import { NO_TOKENS } from '../../../src/broker/controller/delegation-tokens.ts'
 import { SUPPORTED_FEATURES } from '../../../src/broker/controller/features.ts'
 import type { MetadataImage } from '../../../src/broker/controller/image.ts'
-import { ImagePublisher, type Published } from '../../../src/broker/controller/publisher.ts'
+import { MetadataLoader, type Published } from '../../../src/broker/controller/metadata-loader.ts'
 import { type MetadataRecord, newRecord } from '../../../src/broker/controller/records.ts'
 import type { ConfigValidators } from '../../../src/broker/controller/validators.ts'
-import { MachineHost } from '../../../src/broker/machine/host.ts'
+import { StateMachineHost } from '../../../src/broker/machine/host.ts'
 
 export const CLUSTER_ID = 'h6ZTxe3CTrOoC1XFEtmUCw'
 export const DIRECTORY = 'xtSHvXVP-7_CZqwgaj6yiA'
@@ -50,8 +50,8 @@ export const ALL_RIGHTS = { may: () => true, has: () => true }
 
 export class ControllerUnderTest {
   readonly records: MetadataRecord[] = []
-  readonly publisher = new ImagePublisher(CLUSTER_ID)
-  readonly host: MachineHost<ControllerTypes<number>>
+  readonly publisher = new MetadataLoader(CLUSTER_ID)
+  readonly host: StateMachineHost<ControllerTypes<number>>
   last: Published | undefined
   readonly clock = new VirtualClock()
   /** How much of the metadata log a broker has. */
@@ -62,7 +62,7 @@ export class ControllerUnderTest {
   constructor(records: readonly MetadataRecord[] = []) {
     const { clock } = this
     for (const record of records) this.#append([record])
-    this.host = new MachineHost({
+    this.host = new StateMachineHost({
       machine: controllerMachine<number>({
         clusterId: CLUSTER_ID,
         nodeId: 1,

@@ -5,7 +5,7 @@ import { VirtualClock } from '../../../base/virtual-clock.ts'
 import type { CallKind, ReplyTo, RequestTo } from '../../../src/broker/controller/calls.ts'
 import { openIdentity, type OpenedIdentity } from '../../../src/broker/controller/format.ts'
 import type { ImageDelta, MetadataImage } from '../../../src/broker/controller/image.ts'
-import { ALL_RIGHTS } from '../../../src/broker/controller/active-controller.ts'
+import { ALL_PERMISSIONS } from '../../../src/broker/controller/active-controller.ts'
 import {
   Metadata,
   type MetadataOptions,
@@ -100,7 +100,7 @@ export class MetadataKit {
 
   call<Kind extends CallKind>(kind: Kind, request: RequestTo<Kind>): ReplyTo<Kind> {
     let reply: ReplyTo<Kind> | undefined
-    this.metadata.controller.submit(kind, request, ALL_RIGHTS, (answer) => {
+    this.metadata.controller.submit(kind, request, ALL_PERMISSIONS, (answer) => {
       if ('refused' in answer) throw new Error(`refused with ${answer.refused}`)
       reply = answer
     })

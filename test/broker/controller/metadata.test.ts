@@ -10,9 +10,9 @@ import { readQuorumState } from '../../../src/broker/raft/quorum-state.ts'
 import { scanMetadataLog } from '../../../src/broker/raft/scan.ts'
 import { loadDirectory } from '../../../src/broker/controller/load.ts'
 import { openIdentity } from '../../../src/broker/controller/format.ts'
-import { ALL_RIGHTS } from '../../../src/broker/controller/active-controller.ts'
+import { ALL_PERMISSIONS } from '../../../src/broker/controller/active-controller.ts'
 import type { MetadataOptions } from '../../../src/broker/controller/metadata.ts'
-import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import { MetadataLoader } from '../../../src/broker/controller/metadata-loader.ts'
 import { newRecord } from '../../../src/broker/controller/records.ts'
 import { snapshotRecords } from '../../../src/broker/controller/snapshot-records.ts'
 import { LIMITS } from '../../storage/log/log-kit.ts'
@@ -94,7 +94,7 @@ describe('a node of one', () => {
       configs: [],
     }
     const request = { topics: [topic], timeoutMs: 1000, validateOnly: false }
-    metadata.controller.submit('createTopics', request, ALL_RIGHTS, () => said.push('answer'))
+    metadata.controller.submit('createTopics', request, ALL_PERMISSIONS, () => said.push('answer'))
     expect(said).toEqual([])
     expect(metadata.image().topicsByName.size).toBe(0)
     kit.clock.settle()
@@ -187,7 +187,7 @@ describe('snapshots', () => {
     expect(scanned.snapshot!.endOffset).toBeGreaterThan(50)
     const before = [...snapshotRecords(metadata.image())]
     metadata.close()
-    const publisher = new ImagePublisher(kit.identity!.clusterId)
+    const publisher = new MetadataLoader(kit.identity!.clusterId)
     for (const { record, offset, epoch } of loadDirectory(kit.fs, DATA, kit.identity!).records) {
       publisher.replay(record, offset, epoch)
     }
@@ -232,7 +232,11 @@ describe('snapshots', () => {
     expect(checkpoints()).toEqual([])
     kit.clock.advance(1)
     expect(checkpoints()).toHaveLength(1)
-    const { snapshot, endOffset, bytesBehindSnapshot } = scanMetadataLog(kit.fs, LOG)
+    const {
+      snapshot,
+      endOffset,
+      bytesAfterSnapshot: bytesBehindSnapshot,
+    } = scanMetadataLog(kit.fs, LOG)
     expect(endOffset - snapshot!.endOffset).toBeLessThan(10)
     // What is in the same file before it does not count.
     expect(bytesBehindSnapshot).toBeLessThan(2000)
@@ -364,7 +368,7 @@ function asked() {
     let answer: unknown
     const topic = { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
     const request = { topics: [topic], timeoutMs: 1, validateOnly: false }
-    metadata.controller.submit('createTopics', request, ALL_RIGHTS, (reply) => {
+    metadata.controller.submit('createTopics', request, ALL_PERMISSIONS, (reply) => {
       answer = reply
     })
     kit.clock.settle()
@@ -440,13 +444,18 @@ test('a broker that waits for an answer is not fenced for the time in which noth
   metadata.controller.submit(
     'createTopics',
     createRequest(newTopic('t', 1, 1)),
-    ALL_RIGHTS,
+    ALL_PERMISSIONS,
     () => undefined,
   )
   let isAnswered = false
-  metadata.controller.submit('brokerHeartbeat', heartbeat(2, brokerEpoch, 999), ALL_RIGHTS, () => {
-    isAnswered = true
-  })
+  metadata.controller.submit(
+    'brokerHeartbeat',
+    heartbeat(2, brokerEpoch, 999),
+    ALL_PERMISSIONS,
+    () => {
+      isAnswered = true
+    },
+  )
   kit.clock.advance(20_000)
   expect(isAnswered).toBe(false)
   kit.defer = (run) => kit.clock.endOfTurn(run)

@@ -12,9 +12,9 @@ import { apiByKey } from '../../../protocol/api/index.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { decode, encode } from '../../../protocol/schema/codec.ts'
 import { readRequestHeader, responseHeaderVersion } from '../../../protocol/wire/header.ts'
-import { openRequest } from '../../../src/broker/controller/envelope.ts'
+import { decodeEnvelopeRequest } from '../../../src/broker/controller/envelope.ts'
 import { RemoteController } from '../../../src/broker/controller/remote-controller.ts'
-import { askVoter } from '../../../src/broker/raft/requests.ts'
+import { sendToVoter } from '../../../src/broker/raft/requests.ts'
 import { Link } from '../../../src/net/link.ts'
 import { BufferPool } from '../../../src/net/buffer-pool.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
@@ -43,7 +43,7 @@ async function olderController(api, maxVersion) {
   function answer(head, request) {
     if (head.apiKey === ApiVersions.key) return { errorCode: errors.NONE, apiKeys }
     if (head.apiKey === Envelope.key) {
-      const opened = openRequest(request)!
+      const opened = decodeEnvelopeRequest(request)!
       const responseData = replyTo(opened.head, answer(opened.head, opened.body()))
       return { errorCode: errors.NONE, responseData }
     }
@@ -155,7 +155,7 @@ test.each([
   const request = { kind: 'vote', epoch: 3, isPreVote: true, logEnd: { epoch: 3, offset: 9 } }
   const question = { clusterId: 'c', directoryId: DIRECTORY, voter: 2, request }
   const answers = []
-  askVoter(driver as never, question as never, (isAnswered) => answers.push(isAnswered))
+  sendToVoter(driver as never, question as never, (isAnswered) => answers.push(isAnswered))
   clock.advance(100)
   expect([heard, answers, lines]).toEqual([[], [true], []])
   expect(quorum.role.votes.granted).toEqual(granted)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import { MetadataLoader } from '../../../src/broker/controller/metadata-loader.ts'
 import { decodeRecord, encodeRecord } from '../../../src/broker/controller/record-codec.ts'
 import { type MetadataRecord, newRecord } from '../../../src/broker/controller/records.ts'
 import { snapshotRecords } from '../../../src/broker/controller/snapshot-records.ts'
@@ -95,7 +95,7 @@ const EVERYTHING: MetadataRecord[] = [
 ]
 
 function replayed(records: readonly MetadataRecord[]): MetadataRecord[] {
-  const publisher = new ImagePublisher('c')
+  const publisher = new MetadataLoader('c')
   for (const [offset, record] of records.entries()) publisher.replay(record, offset, 1)
   return [...snapshotRecords(publisher.publish()!.image)]
 }
@@ -142,7 +142,7 @@ test('what was removed is not in it', () => {
 })
 
 test('a transaction shows when it ends, and not at all when it is aborted', () => {
-  const publisher = new ImagePublisher('c')
+  const publisher = new MetadataLoader('c')
   const topic = newRecord('TopicRecord', 0, { name: 't', topicId: TOPIC_ID })
   const begin = newRecord('BeginTransactionRecord', 0, { name: 'x' })
   publisher.replay(begin, 0, 1)

@@ -6,7 +6,7 @@ import { ClusterBench } from '../../support/cluster-bench.ts'
 
 test('what a broker wished over a connection that it has left comes too late', async () => {
   const bench = await ClusterBench.start()
-  const { leaderId } = bench.node(1)!.parts!.quorum.driver.quorum
+  const { leaderId } = bench.node(1)!.parts!.quorum.raft.quorum
   const brokerId = (leaderId % 3) + 1
   const { epoch: brokerEpoch } = bench.metadata!.brokers.get(brokerId)!
   const [old, young] = [bench.controllerLink(leaderId), bench.controllerLink(leaderId)]

@@ -15,7 +15,7 @@ test('a controller that is gone for good is forgotten from level 4.4 on', async 
     const { errorCode } = await ask(UnregisterController, 0, { controllerId })
     return errorCode
   }
-  const isActive = (id) => bench.node(id).parts.quorum.driver.isLeader()
+  const isActive = (id) => bench.node(id).parts.quorum.raft.isLeader()
   const active = [1, 2, 3].find(isActive)
   const other = [1, 2, 3].find((id) => id !== active && id !== 1)
   await bench.until(() => bench.metadata.controllers.size === 3)

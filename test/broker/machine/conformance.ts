@@ -5,12 +5,12 @@ import { describe, expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { below, seededRandom, type Random } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { MachineHost, type MachineLog } from '../../../src/broker/machine/host.ts'
-import type { Machine, MachineTypes } from '../../../src/broker/machine/machine.ts'
+import { StateMachineHost, type StateMachineLog } from '../../../src/broker/machine/host.ts'
+import type { StateMachine, StateMachineTypes } from '../../../src/broker/machine/machine.ts'
 import { seedsOf } from '../../support/seeds.ts'
 
-export interface ConformanceSubject<T extends MachineTypes> {
-  machine(): Machine<T>
+export interface ConformanceSubject<T extends StateMachineTypes> {
+  machine(): StateMachine<T>
   image(): T['image']
   /** A fresh token, unique for `serial`. */
   token(serial: number): T['token']
@@ -27,7 +27,7 @@ export interface ConformanceSubject<T extends MachineTypes> {
   hard(state: T['state']): unknown
 }
 
-export function conformanceSuite<T extends MachineTypes>(
+export function conformanceSuite<T extends StateMachineTypes>(
   name: string,
   subject: ConformanceSubject<T>,
   seeds = 25,
@@ -47,7 +47,7 @@ interface Batch<RecordType> {
 }
 
 /** An in-memory log whose appends fail, whose commits lag and whose uncommitted tail gets lost. */
-class UnreliableLog<RecordType> implements MachineLog<RecordType> {
+class UnreliableLog<RecordType> implements StateMachineLog<RecordType> {
   batches: Batch<RecordType>[] = []
   end = 0
   committed = 0
@@ -102,7 +102,10 @@ class UnreliableLog<RecordType> implements MachineLog<RecordType> {
   }
 }
 
-function playSchedule<T extends MachineTypes>(subject: ConformanceSubject<T>, seed: number): void {
+function playSchedule<T extends StateMachineTypes>(
+  subject: ConformanceSubject<T>,
+  seed: number,
+): void {
   const random = seededRandom(seed)
   const clock = new VirtualClock()
   const log = new UnreliableLog<T['record']>(random)
@@ -113,7 +116,7 @@ function playSchedule<T extends MachineTypes>(subject: ConformanceSubject<T>, se
   log.appendedTo = (end) => {
     for (const token of deciding) seenEnd.set(token, end)
   }
-  const host = new MachineHost<T>({
+  const host = new StateMachineHost<T>({
     machine: {
       ...machine,
       decide(state, input, around) {

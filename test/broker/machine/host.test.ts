@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { below, seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { MachineHost, type Refusal } from '../../../src/broker/machine/host.ts'
-import type { Machine } from '../../../src/broker/machine/machine.ts'
+import { StateMachineHost, type RejectionReason } from '../../../src/broker/machine/host.ts'
+import type { StateMachine } from '../../../src/broker/machine/machine.ts'
 import { conformanceSuite } from './conformance.ts'
 
 // A bank of counters: enough of a machine to show what the host promises.
@@ -28,7 +28,7 @@ interface CounterTypes {
   message: never
 }
 
-const counters: Machine<CounterTypes> = {
+const counters: StateMachine<CounterTypes> = {
   name: 'counters',
   create: () => ({ sums: new Map(), parked: [] }),
   decide(state, input, around) {
@@ -100,7 +100,7 @@ function start(maxOpenRequests = 10) {
   const log = new ListLog()
   const clock = new VirtualClock()
   const said: string[] = []
-  const host = new MachineHost<CounterTypes>({
+  const host = new StateMachineHost<CounterTypes>({
     machine: counters,
     log,
     clock,
@@ -111,7 +111,7 @@ function start(maxOpenRequests = 10) {
       if (token === 'deaf') throw new Error('nobody hears')
       said.push(`${token}=${reply}`)
     },
-    refuse: (token: string, why: Refusal) => said.push(`${token}: ${why}`),
+    refuse: (token: string, why: RejectionReason) => said.push(`${token}: ${why}`),
     broken: (error) => said.push(String(error)),
     unexpected: (error) => said.push(`unexpected ${String(error)}`),
     maxOpenRequests,
@@ -239,7 +239,7 @@ test('a message leaves when its records are committed, and never after the host 
     input: string
     message: string
   }
-  const announcing: Machine<Announcing> = {
+  const announcing: StateMachine<Announcing> = {
     name: 'announcing',
     create: () => null,
     decide(_, input) {
@@ -249,7 +249,7 @@ test('a message leaves when its records are committed, and never after the host 
     },
     apply: () => undefined,
   }
-  const host = new MachineHost<Announcing>({
+  const host = new StateMachineHost<Announcing>({
     machine: announcing,
     log,
     clock,

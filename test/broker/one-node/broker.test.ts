@@ -2,7 +2,11 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { type RunningBroker, type Seams, startBrokerOn } from '../../../src/broker/broker.ts'
+import {
+  type RunningBroker,
+  type HostInterfaces,
+  startBrokerOn,
+} from '../../../src/broker/broker.ts'
 import { type Client, connectClient, consume, produce } from '../../../src/client/index.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
@@ -20,7 +24,7 @@ function memoryFiles(clock: VirtualClock): MemoryFileSystem {
   })
 }
 
-function seamsOn(clock: VirtualClock, fs: MemoryFileSystem): Seams {
+function seamsOn(clock: VirtualClock, fs: MemoryFileSystem): HostInterfaces {
   return { clock, random: seededRandom(7), fs, network: memoryNetwork(clock) }
 }
 
@@ -39,12 +43,12 @@ async function settled<Value>(clock: VirtualClock, promise: Promise<Value>): Pro
   return promise
 }
 
-function start(clock: VirtualClock, seams: Seams): Promise<RunningBroker> {
+function start(clock: VirtualClock, seams: HostInterfaces): Promise<RunningBroker> {
   const config = loadConfig({ set: ['log.dirs=/data', 'num.partitions=2'], port: 9092 })
   return settled(clock, startBrokerOn(seams, { config, log: silentLogger }))
 }
 
-function client(clock: VirtualClock, { network }: Seams): Promise<Client> {
+function client(clock: VirtualClock, { network }: HostInterfaces): Promise<Client> {
   const bootstrap = [{ host: 'localhost', port: 9092 }]
   return settled(clock, connectClient({ network, clock, bootstrap, clientId: 'test' }))
 }
@@ -70,14 +74,18 @@ test('what is produced is consumed, and is there after a restart and after kill 
   expect(await letters(clock, reborn)).toEqual(['a', 'b', 'c', 'd'])
 })
 
-async function send(clock: VirtualClock, seams: Seams, values: readonly string[]): Promise<void> {
+async function send(
+  clock: VirtualClock,
+  seams: HostInterfaces,
+  values: readonly string[],
+): Promise<void> {
   const writer = await client(clock, seams)
   const records = values.map((value) => ({ key: null, value: Buffer.from(value), partition: 0 }))
   await settled(clock, produce(writer, 'letters', records, { codecs }))
   await writer.close()
 }
 
-async function letters(clock: VirtualClock, seams: Seams): Promise<string[]> {
+async function letters(clock: VirtualClock, seams: HostInterfaces): Promise<string[]> {
   const reader = await client(clock, seams)
   const found: string[] = []
   const all = async (): Promise<void> => {

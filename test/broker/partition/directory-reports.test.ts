@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import type { RequestTo } from '../../../src/broker/controller/calls.ts'
 import type { PartitionImage } from '../../../src/broker/controller/image.ts'
-import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import { MetadataLoader } from '../../../src/broker/controller/metadata-loader.ts'
 import { DirectoryReports } from '../../../src/broker/partition/directory-reports.ts'
 import { topicOf } from './partition-kit.ts'
 
@@ -21,7 +21,7 @@ function reports(directories: readonly string[], level = 21) {
     directories: [directories[i]!],
   }))
   const image = {
-    ...new ImagePublisher('cluster').image(),
+    ...new MetadataLoader('cluster').image(),
     features: new Map([['metadata.version', level]]),
     topicsById: new Map([[TOPIC, { ...topic, partitions: placed }]]),
   }

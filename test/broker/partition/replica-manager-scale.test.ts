@@ -7,7 +7,7 @@ import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type { MetadataImage, TopicImage } from '../../../src/broker/controller/image.ts'
-import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import { MetadataLoader } from '../../../src/broker/controller/metadata-loader.ts'
 import { ReplicaManager } from '../../../src/broker/partition/replica-manager.ts'
 import { TickScheduler } from '../../../src/broker/partition/tick-scheduler.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
@@ -95,7 +95,7 @@ class Place {
   }
 }
 
-const IMAGE = new ImagePublisher('cluster').image()
+const IMAGE = new MetadataLoader('cluster').image()
 
 function change(removed: TopicImage[], changed: TopicImage[]) {
   return { removed, changed, configured: new Set<string>() }

@@ -8,7 +8,7 @@ import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type { MetadataImage, TopicImage } from '../../../src/broker/controller/image.ts'
-import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import { MetadataLoader } from '../../../src/broker/controller/metadata-loader.ts'
 import { type Partition } from '../../../src/broker/partition/partition.ts'
 import {
   ReplicaManager,
@@ -27,7 +27,7 @@ const OLD_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const NEW_ID = 'AAAAAAAAAAAAAAAAAAAAAg'
 
 const clock = new VirtualClock()
-const nobody: MetadataImage = new ImagePublisher('cluster').image()
+const nobody: MetadataImage = new MetadataLoader('cluster').image()
 
 function files(): { memory: MemoryFileSystem; fs: FaultyFileSystem } {
   const memory = memoryFiles({

@@ -7,7 +7,7 @@ import { seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
-import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import { MetadataLoader } from '../../../src/broker/controller/metadata-loader.ts'
 import type { Partition } from '../../../src/broker/partition/partition.ts'
 import { ReplicaManager } from '../../../src/broker/partition/replica-manager.ts'
 import { RECOVERY_POINT_CHECKPOINT } from '../../../storage/directory/checkpoint.ts'
@@ -19,7 +19,7 @@ import { SETTINGS, topicOf } from './partition-kit.ts'
 import { memoryFiles } from '../../support/memory-files.ts'
 
 const ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
-const IMAGE = new ImagePublisher('cluster').image()
+const IMAGE = new MetadataLoader('cluster').image()
 const BATCHES = 5
 const NEVER = () => undefined
 

@@ -5,8 +5,12 @@
 import { type Random, below } from '../../../base/random.ts'
 import * as rules from '../../../src/broker/raft/quorum.ts'
 import type { DurableQuorum, LogEnd, Quorum } from '../../../src/broker/raft/quorum.ts'
-import { answersForDisk, isVoter, type QuorumRules } from '../../../src/broker/raft/quorum-rules.ts'
-import { isCaughtUp, obstacleTo } from '../../../src/broker/raft/reconfiguration.ts'
+import {
+  mustSyncBeforeAck,
+  isVoter,
+  type QuorumRules,
+} from '../../../src/broker/raft/quorum-rules.ts'
+import { isCaughtUp, voterChangeBlocker } from '../../../src/broker/raft/reconfiguration.ts'
 
 /** One object for all copies of a record. */
 interface Entry {
@@ -158,7 +162,7 @@ export class QuorumCluster {
     else if (draw < 0.985 && node.isUp) {
       this.#move(node, rules.resign(node.rules, node.quorum, this.moment()))
     } else if (draw < 0.99 && node.isUp) {
-      this.#move(node, rules.leaderVanished(node.quorum, this.moment()))
+      this.#move(node, rules.handleLeaderDisconnect(node.quorum, this.moment()))
     } else this.#restart(node)
   }
 
@@ -186,7 +190,7 @@ export class QuorumCluster {
     this.now += ms
     for (const node of this.nodes) {
       if (!node.isUp) continue
-      this.#move(node, rules.timePassed(node.rules, node.quorum, this.moment()))
+      this.#move(node, rules.handleTimeout(node.rules, node.quorum, this.moment()))
     }
   }
 
@@ -242,7 +246,8 @@ export class QuorumCluster {
   #changeVoters(): void {
     const leaders = this.nodes.filter((node) => node.isUp && node.quorum.role.name === 'leader')
     const leader = leaders[below(this.#random, leaders.length)]
-    if (leader === undefined || obstacleTo(leader.rules, leader.quorum) !== undefined) return
+    if (leader === undefined || voterChangeBlocker(leader.rules, leader.quorum) !== undefined)
+      return
     const { rules: own, quorum } = leader
     const voters = new Map(own.directories)
     const ids = [...voters.keys()]
@@ -334,7 +339,7 @@ export class QuorumCluster {
   /** Sends what the state asks for, syncs, and fetches. */
   #work(node: Node): void {
     if (!node.isUp) return
-    if (!this.#changes || answersForDisk(node.rules)) this.#sync(node)
+    if (!this.#changes || mustSyncBeforeAck(node.rules)) this.#sync(node)
     const { nodeId, voters, directoryId, directories } = node.rules
     for (const to of voters) {
       const request = rules.requestTo(node.rules, node.quorum, to, this.now)
@@ -391,7 +396,12 @@ export class QuorumCluster {
         if ((message.voterDirectoryId ?? directoryId) !== directoryId) return
         const candidate = { candidateId: from, candidateDirectoryId: message.directoryId }
         const request = { ...message, ...candidate }
-        const { quorum, isGranted } = rules.voteAsked(node.rules, node.quorum, request, moment)
+        const { quorum, isGranted } = rules.handleVoteRequest(
+          node.rules,
+          node.quorum,
+          request,
+          moment,
+        )
         this.#move(node, quorum)
         const { epoch, leaderId } = quorum
         const { isPreVote } = message
@@ -400,13 +410,13 @@ export class QuorumCluster {
       }
       case 'voted':
         this.#learn(node, message)
-        this.#move(node, rules.voteAnswered(node.rules, node.quorum, message, moment))
+        this.#move(node, rules.handleVoteResponse(node.rules, node.quorum, message, moment))
         return
       case 'begin':
       case 'end': {
         this.#learn(node, message)
         if (message.kind === 'end') {
-          this.#move(node, rules.leaderEnded(node.rules, node.quorum, message, moment))
+          this.#move(node, rules.handleEndQuorumEpoch(node.rules, node.quorum, message, moment))
         }
         const { epoch, leaderId } = node.quorum
         this.#send({ kind: 'noted', ...answer, epoch, leaderId })
@@ -416,7 +426,12 @@ export class QuorumCluster {
         this.#learn(node, message)
         this.#move(
           node,
-          rules.informed(node.rules, node.quorum, { ...message, nodeId: from }, moment),
+          rules.handleQuorumEpochResponse(
+            node.rules,
+            node.quorum,
+            { ...message, nodeId: from },
+            moment,
+          ),
         )
         return
       case 'fetch':
@@ -458,7 +473,7 @@ export class QuorumCluster {
       return
     }
     const by = { nodeId: from, directoryId, offset }
-    this.#move(node, rules.fetchAsked(node.rules, node.quorum, by, this.moment()))
+    this.#move(node, rules.handleFetchRequest(node.rules, node.quorum, by, this.moment()))
     const records = node.log.slice(offset, offset + 1 + below(this.#random, this.#mostRecords))
     const { highWatermark } = node.quorum
     this.#send({ ...reply, records, highWatermark, diverging: undefined })
@@ -477,10 +492,10 @@ export class QuorumCluster {
       node.syncedLength = Math.min(node.syncedLength, log.length)
     }
     this.#logMoved(node)
-    if (!this.#changes || answersForDisk(node.rules)) this.#sync(node)
+    if (!this.#changes || mustSyncBeforeAck(node.rules)) this.#sync(node)
     this.#move(
       node,
-      rules.fetchAnswered(node.rules, node.quorum, reply.highWatermark, this.moment()),
+      rules.handleFetchResponse(node.rules, node.quorum, reply.highWatermark, this.moment()),
     )
   }
 

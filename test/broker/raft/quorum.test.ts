@@ -73,16 +73,16 @@ describe('three voters', () => {
 
   function leading() {
     let state = quorum.openQuorum(rules, NEW, EMPTY, at(0))
-    state = quorum.timePassed(rules, state, at(1500))
+    state = quorum.handleTimeout(rules, state, at(1500))
     expect(state.role.name).toBe('prospective')
     expect(state.epoch).toBe(0)
     for (const from of [2, 3]) {
       expect(state.role.name).toBe('prospective')
       const answer = { from, epoch: 0, isPreVote: true, isGranted: true }
-      state = quorum.voteAnswered(rules, state, answer, at(1510))
+      state = quorum.handleVoteResponse(rules, state, answer, at(1510))
     }
     expect(state).toMatchObject({ epoch: 1, votedId: 1, role: { name: 'candidate' } })
-    return quorum.voteAnswered(
+    return quorum.handleVoteResponse(
       rules,
       state,
       { from: 3, epoch: 1, isPreVote: false, isGranted: true },
@@ -93,9 +93,9 @@ describe('three voters', () => {
   test('a leader resigns when no majority has fetched for one and a half fetch timeouts', () => {
     let state = leading()
     expect(state.role.name).toBe('leader')
-    state = quorum.fetchAsked(rules, state, { nodeId: 3, offset: 0 }, at(3000))
-    expect(quorum.timePassed(rules, state, at(5999)).role.name).toBe('leader')
-    const resigned = quorum.timePassed(rules, state, at(6000))
+    state = quorum.handleFetchRequest(rules, state, { nodeId: 3, offset: 0 }, at(3000))
+    expect(quorum.handleTimeout(rules, state, at(5999)).role.name).toBe('leader')
+    const resigned = quorum.handleTimeout(rules, state, at(6000))
     expect(resigned.role).toMatchObject({ name: 'resigned', successors: [3, 2] })
     expect(quorum.requestTo(rules, resigned, 2, 6000)).toEqual({
       kind: 'end',
@@ -108,7 +108,7 @@ describe('three voters', () => {
     const stored = { epoch: 4, leaderId: 1, votedId: 1 }
     const opened = quorum.openQuorum(rules, stored, { epoch: 4, offset: 9 }, at(0))
     expect(opened.role.name).toBe('resigned')
-    const proposing = quorum.timePassed(rules, opened, at(2000))
+    const proposing = quorum.handleTimeout(rules, opened, at(2000))
     expect(proposing).toMatchObject({ epoch: 4, role: { name: 'prospective' } })
   })
 
@@ -116,10 +116,10 @@ describe('three voters', () => {
     const stored = { epoch: 4, leaderId: 2, votedId: -1 }
     const ask = { candidateId: 3, epoch: 4, logEnd: { epoch: 4, offset: 9 }, isPreVote: true }
     let state = quorum.openQuorum(rules, stored, { epoch: 4, offset: 9 }, at(0))
-    state = quorum.fetchAnswered(rules, state, 9, at(100))
-    expect(quorum.voteAsked(rules, state, ask, at(110)).isGranted).toBe(false)
-    state = quorum.leaderVanished(state, at(120))
-    expect(quorum.voteAsked(rules, state, ask, at(130)).isGranted).toBe(true)
+    state = quorum.handleFetchResponse(rules, state, 9, at(100))
+    expect(quorum.handleVoteRequest(rules, state, ask, at(110)).isGranted).toBe(false)
+    state = quorum.handleLeaderDisconnect(state, at(120))
+    expect(quorum.handleVoteRequest(rules, state, ask, at(130)).isGranted).toBe(true)
     expect(quorum.wakeAt(state)).toBeLessThanOrEqual(170)
   })
 
@@ -132,30 +132,30 @@ describe('three voters', () => {
       isPreVote: false,
     })
     const shorter = ask(2, { epoch: 3, offset: 8 })
-    expect(quorum.voteAsked(rules, opened, shorter, at(1)).isGranted).toBe(false)
+    expect(quorum.handleVoteRequest(rules, opened, shorter, at(1)).isGranted).toBe(false)
     const newer = ask(2, { epoch: 4, offset: 1 })
-    const voted = quorum.voteAsked(rules, opened, newer, at(1))
+    const voted = quorum.handleVoteRequest(rules, opened, newer, at(1))
     expect(voted).toMatchObject({ isGranted: true, quorum: { epoch: 5, votedId: 2 } })
     const other = ask(3, { epoch: 4, offset: 100 })
-    expect(quorum.voteAsked(rules, voted.quorum, other, at(2)).isGranted).toBe(false)
-    expect(quorum.voteAsked(rules, voted.quorum, newer, at(3)).isGranted).toBe(true)
+    expect(quorum.handleVoteRequest(rules, voted.quorum, other, at(2)).isGranted).toBe(false)
+    expect(quorum.handleVoteRequest(rules, voted.quorum, newer, at(3)).isGranted).toBe(true)
   })
 
   test('an empty log leads only when every voter knows no more, until it has what is committed', () => {
     const pre = { epoch: 0, isPreVote: true }
-    let state = quorum.timePassed(rules, quorum.openQuorum(rules, NEW, EMPTY, at(0)), at(1500))
-    state = quorum.voteAnswered(rules, state, { ...pre, from: 2, isGranted: true }, at(1510))
-    state = quorum.voteAnswered(rules, state, { ...pre, from: 3, isGranted: false }, at(1520))
+    let state = quorum.handleTimeout(rules, quorum.openQuorum(rules, NEW, EMPTY, at(0)), at(1500))
+    state = quorum.handleVoteResponse(rules, state, { ...pre, from: 2, isGranted: true }, at(1510))
+    state = quorum.handleVoteResponse(rules, state, { ...pre, from: 3, isGranted: false }, at(1520))
     expect(state).toMatchObject({ epoch: 0, isNew: true, role: { name: 'unattached' } })
     state = quorum.leaderLearned(rules, state, { epoch: 7, leaderId: 3 }, at(1600))
     state = quorum.logMoved(state, { epoch: 6, offset: 10 })
     // A part of the log is no log: the stored state says so after a restart, too.
-    state = quorum.logSynced(rules, quorum.fetchAnswered(rules, state, 20, at(1700)), 10)
-    expect(quorum.fetchAnswered(rules, state, 20, at(1750)).isNew).toBe(true)
+    state = quorum.logSynced(rules, quorum.handleFetchResponse(rules, state, 20, at(1700)), 10)
+    expect(quorum.handleFetchResponse(rules, state, 20, at(1750)).isNew).toBe(true)
     const again = quorum.openQuorum(rules, quorum.durable(state), state.logEnd, at(1800))
     expect(again.isNew).toBe(true)
     state = quorum.logSynced(rules, quorum.logMoved(state, { epoch: 7, offset: 20 }), 20)
-    state = quorum.fetchAnswered(rules, state, 20, at(1900))
+    state = quorum.handleFetchResponse(rules, state, 20, at(1900))
     expect(state.isNew).toBe(false)
   })
 
@@ -168,10 +168,10 @@ describe('three voters', () => {
     const stored = { epoch: 4, leaderId: 2, votedId: -1 }
     let opened = quorum.openQuorum(rules, stored, { epoch: 4, offset: 9 }, at(0))
     expect(quorum.wakeAt(opened)).toBeLessThanOrEqual(200)
-    opened = quorum.fetchAnswered(rules, opened, 9, at(5))
+    opened = quorum.handleFetchResponse(rules, opened, 9, at(5))
     const end = { epoch: 4, leaderId: 2, successors: [1, 3] }
-    expect(quorum.wakeAt(quorum.leaderEnded(rules, opened, end, at(10)))).toBe(10)
+    expect(quorum.wakeAt(quorum.handleEndQuorumEpoch(rules, opened, end, at(10)))).toBe(10)
     const second = { ...end, successors: [3, 1] }
-    expect(quorum.wakeAt(quorum.leaderEnded(rules, opened, second, at(10)))).toBe(510)
+    expect(quorum.wakeAt(quorum.handleEndQuorumEpoch(rules, opened, second, at(10)))).toBe(510)
   })
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import * as quorum from '../../../src/broker/raft/quorum.ts'
-import { answersForDisk, isVoter } from '../../../src/broker/raft/quorum-rules.ts'
-import { isCaughtUp, obstacleTo } from '../../../src/broker/raft/reconfiguration.ts'
+import { mustSyncBeforeAck, isVoter } from '../../../src/broker/raft/quorum-rules.ts'
+import { isCaughtUp, voterChangeBlocker } from '../../../src/broker/raft/reconfiguration.ts'
 
 const TIMES = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000 }
 const NEW = { epoch: 0, leaderId: -1, votedId: -1 }
@@ -25,21 +25,21 @@ function leading() {
 
 test('voters change only when a record of the epoch, and the last change, are committed', () => {
   const { rules, opened } = leading()
-  expect(obstacleTo(rules, opened)).toBe('epoch not committed')
+  expect(voterChangeBlocker(rules, opened)).toBe('epoch not committed')
   const ready = quorum.logSynced(rules, opened, 10)
-  expect(obstacleTo(rules, ready)).toBeUndefined()
+  expect(voterChangeBlocker(rules, ready)).toBeUndefined()
   const two = rulesWith([1, 2], 10)
   const changed = quorum.votersChanged(
     two,
     quorum.logMoved(ready, { epoch: 2, offset: 11 }),
     at(10),
   )
-  expect(obstacleTo(two, changed)).toBe('voters not committed')
+  expect(voterChangeBlocker(two, changed)).toBe('voters not committed')
   const own = quorum.logSynced(two, changed, 11)
   expect(own.highWatermark).toBe(10)
   const by = { nodeId: 2, directoryId: 'disk 2', offset: 11 }
-  const both = quorum.fetchAsked(two, own, by, at(20))
-  expect([both.highWatermark, obstacleTo(two, both)]).toEqual([11, undefined])
+  const both = quorum.handleFetchRequest(two, own, by, at(20))
+  expect([both.highWatermark, voterChangeBlocker(two, both)]).toEqual([11, undefined])
 })
 
 test('a fetch with another disk is none of the voter', () => {
@@ -47,7 +47,7 @@ test('a fetch with another disk is none of the voter', () => {
   const two = rulesWith([1, 2], 10)
   const changed = quorum.votersChanged(two, quorum.logSynced(two, opened, 10), at(0))
   const by = { nodeId: 2, directoryId: 'new disk', offset: 10 }
-  expect(quorum.fetchAsked(two, changed, by, at(0)).highWatermark).toBe(-1)
+  expect(quorum.handleFetchRequest(two, changed, by, at(0)).highWatermark).toBe(-1)
   expect(isVoter(two, by)).toBe(false)
 })
 
@@ -61,23 +61,35 @@ test('a candidate whose disk was replaced gets no second vote of the same epoch'
     logEnd: { epoch: 1, offset: 9 },
     isPreVote: false,
   })
-  const voted = quorum.voteAsked(rules, opened, ask('disk 2'), at(1))
+  const voted = quorum.handleVoteRequest(rules, opened, ask('disk 2'), at(1))
   expect(voted.isGranted).toBe(true)
-  expect(quorum.voteAsked(rules, voted.quorum, ask('disk 2'), at(2)).isGranted).toBe(true)
-  expect(quorum.voteAsked(rules, voted.quorum, ask('new disk'), at(3)).isGranted).toBe(false)
+  expect(quorum.handleVoteRequest(rules, voted.quorum, ask('disk 2'), at(2)).isGranted).toBe(true)
+  expect(quorum.handleVoteRequest(rules, voted.quorum, ask('new disk'), at(3)).isGranted).toBe(
+    false,
+  )
 })
 
 test('who may get a vote says of synced records only that it has them', () => {
   const observer = rulesWith([2, 3], 0)
-  expect(answersForDisk(observer)).toBe(false)
-  expect(answersForDisk({ ...observer, mayVote: true })).toBe(true)
+  expect(mustSyncBeforeAck(observer)).toBe(false)
+  expect(mustSyncBeforeAck({ ...observer, mayVote: true })).toBe(true)
 })
 
 test('a new voter had all of the log within the last hour', () => {
   const { rules, opened } = leading()
-  const late = quorum.fetchAsked(rules, opened, { nodeId: 2, directoryId: 'd', offset: 9 }, at(0))
+  const late = quorum.handleFetchRequest(
+    rules,
+    opened,
+    { nodeId: 2, directoryId: 'd', offset: 9 },
+    at(0),
+  )
   expect(isCaughtUp(rules, late, { nodeId: 2, directoryId: 'd' }, 0)).toBe(false)
-  const whole = quorum.fetchAsked(rules, late, { nodeId: 2, directoryId: 'd', offset: 10 }, at(0))
+  const whole = quorum.handleFetchRequest(
+    rules,
+    late,
+    { nodeId: 2, directoryId: 'd', offset: 10 },
+    at(0),
+  )
   expect(isCaughtUp(rules, whole, { nodeId: 2, directoryId: 'd' }, 3_599_999)).toBe(true)
   expect(isCaughtUp(rules, whole, { nodeId: 2, directoryId: 'd' }, 3_600_000)).toBe(false)
   expect(isCaughtUp(rules, whole, { nodeId: 2, directoryId: 'other' }, 0)).toBe(false)
@@ -90,9 +102,19 @@ test('a leader that lost its vote does not count itself, and leads until that is
   const two = { ...rulesWith([2, 3], 10), isRemoved: true }
   let state = quorum.logMoved(quorum.votersChanged(three, opened, at(0)), { epoch: 2, offset: 11 })
   state = quorum.logSynced(two, quorum.votersChanged(two, state, at(0)), 11)
-  state = quorum.fetchAsked(two, state, { nodeId: 2, directoryId: 'disk 2', offset: 11 }, at(5))
+  state = quorum.handleFetchRequest(
+    two,
+    state,
+    { nodeId: 2, directoryId: 'disk 2', offset: 11 },
+    at(5),
+  )
   expect([state.highWatermark, quorum.hasLeft(two, state)]).toEqual([-1, false])
-  state = quorum.fetchAsked(two, state, { nodeId: 3, directoryId: 'disk 3', offset: 11 }, at(6))
+  state = quorum.handleFetchRequest(
+    two,
+    state,
+    { nodeId: 3, directoryId: 'disk 3', offset: 11 },
+    at(6),
+  )
   expect([state.highWatermark, quorum.hasLeft(two, state)]).toEqual([11, true])
 })
 
@@ -100,10 +122,10 @@ test('who lost its vote campaigns while that may be here alone, and not for itse
   const two = { ...rulesWith([2], 9), isRemoved: true }
   const stored = { epoch: 3, leaderId: -1, votedId: -1 }
   const opened = quorum.openQuorum(two, stored, { epoch: 2, offset: 10 }, at(0))
-  const asking = quorum.timePassed(two, opened, at(10_000))
+  const asking = quorum.handleTimeout(two, opened, at(10_000))
   expect(asking.role).toMatchObject({ name: 'prospective', votes: { granted: [] } })
   const known = { ...opened, highWatermark: 10 }
-  expect(quorum.timePassed(two, known, at(10_000)).role.name).toBe('unattached')
+  expect(quorum.handleTimeout(two, known, at(10_000)).role.name).toBe('unattached')
 })
 
 test('a removed leader looks for the next one as soon as all successors know', () => {
@@ -112,10 +134,10 @@ test('a removed leader looks for the next one as soon as all successors know', (
   const moved = quorum.logMoved(opened, { epoch: 2, offset: 10 })
   const { epoch } = opened
   const resigned = quorum.resign(two, quorum.votersChanged(two, moved, at(0)), at(5))
-  const one = quorum.informed(two, resigned, { nodeId: 2, epoch }, at(6))
+  const one = quorum.handleQuorumEpochResponse(two, resigned, { nodeId: 2, epoch }, at(6))
   expect(one.role).toMatchObject({ name: 'resigned', informed: [2] })
-  const both = quorum.informed(two, one, { nodeId: 3, epoch }, at(7))
+  const both = quorum.handleQuorumEpochResponse(two, one, { nodeId: 3, epoch }, at(7))
   expect([both.role.name, both.leaderId]).toEqual(['unattached', -1])
   // The record that took its vote may be here alone.
-  expect(quorum.timePassed(two, both, at(10_000)).role.name).toBe('prospective')
+  expect(quorum.handleTimeout(two, both, at(10_000)).role.name).toBe('prospective')
 })

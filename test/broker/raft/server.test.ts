@@ -27,7 +27,7 @@ function idleLeader() {
     wake: () => [...waiting].forEach((run) => run()),
   }
   const server = new RaftServer({
-    driver: driver as never,
+    raft: driver as never,
     clusterId: 'c',
     clock,
     deadlines: new Deadlines(clock),

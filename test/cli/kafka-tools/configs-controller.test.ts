@@ -9,7 +9,7 @@ import { fakeContext } from '../fake-context.ts'
 test('any controller leads to the active one for a change, and to a node for its settings', async () => {
   const bench = await ClusterBench.start()
   await bench.until(() => bench.metadata.controllers.size === 3)
-  const active = bench.node(1).parts.quorum.driver.quorum.leaderId
+  const active = bench.node(1).parts.quorum.raft.quorum.leaderId
   const [asked, altered] = [1, 2, 3].filter((id) => id !== active)
   const run = async (...words) => {
     await bench.pass(100)

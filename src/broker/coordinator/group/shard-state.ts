@@ -2,7 +2,7 @@
 // makes a decision. Hard state is restored by replaying the log. Soft state exists only in memory
 // and is rebuilt after a load.
 import type { MetadataImage } from '../../controller/image.ts'
-import type { Effect, Surroundings } from '../../machine/machine.ts'
+import type { Effect, DecisionContext } from '../../machine/machine.ts'
 import { createOffsets } from '../offsets/committed-offsets.ts'
 import { type ClassicGroup, createGroup, restoreGroup } from './classic/classic-group.ts'
 import type { PatternSearch } from './consumer/patterns.ts'
@@ -72,7 +72,7 @@ export type ClusterView = Pick<
  */
 export interface Turn {
   readonly state: ShardState
-  readonly around: Surroundings<ShardImage>
+  readonly around: DecisionContext<ShardImage>
   readonly records: GroupRecord[]
   /** An upper bound on the size of `records` in the log. */
   bytes: number

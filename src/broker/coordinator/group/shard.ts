@@ -2,7 +2,7 @@
 // GroupCoordinatorShard. It routes each input to the code for the group protocol, offsets or admin
 // requests, and applies records from the log.
 import { errors } from '../../../../protocol/errors.ts'
-import type { Fired, Machine } from '../../machine/machine.ts'
+import type { HostInput, StateMachine } from '../../machine/machine.ts'
 import { applyMarker, applyOffset } from '../offsets/committed-offsets.ts'
 import { commitOffsets, commitTxnOffsets } from '../offsets/commit.ts'
 import { deleteOffsets, forgetTopics } from '../offsets/delete.ts'
@@ -67,7 +67,7 @@ export interface GroupTypes {
   message: never
 }
 
-export const groupMachine: Machine<GroupTypes> = {
+export const groupMachine: StateMachine<GroupTypes> = {
   name: 'group coordinator',
   create: createShardState,
   decide(state, input, around) {
@@ -78,7 +78,7 @@ export const groupMachine: Machine<GroupTypes> = {
   apply,
 }
 
-function route(turn: Turn, input: GroupInput | Fired): void {
+function route(turn: Turn, input: GroupInput | HostInput): void {
   switch (input.kind) {
     case 'join':
       return join(turn, input)

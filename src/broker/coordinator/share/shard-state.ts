@@ -2,7 +2,7 @@
 // which it makes a decision.
 import type { Uuid } from '../../../../base/uuid.ts'
 import type { MetadataImage } from '../../controller/image.ts'
-import type { Effect, Surroundings } from '../../machine/machine.ts'
+import type { Effect, DecisionContext } from '../../machine/machine.ts'
 import type { ShareReply } from './messages.ts'
 import { type ShareRecord, type Snapshot, sizeBound, type Update } from './record-codec.ts'
 import type { SharePartition } from './share-partition.ts'
@@ -59,7 +59,7 @@ export interface Prune {
 
 export interface ShareTurn {
   readonly state: ShareState
-  readonly around: Surroundings<ShareImage>
+  readonly around: DecisionContext<ShareImage>
   readonly records: ShareRecord[]
   /** An upper bound on the size of `records` in the log. */
   bytes: number

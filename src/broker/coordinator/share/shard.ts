@@ -2,7 +2,7 @@
 // Apache Kafka's ShareCoordinatorShard. It routes inputs, prunes the log and removes the state of
 // deleted topics.
 import type { Uuid } from '../../../../base/uuid.ts'
-import type { Fired, Machine } from '../../machine/machine.ts'
+import type { HostInput, StateMachine } from '../../machine/machine.ts'
 import { replyTo } from './answers.ts'
 import type { ShareReply, ShareRequest } from './messages.ts'
 import type { ShareRecord } from './record-codec.ts'
@@ -34,7 +34,7 @@ export interface ShareTypes {
   message: Prune
 }
 
-export const shareMachine: Machine<ShareTypes> = {
+export const shareMachine: StateMachine<ShareTypes> = {
   name: 'share coordinator',
   create: createShareState,
   decide(state, input, around) {
@@ -56,7 +56,7 @@ export const shareMachine: Machine<ShareTypes> = {
   },
 }
 
-function route(turn: ShareTurn, input: ShareInput | Fired): void {
+function route(turn: ShareTurn, input: ShareInput | HostInput): void {
   const { pruneIntervalMs, coldSnapshotIntervalMs } = turn.around.image
   switch (input.kind) {
     case 'loaded':

@@ -1,6 +1,6 @@
 // The state of one transaction coordinator shard (a partition of __transaction_state), and the
 // context in which it makes a decision.
-import type { Effect, Surroundings } from '../../machine/machine.ts'
+import type { Effect, DecisionContext } from '../../machine/machine.ts'
 import type { EndedTransaction, TxnReply } from './messages.ts'
 import type { TxnRecord } from './record-codec.ts'
 import {
@@ -39,7 +39,7 @@ export interface TxnImage {
 
 export interface TxnTurn {
   readonly state: TxnState
-  readonly around: Surroundings<TxnImage>
+  readonly around: DecisionContext<TxnImage>
   readonly records: TxnRecord[]
   /** An upper bound on the size of `records` in the log. */
   bytes: number

@@ -1,7 +1,7 @@
 // A transaction coordinator shard is the state machine for one partition of __transaction_state. It
 // routes inputs, aborts transactions that time out, removes expired transactional ids and applies
 // records from the log.
-import type { Fired, Machine } from '../../machine/machine.ts'
+import type { HostInput, StateMachine } from '../../machine/machine.ts'
 import { abortAndFence, complete, endTransaction } from './end.ts'
 import { initProducerId } from './init-producer-id.ts'
 import type { EndedTransaction, ListedTransaction, TxnReply, TxnRequest } from './messages.ts'
@@ -34,7 +34,7 @@ export interface TxnTypes {
   message: EndedTransaction
 }
 
-export const txnMachine: Machine<TxnTypes> = {
+export const txnMachine: StateMachine<TxnTypes> = {
   name: 'transaction coordinator',
   create: createTxnState,
   decide(state, input, around) {
@@ -48,7 +48,7 @@ export const txnMachine: Machine<TxnTypes> = {
   },
 }
 
-function route(turn: TxnTurn, input: TxnInput | Fired): void {
+function route(turn: TxnTurn, input: TxnInput | HostInput): void {
   switch (input.kind) {
     case 'marked':
       return complete(turn, input.ended)

@@ -23,7 +23,11 @@ import {
   groupMachine,
   type GroupTypes,
 } from '../../../../src/broker/coordinator/group/shard.ts'
-import { MachineHost, type MachineLog, type Refusal } from '../../../../src/broker/machine/host.ts'
+import {
+  StateMachineHost,
+  type StateMachineLog,
+  type RejectionReason,
+} from '../../../../src/broker/machine/host.ts'
 import { ManualClock } from '../../machine/manual-clock.ts'
 
 export const NO_TOPICS: ClusterView = {
@@ -57,21 +61,21 @@ export const CALLER: Caller = {
   connection: 1,
 }
 
-type Outcome = { readonly reply: GroupReply } | { readonly refused: Refusal }
+type Outcome = { readonly reply: GroupReply } | { readonly refused: RejectionReason }
 
 export class ShardBench {
   readonly clock = new ManualClock()
   readonly records: GroupRecord[] = []
   cluster: ClusterView = NO_TOPICS
   #settings: GroupSettings
-  readonly #host: MachineHost<GroupTypes>
+  readonly #host: StateMachineHost<GroupTypes>
   readonly #waiting = new Map<number, (outcome: Outcome) => void>()
   #nextToken = 1
 
   constructor(changes: Changes = {}, seed = 1) {
     this.#settings = settingsWith(changes)
     const records = this.records
-    const log: MachineLog<GroupRecord> = {
+    const log: StateMachineLog<GroupRecord> = {
       append(batch) {
         const firstOffset = records.length
         records.push(...batch)
@@ -84,7 +88,7 @@ export class ShardBench {
         done(records.length)
       },
     }
-    this.#host = new MachineHost({
+    this.#host = new StateMachineHost({
       machine: groupMachine,
       log,
       clock: this.clock,
@@ -128,7 +132,7 @@ export class ShardBench {
     options: {
       caller?: Partial<Caller>
       answered?: (reply: Exchange[Kind]['reply']) => void
-      refused?: (why: Refusal) => void
+      refused?: (why: RejectionReason) => void
     } = {},
   ): void {
     const token = this.#nextToken++

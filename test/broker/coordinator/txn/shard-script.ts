@@ -14,7 +14,7 @@ import type { TxnRecord } from '../../../../src/broker/coordinator/txn/record-co
 import type { TxnImage } from '../../../../src/broker/coordinator/txn/shard-state.ts'
 import { txnMachine, type TxnTypes } from '../../../../src/broker/coordinator/txn/shard.ts'
 import type { TopicPartitions } from '../../../../src/broker/coordinator/txn/transaction.ts'
-import { MachineHost, type MachineLog } from '../../../../src/broker/machine/host.ts'
+import { StateMachineHost, type StateMachineLog } from '../../../../src/broker/machine/host.ts'
 import { ManualClock } from '../../machine/manual-clock.ts'
 
 type Arguments = ReadonlyMap<string, string>
@@ -42,7 +42,7 @@ export function playScript(text: string): string {
 class Script {
   readonly #clock = new ManualClock()
   readonly #records: TxnRecord[] = []
-  readonly #host: MachineHost<TxnTypes>
+  readonly #host: StateMachineHost<TxnTypes>
   readonly #producers = new Map<string, { producerId: number; producerEpoch: number }>()
   #image = IMAGE
   #sent: EndedTransaction[] = []
@@ -53,7 +53,7 @@ class Script {
 
   constructor() {
     const records = this.#records
-    const log: MachineLog<TxnRecord> = {
+    const log: StateMachineLog<TxnRecord> = {
       append: (batch) => {
         const firstOffset = records.length
         records.push(...batch)
@@ -70,7 +70,7 @@ class Script {
     const thrown = (error: unknown): void => {
       throw error
     }
-    this.#host = new MachineHost({
+    this.#host = new StateMachineHost({
       machine: txnMachine,
       log,
       clock: this.#clock,

@@ -1,8 +1,8 @@
 // Generates the random UUID at the end of a member id, in Java's text form (version 4, 8-4-4-4-12
 // hexadecimal digits).
-import type { Surroundings } from '../../../machine/machine.ts'
+import type { DecisionContext } from '../../../machine/machine.ts'
 
-export function randomUUID(random: Surroundings<unknown>['random']): string {
+export function randomUUID(random: DecisionContext<unknown>['random']): string {
   const bytes = Buffer.from(random.bytes(16))
   bytes[6] = (bytes[6]! & 0x0f) | 0x40
   bytes[8] = (bytes[8]! & 0x3f) | 0x80

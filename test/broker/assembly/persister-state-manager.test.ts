@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { ShareStateCalls } from '../../../src/broker/assembly/share-state-calls.ts'
+import { PersisterStateManager } from '../../../src/broker/assembly/persister-state-manager.ts'
 import type { ShareCoordinator } from '../../../src/broker/coordinator/share-states.ts'
 import { refusal } from '../../../src/broker/coordinator/share/messages.ts'
 import type { Node } from '../../../src/broker/handlers/node.ts'
@@ -20,7 +20,7 @@ interface Asked {
 let clock: VirtualClock
 let leader: number
 let asked: Asked[]
-let calls: ShareStateCalls
+let calls: PersisterStateManager
 
 beforeEach(() => {
   clock = new VirtualClock()
@@ -50,7 +50,7 @@ beforeEach(() => {
     shareStates: { partitionOf: () => 0, ask },
     brokers: { call },
   }
-  calls = new ShareStateCalls(node as unknown as Node)
+  calls = new PersisterStateManager(node as unknown as Node)
 })
 
 test('writes of a partition that wait for the one before go as one', () => {

@@ -5,7 +5,7 @@ import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { type LogLine, PeerLog } from '../../net/peer-log.ts'
 
-export function faultReport(clock: Clock, line: LogLine): (error: unknown) => void {
+export function createExceptionLogger(clock: Clock, line: LogLine): (error: unknown) => void {
   const log = new PeerLog(clock, line)
   return (error) => {
     const stack = isError(error) ? (error.stack ?? error.message) : String(error)

@@ -16,7 +16,7 @@ export interface SessionLimits {
   readonly ownBroker?: number | undefined
 }
 
-export class BrokerSessions {
+export class BrokerHeartbeatManager {
   /** The monotonic time at which each session expires, by broker ID. */
   readonly #ends = new Map<number, number>()
   /**
@@ -92,7 +92,7 @@ export class BrokerSessions {
    * Returns the unfenced broker whose session expired first, if any. Drops the expired sessions of
    * brokers that are already fenced.
    */
-  nextSilent(state: MetadataState, now: number): number | undefined {
+  nextExpired(state: MetadataState, now: number): number | undefined {
     const ended = [...this.#ends]
       .filter(([id, end]) => end <= now && !this.#waiting.has(id))
       .toSorted(([, a], [, b]) => a - b)

@@ -1,6 +1,6 @@
 // One node's copy of the metadata log and its snapshots in __cluster_metadata-0, like Apache
 // Kafka's KafkaRaftLog. It appends, truncates, syncs and reads, and detects where another replica's
-// log diverges. The Raft driver decides who may append and what is committed.
+// log diverges. The Raft client decides who may append and what is committed.
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
@@ -26,7 +26,7 @@ import {
   SnapshotWriter,
 } from './snapshot.ts'
 
-export interface CopyOptions {
+export interface RaftLogOptions {
   readonly fs: FileSystem
   readonly clock: Clock
   readonly random: Random
@@ -67,7 +67,7 @@ export type Comparison =
   | { readonly kind: 'snapshot'; readonly id: SnapshotId }
 
 const NOT_FLUSHED_BY_COUNT = { flushMessages: Infinity, flushMs: Infinity }
-const LEAST_SEGMENT_BYTES = 1024 * 1024
+const MIN_SEGMENT_BYTES = 1024 * 1024
 /**
  * A startup that replays at least this many records writes a snapshot to speed up the next one.
  * Each restart after a kill adds two records per partition.
@@ -78,8 +78,8 @@ export const START_SETTLED_MS = 1000
 /** The backoff before retrying a snapshot that failed because the disk was full. */
 const SNAPSHOT_RETRY_MS = 10_000
 
-export class MetadataCopy {
-  readonly #options: CopyOptions
+export class KafkaRaftLog {
+  readonly #options: RaftLogOptions
   readonly #log: Log
   /**
    * The snapshots, oldest first. The log starts at the end of the oldest, or at 0 if there are
@@ -93,7 +93,7 @@ export class MetadataCopy {
   #snapshotting: SnapshotWriter | undefined
 
   /** Opens the log and truncates an incomplete last batch. Throws LogFailure. */
-  constructor(options: CopyOptions) {
+  constructor(options: RaftLogOptions) {
     const { fs, clock, random, tail, directory, scanned } = options
     this.#options = options
     const newest = scanned.snapshot
@@ -114,11 +114,11 @@ export class MetadataCopy {
       logStartOffset: startOffset,
       report: options.report.bind(options),
     })
-    this.#bytesSinceSnapshot = scanned.bytesBehindSnapshot
+    this.#bytesSinceSnapshot = scanned.bytesAfterSnapshot
     this.#snapshotAt = clock.monotonic()
     this.#hasLongReplay = scanned.endOffset - (newest?.endOffset ?? 0) >= LONG_REPLAY_RECORDS
     try {
-      this.#meetSnapshots(newest)
+      this.#alignWithSnapshots(newest)
       const end = this.#log.logEndOffset
       assert(
         end === scanned.endOffset,
@@ -225,7 +225,10 @@ export class MetadataCopy {
   }
 
   /** Truncates the log to the diverging epoch that the leader reported. Returns the new end. */
-  cutTo(diverging: { readonly epoch: number; readonly endOffset: number }): LogEnd | LogFailure {
+  truncateTo(diverging: {
+    readonly epoch: number
+    readonly endOffset: number
+  }): LogEnd | LogFailure {
     const own = this.#endOfEpoch(diverging.epoch)
     const offset =
       own.epoch === diverging.epoch ? Math.min(own.offset, diverging.endOffset) : own.offset
@@ -265,7 +268,7 @@ export class MetadataCopy {
    * snapshots cover.
    */
   writeSnapshot(
-    facts: {
+    info: {
       readonly id: SnapshotId
       readonly lastContainedLogTimestamp: number
       /** The voter set. Undefined before kraft.version 1. */
@@ -275,11 +278,11 @@ export class MetadataCopy {
   ): void {
     assert(this.#snapshotting === undefined, 'only one snapshot may be written at a time')
     const { fs, clock, directory } = this.#options
-    const { id } = facts
+    const { id } = info
     const bytesBefore = this.#bytesSinceSnapshot
     let writer
     try {
-      writer = new SnapshotWriter({ fs, clock }, directory, facts)
+      writer = new SnapshotWriter({ fs, clock }, directory, info)
     } catch (error) {
       this.#snapshotFailed(id, error)
       return
@@ -295,7 +298,7 @@ export class MetadataCopy {
       this.#hasLongReplay = false
       this.#snapshotAt = clock.monotonic()
       // A newer snapshot may have been downloaded in the meantime.
-      if (id.endOffset > (this.newestSnapshot?.endOffset ?? 0)) this.#cutBehind(id)
+      if (id.endOffset > (this.newestSnapshot?.endOffset ?? 0)) this.#deleteBeforeSnapshot(id)
     })
   }
 
@@ -338,7 +341,7 @@ export class MetadataCopy {
   }
 
   /** Aligns the log with the snapshots. A snapshot that is ahead of the log replaces it. */
-  #meetSnapshots(newest: SnapshotId | undefined): void {
+  #alignWithSnapshots(newest: SnapshotId | undefined): void {
     if (newest === undefined) return
     const isAhead = this.#log.logEndOffset < newest.endOffset
     if (isAhead) this.#snapshots = [newest]
@@ -348,7 +351,7 @@ export class MetadataCopy {
     if (failure !== undefined) throw failure
   }
 
-  #cutBehind(id: SnapshotId): void {
+  #deleteBeforeSnapshot(id: SnapshotId): void {
     const kept = this.#options.isShared ? [...this.#snapshots.slice(-1), id] : [id]
     const failure = this.#log.deleteRecordsBefore(kept[0]!.endOffset)
     if (failure === undefined) this.#keep(kept)
@@ -376,6 +379,6 @@ const SAME: Comparison = { kind: 'same' }
  * Keeps segments about as small as the snapshot interval, because only whole segments are deleted
  * after a snapshot and startup reads the rest.
  */
-function segmentBytesOf({ limits, snapshotBytes }: CopyOptions): number {
-  return Math.min(limits.segmentBytes, Math.max(snapshotBytes, LEAST_SEGMENT_BYTES))
+function segmentBytesOf({ limits, snapshotBytes }: RaftLogOptions): number {
+  return Math.min(limits.segmentBytes, Math.max(snapshotBytes, MIN_SEGMENT_BYTES))
 }

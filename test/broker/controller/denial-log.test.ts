@@ -2,19 +2,19 @@
 import { expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { Authorizer } from '../../../src/broker/controller/authorizer.ts'
-import { RefusalLog } from '../../../src/broker/controller/refusal-log.ts'
+import { DenialLog } from '../../../src/broker/controller/denial-log.ts'
 
 function refusals() {
   const clock = new VirtualClock()
   const lines = []
-  const log = new RefusalLog(clock, (line) => lines.push(line))
+  const log = new DenialLog(clock, (line) => lines.push(line))
   const authorizer = new Authorizer({
     superUsers: new Set(),
     allowsUnlisted: false,
     image: () => ({ offset: 1, acls: new Map() }),
     refused: (right) => log.refused(right),
   })
-  const eve = authorizer.rightsOf({ type: 'User', name: 'eve' }, '127.0.0.1')
+  const eve = authorizer.permissionsOf({ type: 'User', name: 'eve' }, '127.0.0.1')
   return { clock, lines, eve }
 }
 

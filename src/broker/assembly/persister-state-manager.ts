@@ -32,17 +32,17 @@ interface Call {
   readonly answered: readonly ((reply: Reply<ShareCallKind>) => void)[]
 }
 
-const FIRST_WAIT_MS = 50
-const LONGEST_WAIT_MS = 5_000
+const INITIAL_BACKOFF_MS = 50
+const MAX_BACKOFF_MS = 5_000
 /** The total retry time, which matches Apache Kafka's. */
-const GIVES_UP_AFTER_MS = 30_000
+const RETRY_TIMEOUT_MS = 30_000
 /**
  * The queue limit per share partition. The queue is normally short, because the partition leader
  * waits for responses.
  */
 const MAX_WAITING = 10_000
 
-const MOVING: ReadonlySet<number> = new Set([
+const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   errors.COORDINATOR_NOT_AVAILABLE,
   errors.COORDINATOR_LOAD_IN_PROGRESS,
   errors.NOT_COORDINATOR,
@@ -50,7 +50,7 @@ const MOVING: ReadonlySet<number> = new Set([
   errors.NETWORK_EXCEPTION,
 ])
 
-export class ShareStateCalls implements SharePersister, ShareStateQuestions {
+export class PersisterStateManager implements SharePersister, ShareStateQuestions {
   readonly #node: Node
   /**
    * The calls queued for each share partition. A share partition has an entry only while a call is
@@ -119,9 +119,9 @@ export class ShareStateCalls implements SharePersister, ShareStateQuestions {
       this.#queues.delete(key)
       return
     }
-    const call = withWritesBehind(first, queue)
-    const until = this.#node.clock.monotonic() + GIVES_UP_AFTER_MS
-    this.#attempt(call, { until, waitMs: FIRST_WAIT_MS }, (reply) => {
+    const call = mergeQueuedWrites(first, queue)
+    const until = this.#node.clock.monotonic() + RETRY_TIMEOUT_MS
+    this.#attempt(call, { until, waitMs: INITIAL_BACKOFF_MS }, (reply) => {
       this.#sendNext(key, queue)
       answer(call, reply)
     })
@@ -134,9 +134,10 @@ export class ShareStateCalls implements SharePersister, ShareStateQuestions {
   ): void {
     this.#ask(call, (reply) => {
       const { clock, deadlines } = this.#node
-      const isFinal = !MOVING.has(reply.errorCode) || this.#isStopped || !this.#exists(call.of)
+      const isFinal =
+        !RETRIABLE_ERRORS.has(reply.errorCode) || this.#isStopped || !this.#exists(call.of)
       if (isFinal || clock.monotonic() + waitMs > until) return done(reply)
-      const again = { until, waitMs: Math.min(2 * waitMs, LONGEST_WAIT_MS) }
+      const again = { until, waitMs: Math.min(2 * waitMs, MAX_BACKOFF_MS) }
       const resume = (): void => {
         this.#waits.delete(deadline)
         this.#attempt(call, again, done)
@@ -208,7 +209,7 @@ const UNREACHABLE = {
  * Merges the writes that are queued directly after `first` into it. The coordinator would apply
  * them on top of each other anyway.
  */
-function withWritesBehind(first: Call, queue: Call[]): Call {
+function mergeQueuedWrites(first: Call, queue: Call[]): Call {
   if (first.kind !== 'write') return first
   const answered = [...first.answered]
   let request = first.request as ShareExchange['write']['request']

@@ -13,7 +13,7 @@ export interface Published {
   readonly delta: ImageDelta
 }
 
-export class ImagePublisher {
+export class MetadataLoader {
   readonly #clusterId: string
   #state: MetadataState
   readonly #touched: Touched

@@ -13,7 +13,7 @@ import {
   cutHistory,
   forgetBefore,
   newestVoters,
-  type PlacedControl,
+  type ControlRecordAtOffset,
   type VoterHistory,
   type VotersAt,
   votersBefore,
@@ -21,7 +21,7 @@ import {
 } from './voter-history.ts'
 import { isSameVoter, voterAt, voterOf, withVoter } from './voter-set.ts'
 
-export interface ValidVotersOptions {
+export interface CurrentVotersOptions {
   /** The quorum settings with the configured voters. */
   readonly rules: QuorumRules
   /** The endpoints of this node's controller. Empty if it has no listener. */
@@ -29,12 +29,12 @@ export interface ValidVotersOptions {
   readonly network?: Pick<QuorumNetwork, 'follow'> | undefined
 }
 
-export class ValidVoters {
-  readonly #options: ValidVotersOptions
+export class CurrentVoters {
+  readonly #options: CurrentVotersOptions
   #history: VoterHistory
   #rules: QuorumRules
 
-  constructor(options: ValidVotersOptions, history: VoterHistory) {
+  constructor(options: CurrentVotersOptions, history: VoterHistory) {
     this.#options = options
     this.#history = history
     this.#rules = this.#rulesNow()
@@ -66,7 +66,7 @@ export class ValidVoters {
   }
 
   /** Applies newly appended control records. Returns false if none of them affects the voters. */
-  add(records: readonly PlacedControl[]): boolean {
+  add(records: readonly ControlRecordAtOffset[]): boolean {
     return this.#change(withControls(this.#history, records))
   }
 

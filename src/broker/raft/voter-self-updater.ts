@@ -8,11 +8,11 @@ import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
 import { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'
 import { UpdateRaftVoter } from '../../../protocol/api/82-update-raft-voter.ts'
 import type { Voter } from './control-records.ts'
-import type { RaftDriver } from './driver.ts'
+import type { KafkaRaftClient } from './raft-client.ts'
 import type { VotersAt } from './voter-history.ts'
 import { isSameVoter, voterAt } from './voter-set.ts'
 
-export interface OwnVoteOptions {
+export interface VoterSelfUpdaterOptions {
   readonly clusterId: string
   readonly clock: Clock
   readonly deadlines: Deadlines
@@ -23,43 +23,43 @@ export interface OwnVoteOptions {
   readonly requestTimeoutMs: number
 }
 
-type Wish = 'nothing' | 'update' | 'join' | { readonly removes: Voter }
+type VoterAction = 'nothing' | 'update' | 'join' | { readonly removes: Voter }
 
-export class OwnVote {
-  readonly #driver: RaftDriver
-  readonly #options: OwnVoteOptions
+export class VoterSelfUpdater {
+  readonly #raft: KafkaRaftClient
+  readonly #options: VoterSelfUpdaterOptions
   /** The voter set from which the pending change was computed. */
   #seen: VotersAt | undefined
-  #wish: Wish = 'nothing'
+  #action: VoterAction = 'nothing'
   #isWaiting = false
 
-  constructor(driver: RaftDriver, options: OwnVoteOptions) {
-    this.#driver = driver
+  constructor(raft: KafkaRaftClient, options: VoterSelfUpdaterOptions) {
+    this.#raft = raft
     this.#options = options
   }
 
   /** Checks whether a request is needed. Called after each change of the quorum state. */
-  look(): void {
-    const now = this.#driver.voters.now()
+  poll(): void {
+    const now = this.#raft.voters.now()
     if (now !== this.#seen) {
       this.#seen = now
-      this.#wish = this.#wishFor(now)
+      this.#action = this.#actionFor(now)
     }
-    if (this.#wish === 'nothing' || this.#isWaiting) return
+    if (this.#action === 'nothing' || this.#isWaiting) return
     this.#isWaiting = true
     const { clock, deadlines, periodMs } = this.#options
     deadlines.set(clock.monotonic() + periodMs, () => {
       this.#isWaiting = false
-      if (!this.#driver.copy.isOpen) return
-      if (this.#driver.quorum.role.name === 'follower') this.#ask()
-      this.look()
+      if (!this.#raft.log.isOpen) return
+      if (this.#raft.quorum.role.name === 'follower') this.#ask()
+      this.poll()
     })
   }
 
-  #wishFor({ kraftVersion, voters }: VotersAt): Wish {
-    const own = this.#driver.voters.own()
+  #actionFor({ kraftVersion, voters }: VotersAt): VoterAction {
+    const own = this.#raft.voters.own()
     if (kraftVersion === 0 || voters === undefined || own === undefined) return 'nothing'
-    const stated = voterAt(voters, this.#driver.rules)
+    const stated = voterAt(voters, this.#raft.rules)
     if (stated !== undefined) return isSameVoter(stated, own) ? 'nothing' : 'update'
     if (!this.#options.joins) return 'nothing'
     const former = voters.find(({ voterId }) => voterId === own.voterId)
@@ -68,19 +68,19 @@ export class OwnVote {
 
   /** Sends the request. The response is ignored, because the outcome shows up in the log. */
   #ask(): void {
-    const own = this.#driver.voters.own()
-    if (own === undefined || this.#wish === 'nothing') return
+    const own = this.#raft.voters.own()
+    if (own === undefined || this.#action === 'nothing') return
     const { clusterId, requestTimeoutMs: timeoutMs } = this.#options
-    const { leaderId, epoch: currentLeaderEpoch } = this.#driver.quorum
-    const link = this.#driver.linkTo(leaderId, 'votes')
+    const { leaderId, epoch: currentLeaderEpoch } = this.#raft.quorum
+    const link = this.#raft.linkTo(leaderId, 'votes')
     const { endpoints, kRaftVersionFeature, ...replica } = own
     const listeners = [...endpoints]
     const ignored = (): void => undefined
-    if (this.#wish === 'update') {
+    if (this.#action === 'update') {
       const about = { clusterId, currentLeaderEpoch, ...replica }
       const draft = () => ({ ...about, listeners, kRaftVersionFeature })
       link.call({ api: UpdateRaftVoter, draft }, ignored)
-    } else if (this.#wish === 'join') {
+    } else if (this.#action === 'join') {
       const draft = (version: number) => ({
         clusterId,
         timeoutMs,
@@ -90,7 +90,7 @@ export class OwnVote {
       })
       link.call({ api: AddRaftVoter, draft }, ignored)
     } else {
-      const { voterId, voterDirectoryId } = this.#wish.removes
+      const { voterId, voterDirectoryId } = this.#action.removes
       const draft = () => ({ clusterId, voterId, voterDirectoryId })
       link.call({ api: RemoveRaftVoter, draft }, ignored)
     }

@@ -6,24 +6,24 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { DurableQuorum } from './quorum.ts'
 import { writeQuorumState } from './quorum-state.ts'
 
-export interface KeptQuorumOptions {
+export interface QuorumStateStoreOptions {
   readonly fs: FileSystem
   readonly directory: string
   /** True if there are other nodes that rely on this state. */
   readonly isShared: boolean
 }
 
-export class KeptQuorum {
-  readonly #options: KeptQuorumOptions
-  #kept: DurableQuorum
+export class QuorumStateStore {
+  readonly #options: QuorumStateStoreOptions
+  #stored: DurableQuorum
 
-  constructor(options: KeptQuorumOptions, kept: DurableQuorum) {
+  constructor(options: QuorumStateStoreOptions, kept: DurableQuorum) {
     this.#options = options
-    this.#kept = kept
+    this.#stored = kept
   }
 
   has({ epoch, leaderId, votedId, votedDirectoryId, isNew }: DurableQuorum): boolean {
-    const kept = this.#kept
+    const kept = this.#stored
     const isVoteSame = votedId === kept.votedId && votedDirectoryId === kept.votedDirectoryId
     return epoch === kept.epoch && leaderId === kept.leaderId && isVoteSame && isNew === kept.isNew
   }
@@ -32,7 +32,7 @@ export class KeptQuorum {
    * Writes the state. `voters` are the configured voters, given only if the log has no voter set.
    * Throws file system errors.
    */
-  keep(state: DurableQuorum, voters: readonly number[] | undefined): void {
+  persist(state: DurableQuorum, voters: readonly number[] | undefined): void {
     const { fs, directory, isShared } = this.#options
     const { epoch: leaderEpoch, leaderId, votedId, votedDirectoryId = ZERO_UUID, isNew } = state
     const file = { leaderId, leaderEpoch, votedId, votedDirectoryId, isNew: isNew === true }
@@ -40,6 +40,6 @@ export class KeptQuorum {
     writeQuorumState(fs, directory, file, voters)
     // Sync the directory, because a node that loses its vote in a power failure could vote twice.
     if (isShared) fs.syncDirectory(directory)
-    this.#kept = state
+    this.#stored = state
   }
 }

@@ -2,28 +2,28 @@
 // the controller cannot process it.
 import { errors } from '../../../protocol/errors.ts'
 
-export interface Refusal {
+export interface RequestError {
   readonly errorCode: number
   readonly errorMessage: string | null
 }
 
 /** Apache Kafka's controller exits when its disk is full, so it has no equivalent response. */
-export const NO_ROOM: Refusal = {
+export const DISK_FULL: RequestError = {
   errorCode: errors.KAFKA_STORAGE_ERROR,
   errorMessage:
     'The broker has no disk space left to write its metadata. Free some space and try again.',
 }
 
-export const TIMED_OUT: Refusal = { errorCode: errors.REQUEST_TIMED_OUT, errorMessage: null }
+export const TIMED_OUT: RequestError = { errorCode: errors.REQUEST_TIMED_OUT, errorMessage: null }
 
 /** The client lacks a cluster permission that the request needs. */
-export const CLUSTER_REFUSED: Refusal = {
+export const CLUSTER_UNAUTHORIZED: RequestError = {
   errorCode: errors.CLUSTER_AUTHORIZATION_FAILED,
   errorMessage: 'Cluster authorization failed.',
 }
 
 /** The request uses a field that the active controller's version does not support. */
-export const TOO_NEW: Refusal = {
+export const TOO_NEW: RequestError = {
   errorCode: errors.UNSUPPORTED_VERSION,
   errorMessage:
     'The active controller runs an older version that does not support a field of this ' +
@@ -34,4 +34,4 @@ export const TOO_NEW: Refusal = {
  * The controller did not accept the forwarded request from this broker, which indicates a
  * configuration error.
  */
-export const FAILED: Refusal = { errorCode: errors.UNKNOWN_SERVER_ERROR, errorMessage: null }
+export const FAILED: RequestError = { errorCode: errors.UNKNOWN_SERVER_ERROR, errorMessage: null }

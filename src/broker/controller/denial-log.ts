@@ -3,7 +3,7 @@
 // minute, and the lines per minute are limited.
 import type { Clock } from '../../../base/clock.ts'
 
-export interface RefusedRight {
+export interface DeniedOperation {
   /** The principal, formatted as `type:name`. */
   readonly principal: string
   readonly host: string
@@ -19,9 +19,9 @@ const LINES_PER_WINDOW = 100
  * Longer names are shortened in the log. Topic names have at most 249 characters, but other names
  * can have 32,767.
  */
-const LONGEST_NAME = 249
+const MAX_NAME_LENGTH = 249
 
-export class RefusalLog {
+export class DenialLog {
   readonly #clock: Clock
   readonly #write: (line: string) => void
   readonly #written = new Set<string>()
@@ -32,7 +32,7 @@ export class RefusalLog {
     this.#write = write
   }
 
-  refused(right: RefusedRight): void {
+  refused(right: DeniedOperation): void {
     const now = this.#clock.monotonic()
     if (now >= this.#until) {
       this.#written.clear()
@@ -47,7 +47,7 @@ export class RefusalLog {
   }
 }
 
-function lineOf({ principal, host, operation, resourceType, resource }: RefusedRight): string {
+function lineOf({ principal, host, operation, resourceType, resource }: DeniedOperation): string {
   return (
     `Principal = ${shortened(principal)} is Denied operation = ${operation} from host = ${host} ` +
     `on resource = ${resourceType}:LITERAL:${shortened(resource)}`
@@ -55,5 +55,5 @@ function lineOf({ principal, host, operation, resourceType, resource }: RefusedR
 }
 
 function shortened(name: string): string {
-  return name.length <= LONGEST_NAME ? name : `${name.slice(0, LONGEST_NAME)}...`
+  return name.length <= MAX_NAME_LENGTH ? name : `${name.slice(0, MAX_NAME_LENGTH)}...`
 }

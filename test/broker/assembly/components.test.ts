@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { Parts } from '../../../src/broker/assembly/parts.ts'
+import { Components } from '../../../src/broker/assembly/components.ts'
 
 const NOBODY = () => undefined
 const publish = (parts, image) => parts.publish(image, undefined)
 
 test('a part that starts at once is told of the very next image', async () => {
-  const parts = new Parts(NOBODY)
+  const parts = new Components(NOBODY)
   const told = []
   const part = (name) => ({
     name,
@@ -20,7 +20,7 @@ test('a part that starts at once is told of the very next image', async () => {
 })
 
 test('a part that takes its time is told when it has started, those before it at once', async () => {
-  const parts = new Parts(NOBODY)
+  const parts = new Components(NOBODY)
   const told = []
   let finish
   const started = parts.start([

@@ -11,11 +11,11 @@ import { TickScheduler } from '../partition/tick-scheduler.ts'
 import { RootLogger } from '../../telemetry/root-logger.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import { type Budgets, budgets } from './budgets.ts'
-import { faultReport } from './faults.ts'
+import { createExceptionLogger } from './exception-logger.ts'
 import { metadataDirectoryOf } from './other-directories.ts'
-import type { BrokerOptions, Seams } from './broker-options.ts'
+import type { BrokerOptions, HostInterfaces } from './broker-options.ts'
 
-export interface Surroundings extends Seams {
+export interface BrokerEnvironment extends HostInterfaces {
   readonly config: BrokerConfig
   /** The directory that holds the metadata log. It is usually one of the log directories. */
   readonly directory: string
@@ -35,25 +35,25 @@ export interface Surroundings extends Seams {
   /** Logs an unexpected exception so that it does not affect other components. */
   readonly unexpected: (error: unknown) => void
   /** Wraps a promise that depends on other nodes, so that it rejects if startup is aborted. */
-  readonly fromOthers: <Result>(waited: Promise<Result>) => Promise<Result>
+  readonly abortable: <Result>(waited: Promise<Result>) => Promise<Result>
 }
 
-export function surroundingsOf(seams: Seams, options: BrokerOptions): Surroundings {
-  const { clock } = seams
+export function createEnvironment(host: HostInterfaces, options: BrokerOptions): BrokerEnvironment {
+  const { clock } = host
   const { config, givenUp, telemetry } = options
   const log = new RootLogger(options.log)
   const note: LogLine = (level, line) => log[level](line)
-  const unexpected = faultReport(clock, note)
+  const unexpected = createExceptionLogger(clock, note)
   const turn = new TickScheduler(clock, unexpected)
-  const shares = budgets(seams.fs, config)
-  const ended = givenUp?.then(() => Promise.reject(new StartGivenUp()))
+  const shares = budgets(host.fs, config)
+  const ended = givenUp?.then(() => Promise.reject(new StartAborted()))
   // Nothing awaits this promise once the broker is running, so prevent an unhandled rejection.
   ended?.catch(() => undefined)
   return {
-    ...seams,
+    ...host,
     fs: shares.logs.files.fs,
     config,
-    directory: metadataDirectoryOf(seams.fs, config),
+    directory: metadataDirectoryOf(host.fs, config),
     deadlines: new Deadlines(clock, unexpected),
     turn,
     codecs: new Codecs(),
@@ -65,12 +65,12 @@ export function surroundingsOf(seams: Seams, options: BrokerOptions): Surroundin
     telemetry,
     note,
     unexpected,
-    fromOthers: (waited) => (ended === undefined ? waited : Promise.race([waited, ended])),
+    abortable: (waited) => (ended === undefined ? waited : Promise.race([waited, ended])),
   }
 }
 
 /** Thrown when the caller aborts startup. */
-class StartGivenUp extends Error {
+class StartAborted extends Error {
   override readonly name = 'StartGivenUp'
 }
 

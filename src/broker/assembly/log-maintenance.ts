@@ -7,16 +7,16 @@ import type { Partition } from '../partition/partition.ts'
 import type { ReplicaManager } from '../partition/replica-manager.ts'
 import { Retention } from '../partition/retention.ts'
 import { PeriodicLogTasks } from '../partition/periodic-log-tasks.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { BrokerEnvironment } from './environment.ts'
 import { upkeepIntervals } from './upkeep-intervals.ts'
 
-export interface LogCareOptions extends Surroundings {
+export interface LogMaintenanceOptions extends BrokerEnvironment {
   readonly partitions: ReplicaManager
   /** Returns the current configuration, including dynamic changes. */
   layers(): ConfigLayers
 }
 
-export interface LogCare {
+export interface LogMaintenance {
   readonly retention: Retention
   readonly cleaner: LogCleaner
   readonly upkeep: PeriodicLogTasks
@@ -24,7 +24,7 @@ export interface LogCare {
   stop(): void
 }
 
-export function careForLogs(options: LogCareOptions): LogCare {
+export function createLogMaintenance(options: LogMaintenanceOptions): LogMaintenance {
   const { config, turn } = options
   const touched = (partition: Partition): void => turn.dirty(partition)
   const retention = new Retention({

@@ -4,7 +4,7 @@
 import type { ImageDelta, MetadataImage } from '../controller/image.ts'
 
 /** Describes the shutdown that is in progress. */
-export interface Ending {
+export interface Shutdown {
   /** True if the whole cluster is stopping, so no other node takes over this node's leaderships. */
   readonly withAll: boolean
   /** True if every component had started. */
@@ -15,7 +15,7 @@ export interface Ending {
   readonly isClean: boolean
 }
 
-export interface Part {
+export interface Component {
   /** The name used in the log message if the component fails to stop. */
   readonly name: string
   /** Starts the component. The next component starts only after this one has finished starting. */
@@ -29,17 +29,17 @@ export interface Part {
    * Called only if the component was started. Returns false if some data was not written, in which
    * case the next startup has to check the logs.
    */
-  stop?(ending: Ending): void | boolean | Promise<void | boolean>
+  stop?(shutdown: Shutdown): void | boolean | Promise<void | boolean>
 }
 
-export class Parts {
-  readonly #started: Part[] = []
-  readonly #failed: (part: Part, error: unknown) => void
+export class Components {
+  readonly #started: Component[] = []
+  readonly #failed: (component: Component, error: unknown) => void
   #state: 'starting' | 'running' | 'stopping' | 'stopped' = 'starting'
   #stopped: Promise<void> | undefined
 
   /** `failed` is called with any error that a component throws while stopping. */
-  constructor(failed: (part: Part, error: unknown) => void) {
+  constructor(failed: (component: Component, error: unknown) => void) {
     this.#failed = failed
   }
 
@@ -47,13 +47,13 @@ export class Parts {
     return this.#state
   }
 
-  async start(parts: Iterable<Part>): Promise<void> {
-    for (const part of parts) {
-      const starting = part.start?.()
+  async start(components: Iterable<Component>): Promise<void> {
+    for (const component of components) {
+      const starting = component.start?.()
       // Await only if necessary. A component would miss any image that is published between its
       // start and its addition to the list.
       if (starting !== undefined) await starting
-      this.#started.push(part)
+      this.#started.push(component)
     }
   }
 
@@ -63,7 +63,7 @@ export class Parts {
   }
 
   publish(image: MetadataImage, delta: ImageDelta): void {
-    for (const part of this.#started) part.published?.(image, delta)
+    for (const component of this.#started) component.published?.(image, delta)
   }
 
   /** Stops all started components. Safe to call repeatedly and at any point during startup. */
@@ -76,12 +76,12 @@ export class Parts {
     const wasRunning = this.#state === 'running'
     let isClean = wasRunning
     this.#state = 'stopping'
-    for (const part of this.#started.toReversed()) {
+    for (const component of this.#started.toReversed()) {
       try {
-        if ((await part.stop?.({ withAll, wasRunning, isClean })) === false) isClean = false
+        if ((await component.stop?.({ withAll, wasRunning, isClean })) === false) isClean = false
       } catch (error) {
         isClean = false
-        this.#failed(part, error)
+        this.#failed(component, error)
       }
     }
     this.#state = 'stopped'

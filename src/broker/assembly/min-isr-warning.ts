@@ -7,7 +7,7 @@ import { type MetadataImage, RESOURCE_BROKER } from '../controller/image.ts'
 
 const KEY = 'min.insync.replicas'
 
-export function tellOfMinimum(
+export function warnIfMinIsrOverridden(
   config: BrokerConfig,
   image: MetadataImage,
   warn: (line: string) => void,

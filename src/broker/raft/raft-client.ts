@@ -10,22 +10,22 @@ import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { Link } from '../../net/link.ts'
 import type { DataRecord } from './batches.ts'
 import { controlBatch, leaderChangeRecord, type VoterEndpoint } from './control-records.ts'
-import { type CopyOptions, MetadataCopy } from './metadata-copy.ts'
-import { KeptQuorum } from './kept-quorum.ts'
+import { type RaftLogOptions, KafkaRaftLog } from './raft-log.ts'
+import { QuorumStateStore } from './quorum-state-store.ts'
 import type { Peers } from './progress.ts'
 import * as rules from './quorum.ts'
 import type { Quorum } from './quorum.ts'
 import type { QuorumNetwork } from './quorum-network.ts'
 import type { QuorumRules } from './quorum-rules.ts'
 import { RaftFollower } from './follower.ts'
-import { OwnVote } from './own-vote.ts'
-import { askVoter } from './requests.ts'
+import { VoterSelfUpdater } from './voter-self-updater.ts'
+import { sendToVoter } from './requests.ts'
 import { dataBatch, type SnapshotId } from './snapshot.ts'
-import { ValidVoters } from './valid-voters.ts'
-import type { PlacedControl, VotersAt } from './voter-history.ts'
+import { CurrentVoters } from './current-voters.ts'
+import type { ControlRecordAtOffset, VotersAt } from './voter-history.ts'
 import { endpointOn, orUnknown } from './voter-set.ts'
 
-export interface RaftOptions extends Omit<CopyOptions, 'isShared'> {
+export interface RaftOptions extends Omit<RaftLogOptions, 'isShared'> {
   readonly deadlines: Deadlines
   /**
    * The quorum settings with the configured voters, which apply until the log contains a voter set.
@@ -70,19 +70,19 @@ const RESIGNATION_MS = 500
 const BLOCKED_MS = 100
 const NO_PEERS: Peers = new Map()
 
-export class RaftDriver {
-  readonly copy: MetadataCopy
-  readonly voters: ValidVoters
+export class KafkaRaftClient {
+  readonly log: KafkaRaftLog
+  readonly voters: CurrentVoters
   readonly #options: RaftOptions
   #quorum: Quorum | undefined
   /** Set by start(). */
-  #kept!: KeptQuorum
+  #stateStore!: QuorumStateStore
   /** The last epoch in which this process became the leader. */
   #openedEpoch = -1
-  #told = { epoch: -1, leaderId: -1, role: '', highWatermark: -1 }
-  #isTelling = false
+  #notified = { epoch: -1, leaderId: -1, role: '', highWatermark: -1 }
+  #isNotifying = false
   #follower: RaftFollower | undefined
-  #ownVote: OwnVote | undefined
+  #selfUpdater: VoterSelfUpdater | undefined
   readonly #links = new Map<string, Link>()
   /** The voters that have a request from `requestTo` in flight or waiting for a retry. */
   readonly #asked = new Set<number>()
@@ -97,8 +97,8 @@ export class RaftDriver {
   constructor(options: RaftOptions) {
     const { scanned, network } = options
     this.#options = options
-    this.voters = new ValidVoters(options, scanned.voters)
-    this.copy = new MetadataCopy({ ...options, isShared: network !== undefined })
+    this.voters = new CurrentVoters(options, scanned.voters)
+    this.log = new KafkaRaftLog({ ...options, isShared: network !== undefined })
   }
 
   /** Joins the quorum. A sole voter is the leader when this method returns. */
@@ -112,15 +112,18 @@ export class RaftDriver {
       votedDirectoryId: orUnknown(quorumState?.votedDirectoryId),
       isNew: quorumState?.isNew === true,
     }
-    const { epoch, offset } = this.copy.end
+    const { epoch, offset } = this.log.end
     const end = { epoch: Math.max(epoch, lastEpoch), offset }
-    const opened = rules.openQuorum(this.rules, stored, end, this.#moment())
+    const opened = rules.openQuorum(this.rules, stored, end, this.#stepContext())
     if (network !== undefined) {
       this.#follower = new RaftFollower(this, { ...this.#options, network })
       const periodMs = this.rules.fetchTimeoutMs
-      this.#ownVote = new OwnVote(this, { ...network, ...this.#options, periodMs })
+      this.#selfUpdater = new VoterSelfUpdater(this, { ...network, ...this.#options, periodMs })
     }
-    this.#kept = new KeptQuorum({ ...this.#options, isShared: network !== undefined }, stored)
+    this.#stateStore = new QuorumStateStore(
+      { ...this.#options, isShared: network !== undefined },
+      stored,
+    )
     this.#enter(opened)
   }
 
@@ -130,7 +133,7 @@ export class RaftDriver {
   }
 
   get quorum(): Quorum {
-    assert(this.#quorum !== undefined, 'the Raft driver must be started first')
+    assert(this.#quorum !== undefined, 'the Raft client must be started first')
     return this.#quorum
   }
 
@@ -156,20 +159,20 @@ export class RaftDriver {
     values: readonly Uint8Array[],
   ): { readonly firstOffset: number; readonly lastOffset: number } | { readonly failure: string } {
     assert(this.isLeader(), 'only the leader may append')
-    const { failure } = this.copy
+    const { failure } = this.log
     if (failure !== undefined) return { failure: failure.message }
-    if (!this.copy.isOpen) return { failure: 'the metadata log is closed' }
+    if (!this.log.isOpen) return { failure: 'the metadata log is closed' }
     const { epoch } = this.quorum
-    const baseOffset = this.copy.end.offset
+    const baseOffset = this.log.end.offset
     const timestampMs = this.#options.clock.now()
-    this.copy.append(dataBatch(values, { baseOffset, epoch, timestampMs }), epoch)
+    this.log.append(dataBatch(values, { baseOffset, epoch, timestampMs }), epoch)
     this.logMoved()
-    return { firstOffset: baseOffset, lastOffset: this.copy.end.offset - 1 }
+    return { firstOffset: baseOffset, lastOffset: this.log.end.offset - 1 }
   }
 
   /** Returns the error that prevents writes to the log, or undefined if there is none. */
   failure(): LogFailure | undefined {
-    return this.copy.failure
+    return this.log.failure
   }
 
   /**
@@ -178,13 +181,13 @@ export class RaftDriver {
    * cannot resume.
    */
   resume(): LogFailure | undefined {
-    const failure = this.copy.resume()
+    const failure = this.log.resume()
     if (failure !== undefined) return failure
-    this.logCut()
+    this.logTruncated()
     // Other nodes may have fetched the lost records, so their offsets may be reused only in a new
     // epoch.
     if (this.#options.network !== undefined) {
-      this.step((quorum, moment) => rules.resign(this.rules, quorum, moment))
+      this.step((quorum, context) => rules.resign(this.rules, quorum, context))
     }
     return undefined
   }
@@ -194,11 +197,11 @@ export class RaftDriver {
    * Called at the end of each tick.
    */
   flush(): void {
-    if (!this.copy.isOpen || this.copy.syncedOffset === this.copy.end.offset) return
-    if (this.#waiting.size > 0 && this.copy.write() === undefined) this.wake()
+    if (!this.log.isOpen || this.log.syncedOffset === this.log.end.offset) return
+    if (this.#waiting.size > 0 && this.log.write() === undefined) this.wake()
     if (this.#isSyncing) return
     this.#isSyncing = true
-    this.copy.syncLater((failure) => {
+    this.log.syncLater((failure) => {
       this.#isSyncing = false
       if (failure !== undefined) this.#options.failed(failure)
       else this.#synced()
@@ -209,7 +212,7 @@ export class RaftDriver {
    * Syncs the log synchronously. Used at startup and shutdown, when blocking delays no other work.
    */
   flushNow(): void {
-    const failure = this.copy.sync()
+    const failure = this.log.sync()
     if (failure !== undefined) throw failure
     this.#synced()
   }
@@ -223,7 +226,7 @@ export class RaftDriver {
   }
 
   logEndOffset(): number {
-    return this.copy.end.offset
+    return this.log.end.offset
   }
 
   status(): RaftStatus {
@@ -250,8 +253,8 @@ export class RaftDriver {
   ): void {
     assert(id.endOffset <= this.highWatermark(), 'a snapshot may contain only committed records')
     const { kraftVersion, voters } = this.voters.before(id.endOffset)
-    const facts = { id, lastContainedLogTimestamp, voters: kraftVersion > 0 ? voters : undefined }
-    this.copy.writeSnapshot(facts, values)
+    const info = { id, lastContainedLogTimestamp, voters: kraftVersion > 0 ? voters : undefined }
+    this.log.writeSnapshot(info, values)
     this.voters.forgetBefore(id.endOffset)
   }
 
@@ -259,17 +262,17 @@ export class RaftDriver {
    * Resigns as leader. `done` is called once another voter has been notified, or after a timeout.
    */
   resign(done: () => void): void {
-    this.step((quorum, moment) => rules.resign(this.rules, quorum, moment))
+    this.step((quorum, context) => rules.resign(this.rules, quorum, context))
     if (this.quorum.role.name !== 'resigned') return done()
     const { deadlines, clock } = this.#options
     const until = clock.monotonic() + RESIGNATION_MS
-    const look = (): void => {
+    const check = (): void => {
       const { role } = this.quorum
-      const isTold = role.name !== 'resigned' || role.informed.length > 0
-      if (isTold || clock.monotonic() >= until) done()
-      else deadlines.set(clock.monotonic() + 1, look)
+      const isNotified = role.name !== 'resigned' || role.informed.length > 0
+      if (isNotified || clock.monotonic() >= until) done()
+      else deadlines.set(clock.monotonic() + 1, check)
     }
-    look()
+    check()
   }
 
   /** Syncs and closes the log, and closes all connections to other nodes. */
@@ -277,7 +280,7 @@ export class RaftDriver {
     if (this.#alarm !== undefined) this.#options.deadlines.cancel(this.#alarm)
     this.#follower?.stop()
     for (const link of this.#links.values()) link.close()
-    const failure = this.copy.close()
+    const failure = this.log.close()
     this.wake()
     return failure
   }
@@ -288,19 +291,19 @@ export class RaftDriver {
    * Applies the state transition `next`. Returns false, and leaves the state unchanged, if the new
    * state could not be persisted.
    */
-  step(next: (quorum: Quorum, moment: rules.Moment) => Quorum): boolean {
-    if (!this.copy.isOpen) return false
+  step(next: (quorum: Quorum, context: rules.StepContext) => Quorum): boolean {
+    if (!this.log.isOpen) return false
     const before = this.quorum
-    const after = next(before, this.#moment())
+    const after = next(before, this.#stepContext())
     return after === before || this.#enter(after)
   }
 
   /** Processes the epoch and leader that another node reported. */
-  heard(answer: { readonly leaderEpoch: number; readonly leaderId: number }): void {
+  observeLeader(answer: { readonly leaderEpoch: number; readonly leaderId: number }): void {
     const epoch = answer.leaderEpoch
     const leaderId = this.#reachable(answer.leaderId)
-    this.step((quorum, moment) =>
-      rules.leaderLearned(this.rules, quorum, { epoch, leaderId }, moment),
+    this.step((quorum, context) =>
+      rules.leaderLearned(this.rules, quorum, { epoch, leaderId }, context),
     )
   }
 
@@ -323,12 +326,12 @@ export class RaftDriver {
 
   /** Call this when the end of the local log has changed. */
   logMoved(): void {
-    this.step((quorum) => rules.logMoved(quorum, this.copy.end))
+    this.step((quorum) => rules.logMoved(quorum, this.log.end))
   }
 
   /** Call this after a truncation, which may also have removed voter changes. */
-  logCut(): void {
-    if (this.voters.cut(this.copy.end.offset)) this.#votersChanged()
+  logTruncated(): void {
+    if (this.voters.cut(this.log.end.offset)) this.#votersChanged()
     this.logMoved()
   }
 
@@ -338,18 +341,18 @@ export class RaftDriver {
    */
   appendControls(records: readonly ControlRecord[]): number | undefined {
     assert(this.isLeader(), 'only the leader may append')
-    if (this.copy.failure !== undefined || !this.copy.isOpen) return undefined
+    if (this.log.failure !== undefined || !this.log.isOpen) return undefined
     const { epoch } = this.quorum
-    const baseOffset = this.copy.end.offset
+    const baseOffset = this.log.end.offset
     const place = { baseOffset, epoch, timestampMs: this.#options.clock.now() }
-    this.copy.append(controlBatch(records, place), epoch)
+    this.log.append(controlBatch(records, place), epoch)
     this.logMoved()
     this.controlsAdded(records.map((record, i) => ({ record, offset: baseOffset + i })))
     return baseOffset + records.length - 1
   }
 
   /** Call this after control records were appended to the log. */
-  controlsAdded(records: readonly PlacedControl[]): void {
+  controlsAdded(records: readonly ControlRecordAtOffset[]): void {
     if (this.voters.add(records)) this.#votersChanged()
   }
 
@@ -360,7 +363,7 @@ export class RaftDriver {
   }
 
   #votersChanged(): void {
-    this.step((quorum, moment) => rules.votersChanged(this.rules, quorum, moment))
+    this.step((quorum, context) => rules.votersChanged(this.rules, quorum, context))
   }
 
   /**
@@ -391,14 +394,14 @@ export class RaftDriver {
     // A follower always has a fetch in flight, so losing that connection suggests that the leader
     // is gone.
     const lost = (): void => {
-      if (this.quorum.leaderId === voterId) this.step(rules.leaderVanished)
+      if (this.quorum.leaderId === voterId) this.step(rules.handleLeaderDisconnect)
     }
     const link = network.linkTo(voterId, purpose === 'fetches' ? lost : undefined)
     this.#links.set(key, link)
     return link
   }
 
-  #moment(): rules.Moment {
+  #stepContext(): rules.StepContext {
     const { clock, random } = this.#options
     return { now: clock.monotonic(), random: () => random.float() }
   }
@@ -406,7 +409,7 @@ export class RaftDriver {
   #enter(next: Quorum): boolean {
     // Persist the state first, because other nodes must not learn of a state that a crash could
     // undo.
-    if (!this.#tryKeep(rules.durable(next))) return false
+    if (!this.#tryPersist(rules.durable(next))) return false
     this.#quorum = next
     if (next.role.name === 'leader' && this.#openedEpoch < next.epoch) {
       this.#openedEpoch = next.epoch
@@ -414,36 +417,36 @@ export class RaftDriver {
     }
     // A callback below may trigger another transition. The outer call then delivers its
     // notifications, so that callbacks are never nested.
-    if (this.#isTelling) return true
-    this.#isTelling = true
+    if (this.#isNotifying) return true
+    this.#isNotifying = true
     try {
-      while (this.#tellNews()) this.wake()
+      while (this.#notifyChange()) this.wake()
     } finally {
-      this.#isTelling = false
+      this.#isNotifying = false
     }
-    if (!this.copy.isOpen) return true
+    if (!this.log.isOpen) return true
     if (rules.hasLeft(this.rules, this.quorum)) {
-      return this.step((quorum, moment) => rules.resign(this.rules, quorum, moment))
+      return this.step((quorum, context) => rules.resign(this.rules, quorum, context))
     }
     this.#arm(this.quorum)
     this.#askVoters()
     this.#follower?.poll()
-    this.#ownVote?.look()
+    this.#selfUpdater?.poll()
     return true
   }
 
   /** Notifies the owner of one pending change. Returns false if there was none. */
-  #tellNews(): boolean {
+  #notifyChange(): boolean {
     const { epoch, leaderId, role, highWatermark } = this.quorum
-    const told = this.#told
-    this.#told = { epoch, leaderId, role: role.name, highWatermark }
-    if (told.epoch !== epoch || told.leaderId !== leaderId || told.role !== role.name) {
+    const notified = this.#notified
+    this.#notified = { epoch, leaderId, role: role.name, highWatermark }
+    if (notified.epoch !== epoch || notified.leaderId !== leaderId || notified.role !== role.name) {
       // The high watermark is reported separately, in the next call.
-      this.#told.highWatermark = told.highWatermark
+      this.#notified.highWatermark = notified.highWatermark
       this.#options.leaderChanged()
       return true
     }
-    if (highWatermark === told.highWatermark) return false
+    if (highWatermark === notified.highWatermark) return false
     this.#options.committed(highWatermark)
     return true
   }
@@ -452,12 +455,12 @@ export class RaftDriver {
    * Persists the state and returns whether that succeeded. Throws instead during startup and on a
    * standalone node, where no other node can take over.
    */
-  #tryKeep(state: rules.DurableQuorum): boolean {
-    if (this.#kept.has(state)) return true
+  #tryPersist(state: rules.DurableQuorum): boolean {
+    if (this.#stateStore.has(state)) return true
     const { network, directory, clock, failed } = this.#options
     const voters = this.voters.now().kraftVersion === 0 ? this.rules.voters : undefined
     try {
-      this.#kept.keep(state, voters)
+      this.#stateStore.persist(state, voters)
       return true
     } catch (error) {
       if (network === undefined || this.#quorum === undefined) throw error
@@ -477,7 +480,7 @@ export class RaftDriver {
   }
 
   #synced(): void {
-    const { syncedOffset } = this.copy
+    const { syncedOffset } = this.log
     this.step((quorum) => rules.logSynced(this.rules, quorum, syncedOffset))
     this.flush()
   }
@@ -489,21 +492,21 @@ export class RaftDriver {
     const isShared = this.#options.network !== undefined
     const due = rules.wakeAt(quorum)
     // A leader wakes up periodically to check for silent voters.
-    const look = clock.monotonic() + rules.beginIntervalMs(this.rules)
-    const next = isShared && quorum.role.name === 'leader' ? Math.min(due, look) : due
+    const check = clock.monotonic() + rules.beginIntervalMs(this.rules)
+    const next = isShared && quorum.role.name === 'leader' ? Math.min(due, check) : due
     const at = Math.max(next, this.#blockedUntil)
     if (at === Infinity) return
     this.#alarm = deadlines.set(at, () => {
       this.#alarm = undefined
-      this.step((now, moment) => rules.timePassed(this.rules, now, moment))
-      if (this.#alarm === undefined && this.copy.isOpen) this.#arm(this.quorum)
+      this.step((now, context) => rules.handleTimeout(this.rules, now, context))
+      if (this.#alarm === undefined && this.log.isOpen) this.#arm(this.quorum)
       this.#askVoters()
     })
   }
 
   #askVoters(): void {
     const { network, clock, deadlines } = this.#options
-    if (network === undefined || !this.copy.isOpen) return
+    if (network === undefined || !this.log.isOpen) return
     for (const voter of this.rules.voters) {
       if (this.#asked.has(voter)) continue
       const request = rules.requestTo(this.rules, this.quorum, voter, clock.monotonic())
@@ -513,7 +516,7 @@ export class RaftDriver {
         this.#asked.delete(voter)
         this.#askVoters()
       }
-      askVoter(this, { ...network, ...this.#options, voter, request }, (isAnswered) => {
+      sendToVoter(this, { ...network, ...this.#options, voter, request }, (isAnswered) => {
         if (isAnswered) again()
         else deadlines.set(clock.monotonic() + network.retryBackoffMs, again)
       })
