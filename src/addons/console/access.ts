@@ -1,4 +1,5 @@
-// ACLs and SCRAM users of the cluster. Passwords are salted here and never sent or kept.
+// Lists and changes the cluster's ACLs and SCRAM users. Passwords are salted and hashed here, so
+// the plain password is never stored or sent to a broker.
 import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
 import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
@@ -11,7 +12,7 @@ import type { Around } from './around.ts'
 import type { Acl, AclsFacts, Mechanism, NewPassword, UserFacts } from './contract.ts'
 import { Refused, refused } from './sentences.ts'
 
-/** In every table of codes: fits all in a filter. */
+/** The code that matches everything in an ACL filter. It is the same for all filter fields. */
 const ANY = 1
 const SALT_BYTES = 32
 const MECHANISMS = Object.keys(SCRAM_TYPES) as readonly Mechanism[]
@@ -61,7 +62,7 @@ export async function createAcls(
   throw refused(what, first.errorCode, first.errorMessage)
 }
 
-/** Deletes exactly this ACL. */
+/** Deletes exactly one ACL. Rejects with status 404 if the ACL does not exist. */
 export async function deleteAcl(around: Around, acl: Acl): Promise<void> {
   const { operation, permissionType, ...codes } = codesOf(acl)
   const filter = {
@@ -81,7 +82,10 @@ export async function deleteAcl(around: Around, acl: Acl): Promise<void> {
   if (result.matchingAcls.length === 0) throw new Refused('The ACL no longer exists.', 404)
 }
 
-/** Refuses null, ANY and MATCH: in a filter they would delete other ACLs too. */
+/**
+ * Converts an ACL to its protocol codes. Rejects null, ANY and MATCH, because in a delete filter
+ * they would match other ACLs too.
+ */
 function codesOf(acl: Acl) {
   const text = (field: keyof Acl): string => {
     const value: unknown = acl[field]
@@ -123,8 +127,10 @@ export async function listUsers(around: Around): Promise<UserFacts[]> {
     .toSorted((one, other) => (one.user < other.user ? -1 : 1))
 }
 
-/** Makes the user where there is none. Its other mechanisms are removed, so that an old password
- * stops working. */
+/**
+ * Sets a user's password, creating the user if necessary. Credentials for other mechanisms are
+ * deleted, so that an old password stops working.
+ */
 export async function setPassword(
   around: Around,
   { user: name, password, mechanisms }: NewPassword,
@@ -134,7 +140,7 @@ export async function setPassword(
     throw new Refused(`Choose at least one SCRAM mechanism: ${MECHANISMS.join(' or ')}.`, 400)
   }
   const before = await mechanismsOf(around, name)
-  // Kafka takes a user once in a request.
+  // Kafka allows only one change per user in a request, so each mechanism needs its own request.
   for (const mechanism of mechanisms) {
     const salt = around.options.random.bytes(SALT_BYTES)
     const upsertion = {

@@ -1,4 +1,5 @@
-// What to do about a refusal: one sentence for Kafka's name of it, for whoever wrote the client.
+// Maps each Kafka error to advice for the developer of the client that received it. The Clients
+// page shows this advice.
 import type { ErrorName } from '../../../protocol/errors.ts'
 import type { ClientRefusal } from './contract.ts'
 
@@ -62,7 +63,7 @@ const FENCED =
 const ALLOW =
   'No ACL allows this operation. Add one on the Access page or with kafka-acls.sh --add.'
 
-/** Where the same error means something else. */
+/** Advice for errors that have a special meaning in one API, keyed by API name and error name. */
 const BY_API: Readonly<Record<string, string>> = {
   'Metadata UNKNOWN_TOPIC_OR_PARTITION':
     'The topic does not exist. Create it, or check the topic name in the client.',

@@ -1,4 +1,5 @@
-// What the console's calls work with: the cluster that is looked at, and the seams.
+// The per-cluster context that all API handlers receive: the connection to the cluster, its
+// schemas, and the injected interfaces.
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
@@ -12,11 +13,14 @@ import type { ClusterEntry, SearchLine } from './contract.ts'
 import { Schemas } from './schemas.ts'
 import type { SearchJob } from './search.ts'
 
-/** Searches where it disturbs nobody, until the signal is aborted. */
+/**
+ * Runs a search without blocking other requests, and yields its progress until it finishes or the
+ * signal is aborted.
+ */
 export type StartSearch = (job: SearchJob, signal: AbortSignal) => AsyncIterable<SearchLine>
 
 export interface ConsoleOptions {
-  /** All clusters of a console that has several; this one is among them. */
+  /** All clusters of a multi-cluster console, including this one. */
   readonly clusters?: readonly ClusterEntry[]
   readonly bootstrap: readonly Address[]
   readonly network: Network
@@ -25,21 +29,29 @@ export interface ConsoleOptions {
   readonly fs: FileSystem
   readonly startSearch: StartSearch
   readonly registry?: RegistryOptions | undefined
-  /** Of Samsa. */
+  /** Samsa's version. */
   readonly version: string
-  /** A command that people paste to write a first record into this cluster. */
+  /**
+   * A shell command that produces a record to this cluster. The page shows it when there are no
+   * topics.
+   */
   readonly firstRecord: string
   readonly isReadOnly: boolean
-  /** Of the brokers, where they run on this machine: their logs are looked at there. */
+  /** The data directories of brokers on this machine. The console lists log segments from them. */
   readonly dataDirectories: readonly string[]
-  /** What brokers tell beside Kafka's protocol; undefined for all but those that this console
-   * belongs to. */
+  /**
+   * Asks the brokers for information that the Kafka protocol does not provide. It is defined only
+   * if the console was started together with its brokers.
+   */
   readonly askNodes?:
     | ((question: Question) => Promise<readonly Reports[keyof Reports][]>)
     | undefined
 }
 
-/** A node that is frozen holds up a page for so long: others are asked then. */
+/**
+ * The request timeout. A hung node delays a page for at most this long before the client tries
+ * another node.
+ */
 const PATIENCE_MS = 15_000
 
 export class Around {
@@ -53,7 +65,10 @@ export class Around {
     this.schemas = new Schemas(options.registry)
   }
 
-  /** For questions that are answered at once. Rejects with ClientError while no broker answers. */
+  /**
+   * Returns the shared client, for requests that complete quickly. Rejects with ClientError if no
+   * broker is reachable.
+   */
   client(): Promise<Client> {
     if (this.#client !== undefined) return this.#client
     const client = this.#connect()
@@ -64,15 +79,20 @@ export class Around {
     return client
   }
 
-  /** One report of each node; undefined where only Kafka's protocol can be asked. */
+  /**
+   * Returns one report per node, or undefined if the cluster is reachable only through the Kafka
+   * protocol.
+   */
   async reports<About extends keyof Reports>(
     question: QuestionAbout<About>,
   ): Promise<readonly Reports[About][] | undefined> {
     return (await this.options.askNodes?.(question)) as readonly Reports[About][] | undefined
   }
 
-  /** Runs `use` with connections of its own: a Fetch that waits for records holds up what comes
-   * behind it. */
+  /**
+   * Runs `use` with a dedicated client, because a long-polling Fetch would block later requests on
+   * a shared connection.
+   */
   async apart<Result>(use: (client: Client) => Promise<Result>): Promise<Result> {
     const client = await this.#connect()
     try {
@@ -82,7 +102,10 @@ export class Around {
     }
   }
 
-  /** As `apart`, for what gives its results one after the other. */
+  /**
+   * Runs `use` with a dedicated client and yields its results. The client is closed when the
+   * iteration ends.
+   */
   async *stream<Line>(use: (client: Client) => AsyncIterable<Line>): AsyncGenerator<Line> {
     const client = await this.#connect()
     try {

@@ -1,4 +1,4 @@
-// Which function answers which question of the page. contract.ts says what each takes and gives.
+// Maps each API call to its handler. The request and response types are in contract.ts.
 import { createAcls, deleteAcl, deleteUser, listAcls, listUsers, setPassword } from './access.ts'
 import { addressOf, type Around } from './around.ts'
 import type { AnswerOf, Calls, ClusterFacts, LineOf } from './contract.ts'
@@ -30,7 +30,10 @@ import {
 } from './topics.ts'
 import { abortOpenTransaction, openTransactions } from './transactions.ts'
 
-/** One answer, or a line for each value. The signal is aborted when nobody waits any more. */
+/**
+ * A handler's result: either one response or a stream of lines. The handler's signal is aborted
+ * when the caller disconnects.
+ */
 type Answer<Name extends keyof Calls> = Calls[Name] extends { line: unknown }
   ? AsyncIterable<LineOf<Name>>
   : Promise<AnswerOf<Name> | void>

@@ -1,5 +1,6 @@
-// Who is connected to the brokers that this console belongs to, and what clients were refused.
-// Kafka's protocol tells neither.
+// Describes the connected clients and the errors that the brokers returned to them. The Kafka
+// protocol exposes neither, so this works only for brokers that were started together with the
+// console.
 import { isBytes } from '../../../base/built-in-types.ts'
 import { minOf } from '../../../base/arrays.ts'
 import type { ConnectionReport, PushedReport } from '../../telemetry/report.ts'
@@ -27,7 +28,7 @@ export async function describeClients(around: Around): Promise<ClientsFacts> {
   }
 }
 
-/** A client has a connection to each broker, and some have several. */
+/** Groups connections by client. A client usually has at least one connection to each broker. */
 function grouped(
   connections: readonly ConnectionReport[],
   metrics: (client: ConnectionReport) => ClientMetric[],
@@ -67,7 +68,7 @@ function summed(all: readonly AskedFacts[]): AskedFacts[] {
   return [...byApi.values()].toSorted((one, other) => other.count - one.count)
 }
 
-/** Unfolded a client sends some hundred kilobytes at most. */
+/** The limit for decompressed client metrics. Real clients send a few hundred kilobytes at most. */
 const MOST_METRIC_BYTES = 16 * 1024 * 1024
 
 function metricsOf(
@@ -84,7 +85,8 @@ function metricsOf(
       try {
         return metricsIn(plain)
       } catch {
-        // Other people's bytes: a client that sends none of these has none to show.
+        // The payload comes from the client and may be malformed. In that case no metrics are
+        // shown.
         return []
       }
     })

@@ -1,11 +1,15 @@
-// What the page asks the server and what it gets: types only, read by both sides. A new question is
-// one entry of Calls, one function in calls.ts, and a use of `ask` (or `listen`) in the page.
+// The request and response types of the console's HTTP API, shared by the server and the page. To
+// add a call, add an entry to Calls and a handler in calls.ts, then use `ask` (or `listen`) in the
+// page.
 import type { ResetTarget } from '../../client/reset-target.ts'
 import type { Refusal as ClientRefusal, SegmentReport } from '../../telemetry/report.ts'
 
 export type { ClientRefusal, ResetTarget }
 
-/** `asked` and `answer`, or with `line` one JSON text a line for as long as both sides want. */
+/**
+ * All API calls by name. `asked` is the request body and `answer` is the response. A streaming call
+ * has `line` instead of `answer`, and sends one JSON value per line until either side stops.
+ */
 export interface Calls {
   readonly clusters: { asked: Nothing; answer: readonly ClusterEntry[] }
   readonly cluster: { asked: Nothing; answer: ClusterFacts }
@@ -50,20 +54,23 @@ export interface Calls {
   readonly subjects: { asked: Nothing; answer: readonly string[] }
   readonly schema: { asked: SchemaName; answer: SchemaFacts }
   readonly schemaFile: { asked: SchemaFile; answer: Pick<SchemaFacts, 'messages'> }
-  /** For `/export?decoders=ID`: an address has no room for a file. */
+  /**
+   * Stores decoders on the server for `/export?decoders=ID`, because a schema file does not fit
+   * into a URL.
+   */
   readonly keepDecoders: { asked: Decoders; answer: { id: string } }
 }
 
-/** never for calls that give lines. */
+/** The response type of a call, or `never` for a streaming call. */
 export type AnswerOf<Name extends keyof Calls> = Calls[Name] extends { answer: infer Answer }
   ? Answer
   : never
-/** never for calls that give one answer. */
+/** The line type of a streaming call, or `never` for other calls. */
 export type LineOf<Name extends keyof Calls> = Calls[Name] extends { line: infer Line }
   ? Line
   : never
 
-/** Calls that change something; with --read-only they are refused. */
+/** The calls that change the cluster. A read-only console rejects them. */
 export const CHANGES: ReadonlySet<keyof Calls> = new Set<keyof Calls>([
   'createTopic',
   'deleteTopic',
@@ -84,12 +91,12 @@ export const CHANGES: ReadonlySet<keyof Calls> = new Set<keyof Calls>([
 
 export type Nothing = Readonly<Record<string, never>>
 
-/** Of every refusal, with a status from 400 on. */
+/** The body of every error response (HTTP status 400 or higher). */
 export interface Refusal {
   readonly error: string
 }
 
-/** A cluster that the console was given at its start. */
+/** One of the clusters that were named on the console's command line. */
 export interface ClusterEntry {
   readonly name: string
   readonly address: string
@@ -97,17 +104,20 @@ export interface ClusterEntry {
 
 export interface ClusterFacts {
   readonly clusterId: string
-  /** What the console was told to connect to. */
+  /** The bootstrap addresses that the console connects to. */
   readonly address: string
   readonly version: string
-  /** A command that writes one. */
+  /** A shell command that produces a record to this cluster. */
   readonly firstRecord: string
   readonly isReadOnly: boolean
   readonly brokers: readonly { readonly id: number; readonly address: string }[]
   readonly controllerId: number
-  /** The URL of its schema registry, without a login. */
+  /** The URL of the cluster's schema registry, without credentials. */
   readonly registry: string | null
-  /** Different refusals that are kept; null: the cluster does not tell. */
+  /**
+   * The number of distinct client errors that the brokers have recorded, or null if the cluster
+   * does not report them.
+   */
   readonly refused: number | null
 }
 
@@ -116,21 +126,27 @@ export interface TopicEntry {
   readonly partitions: number
   readonly replicas: number
   readonly isInternal: boolean
-  /** Partitions that no broker leads. */
+  /** The number of partitions without a leader. */
   readonly leaderless: number
-  /** Partitions with a replica that is not in sync. */
+  /** The number of under-replicated partitions. */
   readonly behind: number
 }
 
-/** Columns: the order is that of `topics` in the question. null: the cluster does not tell. */
+/**
+ * Topic statistics as parallel arrays, in the order of `topics` in the request. An element is null
+ * if the cluster did not report the value.
+ */
 export interface TopicFigures {
-  /** Milliseconds, of the same clock each time: two answers give a rate. */
+  /** The server's monotonic time in milliseconds. The page calculates rates from two responses. */
   readonly at: number
-  /** Offsets between log start and log end: records, and what compaction and markers left. */
+  /**
+   * The number of offsets between log start and log end, including transaction markers and gaps
+   * left by compaction.
+   */
   readonly records: readonly (number | null)[]
-  /** Sum of the log ends; null while one of them is not known. */
+  /** The sum of the partitions' log end offsets, or null if any of them is unknown. */
   readonly ends: readonly (number | null)[]
-  /** Of all replicas. */
+  /** The total size of all replicas. */
   readonly bytes: readonly (number | null)[]
   readonly policies: readonly (string | null)[]
 }
@@ -152,54 +168,57 @@ export interface TopicFacts {
   readonly id: string
   readonly isInternal: boolean
   readonly partitions: readonly PartitionFacts[]
-  /** Set for this topic, unlike the cluster's own. */
+  /** The settings that are overridden for this topic. */
   readonly settings: Readonly<Record<string, string>>
   readonly policy: string
 }
 
 export interface NewTopic {
   readonly topic: string
-  /** null: the cluster's default. */
+  /** If null, the cluster's default is used. */
   readonly partitions: number | null
   readonly replicas: number | null
   readonly settings: Readonly<Record<string, string>>
 }
 
-/** Bytes as far as a list shows them. */
+/** A preview of a key, value or header for the record list. */
 export interface Shown {
-  /** UTF-8, the beginning of it when `bytes` is more. With `isBinary` it is hex. */
+  /** The content as text, possibly truncated. If `isBinary` is set, it is hexadecimal. */
   readonly text: string
   readonly bytes: number
   readonly isBinary?: true
-  /** `text` is not all. */
+  /** Set if `text` is truncated. */
   readonly isCut?: true
-  /** Set where `text` is decoded: "Avro shop.Order, schema 3". */
+  /** The format that `text` was decoded from, such as "Avro shop.Order, schema 3". */
   readonly format?: string
-  /** Why it is not decoded. */
+  /** The reason why decoding failed. */
   readonly problem?: string
 }
 
 export type PlainFormat = 'text' | 'json' | 'long' | 'int' | 'double' | 'hex'
 
-/** For records that do not name their schema. */
+/** An uploaded schema file, used to decode records that have no schema ID. */
 export interface SchemaFile {
   readonly as: 'avro' | 'protobuf'
   readonly name: string
   readonly base64: string
-  /** Protobuf's; default: the first. */
+  /** The Protobuf message type (default: the first one in the file). */
   readonly message?: string
 }
 
 export type Decoder = { readonly as: PlainFormat } | SchemaFile
 
-/** A part without a decoder is read by the registry if it names a schema, otherwise as it is. */
+/**
+ * The decoders for keys and values. A part without a decoder is decoded through the schema registry
+ * if it has a schema ID, and is shown unchanged otherwise.
+ */
 export interface Decoders {
   readonly key?: Decoder
   readonly value?: Decoder
 }
 
 export interface WithDecoders {
-  /** Without it nothing is decoded. */
+  /** If omitted, nothing is decoded, not even through the schema registry. */
   readonly decoders?: Decoders
 }
 
@@ -208,12 +227,12 @@ export type Decoded =
       readonly text: string
       readonly format: string
       readonly isJson: boolean
-      /** Of the registry. */
+      /** The registry schema that was used. */
       readonly schema?: { readonly id: number; readonly message?: string }
     }
   | { readonly problem: string }
 
-/** A subject stands for its latest version. */
+/** Identifies a registry schema. A subject refers to its latest version. */
 export type SchemaName = { readonly subject: string } | { readonly id: number }
 
 export type Encoder =
@@ -228,7 +247,7 @@ export interface Encoders {
 export interface SchemaFacts {
   readonly id: number
   readonly text: string
-  /** Of Protobuf. */
+  /** The names of the message types in a Protobuf schema. */
   readonly messages: readonly string[]
 }
 
@@ -241,7 +260,7 @@ export interface RecordRow {
   readonly key: Shown | null
   readonly value: Shown | null
   readonly headers: readonly { readonly name: string; readonly value: Shown | null }[]
-  /** `headers` has only the first ones. */
+  /** Set if `headers` contains only the record's first headers. */
   readonly hasMoreHeaders?: true
   /** Only set for records of idempotent producers. */
   readonly producerId?: number
@@ -257,10 +276,10 @@ export type Place =
 
 export interface RecordsWish extends WithDecoders {
   readonly topic: string
-  /** null: all. */
+  /** The partitions to read, or null for all. */
   readonly partitions: readonly number[] | null
   readonly place: Place
-  /** `next` of the page before. */
+  /** The `next` value of the previous page. */
   readonly next?: Offsets
   readonly count: number
 }
@@ -269,9 +288,9 @@ export interface RecordsPage {
   readonly rows: readonly RecordRow[]
   readonly next: Offsets
   readonly isAll: boolean
-  /** Log ends when this was read: a live view goes on from there. */
+  /** The log end offsets at the time of the read. Live mode continues from them. */
   readonly ends: Offsets
-  /** Partitions that cannot be read until a node with their records is up again. */
+  /** Partitions that could not be read because they have no leader. */
   readonly leaderless: readonly number[]
 }
 
@@ -281,7 +300,7 @@ export interface RecordPlace {
   readonly offset: number
 }
 
-/** Text where the bytes are UTF-8, otherwise base64. */
+/** A key, value or header value: text if the bytes are valid UTF-8, and base64 otherwise. */
 export type Content = { readonly text: string } | { readonly base64: string } | null
 
 export interface WholeRecord {
@@ -294,7 +313,7 @@ export interface WholeRecord {
   readonly decoded?: { readonly key?: Decoded | undefined; readonly value?: Decoded | undefined }
 }
 
-/** Transactional records of one partition, whose transactions may have ended since. */
+/** Asks for the current transaction state of some records in one partition. */
 export interface OutcomesWish {
   readonly topic: string
   readonly partition: number
@@ -312,9 +331,9 @@ export interface LiveWish extends WithDecoders {
 }
 
 export interface LiveLine {
-  /** In the order of their arrival. */
+  /** The new records, in order of arrival. */
   readonly rows: readonly RecordRow[]
-  /** Records that came in between and are not among `rows`: too many at once to look at. */
+  /** The number of new records that were omitted from `rows` because too many arrived at once. */
   readonly skipped: number
 }
 
@@ -323,24 +342,27 @@ export interface SearchWish extends WithDecoders {
   readonly partitions: readonly number[] | null
   readonly text?: string
   readonly expression?: string
-  /** Of `time` in the expression, such as America/New_York. Default: UTC. */
+  /** The time zone for `time` in the expression, such as America/New_York (default: UTC). */
   readonly zone?: string
-  /** Milliseconds; only records from then on, and before then. */
+  /**
+   * Limits the search to timestamps from `since` (inclusive) to `until` (exclusive), in
+   * milliseconds.
+   */
   readonly since?: number
   readonly until?: number
 }
 
 export interface SearchLine {
-  /** Newly found; in no order. */
+  /** The matches found since the previous line, in no particular order. */
   readonly rows: readonly RecordRow[]
   readonly found: number
-  /** Offsets looked at, of all. */
+  /** The number of offsets scanned so far, out of `total`. */
   readonly done: number
   readonly total: number
   readonly isDone: boolean
-  /** Fields of the expression that no record had. */
+  /** Fields that the expression uses but that no record had. */
   readonly unknown: readonly string[]
-  /** Partitions without a leader, where it could not look. */
+  /** Partitions that were not searched because they have no leader. */
   readonly leaderless: readonly number[]
 }
 
@@ -348,16 +370,16 @@ export interface RecordDraft {
   readonly key: Content
   readonly value: Content
   readonly headers: readonly (readonly [name: string, value: Content])[]
-  /** null: by the key. */
+  /** If null, the partition is chosen by key. */
   readonly partition: number | null
-  /** null: now. */
+  /** If null, the current time is used. */
   readonly timestamp: number | null
 }
 
 export interface ProduceWish {
   readonly topic: string
   readonly records: readonly RecordDraft[]
-  /** Turn the text of keys and values into bytes. */
+  /** The serializers that convert the text of keys and values to bytes. */
   readonly encoders?: Encoders
 }
 
@@ -367,21 +389,24 @@ export interface ProducedTo {
   readonly count: number
 }
 
-/** What became of each record, also when some were refused. */
+/** The result of writing records, including a write that partly failed. */
 export interface Written {
   readonly written: readonly ProducedTo[]
-  /** Indexes of the records that are not known to be in the topic. */
+  /** The indexes of the records that were not acknowledged. */
   readonly left: readonly number[]
-  /** Of the first of them. */
+  /** The failure of the first record in `left`, or null if all records were written. */
   readonly failure: WriteFailure | null
 }
 
 export interface WriteFailure {
   readonly index: number
   readonly error: string
-  /** This record was refused for what it is; others may be taken. */
+  /** True if the broker rejected this particular record, so other records may still be accepted. */
   readonly isOfRecord: boolean
-  /** So many of `left` were sent and never confirmed: they may be in the topic. */
+  /**
+   * The number of records in `left` that were sent but not acknowledged. They may have been
+   * written.
+   */
   readonly unsure: number
 }
 
@@ -395,16 +420,19 @@ export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 export interface GroupEntry {
   readonly group: string
   readonly type: GroupType
-  /** Kafka's name: Stable, Empty, PreparingRebalance, ... */
+  /** Kafka's name for the group state, such as Stable, Empty or PreparingRebalance. */
   readonly state: string
-  /** 'consumer', or that of other programs, such as Kafka Connect. */
+  /** The protocol type: 'consumer', or the type of another application such as Kafka Connect. */
   readonly protocol: string
 }
 
 export interface GroupLag {
-  /** In all partitions together, as far as it is known; null: in none of them. */
+  /** The total lag of all partitions whose lag is known, or null if there are none. */
   readonly lag: number | null
-  /** Partitions that are left out of it: the group has no offset there, or they have no leader. */
+  /**
+   * The number of partitions excluded from `lag`, because they have no committed offset or no
+   * leader.
+   */
   readonly unknownLags: number
   /** Set when an open transaction keeps the group from reading to the end of a partition. */
   readonly isHeld?: true
@@ -427,37 +455,48 @@ export interface GroupMemberFacts {
   readonly clientId: string
   readonly host: string
   readonly reads: readonly ReadTopic[]
-  /** What it is to read too, when others have given it up. */
+  /** Partitions in the member's target assignment that it does not own yet. */
   readonly waitsFor: readonly ReadTopic[]
-  /** What it reads and is to leave to others. */
+  /** Partitions that the member still owns but must revoke. */
   readonly givesUp: readonly ReadTopic[]
-  /** null in the classic protocol. */
+  /** The member epoch, or null in a classic group. */
   readonly epoch: number | null
-  /** Whether it speaks the classic protocol, which groups of the consumer protocol understand. */
+  /**
+   * Whether the member uses the classic protocol. Groups that use the consumer protocol also accept
+   * such members.
+   */
   readonly isClassic: boolean
 }
 
 export interface GroupOffset {
   readonly topic: string
   readonly partition: number
-  /** null: nothing is committed. In a share group everything before it is done. */
+  /**
+   * The committed offset, or null if there is none. For a share group, this is the start offset,
+   * before which all records are finished.
+   */
   readonly committed: number | null
   readonly start: number | null
-  /** null: the partition is deleted, or no leader tells. */
+  /** The high watermark, or null if the partition is deleted or no leader reported it. */
   readonly end: number | null
   readonly isDeleted: boolean
-  /** Records that were deleted unread do not count. */
+  /** The lag, excluding records that were deleted before the group read them. */
   readonly lag: number | null
-  /** Client and host of the members that read it: several in a share group. */
+  /**
+   * The client ID and host of the member that reads the partition. A share group can have several.
+   */
   readonly member: string | null
   readonly heldBy?: Hold
 }
 
-/** An open transaction at which readers of committed records stop. */
+/** An open transaction that blocks read_committed consumers. */
 export interface Hold {
   /** The last stable offset. */
   readonly offset: number
-  /** null: no coordinator lists it. It hangs, or this user may not see it. */
+  /**
+   * Null if no coordinator lists the transaction, because it is hanging or this user is not
+   * authorized to see it.
+   */
   readonly transactionalId: string | null
   readonly startedAt: number | null
 }
@@ -465,12 +504,14 @@ export interface Hold {
 export interface GroupFacts extends GroupEntry, GroupLag {
   readonly coordinator: number
   readonly assignor: string
-  /** Counts the changes of members and topics; null in the classic protocol. */
+  /**
+   * The group epoch, which increases when members or topics change. It is null in a classic group.
+   */
   readonly epoch: number | null
-  /** The epoch for which the partitions are shared out. */
+  /** The group epoch for which the current target assignment was computed. */
   readonly assignmentEpoch: number | null
   readonly members: readonly GroupMemberFacts[]
-  /** All partitions of the topics that it reads or has an offset in. */
+  /** All partitions of the topics that the group is assigned or has offsets for. */
   readonly offsets: readonly GroupOffset[]
 }
 
@@ -483,7 +524,7 @@ export interface GroupOfTopic extends GroupLag {
 export interface ResetWish {
   readonly group: string
   readonly topic: string
-  /** null: all. */
+  /** The partitions to reset, or null for all. */
   readonly partitions: readonly number[] | null
   readonly target: ResetTarget
 }
@@ -493,19 +534,22 @@ export interface OffsetChange {
   readonly before: number | null
   readonly after: number
   readonly end: number
-  /** Why it is not what was asked for: the log does not have that offset. */
+  /**
+   * Explains why the new offset differs from the request, for example because it was outside the
+   * log.
+   */
   readonly note?: string
 }
 
 export interface ResetPlan {
   readonly changes: readonly OffsetChange[]
-  /** Partitions that a shift leaves out: it has nothing to count from. */
+  /** Partitions that a shift skips because they have no committed offset to shift from. */
   readonly withoutOffset: readonly number[]
-  /** Left out too. */
+  /** Partitions that are skipped because they have no leader. */
   readonly leaderless: readonly number[]
 }
 
-/** Exactly what the preview showed. */
+/** A request to commit exactly the offsets that the preview showed. */
 export interface ResetOrder {
   readonly group: string
   readonly topic: string
@@ -515,32 +559,38 @@ export interface ResetOrder {
 export type Segment = SegmentReport
 
 export interface SegmentFacts {
-  /** By partition, oldest first; null: this cluster's files cannot be seen from here. */
+  /**
+   * The segments of each partition, oldest first, or null if the console has no access to this
+   * cluster's segments.
+   */
   readonly partitions: Readonly<Record<number, readonly Segment[]>> | null
 }
 
 export interface ClientsFacts {
-  /** null: only brokers that this console belongs to tell who their clients are. */
+  /**
+   * Null unless the console was started together with its brokers, because other brokers do not
+   * report their clients.
+   */
   readonly clients: readonly ClientFacts[] | null
-  /** Milliseconds, of the same clock each time: two answers give a rate. */
+  /** The server's monotonic time in milliseconds. The page calculates rates from two responses. */
   readonly at: number
-  /** Newest first. */
+  /** The recorded client errors, newest first. */
   readonly refusals: readonly RefusalFacts[]
-  /** Wall time since when refusals are kept. */
+  /** The wall-clock time at which the brokers started to record errors. */
   readonly since: number
 }
 
-/** All connections of a client from one machine. */
+/** A client, with all its connections from one host combined. */
 export interface ClientFacts {
   readonly key: string
   readonly clientId: string | null
-  /** Library and version, as the client said. */
+  /** The library name and version that the client reported. */
   readonly software: string | null
   readonly host: string
   readonly user: string | null
   readonly connections: number
   readonly asked: readonly AskedFacts[]
-  /** What it has measured itself and pushed. */
+  /** The metrics that the client pushed to the broker (KIP-714). */
   readonly metrics: readonly ClientMetric[]
 }
 
@@ -548,7 +598,7 @@ export interface AskedFacts {
   readonly api: string
   readonly count: number
   readonly refused: number
-  /** Mean time to the answer, milliseconds. */
+  /** The mean response time in milliseconds. */
   readonly ms: number | null
 }
 
@@ -564,7 +614,7 @@ export interface RefusalFacts extends ClientRefusal {
 
 export interface TransactionFacts {
   readonly transactionalId: string
-  /** Kafka's name: Ongoing, PrepareCommit, PrepareAbort. */
+  /** Kafka's name for the transaction state: Ongoing, PrepareCommit or PrepareAbort. */
   readonly state: string
   readonly producerId: number
   readonly startedAt: number
@@ -575,7 +625,10 @@ export interface TransactionFacts {
 export interface TransactionPlace {
   readonly topic: string
   readonly partition: number
-  /** Readers of committed records stop here; null: its leader does not say. */
+  /**
+   * The transaction's first offset, where read_committed consumers stop. It is null if the leader
+   * did not report it.
+   */
   readonly startOffset: number | null
 }
 
@@ -586,15 +639,18 @@ export interface NodesFacts {
 
 export interface NodeFacts {
   readonly id: number
-  /** '' for a mere controller that has none for clients. */
+  /** The address for clients, or '' for a controller-only node. */
   readonly address: string
   readonly rack: string | null
   readonly isFenced: boolean
-  /** `Samsa`, or such as `Apache Kafka 4.4.0`; null: Kafka's protocol does not tell. */
+  /**
+   * The software that the node runs, such as `Samsa` or `Apache Kafka 4.4.0`. It is null if the
+   * node is known only through the Kafka protocol.
+   */
   readonly program: string | null
   readonly leads: number
   readonly replicas: number
-  /** Of its logs; null: it does not answer. */
+  /** The total size of the node's logs, or null if the node did not respond. */
   readonly bytes: number | null
 }
 
@@ -605,12 +661,15 @@ export interface QuorumFacts {
   readonly replicas: readonly {
     readonly id: number
     readonly isVoter: boolean
-    /** Records of the metadata log that it does not have yet. */
+    /** The number of metadata log records that this replica has not fetched yet. */
     readonly lag: number
   }[]
 }
 
-/** Of a node, a topic, or with neither the defaults of all brokers. */
+/**
+ * Selects the settings of a node or of a topic. If neither is set, it selects the cluster-wide
+ * broker defaults.
+ */
 export interface SettingsOf {
   readonly node?: number
   readonly topic?: string
@@ -620,20 +679,20 @@ export type SettingSource = 'topic' | 'node' | 'cluster' | 'file' | 'default'
 
 export interface Setting {
   readonly name: string
-  /** null: a secret, or nothing. */
+  /** Null if the setting is sensitive or has no value. */
   readonly value: string | null
   readonly isSecret: boolean
-  /** It is read at the start only. */
+  /** True if the setting is read only at startup and cannot be changed dynamically. */
   readonly isReadOnly: boolean
   readonly source: SettingSource
-  /** What holds when it is not set where it is now. */
+  /** The value that would apply if the current override were removed. */
   readonly inherited: string | null
   readonly documentation: string
 }
 
 export interface SettingChange extends SettingsOf {
   readonly name: string
-  /** null: back to what is inherited. */
+  /** The new value, or null to remove the override. */
   readonly value: string | null
 }
 
@@ -642,7 +701,9 @@ export interface TopicKey {
   readonly documentation: string
 }
 
-/** In Kafka's words: ALLOW, DESCRIBE_CONFIGS, TRANSACTIONAL_ID, PREFIXED. */
+/**
+ * An ACL, using Kafka's enum names such as ALLOW, DESCRIBE_CONFIGS, TRANSACTIONAL_ID and PREFIXED.
+ */
 export interface Acl {
   readonly principal: string
   readonly host: string
@@ -654,7 +715,7 @@ export interface Acl {
 }
 
 export interface AclsFacts {
-  /** null: the cluster has no authorizer. */
+  /** Null if the cluster has no authorizer. */
   readonly acls: readonly Acl[] | null
 }
 

@@ -1,5 +1,6 @@
-// Decodes keys and values for one question of the page. Decoding is synchronous, because the bytes
-// of records are lent; schemas that were missing are noted, and fetched between two passes.
+// Decodes keys and values for one API request. Decoding is synchronous, because record bytes are
+// only valid until the next read. Schemas that are not cached are collected during one pass and
+// fetched before the next.
 import { decodeHeaders, RecordCursor } from '../../../protocol/records/index.ts'
 import { RegistryError } from '../registry/serde/index.ts'
 import { schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
@@ -10,7 +11,7 @@ import { isAboutSchemas } from './sentences.ts'
 
 export type Part = 'key' | 'value'
 
-/** undefined: the part is shown as it is. */
+/** The decoded key and value. A part that is undefined is shown unchanged. */
 export type DecodedParts = { readonly [Name in Part]?: Decoded | undefined }
 
 export type DecodedAt = (part: Part) => Decoded | undefined
@@ -25,10 +26,15 @@ interface Parts {
 
 const PARTS = ['key', 'value'] as const
 const FORMATS = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' } as const
-/** Other binary data may begin with a zero byte too. After so many ids that the registry does not
- * have, it is not asked for further ones of that part. */
+/**
+ * Other binary data can also start with a zero byte and look like a schema ID. After this many
+ * unknown IDs in keys (or in values), no more schemas are fetched for that part.
+ */
 const MOST_UNKNOWN = 50
-/** Without a registry, only bytes with a lower id are said to need one. */
+/**
+ * Without a registry, data is reported as needing one only if its apparent schema ID does not
+ * exceed this value.
+ */
 const MOST_LIKELY_ID = 1_000_000
 const LONG_BYTES = 8
 const IN_HEADER_NAMES = Buffer.from('_schema_id')
@@ -36,16 +42,19 @@ const IN_HEADER_NAMES = Buffer.from('_schema_id')
 export class Decoding {
   readonly #schemas: Schemas
   readonly #isWanted: boolean
-  /** undefined: by the registry. */
+  /** The codec for each part. A part without one is decoded through the registry. */
   readonly #codecs: { readonly [Name in Part]: Codec | undefined }
-  /** Every schema that was asked for, with the sentence of its failure. */
+  /** Every schema that has been requested, with the error message if the request failed. */
   readonly #asked = new Map<SchemaKey, string | undefined>()
   readonly #missing = new Map<SchemaKey, Part>()
   readonly #unknown = { key: 0, value: 0 }
-  /** Why the registry is not asked again: it does not answer, or refuses this user. */
+  /**
+   * The error after which the registry is not contacted again, because it is unreachable or rejects
+   * this user.
+   */
   #outage: string | undefined
 
-  /** Without `decoders` nothing is decoded. Throws Refused or InvalidSchema. */
+  /** If `decoders` is undefined, nothing is decoded. Throws ConsoleError or InvalidSchema. */
   constructor(schemas: Schemas, decoders: Decoders | undefined) {
     const { key, value } = decoders ?? {}
     this.#schemas = schemas
@@ -53,7 +62,10 @@ export class Decoding {
     this.#codecs = { key: key && schemas.codec(key), value: value && schemas.codec(value) }
   }
 
-  /** Runs `pass` until it has met no schema that was not asked for. */
+  /**
+   * Runs `pass` and fetches the schemas that it was missing, repeatedly, until a pass needs no new
+   * schema.
+   */
   async complete<Result>(pass: () => Result | Promise<Result>): Promise<Result> {
     for (;;) {
       const result = await pass()
@@ -66,15 +78,19 @@ export class Decoding {
     return { key: this.#part('key', key, headers), value: this.#part('value', value, headers) }
   }
 
-  /** The record on which the cursor stands. Each part is decoded when it is first looked at. */
+  /**
+   * Returns a lazy decoder for the cursor's current record. Each part is decoded on first access.
+   */
   at(cursor: RecordCursor): DecodedAt {
     const headers = cursor.headerCount === 0 ? [] : decodeHeaders(cursor)
     const found: { [Name in Part]?: Decoded | undefined } = {}
     return (part) => (found[part] ??= this.#part(part, bytesAt(cursor, part), headers))
   }
 
-  /** Fetches the schemas of a batch's records. Resolves with a copy of the records, whose bytes
-   * are only lent. Returns undefined when none of them is decoded. */
+  /**
+   * Fetches the schemas for a batch's records. Resolves with a copy of `records`, because the
+   * original buffer may be reused in the meantime. Returns undefined if no record needs decoding.
+   */
   prepare(records: Uint8Array, count: number): Promise<Uint8Array> | undefined {
     let isDecoded = this.#codecs.key !== undefined || this.#codecs.value !== undefined
     if (this.#isWanted && this.#schemas.records !== undefined) {
@@ -107,7 +123,8 @@ export class Decoding {
     const key = schemaKeyOf(bytes, header)
     if (key === undefined) return undefined
     const decoded = attempt(() => this.#bySchema(part, key, bytes, header))
-    // A 64-bit number begins with a zero byte too.
+    // A 64-bit integer usually starts with a zero byte too, so a failure on 8 bytes is not
+    // reported.
     const isLong = header === undefined && bytes.length === LONG_BYTES
     return decoded !== undefined && 'problem' in decoded && isLong ? undefined : decoded
   }
@@ -142,7 +159,10 @@ export class Decoding {
     return { format, isJson: true, text, ...(id > 0 && { schema }) }
   }
 
-  /** Why no further schema is fetched for this part. */
+  /**
+   * Returns the reason why no more schemas are fetched for this part, or undefined if fetching
+   * continues.
+   */
   #hopeless(part: Part): string | undefined {
     if (this.#unknown[part] < MOST_UNKNOWN) return this.#outage
     return `The registry does not have most of the schemas that these ${part}s seem to refer to.`

@@ -1,5 +1,5 @@
-// Turns the text of the form into bytes, by a codec or a schema of the registry, and tells the form
-// which schemas there are.
+// Serializes the text from the produce form with a codec or a registry schema, and lists the
+// schemas that the form offers.
 import type { OutgoingRecord } from '../../client/index.ts'
 import { InvalidRecord, messagesOfFile, type RegisteredSchema } from '../registry/serde/index.ts'
 import { messagesOf } from '../registry/serde/record-codec.ts'
@@ -8,7 +8,10 @@ import type { Around } from './around.ts'
 import type { Encoder, Encoders, SchemaFacts, SchemaFile, SchemaName } from './contract.ts'
 import { Refused } from './sentences.ts'
 
-/** Rejects with Refused, which names the record, before any of them is written. */
+/**
+ * Serializes the keys and values of all records. If one of them is invalid, rejects with a
+ * ConsoleError that identifies the record, so nothing is written.
+ */
 export async function encoded(
   around: Around,
   records: readonly OutgoingRecord[],
@@ -22,7 +25,8 @@ export async function encoded(
     all = all.map((record, index) => {
       const text = record[part]
       if (text === null) return record
-      // The new bytes name their schema themselves: this header would name another one.
+      // Remove any schema ID header, because it describes the old bytes and could contradict the
+      // new ones.
       const headers = (record.headers ?? []).filter(({ key }) => key !== SCHEMA_HEADERS[part])
       try {
         return { ...record, headers, [part]: writer.encode(Buffer.from(text).toString()) }
@@ -61,7 +65,10 @@ export async function describeSchema(around: Around, name: SchemaName): Promise<
   return { id, text: schema.canonical, messages: messages.map(({ type }) => type.fullName) }
 }
 
-/** Rejects with InvalidSchema for a file that is of no use. */
+/**
+ * Returns the message types in a schema file. Rejects with InvalidSchema if the file is not a
+ * usable schema.
+ */
 export async function describeSchemaFile(
   { schemas }: Around,
   file: SchemaFile,

@@ -1,12 +1,14 @@
-// JSON in which long integers keep all their digits. JavaScript's numbers have 53 bits: an id of 64
-// bits would be shown, found and imported as its neighbour.
+// Parses and prints JSON without losing digits of large integers. JavaScript numbers have 53 bits
+// of precision, so a 64-bit ID would otherwise be rounded when it is shown, searched or imported.
 
 const DIGITS = /-?\d{16,}/g
-/** Half of a character: no text that came as UTF-8 begins with it. */
+/**
+ * A lone surrogate that marks a quoted integer. Text decoded from UTF-8 can never start with it.
+ */
 const MARK = '\u{DFFF}'
 const MARKED = /"\\udfff(-?\d+)"/g
 
-/** As JSON.parse, but integers that a number cannot hold are a bigint. Throws SyntaxError. */
+/** Like JSON.parse, but returns unsafe integers as bigint. Throws SyntaxError. */
 export function parseExact(text: string): unknown {
   const marked = markLongIntegers(text)
   if (marked === text) return JSON.parse(text) as unknown
@@ -15,7 +17,7 @@ export function parseExact(text: string): unknown {
   }) as unknown
 }
 
-/** As JSON.stringify, for what parseExact gives. */
+/** Like JSON.stringify, but also accepts the bigint values that `parseExact` returns. */
 export function textOfExact(value: unknown, indent = 0): string | undefined {
   let hasLong = false
   const text = JSON.stringify(
@@ -30,7 +32,7 @@ export function textOfExact(value: unknown, indent = 0): string | undefined {
   return hasLong ? text!.replace(MARKED, '$1') : text
 }
 
-/** JSON without the space between its parts. Numbers keep their spelling: 1.10 stays 1.10. */
+/** Removes the whitespace between JSON tokens. Numbers are not reformatted, so 1.10 stays 1.10. */
 export function compactJson(text: string): string {
   const parts: string[] = []
   let at = 0
@@ -42,7 +44,10 @@ export function compactJson(text: string): string {
   return parts.join('') + text.slice(at).replaceAll(/\s+/g, '')
 }
 
-/** A member of a JSON object, which is valid and has it, as compactJson gives it. */
+/**
+ * Returns the compacted source text of one member of a JSON object. The object must be valid and
+ * have that member.
+ */
 export function memberText(object: string, name: string): string {
   let [depth, from, found] = [0, 0, '']
   let isWanted = false
@@ -62,17 +67,20 @@ export function memberText(object: string, name: string): string {
   return compactJson(found)
 }
 
-/** Digits, and more of them than a number holds. */
+/** Returns whether the text is an integer outside the safe range of a JavaScript number. */
 export function isLongInteger(digits: string): boolean {
   return /^-?\d+$/.test(digits) && !Number.isSafeInteger(Number(digits))
 }
 
-/** Puts them between quotes, behind the mark. Digits in strings and in fractions stay. */
+/**
+ * Wraps each unsafe integer in a string that starts with MARK. Digits inside strings and
+ * floating-point numbers are left unchanged.
+ */
 function markLongIntegers(text: string): string {
   const parts: string[] = []
   let copied = 0
   let quote = text.indexOf('"')
-  /** Of the last string that begins before the digits. */
+  /** The end of the last string that starts before the current digits. */
   let end = 0
   for (const { index, 0: digits } of text.matchAll(DIGITS)) {
     while (quote !== -1 && quote < index) {
@@ -88,7 +96,7 @@ function markLongIntegers(text: string): string {
   return copied === 0 ? text : parts.join('') + text.slice(copied)
 }
 
-/** Behind the closing quote. */
+/** Returns the index after the string's closing quote. */
 function endOfString(text: string, open: number): number {
   for (let at = text.indexOf('"', open + 1); at !== -1; at = text.indexOf('"', at + 1)) {
     let slashes = 0

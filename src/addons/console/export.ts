@@ -1,4 +1,4 @@
-// Writes the records of a topic, or those that a search finds, as text to download.
+// Exports the records of a topic, or the matches of a search, as a text download.
 import {
   BatchView,
   decodeRecord,
@@ -16,7 +16,10 @@ import { recordsOf } from './search.ts'
 import { contentOf } from './shown.ts'
 import { CSV_HEAD, csvLineOf, jsonLineOf, type TransferFormat } from './transfer.ts'
 
-/** With `isDecoded` keys and values are written as their decoded text, not as their bytes. */
+/**
+ * If `isDecoded` is set, keys and values are exported as decoded text instead of their original
+ * bytes.
+ */
 type ExportWish = SearchWish & { readonly format: TransferFormat; readonly isDecoded?: boolean }
 
 export function keepDecoders(
@@ -28,7 +31,10 @@ export function keepDecoders(
   return Promise.resolve({ id })
 }
 
-/** Partition after partition, oldest first, up to the end that there was at the beginning. */
+/**
+ * Yields the export one partition at a time, oldest record first, up to the end offsets at the
+ * start of the export.
+ */
 export async function* exportRecords(around: Around, wish: ExportWish): AsyncGenerator<string> {
   const { topic, format, since = -Infinity, until = Infinity } = wish
   const isAll = wish.text === undefined && wish.expression === undefined

@@ -1,10 +1,10 @@
-// The functions of a search expression, by what they are called on. Called on anything else, such
-// as a field that a record does not have, they give undefined.
+// The methods that a search expression can call. A method returns undefined when it is called on an
+// unsupported value, such as a missing field.
 import { isRegExp } from '../../../base/built-in-types.ts'
 
 type Callable = Readonly<Record<string, (...given: readonly unknown[]) => unknown>>
 
-/** Of text and of arrays. */
+/** Methods that both strings and arrays have. */
 const COMMON = ['includes', 'indexOf', 'slice'] as const
 const OF_TEXT = [
   'startsWith',
@@ -24,17 +24,17 @@ export function callMethod(on: unknown, name: string, given: readonly unknown[])
   if (isRegExp(on)) return name === 'test' ? isFound(on, given[0]) : undefined
   const known = typeof on === 'string' ? OF_TEXT : Array.isArray(on) ? OF_ARRAYS : []
   if (!(known as readonly string[]).includes(name)) return undefined
-  // JavaScript would look for the word 'undefined'.
+  // JavaScript would convert the argument and search for the string 'undefined'.
   if (typeof on === 'string' && given[0] === undefined && given.length > 0) return undefined
   try {
     return (on as Callable)[name]?.(...given)
   } catch {
-    // startsWith(/a/), some('x'): no record fits.
+    // A call with a wrong argument type, such as startsWith(/a/) or some('x'), yields undefined.
     return undefined
   }
 }
 
-/** With the flag g, test() goes on behind the last place. */
+/** Resets lastIndex first, because with the g flag test() continues after the previous match. */
 function isFound(pattern: RegExp, text: unknown): boolean {
   pattern.lastIndex = 0
   if (['number', 'bigint', 'boolean'].includes(typeof text)) return pattern.test(String(text))

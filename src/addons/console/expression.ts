@@ -1,44 +1,47 @@
-// Search expressions: JavaScript's syntax without its power. Expressions read one record and give
-// true or false; there is no way from them to anything else, and what a record does not have is
-// undefined instead of an error. Acorn reads the text, and each node becomes a closure.
+// Compiles search expressions, which use a safe subset of JavaScript. An expression can read only
+// the current record and evaluates to true or false. A missing field is undefined instead of an
+// error. Acorn parses the text, and each syntax node is compiled to a closure.
 import { type Node, parse } from 'acorn'
 import { isLongInteger, textOfExact } from './exact-json.ts'
 import { CALLABLE, callMethod } from './expression-methods.ts'
 import { Refused } from './sentences.ts'
 import { comparable } from './zoned-time.ts'
 
-/** The names that an expression knows. */
+/** The record fields that an expression can refer to. */
 export interface Subject {
-  /** JSON objects and arrays are opened, everything else is text. */
+  /** JSON objects and arrays are parsed. Other content is a string. */
   readonly key: unknown
   readonly value: unknown
   readonly headers: Readonly<Record<string, string | null>>
   readonly partition: number
   readonly offset: number
-  /** Milliseconds. */
+  /** The timestamp in epoch milliseconds. */
   readonly timestamp: number
-  /** ISO 8601, in the zone of the search. */
+  /** The timestamp in ISO 8601 format, in the search's time zone. */
   readonly time: string
 }
 
 export interface Expression {
   matches(subject: Subject): boolean
-  /** Fields that no record has had yet. */
+  /** Returns the fields that the expression has accessed but that no record has had so far. */
   unknown(): string[]
 }
 
 const NAMES = ['key', 'value', 'headers', 'partition', 'offset', 'timestamp', 'time'] as const
 
-/** Names of the record and of the arrow functions around. */
+/** The variables in scope: the record, and the parameters of the enclosing arrow functions. */
 interface Scope {
   readonly subject: Subject
   readonly locals: Readonly<Record<string, unknown>>
 }
 type Evaluate = (scope: Scope) => unknown
 
-/** Throws Refused, with a sentence that says where and what. */
+/**
+ * Compiles an expression. Throws a ConsoleError that gives the position and cause if the expression
+ * is invalid.
+ */
 export function compileExpression(text: string): Expression {
-  // In brackets, so that it can only be one expression.
+  // The parentheses make the parser read the text as a single expression.
   const whole = `(${text}\n)`
   let tree
   try {
@@ -61,7 +64,7 @@ function wrong(text: string, at: number, why: string): Refused {
   return new Refused(`Invalid expression ${place}: ${why}.`, 400)
 }
 
-/** The fields that are used of each kind of node. */
+/** The union of the syntax node fields that the compiler uses. */
 interface Parts extends Node {
   readonly name: string
   readonly value: unknown
@@ -87,7 +90,7 @@ interface Parts extends Node {
 }
 
 class Compiler {
-  /** Paths that were looked at, such as value.amount, and whether a record had them. */
+  /** The field paths accessed so far, such as value.amount, and whether any record had them. */
   readonly fields = new Map<string, boolean>()
   readonly #text: string
 
@@ -205,7 +208,7 @@ class Compiler {
     return (scope) => calculate(plain(one(scope)) as number, plain(other(scope)) as number)
   }
 
-  /** undefined: it is no comparison with `time`. */
+  /** Compiles a comparison with `time`. Returns undefined for any other binary expression. */
   #ofTime({ operator, left, right }: Parts, locals: readonly string[]): Evaluate | undefined {
     const compare = CALCULATIONS.has(operator) ? undefined : OPERATORS[operator]
     const time = [left, right].find(({ type, name }) => type === 'Identifier' && name === 'time')
@@ -242,7 +245,10 @@ class Compiler {
   }
 }
 
-/** value.order.id as text; undefined for what is not a path from a name of the record. */
+/**
+ * Returns a field path such as value.order.id as text, or undefined if the node is not a constant
+ * path into the key, value or headers.
+ */
 function pathOf(node: Parts): string | undefined {
   if (node.type === 'Identifier') {
     return ['key', 'value', 'headers'].includes(node.name) ? node.name : undefined
@@ -254,7 +260,9 @@ function pathOf(node: Parts): string | undefined {
   return node.computed ? `${of}[${JSON.stringify(value)}]` : `${of}.${name}`
 }
 
-/** Own fields only: the ways from a value to its constructor are not fields of a record. */
+/**
+ * Reads own properties only, so that an expression cannot reach a value's prototype or constructor.
+ */
 function fieldOf(of: unknown, name: unknown): unknown {
   if (of === null || of === undefined) return undefined
   if (typeof of === 'string' || Array.isArray(of)) {
@@ -265,7 +273,7 @@ function fieldOf(of: unknown, name: unknown): unknown {
   return (of as Record<string, unknown>)[String(name)]
 }
 
-/** Long integers are as exact as those of a record (exact-json.ts). */
+/** Large integer literals become bigint, like large integers in records (see exact-json.ts). */
 function literal({ value, raw }: Parts): Evaluate {
   const exact = isLongInteger(raw) ? BigInt(raw) : value
   return () => exact
@@ -275,7 +283,10 @@ function minus(value: unknown): unknown {
   return typeof value === 'bigint' ? -value : -Number(value)
 }
 
-/** To calculate with: JavaScript refuses to mix both kinds of numbers. */
+/**
+ * Converts a bigint to a number for arithmetic, because JavaScript does not allow mixing the two
+ * types.
+ */
 function plain(value: unknown): unknown {
   return typeof value === 'bigint' ? Number(value) : value
 }
@@ -290,8 +301,10 @@ function textOf(value: unknown): string {
   return typeof value === 'string' ? value : (textOfExact(value) ?? 'undefined')
 }
 
-/** Their operands have the types that JavaScript gives them. == is as tolerant as there: what
- * was typed as 7 finds "7" too. */
+/**
+ * The binary operators. At run time the operands can have any type and follow JavaScript's coercion
+ * rules, so `== 7` also matches "7".
+ */
 const OPERATORS: Readonly<Record<string, (one: number, other: number) => unknown>> = {
   // oxlint-disable-next-line eqeqeq -- the user wrote the tolerant comparison
   '==': (one, other) => one == other,

@@ -1,4 +1,4 @@
-// How much a group has left to read, and in which partitions that is not known.
+// Calculates a group's lag, and counts the partitions whose lag is unknown.
 import { errors } from '../../../protocol/errors.ts'
 import {
   EARLIEST,
@@ -18,14 +18,17 @@ import { countReadable } from './readable-records.ts'
 const MAX_COUNTED_LAG = 100
 const MAX_COUNTED_BYTES = 64 * 1024
 
-/** What the leaders say of the partitions of some topics. */
+/** The metadata and offsets that the leaders report for a set of topics. */
 export interface Logs {
   readonly topics: readonly TopicMetadata[]
-  /** 0 for a topic that is deleted; missing where the cluster does not say. */
+  /**
+   * The partition count of each topic. It is 0 for a deleted topic, and absent if the cluster
+   * returned another error.
+   */
   readonly partitionCounts: ReadonlyMap<string, number>
   readonly starts: GroupOffsets
   readonly ends: GroupOffsets
-  /** By `topic partition`. */
+  /** The blocking transactions, keyed by `topic partition`. */
   readonly holds: ReadonlyMap<string, Hold>
 }
 
@@ -45,7 +48,10 @@ export async function logsOf(around: Around, names: readonly string[]): Promise<
 
 export type PartitionLag = Omit<GroupOffset, 'member'>
 
-/** Of all partitions of these topics, also of those in which the group has never been. */
+/**
+ * Returns the lag of every partition of the topics, including partitions that the group has never
+ * read.
+ */
 export async function lagsIn(
   around: Around,
   topics: readonly string[],
@@ -73,8 +79,8 @@ async function smallLagsOf(
   const ranges = rows.flatMap(({ topic, partition, committed, start, end, lag }) => {
     const from = Math.max(committed ?? 0, start ?? 0)
     if (lag === null || lag === 0 || end === null || end - from > MAX_COUNTED_LAG) return []
-    // Share groups read aborted records by default. For consumer groups Kafka does not report the
-    // isolation level, but only those that skip aborted records can stay behind them for ever.
+    // Share groups read aborted records by default. Kafka does not report the isolation level of a
+    // consumer group, but only consumers that skip aborted records can lag behind them permanently.
     const readsAborted = places.get(topic)?.get(partition)?.lag !== undefined
     return [{ partition, from, end, readsAborted }]
   })
@@ -85,7 +91,7 @@ async function smallLagsOf(
     fetchBytes: MAX_COUNTED_BYTES,
     isEnough: ({ bytes }) => bytes >= MAX_COUNTED_BYTES,
   })
-  // The difference of offsets is still worth showing if the records cannot be read.
+  // If the records cannot be read, fall back to the offset difference.
   return counting.catch(() => undefined)
 }
 
@@ -103,20 +109,26 @@ function offsetLagsIn(topic: string, places: GroupPlaces, logs: Logs): Partition
       const lag = place === undefined || end === null ? null : lagAt(place, start ?? 0, end)
       const committed = place?.offset ?? null
       const hold = logs.holds.get(`${topic} ${partition}`)
-      // A group beyond the last stable offset reads uncommitted records.
+      // A group that is past the last stable offset uses read_uncommitted, so it is not blocked.
       const isHeld = hold !== undefined && (committed ?? 0) <= hold.offset
       const row = { topic, partition, committed, start, end, isDeleted, lag }
       return isHeld ? { ...row, heldBy: hold } : row
     })
 }
 
-/** Records before the log start cannot be read any more. */
+/**
+ * Returns the lag of one partition. Records before the log start offset are excluded, because they
+ * can no longer be read.
+ */
 function lagAt({ offset, lag }: GroupPlace, start: number, end: number): number | null {
   const readable = Math.max(0, end - Math.max(offset, start))
   return lag === null ? null : Math.min(readable, lag ?? readable)
 }
 
-/** Nothing is left where there are no records, whether or not the group has begun there. */
+/**
+ * Sums the lag of all partitions. An empty partition has a lag of 0 even if the group has no offset
+ * for it.
+ */
 export function totalOf(rows: readonly PartitionLag[]): GroupLag {
   const all = rows
     .filter(({ isDeleted }) => !isDeleted)

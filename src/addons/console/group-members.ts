@@ -1,5 +1,5 @@
-// The members of groups and what each of them reads, for groups of all protocols: one request for
-// each kind of group and each node.
+// Describes the members and assignments of groups of every type. It sends one request per group
+// type and coordinator.
 import {
   type Client,
   type DescribedGroup,
@@ -43,7 +43,7 @@ export function memberFacts(member: DescribedMember, group: DescribedGroup): Gro
     id: member.memberId,
     instanceId: member.instanceId,
     clientId: member.clientId,
-    // Kafka writes an address as Java does: /127.0.0.1.
+    // Kafka formats addresses as Java does, with a leading slash: /127.0.0.1.
     host: member.clientHost.replace(/^\//, ''),
     reads: assigned,
     epoch,

@@ -1,17 +1,19 @@
-// Where groups are in the partitions of their topics: what they have committed, or the start of a
-// share group, whose members finish records in any order.
+// Fetches the positions of groups in their partitions. A position is the committed offset, or the
+// start offset for a share group, whose members acknowledge records in any order.
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { type Client, type GroupType, sharePlaces } from '../../client/index.ts'
 
 export interface GroupPlace {
   readonly offset: number
-  /** Of a share group, as the broker counts it: null where it does not. Other groups have
-   * everything before them from here to the end. */
+  /**
+   * The lag of a share group as reported by the broker, or null if the broker does not report it.
+   * It is absent for other groups, whose lag is the distance from `offset` to the end of the log.
+   */
   readonly lag?: number | null
 }
 
-/** By topic and partition. */
+/** A group's positions by topic and partition. */
 export type GroupPlaces = ReadonlyMap<string, ReadonlyMap<number, GroupPlace>>
 
 interface Coordinated {
@@ -20,7 +22,7 @@ interface Coordinated {
   readonly node: number
 }
 
-/** Of groups without a place nothing is found. */
+/** Returns the positions by group. Partitions in which a group has no position are omitted. */
 export async function placesOf(
   client: Client,
   groups: readonly Coordinated[],
@@ -63,7 +65,7 @@ async function starts(
   ])
 }
 
-/** The newest version that names topics, not their ids. */
+/** An OffsetFetch version that identifies topics by name. The newest versions use topic IDs. */
 const BY_NAME = 8
 
 async function committed(

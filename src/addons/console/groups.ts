@@ -1,4 +1,4 @@
-// Groups of all kinds: who is in them, what each member reads, and how far behind the group is.
+// Lists and describes groups of all types: their members, assignments and lag.
 import { listGroups } from '../../client/admin.ts'
 import { type Client, type DescribedMember, groupTypeOf } from '../../client/index.ts'
 import type { Around } from './around.ts'
@@ -16,7 +16,7 @@ import { type GroupPlaces, placesOf } from './group-places.ts'
 import { coordinatorsDown, partitionsByLeader } from './leaders.ts'
 import { Refused } from './sentences.ts'
 
-/** With the node that coordinates it. */
+/** A group, with the node ID of its coordinator. */
 export interface ListedGroup extends GroupEntry {
   readonly node: number
 }
@@ -38,7 +38,7 @@ export async function groupEntries(around: Around): Promise<GroupEntry[]> {
   return listed.map(({ group, type, state, protocol }) => ({ group, type, state, protocol }))
 }
 
-/** Rejects with Refused when there is no such group. */
+/** Finds a group by name. Rejects with ConsoleError if no broker lists it. */
 export async function groupNamed(client: Client, group: string): Promise<ListedGroup> {
   const found = (await listedGroups(client)).find((each) => each.group === group)
   if (found !== undefined) return found
@@ -62,7 +62,10 @@ export async function missingCoordinators(
   return coordinatorsDown(await around.client(), of)
 }
 
-/** For the rows that are looked at: a cluster may have thousands. */
+/**
+ * Returns the member count, topics and lag of the given groups. The page requests only the groups
+ * it needs, because a cluster may have thousands.
+ */
 export async function figuresOfGroups(
   around: Around,
   { groups: names }: { readonly groups: readonly string[] },
@@ -130,7 +133,7 @@ export async function describeGroup(
   }
 }
 
-/** Clients by topic and partition. */
+/** Returns the clients that are assigned each partition, keyed by `topic partition`. */
 function readersOf(members: readonly GroupMemberFacts[]): Map<string, string[]> {
   const readers = new Map<string, string[]>()
   for (const { clientId, host, reads } of members) {

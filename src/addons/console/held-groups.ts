@@ -1,4 +1,5 @@
-// Finds the open transactions at which readers of committed records stop, for the lag of groups.
+// Finds the open transactions that block read_committed consumers, so that the page can explain a
+// group's lag.
 import {
   type GroupOffsets,
   LAST_STABLE,
@@ -9,10 +10,16 @@ import type { Around } from './around.ts'
 import type { Hold } from './contract.ts'
 import { openTransactions } from './transactions.ts'
 
-/** A busy transactional producer always has one open: younger transactions are not reported. */
+/**
+ * Transactions younger than this are not reported, because a busy transactional producer always has
+ * one open.
+ */
 const USUAL_MS = 3000
 
-/** By `topic partition`. `ends` are the high watermarks, read before this call. */
+/**
+ * Returns the blocking transactions, keyed by `topic partition`. `ends` holds the high watermarks,
+ * which must be read before this call.
+ */
 export async function holdsIn(
   around: Around,
   topics: readonly TopicMetadata[],
@@ -30,7 +37,7 @@ export async function holdsIn(
   const open = await openTransactions(around)
   const later = await topicOffsets(client, topics, LAST_STABLE)
   for (const { topic, partition, offset } of behind) {
-    // The transaction has ended meanwhile.
+    // The transaction has ended in the meantime.
     if (later.get(topic)?.get(partition) !== offset) continue
     const holder = open.find(({ places }) =>
       places.some((place) => {

@@ -1,5 +1,5 @@
-// Built as dist/console.cjs: what `samsa console` loads when it is called, and its searches once
-// more in threads of their own. The program that starts brokers does not read any of it.
+// The entry point of dist/console.cjs. `samsa console` loads this bundle on demand, and each search
+// thread loads it again. The broker process does not load it.
 export { searchHere, searchInThread } from './start-search.ts'
 export { runSearchThread } from './search-thread.ts'
 export { ConsoleServer } from './server.ts'

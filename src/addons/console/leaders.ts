@@ -1,16 +1,19 @@
-// Which partitions of a topic can be asked now. Nothing here waits for a leader, which may take as
-// long as its node is down.
+// Determines which partitions of a topic currently have a leader, so that pages do not have to wait
+// for a broker that is down.
 import { errors } from '../../../protocol/errors.ts'
 import { type Client, KafkaError, type TopicMetadata } from '../../client/index.ts'
 import { Refused } from './sentences.ts'
 
 interface Readable {
   readonly partitions: number[]
-  /** No node that is up has their records. */
+  /** The partitions that have no leader. */
   readonly leaderless: number[]
 }
 
-/** Rejects with Refused when none of the wanted partitions has a leader. */
+/**
+ * Splits the requested partitions into those with and without a leader. Rejects with ConsoleError
+ * if none has a leader.
+ */
 export async function readablePartitions(
   client: Client,
   topic: string,
@@ -24,14 +27,16 @@ export async function readablePartitions(
   return { partitions, leaderless: all.filter((each) => !isLed.has(each)) }
 }
 
-/** How many partitions the topic has, and those with a leader. Rejects with Refused when it lacks a
- * wanted one. */
+/**
+ * Returns the topic's partition count and the partitions that have a leader. Rejects with
+ * ConsoleError if a requested partition does not exist.
+ */
 export async function partitionsByLeader(
   client: Client,
   topic: string,
   wanted: readonly number[] | null,
 ): Promise<{ readonly count: number; readonly led: number[] }> {
-  // The client goes by this answer in the requests that follow.
+  // This also refreshes the metadata that the client uses for the following requests.
   const found = (await client.metadata([topic])).topics[0]!
   if (found.errorCode !== errors.NONE) throw new KafkaError(found.errorCode, `topic ${topic}`)
   known(topic, found, wanted)
@@ -55,7 +60,10 @@ export function withoutLeader(topic: string, partitions: readonly number[]): Ref
   return new Refused(`${what} no leader: no running broker has ${its} records.`, 503)
 }
 
-/** Throws Refused for a partition that the topic does not have. */
+/**
+ * Returns the requested partitions, or all of them if `wanted` is null. Throws ConsoleError if one
+ * does not exist.
+ */
 function known(topic: string, found: TopicMetadata, wanted: readonly number[] | null): number[] {
   const all = found.partitions.map(({ partitionIndex }) => partitionIndex)
   const missing = wanted?.find((each) => !all.includes(each))
@@ -68,7 +76,10 @@ function known(topic: string, found: TopicMetadata, wanted: readonly number[] | 
 
 const COORDINATED = { groups: '__consumer_offsets', transactions: '__transaction_state' } as const
 
-/** Partitions of the coordinators' topic that have no leader: no node lists what they keep. */
+/**
+ * Counts the leaderless partitions of the coordinators' internal topic. No broker lists the groups
+ * or transactions stored in them.
+ */
 export async function coordinatorsDown(
   client: Client,
   of: keyof typeof COORDINATED,

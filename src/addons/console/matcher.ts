@@ -1,5 +1,5 @@
-// Which records a search finds. Text is looked for in whole batches first: most of them do not
-// have it, and their records are never looked at one by one.
+// Decides which records match a search. A text search first scans each batch as a whole. Most
+// batches do not contain the text, so their records are never parsed.
 import type { BatchView, RecordCursor } from '../../../protocol/records/index.ts'
 import { addTimestamp, decodeHeaders } from '../../../protocol/records/index.ts'
 import type { Decoded } from './contract.ts'
@@ -10,12 +10,14 @@ import { bufferOf } from './plain-codecs.ts'
 import { timesIn } from './zoned-time.ts'
 
 export interface Matcher {
-  /** False: no record in these bytes fits. */
+  /** A quick check of a whole batch. If it returns false, none of the raw records can match. */
   mayHave(records: Uint8Array): boolean
-  /** Whether the record fits that the cursor stands on. A decoded part counts in place of its
-   * bytes; `mayHave` knows nothing of those. */
+  /**
+   * Returns whether the cursor's current record matches. A decoded key or value is matched instead
+   * of its bytes, so `mayHave` must not be used for decoded records.
+   */
   fits(cursor: RecordCursor, batch: BatchView, partition: number, decoded?: DecodedAt): boolean
-  /** Fields that no record had. */
+  /** Returns the fields of the expression that no record had. */
   unknown(): string[]
 }
 
@@ -25,7 +27,7 @@ export interface Sought {
   readonly zone?: string
 }
 
-/** Throws Refused when the expression is wrong. */
+/** Throws ConsoleError if the expression is invalid. */
 export function matcherFor({ text, expression, zone = 'UTC' }: Sought): Matcher {
   if (expression === undefined) return new TextMatcher(text ?? '')
   return new ExpressionMatcher(compileExpression(expression), timesIn(zone))
@@ -33,11 +35,16 @@ export function matcherFor({ text, expression, zone = 'UTC' }: Sought): Matcher 
 
 type TimeOf = (timestamp: number) => string
 
-/** Upper and lower case are the same. What stands beyond ASCII is found as UTF-8 and in the way in
- * which many programs write it to JSON: \u00e9. */
+/**
+ * Matches text case-insensitively. Non-ASCII characters match both as UTF-8 and as JSON escapes
+ * such as \u00e9.
+ */
 class TextMatcher implements Matcher {
   readonly #pattern: RegExp
-  /** A part of the text that has one form only: bytes are searched for it many times faster. */
+  /**
+   * A substring that has no upper or lower case. A byte search for it is a much faster first check
+   * than the regular expression.
+   */
   readonly #part: Buffer | undefined
   readonly #encoding: 'latin1' | 'utf8'
 
@@ -71,7 +78,7 @@ class TextMatcher implements Matcher {
     return []
   }
 
-  /** undefined for a part that is not decoded. */
+  /** Returns undefined if the part was not decoded. */
   #isInText(decoded: Decoded | undefined): boolean | undefined {
     return decoded === undefined || 'problem' in decoded
       ? undefined
@@ -84,8 +91,10 @@ class TextMatcher implements Matcher {
   }
 }
 
-/** JSON has many forms: text that was copied from a formatted value is found in a compact one, and
- * some programs write a slash as \/. */
+/**
+ * Builds a pattern that tolerates different JSON formatting. Text copied from pretty-printed JSON
+ * matches compact JSON, and a slash also matches the escape \/.
+ */
 function patternOf(text: string): string {
   return text
     .replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)
@@ -126,7 +135,7 @@ interface Place {
   readonly partition: number
 }
 
-/** Decodes what an expression asks for, and nothing else. */
+/** Exposes a record to an expression, and decodes only the fields that the expression reads. */
 class RecordSubject implements Subject {
   readonly partition: number
   readonly #cursor: RecordCursor

@@ -1,4 +1,4 @@
-// The metrics of the brokers in the text format of Prometheus.
+// Serves the brokers' metrics in the Prometheus text format.
 import type { Labels, MetricFamily, MetricsReport } from '../../telemetry/report.ts'
 import type { Around } from './around.ts'
 import { Refused } from './sentences.ts'
@@ -20,7 +20,10 @@ export async function metricsText(around: Around): Promise<string> {
   return textOf(reports, (id) => addresses.get(id) ?? `node-${id}`)
 }
 
-/** Families of several nodes become one, with the address of each node as its instance. */
+/**
+ * Merges the metric families of all nodes. If there are several nodes, each sample gets its node's
+ * address as the `instance` label.
+ */
 export function textOf(
   reports: readonly MetricsReport[],
   addressOf: (nodeId: number) => string,

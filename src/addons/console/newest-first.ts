@@ -1,6 +1,6 @@
-// Reads ranges of a topic once through, as bytes, the newest part of each partition first.
-// Brokers read forwards only: this goes back in steps and forwards within a step. While one piece
-// is looked at, the next one is on its way.
+// Reads offset ranges of a topic as raw batches, starting with the newest part of each partition.
+// Fetch only reads forward, so the reader moves backward in steps and reads forward within each
+// step. It prefetches the next chunk while the caller processes the current one.
 import { errors } from '../../../protocol/errors.ts'
 import { BatchView, nextBatch } from '../../../protocol/records/index.ts'
 import {
@@ -20,18 +20,21 @@ export interface Range {
   readonly end: number
 }
 
-/** Batches, of which only the records with offsets [from, to) are meant. */
+/** A chunk of record batches. Only the records with offsets in [from, to) belong to it. */
 export interface Piece {
   readonly partition: number
   readonly bytes: Uint8Array
   readonly from: number
   readonly to: number
   readonly isAborted: (offset: number) => boolean
-  /** Readers of committed records do not see them yet. */
+  /**
+   * True if the chunk is at or after the last stable offset, so read_committed consumers cannot see
+   * it yet.
+   */
   readonly isUndecided: boolean
 }
 
-/** A part of a partition that is read forwards. */
+/** An offset range of one partition that is read forward. */
 interface Step {
   from: number
   at: number
@@ -43,22 +46,22 @@ interface Step {
 interface Lane {
   readonly partition: number
   start: number
-  /** What is from here on was read. */
+  /** All offsets from this one upward have been read. */
   top: number
   step: Step | null
-  /** Of what was read so far, to know how many offsets make a step. */
+  /** The average size observed so far, used to estimate how many offsets fit into a step. */
   bytesPerOffset: number
 }
 
 const STEP_BYTES = 32 * 1024 * 1024
 const PIECE_BYTES = 4 * 1024 * 1024
 const LEAST_PIECE_BYTES = 64 * 1024
-/** Before anything is known. */
+/** The initial estimate of bytes per offset. */
 const FIRST_GUESS = 1024
 const MAX_GROWTH = 8
 const RETRY_MS = 100
 
-/** With steps of any size: each partition as a whole, from its oldest record on. */
+/** A step size that reads each partition in a single pass, oldest record first. */
 export const IN_ONE_STEP = Infinity
 
 /** Rejects with KafkaError, PeerError, ClientError. */
@@ -81,12 +84,12 @@ export async function* readNewestFirst(
     if (answer.errorCode === errors.NONE) piece = advance(lane, answer)
     else await recover(client, topic, lane, answer)
     if (lane.step === null) {
-      // Each partition in turn, so that the newest of all are found first.
+      // Rotate through the partitions, so that the newest records of all partitions come first.
       lanes.shift()
       if (lane.top > lane.start) lanes.push(lane)
     }
     reading = nextAnswer(client, { topic, lanes, stepBytes })
-    // Whoever stops reading does not ask for it.
+    // Avoid an unhandled rejection if the caller stops iterating before the prefetch is awaited.
     reading?.catch(() => undefined)
     if (piece !== undefined) yield piece
   }
@@ -122,7 +125,10 @@ async function fetchNext(
   return answers[0]!
 }
 
-/** Moves the lane behind what came, and says what of it is meant. */
+/**
+ * Advances the partition's scan past the fetched batches, and returns them as a chunk if there are
+ * any.
+ */
 function advance(lane: Lane, answer: FetchedBatches): Piece | undefined {
   const step = lane.step!
   const { bytes, aborted, highWatermark, lastStableOffset } = answer
@@ -132,7 +138,8 @@ function advance(lane: Lane, answer: FetchedBatches): Piece | undefined {
   let next = step.at
   for (let size = nextBatch(bytes, 0, bytes.length); size > 0 && next < step.to;) {
     batch.at(bytes, end)
-    // The first batch may begin before the step: it is looked at as a whole, once.
+    // The first batch may start before the step. Extend the step to include it, so that the batch
+    // is processed only once.
     if (end === 0 && step.at === step.from) {
       step.from = Math.max(lane.start, Math.min(step.from, batch.baseOffset))
       step.at = step.from
@@ -159,7 +166,10 @@ function finish(lane: Lane, { from, to, bytes }: Step): void {
   lane.bytesPerOffset = Math.max(measured, lane.bytesPerOffset / MAX_GROWTH)
 }
 
-/** Retention may take what is still to be read; leaders may move. Rejects with KafkaError. */
+/**
+ * Recovers from a fetch error, such as a leader change or retention deleting unread records.
+ * Rejects with KafkaError if the error is not retriable.
+ */
 async function recover(
   client: Client,
   topic: string,

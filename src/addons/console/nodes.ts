@@ -1,4 +1,5 @@
-// The nodes of the cluster: what each leads and keeps, and how the controllers stand.
+// Describes the cluster's nodes: their leader and replica counts, their size, and the state of the
+// controller quorum.
 import { maxOf } from '../../../base/arrays.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
@@ -44,7 +45,7 @@ async function bytesOn(client: Client, to: number): Promise<number | null> {
     const partitions = results.flatMap(({ topics }) => topics.flatMap((each) => each.partitions))
     return partitions.reduce((sum, { partitionSize }) => sum + partitionSize, 0)
   } catch {
-    // It is down, or does not tell.
+    // The node is down or rejected the request.
     return null
   }
 }
@@ -53,7 +54,9 @@ const METADATA_LOG = {
   topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }],
 }
 
-/** null for clusters with ZooKeeper, and where this user may not ask. */
+/**
+ * Returns null if the cluster uses ZooKeeper or this user is not authorized to describe the quorum.
+ */
 async function quorumOf(client: Client): Promise<QuorumFacts | null> {
   const reply = await client.send(DescribeQuorum, METADATA_LOG).catch(() => undefined)
   const found = reply?.topics[0]?.partitions[0]

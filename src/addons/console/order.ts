@@ -1,19 +1,22 @@
-// The order in which the console lists records, the same on the server and in the page.
+// The sort order of records, shared by the server and the page.
 import type { RecordRow } from './contract.ts'
 
 type Placed = Pick<RecordRow, 'timestamp' | 'partition' | 'offset'>
 
-/** Found records that a search keeps: the newest. */
+/** The maximum number of matches that a search keeps. It keeps the newest ones. */
 export const MOST_FOUND = 1000
 
-/** Newest first; of the same time the lower partition, and within it the higher offset. */
+/** Sorts by descending timestamp, then by ascending partition, then by descending offset. */
 export function newestFirst(one: Placed, other: Placed): number {
   return (
     other.timestamp - one.timestamp || one.partition - other.partition || other.offset - one.offset
   )
 }
 
-/** Puts rows into `into`, which is sorted and keeps at most so many. Returns those that stayed. */
+/**
+ * Inserts rows into the sorted array `into`, dropping the oldest rows when it is full. Returns the
+ * rows that were inserted.
+ */
 export function insertNewest<Row extends Placed>(
   into: Row[],
   rows: readonly Row[],

@@ -1,12 +1,12 @@
-// Metrics as clients push them: OpenTelemetry's MetricsData, of which numbers and their labels are
-// read.
+// Parses the metrics that clients push to the broker, which are encoded as OpenTelemetry
+// MetricsData. Only gauges and sums are read, with their labels.
 import { pushAll } from '../../../base/arrays.ts'
 import type { ClientMetric } from './contract.ts'
 
-/** Fields by number, in their order: numbers, or bytes. */
+/** A Protobuf field: its number, and its value as a varint or as raw bytes. */
 type Field = readonly [number: number, value: number | Buffer]
 
-/** Throws RangeError where the bytes are no message. */
+/** Throws RangeError if the bytes are not a valid Protobuf message. */
 export function metricsIn(bytes: Uint8Array): ClientMetric[] {
   const all = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const found: ClientMetric[] = []
@@ -34,13 +34,16 @@ function pointsOf(metric: Buffer): ClientMetric[] {
       })
       const found = fields.find(([number]) => number === 4 || number === 6)
       const value = numberOf(found)
-      // Java clients write NaN for what they have not measured yet.
+      // Java clients send NaN for metrics that have no measurement yet.
       return Number.isFinite(value) ? [{ name, labels: Object.fromEntries(labels), value }] : []
     }),
   )
 }
 
-/** 4 is a double, 6 a signed integer, both of eight bytes. */
+/**
+ * Reads a data point's value. Field 4 is a double and field 6 is a signed integer, both 8 bytes
+ * long.
+ */
 function numberOf(field: Field | undefined): number {
   if (field === undefined || typeof field[1] === 'number') return 0
   return field[0] === 4 ? field[1].readDoubleLE() : Number(field[1].readBigInt64LE())

@@ -1,5 +1,5 @@
-// Keys and values without a schema, to and from text. Numbers are big-endian, as Java's serializers
-// write them. Each function throws InvalidRecord.
+// Codecs that convert keys and values without a schema to and from text. Numbers are big-endian, as
+// in Kafka's Java serializers. Invalid input throws InvalidRecord.
 import { InvalidRecord } from '../registry/serde/index.ts'
 
 export const PLAIN_CODECS = {
@@ -40,7 +40,7 @@ export function bufferOf(bytes: Uint8Array, start = 0, length = bytes.length): B
   return Buffer.from(bytes.buffer, bytes.byteOffset + start, length)
 }
 
-/** Bytes that are no UTF-8 become U+FFFD. */
+/** Invalid UTF-8 sequences become U+FFFD. */
 function textOf(bytes: Uint8Array): string {
   return bufferOf(bytes).toString()
 }
@@ -76,7 +76,7 @@ function bytesOfInteger(text: string, bits: 32 | 64): Buffer {
   return bytes.subarray(8 - bits / 8)
 }
 
-/** JSON has no NaN and no Infinity: they stand between quotes. */
+/** NaN and Infinity are quoted, because JSON cannot represent them as numbers. */
 function textOfDouble(bytes: Uint8Array): string {
   const number = sized(bytes, 8).readDoubleBE()
   return Number.isFinite(number) ? `${number}` : `"${number}"`

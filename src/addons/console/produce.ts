@@ -1,4 +1,4 @@
-// Records that a person writes, sends again, imports or copies.
+// Writes the records that a user produces, resends, imports or copies.
 import { consume, type Client, type OutgoingRecord } from '../../client/index.ts'
 import type { Around } from './around.ts'
 import type { CopyLine, ProducedTo, ProduceWish, RecordDraft, Written } from './contract.ts'
@@ -16,7 +16,10 @@ export async function writeRecords(
   return writeInOrder(await around.client(), topic, all)
 }
 
-/** For programs: waits for missing leaders, and any failure is a refusal. */
+/**
+ * The variant for scripts that call the API. It waits for missing leaders, and reports any failure
+ * as an HTTP error.
+ */
 export async function produceRecords(
   around: Around,
   wish: ProduceWish,
@@ -40,7 +43,10 @@ function outgoing({ key, value, headers, partition, timestamp }: RecordDraft): O
   }
 }
 
-/** Copies the records that `from` has now, each to the partition with the same number. */
+/**
+ * Copies the current records of topic `from`, keeping their partition numbers (modulo the target's
+ * partition count).
+ */
 export async function* copyRecords(
   around: Around,
   { from, to }: { readonly from: string; readonly to: string },

@@ -76,7 +76,10 @@ export async function countReadable(
   return new Map(Array.from(scans, ([partition, scan]) => [partition, countOf(scan)]))
 }
 
-/** Every call moves the scan forward, ends its read_committed part, or ends it. */
+/**
+ * Every call advances the scan, finishes its read_committed phase, or finishes the whole scan, so
+ * the caller's loop always terminates.
+ */
 function advance(
   scan: Scan,
   answer: FetchedBatches | undefined,
@@ -115,7 +118,8 @@ function recordsFrom(batch: BatchView, from: number, codecs: Codecs): number {
   const { baseOffset, lastOffset, recordCount } = batch
   if (from <= baseOffset) return recordCount
   if (recordCount === lastOffset - baseOffset + 1) return Math.max(0, lastOffset + 1 - from)
-  // Compaction has removed some records of this batch, and only the records tell which.
+  // Compaction has removed some records from this batch, so it must be decoded to see which ones
+  // remain.
   let count = 0
   for (const { records } of decodedParts(batch.buffer.subarray(batch.start, batch.end), codecs)) {
     count += records.filter(({ offset }) => offset >= from).length

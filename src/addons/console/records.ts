@@ -1,5 +1,5 @@
-// Records as the console shows them: a page of them from any place on, one as a whole, and those
-// that come in. All partitions are merged by time.
+// Reads records for the console: a page from any position, one complete record, or a live stream.
+// Pages merge all partitions by timestamp.
 import { maxOf, minOf } from '../../../base/arrays.ts'
 import { DescribeProducers } from '../../../protocol/api/61-describe-producers.ts'
 import {
@@ -32,7 +32,9 @@ import { readablePartitions } from './leaders.ts'
 import { Refused } from './sentences.ts'
 import { contentOf, rowOf } from './shown.ts'
 
-/** A page asks for fewer; the limit is for what is typed into an address. */
+/**
+ * The maximum page size. The web page asks for fewer rows, so this only limits direct API calls.
+ */
 const MOST_ROWS = 1000
 
 export async function recordsPage(around: Around, wish: RecordsWish): Promise<RecordsPage> {
@@ -65,7 +67,7 @@ export async function recordsPage(around: Around, wish: RecordsWish): Promise<Re
   }
 }
 
-/** Where to begin, towards newer records. */
+/** Returns the offset in each partition at which a forward read starts. */
 async function beginning(
   client: Client,
   topic: string,
@@ -84,7 +86,9 @@ async function beginning(
   )
 }
 
-/** Tells open transactions from those that only wait for an earlier one. */
+/**
+ * Marks records as 'waiting' if their own transaction has ended but an earlier one is still open.
+ */
 async function withOutcomes(
   client: Client,
   topic: string,
@@ -162,7 +166,7 @@ export async function outcomes(
     from: new Map([[partition, minOf(offsets)]]),
     until: new Map([[partition, maxOf(offsets) + 1]]),
     count: Infinity,
-    // Only what has the mark: the text is there already.
+    // Only the transaction state is needed, because the page already has the content.
     row: (record) => rowOf({ ...record, key: null, value: null, headers: [] }),
   })
   const decided = await withOutcomes(client, topic, rows)
@@ -171,8 +175,10 @@ export async function outcomes(
   })
 }
 
-/** Most rows that are sent at once. Of a larger burst the newest are shown, and the rest counted.
- * */
+/**
+ * The maximum number of rows per live update. In a larger burst, the newest records are sent and
+ * the rest are only counted.
+ */
 const MOST_LIVE_ROWS = 2000
 const LIVE_WAIT_MS = 1000
 const LEADERLESS_MS = 5000
@@ -187,18 +193,19 @@ export async function* live(
   yield* around.stream(async function* (client: Client): AsyncGenerator<LiveLine> {
     const { partitions, leaderless } = await readablePartitions(client, topic, [...wanted.keys()])
     await listOffsets(client, topic, partitions, LATEST)
-    // Says that it works, which ends an earlier error.
+    // An empty first line tells the page that the stream works, which clears any earlier error.
     yield { rows: [], skipped: 0 }
     const end = new AbortController()
     signal.addEventListener('abort', () => end.abort())
-    // The page asks anew when this ends, and perhaps all have a leader then.
+    // End the stream after a while. The page then reconnects, and the missing partitions may have a
+    // leader again.
     if (leaderless.length > 0) {
       client.clock.at(client.clock.monotonic() + LEADERLESS_MS, () => end.abort())
     }
     const led = new Map([...wanted].filter(([partition]) => partitions.includes(partition)))
     const reading = { codecs, from: led, follow: true, maxWaitMs: LIVE_WAIT_MS }
     for await (const records of consume(client, topic, { ...reading, signal: end.signal })) {
-      // A new one each time: a registry that was down is asked again.
+      // Use a new decoder for each update, so that a registry that was down is tried again.
       const decoding = new Decoding(around.schemas, decoders)
       const newest = records.slice(-MOST_LIVE_ROWS)
       const rows = await decoding.complete(() =>
@@ -209,7 +216,9 @@ export async function* live(
   })
 }
 
-/** What has just come is rarely decided yet. */
+/**
+ * Treats every new transactional record as undecided, because its transaction has rarely ended yet.
+ */
 function outcomeOf({ isTransactional }: ConsumedRecord): PlacedRecord['transaction'] {
   return isTransactional ? 'undecided' : null
 }

@@ -1,6 +1,6 @@
-// Moves a group without members to another place. The preview says for each partition where the
-// group is and where it would be; the order names exactly these offsets, so that nothing else can
-// happen.
+// Resets the offsets of a group that has no members. The preview lists the current and new offset
+// of each partition. The reset request then contains exactly those offsets, so the result always
+// matches the preview.
 import { errors } from '../../../protocol/errors.ts'
 import { deleteGroup } from '../../client/admin.ts'
 import { type Client, commitOffsets, moveShareGroup, targetOffsets } from '../../client/index.ts'
@@ -33,7 +33,10 @@ export async function planReset(around: Around, wish: ResetWish): Promise<ResetP
   return { changes, withoutOffset: all.filter((each) => !canMove(each)), leaderless }
 }
 
-/** The changes alone, for programs: waits for missing leaders instead of leaving out. */
+/**
+ * Returns only the offset changes, for scripts that call the API. It waits for missing leaders
+ * instead of skipping their partitions.
+ */
 export async function previewReset(
   around: Around,
   wish: ResetWish,

@@ -1,5 +1,5 @@
-// The schemas of one cluster: its registry, if the console was told of one, and the files that
-// pages send along with their questions.
+// Holds the schemas for one cluster: its schema registry, if one is configured, and the schema
+// files that the page sends with requests.
 import { ownValue } from '../../../base/own-value.ts'
 import type { RecordCodec, RegistryOptions } from '../registry/serde/index.ts'
 import { codecOfFile, RegistryClient, SchemaRecords } from '../registry/serde/index.ts'
@@ -7,33 +7,36 @@ import type { Decoder, Decoders, SchemaFile } from './contract.ts'
 import { PLAIN_CODECS } from './plain-codecs.ts'
 import { Refused, sentenceOf } from './sentences.ts'
 
-/** A registry that hangs holds up a page of records for so long. */
+/**
+ * The timeout for registry requests, which limits how long a hung registry can delay a page of
+ * records.
+ */
 const PATIENCE_MS = 4000
-/** Of files, and of the decoders of downloads. */
+/** The maximum number of cached schema files, and of decoder settings stored for downloads. */
 const MOST_KEPT = 8
 
 /** A codec that needs no registry. */
 export interface Codec extends RecordCodec {
-  /** For people: "64-bit number", "Protobuf shop.Order". */
+  /** The display name, such as "64-bit integer" or "Protobuf shop.Order". */
   readonly format: string
-  /** Whether `decode` gives JSON; otherwise it is plain text. */
+  /** True if `decode` returns JSON, and false if it returns plain text. */
   readonly isJson: boolean
 }
 
 export class Schemas {
-  /** undefined without a registry. */
+  /** Undefined if no registry is configured. */
   readonly records: SchemaRecords | undefined
-  /** The oldest comes first. */
+  /** The codecs of recently added schema files, oldest first. */
   readonly #files = new Map<string, Codec>()
   readonly #kept = new Map<string, Decoders>()
 
-  /** Throws RegistryError for an address that is no URL. */
+  /** Throws RegistryError if the registry's URL is invalid. */
   constructor(registry: RegistryOptions | undefined) {
     const client = registry && new RegistryClient({ timeoutMs: PATIENCE_MS, ...registry })
     this.records = client && new SchemaRecords(client)
   }
 
-  /** Throws Refused without one. */
+  /** Throws ConsoleError if no registry is configured. */
   registry(): SchemaRecords {
     if (this.records !== undefined) return this.records
     throw new Refused(
@@ -41,7 +44,7 @@ export class Schemas {
     )
   }
 
-  /** Throws Refused or InvalidSchema. */
+  /** Returns the codec for a decoder. Throws ConsoleError or InvalidSchema. */
   codec(decoder: Decoder): Codec {
     if (decoder.as === 'avro' || decoder.as === 'protobuf') return this.#ofFile(decoder)
     const codec = ownValue<Codec>(PLAIN_CODECS, decoder.as)
@@ -53,7 +56,7 @@ export class Schemas {
     remember(this.#kept, id, decoders)
   }
 
-  /** Throws Refused when newer ones have replaced them. */
+  /** Returns the decoders stored under `id`. Throws ConsoleError if they have been evicted. */
   kept(id: string): Decoders {
     const found = this.#kept.get(id)
     if (found !== undefined) return found
@@ -73,7 +76,7 @@ export class Schemas {
   }
 }
 
-/** A sentence if the address is of no use. The registry is not asked. */
+/** Returns an error message if the registry's URL is invalid. It does not contact the registry. */
 export function problemWith(registry: RegistryOptions): string | undefined {
   try {
     void new RegistryClient(registry)

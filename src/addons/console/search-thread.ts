@@ -1,5 +1,6 @@
-// The thread in which a search runs, with a connection of its own: it may take a whole core and
-// minutes, and a pattern may never end. Whoever started it ends it.
+// The worker thread that runs one search over its own connection. A search can use a whole core for
+// minutes, and a regular expression may never finish, so the parent thread is responsible for
+// terminating the worker.
 import { parentPort, workerData } from 'node:worker_threads'
 import { systemClock } from '../../../base/clock.ts'
 import { type Client, connectClient } from '../../client/client.ts'
@@ -12,17 +13,17 @@ import { runSearch, type SearchJob } from './search.ts'
 import { sentenceOf } from './sentences.ts'
 
 export interface ThreadData {
-  /** The file that has runSearchThread. */
+  /** The path of the bundle that exports runSearchThread. */
   readonly program: string
   readonly bootstrap: readonly Address[]
   /** The URL of the schema registry. */
   readonly registry: string | undefined
 }
 
-/** What the thread says: lines, and at its end whether it went wrong. */
+/** A message from the worker: search progress, or a final error. */
 export type ThreadMessage = SearchLine | { readonly error: string }
 
-/** To be called in the thread: connects, and waits for its one search. */
+/** The worker's entry point. It connects to the cluster and waits for a single search job. */
 export function runSearchThread(): void {
   const { bootstrap, registry: url } = workerData as ThreadData
   const seams = { network: tcpNetwork(), clock: systemClock() }
@@ -32,7 +33,7 @@ export function runSearchThread(): void {
     bootstrap,
     clientId: CONSOLE_CLIENT_ID,
   })
-  // Said by the search, if there is one.
+  // A connection error is reported later, when a search awaits this promise.
   connecting.catch(() => undefined)
   parentPort?.once('message', (job: SearchJob) => void search(connecting, job, schemas))
 }

@@ -1,6 +1,6 @@
-// A search through a whole range of a topic, which is fixed when it begins. It keeps the newest
-// of what it finds: however long it takes and whatever comes in meanwhile, the answer is the
-// same.
+// Searches the offset ranges that a topic has when the search starts, and keeps the newest matches.
+// The result does not depend on how long the search takes or on records that arrive in the
+// meantime.
 import {
   BatchView,
   Codecs,
@@ -20,19 +20,22 @@ import { insertNewest, MOST_FOUND, newestFirst } from './order.ts'
 import { Schemas } from './schemas.ts'
 import { rowOf } from './shown.ts'
 
-/** What a search needs to know, as data: it runs in a thread of its own. */
+/** The input of a search. It is plain data, because it is sent to a worker thread. */
 export interface SearchJob extends Omit<SearchWish, 'partitions'> {
   readonly ranges: readonly Range[]
   readonly leaderless: readonly number[]
 }
 
-/** Rejects with Refused, KafkaError and others. */
+/**
+ * Starts a search and yields its progress. Can reject with ConsoleError or KafkaError, among
+ * others.
+ */
 export async function* search(
   around: Around,
   wish: SearchWish,
   signal: AbortSignal,
 ): AsyncGenerator<SearchLine> {
-  // A wrong expression is refused before anything is started.
+  // Reject an invalid expression before starting any work.
   matcherFor(wish)
   const client = await around.client()
   const { topic, since } = wish
@@ -58,7 +61,7 @@ export async function* runSearch(
   schemas = new Schemas(undefined),
 ): AsyncGenerator<SearchLine> {
   const finder = new Finder(job, new Decoding(schemas, job.decoders))
-  // This client knows the leaders then, and does not wait for those that are missing.
+  // Load the current leaders first, so that the client does not wait for leaderless partitions.
   await client.metadata([job.topic])
   let toldAt = client.clock.monotonic()
   for await (const piece of readNewestFirst(client, job.topic, job.ranges)) {
@@ -70,7 +73,10 @@ export async function* runSearch(
   yield finder.line(true)
 }
 
-/** Decompressed; the bytes are lent. Throws ClientError. */
+/**
+ * Returns the decompressed records of a batch. The buffer may be reused, so copy any bytes that you
+ * keep. Throws ClientError.
+ */
 export function recordsOf(batch: BatchView, codecs: Codecs): Uint8Array {
   const records = recordBytes(batch, codecs, MAX_DECOMPRESSED_BYTES)
   if (!ArrayBuffer.isView(records)) throw new ClientError('BAD_BATCH', records.reason)
@@ -87,7 +93,7 @@ class Finder {
   readonly #total: number
   readonly #leaderless: readonly number[]
   readonly #kept: RecordRow[] = []
-  /** Kept since the last line. */
+  /** The matches that were kept since the last progress line. */
   #fresh: RecordRow[] = []
   #found = 0
   #done = 0
@@ -149,7 +155,7 @@ class Finder {
   #keep(batch: BatchView, { partition, isAborted, isUndecided }: Piece, timestamp: number): void {
     const offset = batch.baseOffset + this.#cursor.offsetDelta
     const place = { partition, offset, timestamp }
-    // Most of a common word is older than what is kept: it is counted, and nothing else.
+    // For a common search term, most matches are older than all kept rows. They are only counted.
     const oldest = this.#kept.length < MOST_FOUND ? undefined : this.#kept.at(-1)
     if (oldest !== undefined && newestFirst(oldest, place) <= 0) return
     const outcome = isUndecided ? 'undecided' : isAborted(offset) ? 'aborted' : 'committed'

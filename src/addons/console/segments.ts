@@ -1,5 +1,5 @@
-// The segments of a topic's logs. Kafka's protocol does not tell of them: the brokers that this
-// console belongs to do, and for others the files of --logs.
+// Lists the log segments of a topic. The Kafka protocol does not expose segments, so they come from
+// the brokers that were started with the console, or from the data directories given with --logs.
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { PartitionSegments } from '../../telemetry/report.ts'
 import type { Around } from './around.ts'
@@ -16,7 +16,7 @@ export async function segmentsOf(
   if (dataDirectories.length === 0) return { partitions: null }
   const partitions = await partitionsOf(await around.client(), topic, null)
   const found = partitions.map((partition) => {
-    // In a cluster several nodes have the partition; its leader has the longest log.
+    // Several nodes may have a replica. Use the longest log, which is normally the leader's.
     const copies = dataDirectories.map((each) => segmentsIn(fs, `${each}/${topic}-${partition}`))
     const longest = copies.toSorted((one, other) => endOf(other) - endOf(one))[0]!
     return [partition, longest] as const
@@ -24,7 +24,7 @@ export async function segmentsOf(
   return { partitions: Object.fromEntries(found) }
 }
 
-/** While a partition has no leader any replica shows what there is. */
+/** Prefers the leader's segments, and uses any replica's if the partition has no leader. */
 function ofLeaders(
   reports: readonly { readonly partitions: Readonly<Record<number, PartitionSegments>> }[],
 ): Record<number, readonly Segment[]> {
@@ -47,7 +47,7 @@ function segmentsIn(fs: FileSystem, directory: string): Segment[] {
   try {
     names = fs.readdir(directory)
   } catch {
-    // A partition that was never written has no files.
+    // A partition that has never been written to has no files.
     return []
   }
   return names
@@ -55,7 +55,7 @@ function segmentsIn(fs: FileSystem, directory: string): Segment[] {
     .toSorted()
     .flatMap((name) => {
       const stat = fs.stat(`${directory}/${name}`)
-      // Retention was faster.
+      // Retention deleted the segment after the directory was listed.
       if (stat === undefined) return []
       return [{ baseOffset: Number(name.slice(0, 20)), bytes: stat.size, changedAt: stat.mtimeMs }]
     })

@@ -1,11 +1,12 @@
-// What went wrong as a sentence for the person who looks at the page, with what to do about it.
+// Converts errors to HTTP statuses and to messages for the console's user, with a hint where one is
+// known.
 import { isError } from '../../../base/built-in-types.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { ClientError, KafkaError } from '../../client/errors.ts'
 import { PeerError } from '../../net/peer.ts'
 import { InvalidRecord, InvalidSchema, RegistryError } from '../registry/serde/index.ts'
 
-/** The call cannot be done, for a reason that its sentence tells. */
+/** An API error with an HTTP status and a message that is shown to the user. */
 export class Refused extends Error {
   override readonly name = 'Refused'
   readonly status: number
@@ -16,7 +17,10 @@ export class Refused extends Error {
   }
 }
 
-/** `what` has not happened: Kafka's reason, its code, and a hint. */
+/**
+ * Creates the error for a Kafka error code. The message consists of `what` failed, the error name,
+ * the broker's message and a hint.
+ */
 export function refused(what: string, errorCode: number, message: string | null): Refused {
   const name = errorName(errorCode)
   const reason = message === null || message === '' ? '' : ` ${message.replace(/\.?$/, '.')}`
@@ -46,7 +50,8 @@ export function statusOf(error: unknown): number {
   if (error instanceof ClientError || error instanceof PeerError) return 502
   if (error instanceof RegistryError) return error.status === 404 ? 404 : 502
   if (isAboutSchemas(error)) return 400
-  // The page sent something that has not the form of its contract.
+  // A TypeError or RangeError usually means that the request does not match the types in
+  // contract.ts.
   return isError(error, TypeError) || isError(error, RangeError) ? 400 : 500
 }
 
@@ -64,7 +69,10 @@ export function sentenceOf(error: unknown): string {
   return `Internal error (this is a bug in Samsa): ${String(error)}`
 }
 
-/** Their messages are sentences for people. */
+/**
+ * Returns whether this is a schema or registry error. Their messages can be shown to users
+ * unchanged.
+ */
 export function isAboutSchemas(error: unknown): error is Error {
   return [InvalidRecord, InvalidSchema, RegistryError].some((kind) => error instanceof kind)
 }

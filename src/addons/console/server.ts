@@ -1,5 +1,5 @@
-// The HTTP side of the console: the page's files, its questions (POST /api/NAME with JSON) and
-// downloads. It serves this machine and the pages that it has served itself, and nobody else.
+// The console's HTTP server. It serves the page's files, the API (POST /api/NAME with a JSON body)
+// and downloads. It rejects requests for other host names and requests from other web sites.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { endResponse, goneSignal, HALF_CLOSED, readBody } from '../../net/http-messages.ts'
@@ -17,10 +17,13 @@ const FILES: Readonly<Record<string, string>> = {
   'page.css': 'text/css; charset=utf-8',
 }
 const MOST_BODY_BYTES = 256 * 1024 * 1024
-/** Fits every path: the name of a cluster where it has one, and the rest. */
+/** Splits any path into an optional cluster name and the rest. */
 const OF_CLUSTER = /^(?:\/clusters\/([^/]+))?(\/.*)?$/s
 
-/** The page is made of its own files: what a record brings along is never run or loaded. */
+/**
+ * Security headers. The page may load only its own files, so record content can never run scripts
+ * or load resources.
+ */
 const HEADERS = {
   'content-security-policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; " +
@@ -31,7 +34,10 @@ const HEADERS = {
 }
 
 export class ConsoleServer {
-  /** By name; the only cluster of a console has none. Paths without a name mean the first. */
+  /**
+   * The clusters by name. A single unnamed cluster has the name ''. Paths without a cluster name
+   * refer to the first one.
+   */
   readonly #clusters: ReadonlyMap<string, Around>
   readonly #first: Around
   /** The directory with the page's files. */
@@ -47,7 +53,7 @@ export class ConsoleServer {
     this.#page = page
   }
 
-  /** For `httpServer`. Never rejects. */
+  /** Handles one HTTP request. Never rejects. */
   async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     try {
       const url = new URL(request.url ?? '/', 'http://localhost')
@@ -55,7 +61,8 @@ export class ConsoleServer {
       const isPage = isVisit(request, pathname)
       const stranger = strangerIn(isPage ? hostOf(request) : request)
       if (stranger !== undefined) throw new Refused(stranger, 403)
-      // The page of an unknown cluster is served: it says so, and offers the others.
+      // Serve the page even for an unknown cluster. It shows the error and lets the user choose
+      // another cluster.
       if (isPage && name !== undefined && pathname !== '/metrics') return this.#file('', response)
       const [first] = this.#clusters.keys()
       if (isPage && first !== '' && pathname !== '/metrics') {
@@ -93,7 +100,9 @@ export class ConsoleServer {
     )
   }
 
-  /** Every other path is one of the page's own, which reads it. */
+  /**
+   * Serves a static file. Any other path gets index.html, because the page does its own routing.
+   */
   #file(name: string, response: ServerResponse): void {
     const file = Object.hasOwn(FILES, name) ? name : 'index.html'
     const bytes = readFile(this.#first.options.fs, `${this.#page}/${file}`)
@@ -166,7 +175,8 @@ async function download(
     ...optional('until', numberIn(query.get('until'))),
   })
   const first = await pieces.next()
-  // Of a topic that exists, so that nothing but letters, digits, '.', '_' and '-' is in it.
+  // The topic exists at this point, so its name contains only letters, digits, '.', '_' and '-',
+  // and is safe in a header.
   const name = `${topic}.${format}`
   response.writeHead(200, {
     ...HEADERS,
@@ -181,7 +191,10 @@ async function download(
   response.end()
 }
 
-/** A link to the console may stand on any page: the page that it opens holds nothing by itself. */
+/**
+ * Returns whether the request is a browser navigation to the page. Other sites may link to the
+ * console, because the HTML itself contains no cluster data.
+ */
 function isVisit({ method, headers }: IncomingMessage, pathname: string): boolean {
   const isPage = !pathname.startsWith('/api/') && pathname !== '/export'
   return isPage && method === 'GET' && headers['sec-fetch-mode'] === 'navigate'
@@ -212,12 +225,15 @@ async function bodyOf(request: IncomingMessage, response: ServerResponse): Promi
     const body = JSON.parse(bytes.toString()) as unknown
     if (typeof body === 'object' && body !== null) return body
   } catch {
-    // Said below.
+    // The error is thrown below.
   }
   throw new Refused('The request body must be a JSON object.', 400)
 }
 
-/** One JSON text a line. An error is the last line: the first may be long in coming. */
+/**
+ * Streams one JSON value per line. The headers are sent first, because the first line can take a
+ * long time, so an error is reported as the last line.
+ */
 async function answerLines(
   response: ServerResponse,
   lines: AsyncIterable<unknown>,
@@ -238,7 +254,7 @@ async function answerLines(
   }
 }
 
-/** Settles when there is room for more, or nobody reads any more. */
+/** Writes text, and resolves when the response can take more data or the connection closes. */
 async function write(response: ServerResponse, text: string): Promise<void> {
   if (response.write(text)) return
   await new Promise<void>((resolve) => {

@@ -1,4 +1,4 @@
-// Settings of nodes and topics, each with where its value comes from, and their changes.
+// Describes and changes the settings of nodes and topics, including the source of each value.
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -10,7 +10,7 @@ import { refused } from './sentences.ts'
 const TOPIC = 2
 const BROKER = 4
 
-/** Kafka's numbers. */
+/** Maps Kafka's ConfigSource IDs to the sources that the page shows. */
 const SOURCES: Readonly<Record<number, SettingSource>> = {
   1: 'topic',
   2: 'node',
@@ -25,7 +25,7 @@ function resourceOf({ node, topic }: SettingsOf) {
   return { resourceType: BROKER, resourceName: node === undefined ? '' : `${node}` }
 }
 
-/** What has to be asked at the node itself. */
+/** Returns the routing option for a request. A node's settings must be requested from that node. */
 function toNode({ node }: SettingsOf): { readonly to?: number } {
   return node === undefined ? {} : { to: node }
 }
@@ -51,13 +51,16 @@ export async function settingsOf(around: Around, of: SettingsOf): Promise<Settin
     .toSorted((one, other) => (one.name < other.name ? -1 : 1))
 }
 
-/** Offered for a new topic, which cannot be described yet. A cluster may know others. */
+/**
+ * Returns Samsa's topic configuration keys as suggestions for a new topic, which cannot be
+ * described yet. Other clusters may support other keys.
+ */
 export function keysOfTopics(): Promise<TopicKey[]> {
   const keys = Object.entries(topicKeys)
   return Promise.resolve(keys.map(([name, { doc }]) => ({ name, documentation: doc })))
 }
 
-/** Apache Kafka writes its documentation for a web page. */
+/** Converts Apache Kafka's HTML documentation to plain text. */
 function plain(html: string): string {
   const text = html.replace(/<[^>]*>/g, ' ').replace(/\s+/g, ' ')
   const signs = { lt: '<', gt: '>', quot: '"', amp: '&' } as const

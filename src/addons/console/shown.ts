@@ -1,5 +1,5 @@
-// Records as a list shows them: the beginning of key and value as text, binary as hex. Copies
-// what it keeps, so that a record of 10 MB does not stay in memory for its first line.
+// Builds record previews for lists: the start of each key and value as text, or as hex if it is
+// binary. Previews are copies, so they do not keep a 10 MB record in memory.
 import { isUtf8 } from 'node:buffer'
 import type { PlacedRecord } from '../../client/index.ts'
 import { looksBinary } from './binary-content.ts'
@@ -7,12 +7,14 @@ import type { Content, Decoded, RecordRow, Shown } from './contract.ts'
 import type { Decoding } from './decoding.ts'
 import { bufferOf } from './plain-codecs.ts'
 
-/** Of a value: enough for a wide row. Smaller values arrive whole, and are opened without asking.
- * */
+/**
+ * The preview length, which is enough for a wide row. Shorter values are sent in full and can be
+ * opened without another request.
+ */
 const MOST_TEXT_BYTES = 1024
 const MOST_HEX_BYTES = 128
 const MOST_HEADERS = 50
-/** A character of UTF-8 has at most four bytes: the cut may go through one. */
+/** Truncation can split a UTF-8 character, leaving up to this many of its bytes at the end. */
 const MOST_CUT_BYTES = 3
 
 export function rowOf(record: PlacedRecord, decoding?: Decoding): RecordRow {
@@ -39,7 +41,7 @@ export function rowOf(record: PlacedRecord, decoding?: Decoding): RecordRow {
 function shownAs(bytes: Uint8Array | null, decoded: Decoded | undefined): Shown | null {
   if (bytes === null || decoded === undefined) return shown(bytes)
   if ('problem' in decoded) return { ...shown(bytes)!, problem: decoded.problem }
-  // A character more than fits, so that the cut is noticed.
+  // Take one character more than the limit, so that truncation is detected.
   const head = Buffer.from(decoded.text.slice(0, MOST_TEXT_BYTES + 1))
   return { ...(inText(head) ?? inHex(head)), bytes: bytes.length, format: decoded.format }
 }

@@ -1,4 +1,4 @@
-// Starts the thread of a search and hands on what it says.
+// Runs searches, either in a worker thread or in the current thread, and relays their progress.
 import { Worker } from 'node:worker_threads'
 import type { Clock } from '../../../base/clock.ts'
 import { type ClientOptions, connectClient } from '../../client/client.ts'
@@ -11,7 +11,9 @@ import type { ThreadData, ThreadMessage } from './search-thread.ts'
 import { runSearch } from './search.ts'
 import { Refused } from './sentences.ts'
 
-/** Between the other work of this thread; it can be stopped wherever it tells how far it is. */
+/**
+ * Runs searches in the current thread. Such a search can be aborted only when it reports progress.
+ */
 export function searchHere(options: ClientOptions, registry?: RegistryOptions): StartSearch {
   const schemas = new Schemas(registry)
   return async function* (job, signal): AsyncGenerator<SearchLine> {
@@ -29,17 +31,23 @@ export function searchHere(options: ClientOptions, registry?: RegistryOptions): 
 
 const IN_THREAD = `require(require('node:worker_threads').workerData.program).runSearchThread()`
 
-/** Until then a new process has the first page to serve. */
+/**
+ * The delay before the first spare worker starts, so that a new process can serve its first page
+ * quickly.
+ */
 const SPARE_AFTER_MS = 3000
 
-/** With `clock` the first search finds a thread ready. */
+/**
+ * Runs each search in a worker thread. If `clock` is given, a worker is also started ahead of the
+ * first search.
+ */
 export function searchInThread(workerData: ThreadData, clock: Clock | undefined): StartSearch {
   const prepare = (): Worker => {
     const worker = new Worker(IN_THREAD, { eval: true, workerData, execArgv: [] })
     worker.unref()
     return worker
   }
-  // Starting a thread takes longer than most searches: one is always ready.
+  // Starting a worker takes longer than most searches, so a spare one is kept ready.
   let spare: Worker | undefined
   clock?.at(clock.monotonic() + SPARE_AFTER_MS, () => {
     spare ??= prepare()

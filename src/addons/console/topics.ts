@@ -1,5 +1,5 @@
-// Topics as the console lists and changes them. Offsets, sizes and policies come apart from the
-// names: 10,000 topics are there at once, their figures a moment later.
+// Lists, describes and changes topics. Offsets, sizes and policies are requested separately from
+// names, so that a list of 10,000 topics appears immediately.
 import { maxOf } from '../../../base/arrays.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
@@ -75,7 +75,10 @@ function sumOf(offsets: ReadonlyMap<number, number> | undefined): number | null 
   return [...offsets.values()].reduce((sum, each) => sum + each, 0)
 }
 
-/** Bytes of all replicas by topic and partition; empty where a broker does not tell. */
+/**
+ * Returns the total size of all replicas by topic and partition. Brokers that do not respond are
+ * omitted.
+ */
 async function sizesOf(
   client: Client,
   topics: readonly TopicMetadata[],
@@ -95,7 +98,7 @@ async function sizesOf(
       try {
         reply = await client.send(DescribeLogDirs, { topics: asked }, { to })
       } catch {
-        // A node that is down: what the others have is shown.
+        // The node is down, so show the sizes from the other nodes.
         return
       }
       for (const { name, partitions } of reply.results.flatMap((each) => each.topics)) {
@@ -195,7 +198,10 @@ export async function addPartitions(
 const LOOK_MS = 50
 const MOST_LOOKS = 100
 
-/** Brokers learn of new partitions a moment after the controller has made them. */
+/**
+ * Waits a limited time until the new partitions have leaders. Brokers learn of them shortly after
+ * the controller creates them.
+ */
 async function known(client: Client, name: string, least: number): Promise<void> {
   for (let looks = 0; looks < MOST_LOOKS; looks++) {
     const { topics } = await client.metadata([name])
@@ -216,7 +222,7 @@ export async function deleteTopic(
 
 const TO_HIGH_WATERMARK = -1
 
-/** Deletes the records; offsets go on where they were. */
+/** Deletes all records of a topic. New records continue from the current end offsets. */
 export async function emptyTopic(
   around: Around,
   { topic: name }: { readonly topic: string },

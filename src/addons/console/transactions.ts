@@ -1,4 +1,5 @@
-// Open transactions, and where each of them holds up the readers of committed records.
+// Lists and aborts open transactions, and finds the offsets at which they block read_committed
+// consumers.
 import { DescribeProducers } from '../../../protocol/api/61-describe-producers.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {
@@ -32,7 +33,7 @@ export async function openTransactions(around: Around): Promise<TransactionFacts
     .toSorted((one, other) => one.startedAt - other.startedAt)
 }
 
-/** By topic, partition and producer id. */
+/** Returns the first offset of each open transaction, keyed by topic, partition and producer ID. */
 async function startOffsets(
   client: Client,
   open: readonly DescribedTransaction[],

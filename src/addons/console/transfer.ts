@@ -1,5 +1,5 @@
-// Records as lines to download: JSON, as `samsa consume --json` prints them, or CSV. The page reads
-// them again as the same bytes (page/import-lines.ts).
+// Formats records for export, either as JSON in the format of `samsa consume --json` or as CSV.
+// Importing the result (page/import-lines.ts) restores the same bytes.
 import type { Content, WholeRecord } from './contract.ts'
 
 export type TransferFormat = 'jsonl' | 'csv'
@@ -24,7 +24,10 @@ function plainOf(content: Content): string | { base64: string } | null {
   return 'text' in content ? content.text : content
 }
 
-/** An empty cell is null, a quoted empty one is empty text. */
+/**
+ * Formats a record as a CSV row. An empty cell means null, and a quoted empty cell means an empty
+ * string.
+ */
 export function csvLineOf(record: WholeRecord): string {
   const { partition, offset, timestamp, key, value, headers } = record
   const shown = headers.map(([name, content]) => [name, plainOf(content)])
@@ -36,9 +39,12 @@ export function csvLineOf(record: WholeRecord): string {
   return [partition, offset, timestamp, ...cells].join(',')
 }
 
-/** Before bytes that are no text. */
+/** The prefix of a CSV cell that holds base64-encoded bytes. */
 export const BASE64 = 'base64:'
-/** What a spreadsheet would calculate, behind quotes that earlier exports have put before it. */
+/**
+ * Matches text that a spreadsheet would evaluate as a formula, even after apostrophes that an
+ * earlier export added.
+ */
 export const FORMULA = /^'*[=+\-@\t\r]/
 const NUMBER = /^[+-]?\d+(\.\d+)?$/
 

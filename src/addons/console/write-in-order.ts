@@ -1,5 +1,6 @@
-// Writes many records and knows of each whether it is in the topic. A partition stops at the first
-// record that it refuses, so that the rest can follow in its order later; the others go on.
+// Writes many records and reports for each whether it was acknowledged. Each partition stops at its
+// first rejected record, so that the rest can be sent later in the right order. Other partitions
+// continue.
 import { errors } from '../../../protocol/errors.ts'
 import {
   type Client,
@@ -14,7 +15,10 @@ import type { ProducedTo, WriteFailure, Written } from './contract.ts'
 import { partitionsByLeader, withoutLeader } from './leaders.ts'
 import { sentenceOf } from './sentences.ts'
 
-/** Less than `produce` puts into one batch: a broker takes or refuses these records together. */
+/**
+ * This is less than `produce` puts into one batch, so the broker accepts or rejects these records
+ * together.
+ */
 const BATCH_BYTES = 500_000
 const RECORD_OVERHEAD_BYTES = 20
 
@@ -23,7 +27,10 @@ interface Numbered {
   readonly record: OutgoingRecord
 }
 
-/** Rejects only while nothing is written: with Refused, KafkaError, PeerError, ClientError. */
+/**
+ * Rejects only if nothing has been written yet, with ConsoleError, KafkaError, PeerError or
+ * ClientError. Later failures are part of the result.
+ */
 export async function writeInOrder(
   client: Client,
   topic: string,
@@ -59,7 +66,10 @@ export async function writeInOrder(
   }
 }
 
-/** A refused batch is halved until the record is found that is to blame, if there is one. */
+/**
+ * Writes one partition's records. A rejected batch is halved repeatedly to find the record that
+ * caused the error, if there is one.
+ */
 async function writeQueue(client: Client, topic: string, queue: Numbered[]): Promise<Written> {
   const written: ProducedTo[] = []
   let most = queue.length
@@ -109,7 +119,7 @@ function isAboutRecord(error: unknown): boolean {
   return isOfOneRecord(error) || error.errorCode === errors.INVALID_TIMESTAMP
 }
 
-/** Errors that a leader also gives after it has appended the batch. */
+/** Errors that a leader can also return after it has appended the batch. */
 const AFTER_APPEND: ReadonlySet<number> = new Set([
   errors.REQUEST_TIMED_OUT,
   errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND,

@@ -1,16 +1,19 @@
-// Times as the clocks of a zone show them, and how an expression compares them with what a person
-// has typed.
+// Formats timestamps in a time zone, and compares them with the times in a search expression.
 import { isoTime, timeOfIso } from '../../../base/clock.ts'
 import { Refused } from './sentences.ts'
 
-/** Zones change their offset at whole quarters of an hour. */
+/** Time zones change their UTC offset only at multiples of 15 minutes. */
 const QUARTER_MS = 15 * 60_000
 const MOST_TIME = 8.64e15 - 86_400_000
 
-/** Gives ISO 8601 with the offset of the zone, or '' for what is no time. Throws Refused. */
+/**
+ * Returns a function that formats a timestamp as ISO 8601 with the zone's offset, or as '' if it is
+ * out of range. Throws ConsoleError for an unknown zone.
+ */
 export function timesIn(zone: string): (timestamp: number) => string {
   const format = formatOf(zone)
-  // Asking Intl takes microseconds, and records that follow each other have the same answer.
+  // Cache the offset, because an Intl call takes microseconds and consecutive records usually have
+  // the same offset.
   let known = { quarter: NaN, ms: 0, text: 'Z' }
   return (timestamp) => {
     if (Math.abs(timestamp) > MOST_TIME) return ''
@@ -37,8 +40,10 @@ const WITH_ZONE = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)? ?(Z|[+-]\d\d:?\
 const WITHOUT_ZONE = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d{1,3})?)?$/i
 const ZEROS = '0000-00-00T00:00:00.000'
 
-/** The time of a record and what it is compared with, in forms that compare as times do: instants
- * where the other has a zone or is a number, otherwise the reading of the clock. */
+/**
+ * Converts a record's time and the other operand to comparable values. They are compared as
+ * instants if the operand is a number or has a time zone, and as local date-time strings otherwise.
+ */
 export function comparable(
   record: { readonly time: string; readonly timestamp: number },
   other: unknown,

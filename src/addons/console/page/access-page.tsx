@@ -1,4 +1,4 @@
-// Who may log in, and who may do what: SCRAM users and ACLs.
+// The Access page, which lists and edits ACLs and SCRAM users.
 import { useState } from 'preact/hooks'
 import type { Acl, UserFacts } from '../contract.ts'
 import { AclDialog } from './acl-dialog.tsx'
@@ -13,7 +13,7 @@ import { usePolled } from './hooks.ts'
 import { UserDialog } from './user-dialog.tsx'
 
 const EVERY_MS = 2000
-/** More rows would make typing into the filter slow. */
+/** The row limit. With more rows, typing in the filter would be slow. */
 const MOST_SHOWN = 500
 
 interface AccessProps {

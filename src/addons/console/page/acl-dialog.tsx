@@ -1,4 +1,5 @@
-// Adds ACLs: those of a producer or a consumer together, or any single one. It lists them first.
+// The dialog for adding ACLs: either the usual set for a producer or consumer, or a single custom
+// ACL. It shows a preview first.
 import { useState } from 'preact/hooks'
 import { type AclForm, aclsOf, NEW_ACL, resourceText, wordOf } from './acl-form.ts'
 import { OPERATIONS_ON, type ResourceType } from '../../../../protocol/acls.ts'

@@ -1,19 +1,23 @@
-// The form for new ACLs, the ACLs that it stands for, and ACLs in words.
+// The state of the form for new ACLs, its conversion to ACLs, and readable descriptions of ACLs.
 import type { ResourceType } from '../../../../protocol/acls.ts'
 import type { Acl } from '../contract.ts'
 
 export interface AclForm {
   readonly principal: string
-  /** The first two give what kafka-acls gives with --producer and --consumer. */
+  /**
+   * 'producer' and 'consumer' create the same ACLs as kafka-acls.sh with --producer and --consumer.
+   */
   readonly role: 'producer' | 'consumer' | 'other'
-  /** Of the topic, or with the role 'other' of the resource. A `*` at its end makes it a prefix. */
+  /**
+   * The topic name, or the resource name if the role is 'other'. A trailing `*` makes it a prefix.
+   */
   readonly name: string
-  /** The consumer's group, or the producer's transactional id if it has one. */
+  /** The consumer's group ID, or the producer's optional transactional ID. */
   readonly second: string
   readonly resourceType: ResourceType
   readonly operation: string
   readonly isDenied: boolean
-  /** Empty: all. */
+  /** An empty string means all hosts. */
   readonly host: string
 }
 
@@ -28,7 +32,7 @@ export const NEW_ACL: AclForm = {
   host: '',
 }
 
-/** None while the form lacks something. */
+/** Returns the ACLs that the form describes, or an empty array if the form is incomplete. */
 export function aclsOf(form: AclForm): Acl[] {
   const { role, resourceType, operation, isDenied } = form
   const [who, name, second] = [form.principal.trim(), form.name.trim(), form.second.trim()]
@@ -55,12 +59,15 @@ export function aclsOf(form: AclForm): Acl[] {
   return [...on('TOPIC', name, 'WRITE', 'DESCRIBE', 'CREATE'), ...ofId]
 }
 
-/** DESCRIBE_CONFIGS is "Describe configs". */
+/** Converts an enum name to a label. For example, DESCRIBE_CONFIGS becomes "Describe configs". */
 export function wordOf(code: string): string {
   return code.charAt(0) + code.slice(1).toLowerCase().replaceAll('_', ' ')
 }
 
-/** "topic orders", "groups that begin with shop-", "all topics". */
+/**
+ * Describes an ACL's resource, such as "topic orders", "groups with the prefix shop-" or "all
+ * topics".
+ */
 export function resourceText({ resourceType, resourceName, patternType }: Acl): string {
   const kind = wordOf(resourceType).toLowerCase()
   if (resourceType === 'CLUSTER') return 'the cluster'

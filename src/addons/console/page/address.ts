@@ -1,21 +1,24 @@
-// The address says what the page shows, so that it can be shared and the back button works. Views
-// keep nothing that belongs in it.
+// Client-side routing. The URL holds the state of the view, so that links can be shared and the
+// back button works. Components do not keep their own copy of that state.
 import { useEffect, useState } from 'preact/hooks'
 
 export interface Address {
-  /** Decoded words of the path: /topics/orders is ['topics', 'orders']. */
+  /** The decoded path segments. For example, /topics/orders is ['topics', 'orders']. */
   readonly words: readonly string[]
   readonly query: URLSearchParams
 }
 
-/** Values to set in the query; null takes them out. */
+/** Query parameters to set. A null value removes the parameter. */
 export type Changes = Readonly<Record<string, string | null>>
 
 const MOVED = 'samsa:moved'
 
-/** Of a console with several clusters. Another cluster is another page: nothing is carried over. */
+/**
+ * The current cluster's name in a multi-cluster console. Switching clusters reloads the page, so no
+ * state carries over.
+ */
 export const CLUSTER = /^\/clusters\/([^/]+)/.exec(location.pathname)?.[1]
-/** Stands before every path of this cluster. */
+/** The prefix of every path for the current cluster. */
 export const ROOT = CLUSTER === undefined ? '' : `/clusters/${CLUSTER}`
 
 export function address(): Address {
@@ -26,7 +29,7 @@ export function address(): Address {
   return { words: words.map(decoded), query: new URLSearchParams(location.search) }
 }
 
-/** A half typed escape is text. */
+/** Decodes a path segment, or returns it unchanged if it has an invalid escape sequence. */
 function decoded(word: string): string {
   try {
     return decodeURIComponent(word)
@@ -35,7 +38,7 @@ function decoded(word: string): string {
   }
 }
 
-/** The address, and a new rendering whenever it changes. */
+/** Returns the current route, and rerenders the component when it changes. */
 export function useAddress(): Address {
   const [current, setCurrent] = useState(address)
   useEffect(() => {
@@ -50,7 +53,7 @@ export function useAddress(): Address {
   return current
 }
 
-/** `replace`: the step is too small for the back button. */
+/** Navigates to a URL. Set `replace` for minor changes that should not add a history entry. */
 export function go(to: string, { replace = false }: { replace?: boolean } = {}): void {
   if (to === location.pathname + location.search) return
   if (replace) history.replaceState(null, '', to)
@@ -62,12 +65,15 @@ export function pathTo(...words: readonly string[]): string {
   return `${ROOT}/${words.map(encodeURIComponent).join('/')}`
 }
 
-/** A name may be anything, also '..', which has a meaning in a path. */
+/**
+ * The group ID goes into the query, because it can be any string, including '..', which is special
+ * in a path.
+ */
 export function pathToGroup(group: string): string {
   return `${pathTo('groups')}?group=${encodeURIComponent(group)}`
 }
 
-/** This page with another query. */
+/** Returns the URL of `path` (default: the current page) with the given query changes. */
 export function withQuery(changes: Changes, path = location.pathname): string {
   const query = new URLSearchParams(path === location.pathname ? location.search : '')
   for (const [name, value] of Object.entries(changes)) {
@@ -82,7 +88,7 @@ export function change(changes: Changes, options?: { replace?: boolean }): void 
   go(withQuery(changes), options)
 }
 
-/** For clicks anywhere in the page: links stay links, and are followed without a new page. */
+/** A click handler for the whole page that follows internal links without reloading. */
 export function followLinks(event: MouseEvent): void {
   const link = (event.target as Element | null)?.closest('a')
   const isPlain = event.button === 0 && !event.metaKey && !event.ctrlKey && !event.shiftKey

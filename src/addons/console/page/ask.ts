@@ -1,5 +1,5 @@
-// How the page talks to its server: one answer, or lines as they come. Errors are the server's
-// sentences.
+// The page's API client, for single responses and for streams of lines. Errors have the message
+// that the server sent.
 import type { AnswerOf, Calls, LineOf, Refusal } from '../contract.ts'
 import { ROOT } from './address.ts'
 import { NoAnswer } from './no-answer.ts'
@@ -20,7 +20,10 @@ export async function ask<Name extends Answering>(
   })) as AnswerOf<Name>
 }
 
-/** Calls `told` for each line; settles after the last one. Aborting the signal ends it quietly. */
+/**
+ * Calls the callback for each streamed line, and resolves after the last one. Aborting the signal
+ * ends the stream without an error.
+ */
 export async function listen<Name extends Telling>(
   name: Name,
   asked: Calls[Name]['asked'],

@@ -1,4 +1,5 @@
-// What clients were refused, which is why most people come here, and who is connected.
+// The Clients page. It shows client errors first, because they are the usual reason to open it, and
+// then the connected clients.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
 import type { AskedFacts, ClientFacts, ClientsFacts, RefusalFacts } from '../contract.ts'
@@ -133,7 +134,7 @@ function About({ of: { subject } }: { readonly of: RefusalFacts }) {
 
 type Rates = ReadonlyMap<string, number>
 
-/** Requests in a second by client, and by client and API. */
+/** Returns requests per second for each client, and for each combination of client and API. */
 function useRates(facts: ClientsFacts | undefined): Rates {
   const before = useRef<ClientsFacts | undefined>(undefined)
   const [rates, setRates] = useState<Rates>(new Map())
@@ -265,7 +266,7 @@ function Asked({ client: { key, asked }, rates }: AskedProps) {
   )
 }
 
-/** Java's begin with it, and librdkafka's. */
+/** The prefix of the metric names from Java clients and librdkafka. It is removed for display. */
 const PREFIX = /^org\.apache\.kafka\./
 
 function Metrics({ client: { metrics } }: { readonly client: ClientFacts }) {

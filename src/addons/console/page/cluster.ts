@@ -1,11 +1,15 @@
-// The cluster that is looked at, for every view: undefined until it has answered.
+// Provides the current cluster's details to all components. The value is undefined until the first
+// response arrives.
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { ClusterFacts } from '../contract.ts'
 
 export const ClusterContext = createContext<ClusterFacts | undefined>(undefined)
 
-/** Buttons that change something are not shown where they would be refused. */
+/**
+ * Returns whether the console may change the cluster. Components hide their edit buttons if it may
+ * not.
+ */
 export function useCanChange(): boolean {
   return useContext(ClusterContext)?.isReadOnly === false
 }

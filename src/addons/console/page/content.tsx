@@ -1,4 +1,4 @@
-// Key, value or header of an open record: JSON that folds, text, or bytes.
+// Shows a key, value or header in the record panel as collapsible JSON, text or hex.
 import { useMemo, useState } from 'preact/hooks'
 import { integerText, looksBinary } from '../binary-content.ts'
 import type { Content, Decoded } from '../contract.ts'
@@ -10,7 +10,10 @@ interface ContentProps {
   readonly title: string
   readonly path: string
   readonly content: Content
-  /** Shown in place of the content's text; Hex shows the content. */
+  /**
+   * The decoded content, used in the JSON and Text views. The Hex view always shows the original
+   * bytes.
+   */
   readonly decoded?: Decoded | undefined
   readonly onFind: (path: string, value: unknown) => void
 }
@@ -74,12 +77,12 @@ function readable(content: Content, decoded: Decoded | undefined) {
   if (decoded !== undefined && 'text' in decoded) {
     return { text: decoded.text, json: decoded.isJson ? jsonIn(decoded.text) : undefined }
   }
-  // A prefix of zero bytes is valid UTF-8, and invisible.
+  // The zero bytes of a schema ID prefix are valid UTF-8, but would be invisible as text.
   const isText = content !== null && 'text' in content && !(decoded && content.text[0] === '\0')
   return isText ? { text: content.text, json: jsonIn(content.text) } : {}
 }
 
-/** Numbers and words alone are better read as the text that they are. */
+/** Parses JSON objects and arrays only. A bare number or string is easier to read as plain text. */
 function jsonIn(text: string): { readonly value: unknown } | undefined {
   if (!/^\s*[[{]/.test(text)) return undefined
   try {
@@ -91,7 +94,7 @@ function jsonIn(text: string): { readonly value: unknown } | undefined {
 
 const PORTION = 100_000
 
-/** A browser stands still over millions of characters: they come in portions. */
+/** Shows long text in chunks, because rendering millions of characters freezes the browser. */
 function Long({ text }: { readonly text: string }) {
   const [most, setMost] = useState(PORTION)
   return (

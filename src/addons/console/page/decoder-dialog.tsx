@@ -1,4 +1,5 @@
-// Chooses how the keys and values of a topic are read. The browser remembers it for the topic.
+// The dialog for choosing how a topic's keys and values are decoded. The choice is stored per topic
+// in localStorage.
 import { useContext, useState } from 'preact/hooks'
 import type { Decoder, Decoders, PlainFormat, SchemaFile } from '../contract.ts'
 import { base64Of } from '../transfer.ts'
@@ -24,7 +25,7 @@ const CHOICES = [
   ['avro', 'Avro (schema file)'],
   ['protobuf', 'Protobuf (descriptor file)'],
 ] as const
-/** A browser keeps 5 MB for all topics together. */
+/** The size limit for a schema file. localStorage holds only about 5 MB for all topics together. */
 const MOST_FILE_BYTES = 1024 * 1024
 
 export function useDecoders(topic: string): readonly [Decoders, (decoders: Decoders) => void] {

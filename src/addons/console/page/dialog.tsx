@@ -1,4 +1,4 @@
-// A question in front of the page. Escape and a click beside it close it; what failed is said in
+// Modal dialogs and forms. Escape or a click outside closes a dialog, and errors are shown inside
 // it.
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
@@ -41,7 +41,7 @@ interface ConfirmProps {
   readonly title: string
   readonly text: string
   readonly action: string
-  /** What has to be typed, for what cannot be undone. */
+  /** The name that the user must type to confirm an irreversible action. */
   readonly name?: string
   readonly onClose: () => void
   readonly run: () => Promise<unknown>
@@ -93,14 +93,14 @@ export function Confirm({ title, text, action, name, onClose, run }: ConfirmProp
 
 interface FormProps {
   readonly action: Action<[]>
-  /** Of the button that starts the action. */
+  /** The label of the submit button. */
   readonly title: string
   readonly isReady: boolean
   readonly onClose: () => void
   readonly children: ComponentChildren
 }
 
-/** The fields of a dialog, with its failure and its two buttons. */
+/** A dialog's form: its fields, its error message, and the cancel and submit buttons. */
 export function Form({ action, title, isReady, onClose, children }: FormProps) {
   return (
     <form
@@ -138,13 +138,16 @@ export interface Action<Words extends readonly unknown[]> {
   readonly start: (...words: Words) => void
 }
 
-/** Something that a click starts: at most once at a time, and with its error as a sentence. */
+/**
+ * Wraps an asynchronous action and tracks its busy state and error message. Calls are ignored while
+ * the action is running.
+ */
 export function useAction<Words extends readonly unknown[]>(
   run: (...words: Words) => Promise<unknown>,
 ): Action<Words> {
   const [isBusy, setIsBusy] = useState(false)
   const [error, setError] = useState<string>()
-  // A second key may come before the next rendering.
+  // State alone is not enough, because a second key press can arrive before the next render.
   const isRunning = useRef(false)
   const start = async (words: Words): Promise<void> => {
     if (isRunning.current) return

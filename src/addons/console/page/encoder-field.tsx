@@ -1,4 +1,5 @@
-// Chooses how the text of a key or value becomes bytes, and shows the schema that it has to fit.
+// The field for choosing how a key or value is serialized. It also shows the schema that the text
+// must match.
 import type { Decoder, Encoder } from '../contract.ts'
 import { parseExact, textOfExact } from '../exact-json.ts'
 import { ask } from './ask.ts'
@@ -10,7 +11,7 @@ import { usePolled } from './hooks.ts'
 interface EncoderProps {
   readonly part: 'Key' | 'Value'
   readonly encoder: Encoder
-  /** Of the topic: its file is offered. */
+  /** The topic's decoder. If it uses a schema file, that file is offered as a format. */
   readonly decoder: Decoder | undefined
   readonly subjects: readonly string[]
   readonly set: (encoder: Encoder) => void
@@ -40,7 +41,7 @@ function titleOf(encoder: Encoder): string {
   return 'subject' in encoder ? `Subject ${encoder.subject}` : `Schema ${encoder.id}`
 }
 
-/** Nothing for an encoder without a registry. */
+/** Shows the selected registry schema. Renders nothing for other encoders. */
 export function SchemaView({ part, encoder, set }: Pick<EncoderProps, 'part' | 'encoder' | 'set'>) {
   const { answer, error } = usePolled(titleOf(encoder), 0, (signal) => {
     return encoder.as === 'registry' ? ask('schema', encoder, signal) : Promise.resolve(undefined)

@@ -1,4 +1,4 @@
-// Downloads records: all of the topic, or those that the view has been narrowed to.
+// The dialog for downloading all records of a topic, or only those that match the current filters.
 import { useContext, useState } from 'preact/hooks'
 import type { Decoders } from '../contract.ts'
 import type { TransferFormat } from '../transfer.ts'

@@ -1,4 +1,4 @@
-// Fields of a form, each under its label.
+// Labeled form fields.
 import { useId } from 'preact/hooks'
 
 interface TextProps {
@@ -7,11 +7,11 @@ interface TextProps {
   readonly set: (value: string) => void
   readonly placeholder?: string
   readonly isFirst?: boolean
-  /** Offered while typing; anything else may be typed too. */
+  /** Autocomplete suggestions. The user can also type any other value. */
   readonly offers?: readonly string[] | undefined
 }
 
-/** Browsers are slow with a list of 10,000 topics. */
+/** The limit on suggestions. Browsers are slow with a list of 10,000 topics. */
 const MOST_OFFERS = 100
 
 export function TextField({ label, value, set, placeholder, isFirst, offers = [] }: TextProps) {

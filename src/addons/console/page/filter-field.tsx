@@ -1,18 +1,18 @@
-// The text that narrows a list. It stands in the address, and `/` goes to it.
+// The text field that filters a list. Its value is stored in the URL, and the `/` key focuses it.
 import { useRef } from 'preact/hooks'
 import { change } from './address.ts'
 import { useKeys, useTyped } from './hooks.ts'
 
 interface FilterProps {
   readonly query: URLSearchParams
-  /** What it looks at. */
+  /** Describes the fields that are filtered, for the placeholder. */
   readonly by: string
   readonly onEnter?: () => void
 }
 
 export function FilterField({ query, by, onEnter }: FilterProps) {
   const field = useRef<HTMLInputElement>(null)
-  // Browsers limit how often the address may change: the field does not wait for it.
+  // Browsers throttle URL changes, so the field keeps its own state instead of waiting for the URL.
   const [typed, setTyped] = useTyped(query.get('q') ?? '')
   useKeys({ '/': () => field.current?.focus() })
   const press = (event: KeyboardEvent): void => {

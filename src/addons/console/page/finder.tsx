@@ -1,4 +1,4 @@
-// Goes to a topic, a group or a place of the console by a part of its name.
+// The quick search dialog (Ctrl+K), which jumps to a topic, group or page by part of its name.
 import { useMemo, useState } from 'preact/hooks'
 import { go, pathTo, pathToGroup } from './address.ts'
 import { ask } from './ask.ts'
@@ -87,8 +87,10 @@ export function Finder({ places, onClose }: FinderProps) {
   )
 }
 
-/** Names that begin with the text, then those that have it, then those with its letters in order.
- * */
+/**
+ * Ranks prefix matches first, then substring matches, then names that contain the characters in
+ * order.
+ */
 function best(goals: readonly Goal[], text: string): readonly Goal[] {
   const ranked = goals.flatMap((goal) => {
     const at = goal.name.toLowerCase().indexOf(text)

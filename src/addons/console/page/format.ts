@@ -1,4 +1,4 @@
-// Numbers, sizes and times as people read them. Times are in the browser's zone.
+// Formats numbers, sizes and times for display. Times use the browser's time zone.
 import type { Content } from '../contract.ts'
 
 const whole = new Intl.NumberFormat('en')
@@ -8,7 +8,7 @@ export function count(value: number): string {
   return whole.format(value)
 }
 
-/** Of any length in a narrow place: 1.2M. */
+/** Formats a count for a narrow column, abbreviating large values, as in 1.2M. */
 export function briefCount(value: number): string {
   return value < 100_000 ? whole.format(value) : short.format(value)
 }
@@ -30,7 +30,7 @@ export function byteLengthOf(content: Exclude<Content, null>): number {
   return new TextEncoder().encode(content.text).length
 }
 
-/** A second has so many of them. */
+/** Formats a rate per second, or a dash if it is zero. */
 export function rate(perSecond: number): string {
   if (perSecond <= 0) return '–'
   return perSecond < 10 ? `${perSecond.toFixed(1)}/s` : `${briefCount(Math.round(perSecond))}/s`
@@ -40,15 +40,15 @@ export function plural(value: number, noun: string): string {
   return `${count(value)} ${noun}${value === 1 ? '' : 's'}`
 }
 
-/** "Partition 2", "Partitions 0, 1 and 4". */
+/** Formats a list of partitions, such as "Partition 2" or "Partitions 0, 1 and 4". */
 export function partitionNames(partitions: readonly number[]): string {
   if (partitions.length === 1) return `Partition ${partitions[0]}`
   return `Partitions ${partitions.slice(0, -1).join(', ')} and ${partitions.at(-1)}`
 }
 
-/** Of all times that the page shows and takes: America/New_York. */
+/** The time zone of all times that the page shows or accepts, such as America/New_York. */
 export const ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone
-/** New York. */
+/** The short name of the time zone, such as New York. */
 export const ZONE_NAME = ZONE.replace(/^.*\//, '').replaceAll('_', ' ')
 
 function two(value: number): string {
@@ -59,7 +59,9 @@ function dayOf(date: Date): string {
   return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`
 }
 
-/** Local time with milliseconds; the date only where it is not today's. */
+/**
+ * Formats a timestamp in local time: with milliseconds if it is today, and with the date otherwise.
+ */
 export function time(timestamp: number, now = Date.now()): string {
   if (!isTime(timestamp)) return 'no timestamp'
   const date = new Date(timestamp)
@@ -68,21 +70,27 @@ export function time(timestamp: number, now = Date.now()): string {
   return dayOf(date) === dayOf(new Date(now)) ? clock : `${dayOf(date)} ${seconds}`
 }
 
-/** Local time as <input type=datetime-local> gives it back: without seconds that are zero. */
+/**
+ * Formats a timestamp like the value of <input type=datetime-local>, which omits seconds that are
+ * zero.
+ */
 export function localTime(timestamp: number): string {
   const date = new Date(timestamp)
   const seconds = date.getSeconds() === 0 ? '' : `:${two(date.getSeconds())}`
   return `${dayOf(date)}T${two(date.getHours())}:${two(date.getMinutes())}${seconds}`
 }
 
-/** In the page's zone, and in UTC. */
+/** Formats a timestamp on two lines, in the browser's time zone and in UTC. */
 export function fullTime(timestamp: number): string {
   if (!isTime(timestamp)) return `${timestamp}`
   const date = new Date(timestamp)
   return `${dayOf(date)} ${time(timestamp, timestamp)} ${ZONE_NAME}\n${date.toISOString()}`
 }
 
-/** Producers may write anything; -1 is Kafka's for none. */
+/**
+ * Returns whether the timestamp can be displayed. Producers can set any value, and Kafka uses -1
+ * for no timestamp.
+ */
 function isTime(timestamp: number): boolean {
   return timestamp >= 0 && timestamp <= 8.64e15
 }
@@ -101,7 +109,10 @@ const LENGTHS = [
   [1000, 'second'],
 ] as const
 
-/** A setting's milliseconds or bytes as people say them; '' where its number is clear by itself. */
+/**
+ * Formats a `.ms` or `.bytes` setting in a readable unit. Returns '' for other settings and for
+ * small values.
+ */
 export function inWords(setting: string, value: string | null): string {
   const number = value === null ? NaN : Number(value)
   if (!Number.isSafeInteger(number)) return ''
@@ -112,7 +123,7 @@ export function inWords(setting: string, value: string | null): string {
   return `${many} ${unit}${many === 1 ? '' : 's'}`
 }
 
-/** How long ago, in the largest unit that fits. */
+/** Formats a duration in the largest unit that fits. */
 export function age(ms: number): string {
   const [length, unit] = SPANS.find(([least]) => ms >= least) ?? SPANS[3]
   return `${Math.max(0, Math.floor(ms / length))} ${unit}`

@@ -1,4 +1,4 @@
-// One group: how far behind it is, what each member reads, and where it goes on.
+// The page of one group, with its lag, offsets, members and assignments.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
 import type { GroupFacts, GroupMemberFacts, GroupOffset } from '../contract.ts'
@@ -100,7 +100,7 @@ function Lag({ facts: { lag, unknownLags, type, offsets } }: { readonly facts: G
   )
 }
 
-/** One notice for each transaction. */
+/** Shows one notice for each transaction that blocks the group. */
 function Holds({ facts: { offsets } }: { readonly facts: GroupFacts }) {
   const holds = offsets.flatMap(({ heldBy }) => heldBy ?? [])
   const byId = new Map(holds.map((hold) => [hold.transactionalId, hold]))
@@ -127,7 +127,7 @@ function Holds({ facts: { offsets } }: { readonly facts: GroupFacts }) {
   )
 }
 
-/** The lag since the page is open. */
+/** Collects the most recent lag samples while the page is open. */
 function useSamples(facts: GroupFacts | undefined): readonly Sample[] {
   const [, setCount] = useState(0)
   const samples = useRef<Sample[]>([])
@@ -140,7 +140,7 @@ function useSamples(facts: GroupFacts | undefined): readonly Sample[] {
   return samples.current
 }
 
-/** Of groups in the newer protocols. */
+/** Shows the group and assignment epochs. Classic groups have neither. */
 function Epochs({ facts: { epoch, assignmentEpoch } }: { readonly facts: GroupFacts }) {
   if (epoch === null) return null
   const isBehind = assignmentEpoch !== epoch

@@ -1,4 +1,4 @@
-// Kafka's name for the state of a group, with what it means.
+// A badge that shows a group's state, with an explanation as its tooltip.
 
 const STATES: Readonly<Record<string, readonly [kind: string, meaning: string]>> = {
   Stable: ['good', 'All partitions are assigned to the group’s members.'],

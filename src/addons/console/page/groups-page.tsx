@@ -1,4 +1,4 @@
-// All groups, with their lag.
+// The Groups page, which lists all groups with their lag.
 import { useMemo, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
 import type { GroupEntry, GroupFigures } from '../contract.ts'
@@ -15,7 +15,7 @@ import { Rows } from './rows.tsx'
 import { type Order, orderIn, SortHead } from './sort-head.tsx'
 
 const EVERY_MS = 3000
-/** Groups in one question. */
+/** The number of groups per request. */
 const PORTION = 500
 const SORTS = ['members', 'lag'] as const
 
@@ -31,7 +31,8 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
     const found = (answer ?? []).filter(({ group }) => group.toLowerCase().includes(text))
     return order.sort === 'name' && !order.isUp ? found.toReversed() : found
   }, [answer, wanted, order.sort, order.isUp])
-  // An order by figures needs those of all groups.
+  // Sorting by member count or lag needs the statistics of all groups, not only of the visible
+  // ones.
   const asked = order.sort === 'name' ? fitting.slice(...seen) : fitting
   const figures = useFigures(asked.map(({ group }) => group))
   const groups = useMemo(() => sorted(fitting, figures, order), [fitting, figures])
@@ -68,7 +69,7 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
   )
 }
 
-/** Groups whose figure is not known come last. */
+/** Sorts the groups. Groups with an unknown value come last. */
 function sorted(
   groups: readonly GroupEntry[],
   figures: ReadonlyMap<string, GroupFigures>,

@@ -1,17 +1,18 @@
-// What several views need: answers that are kept fresh, keys, and text that is kept while it is
-// typed.
+// Shared hooks for polling, keyboard shortcuts, text input and browser storage.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { sentenceOf } from './ask.ts'
 
 export interface Polled<Answer> {
   readonly answer: Answer | undefined
-  /** The newest question failed; an earlier answer stays. */
+  /** The error message if the latest request failed. The previous response remains available. */
   readonly error: string | undefined
   readonly reload: () => void
 }
 
-/** Asks at once, and again after each `everyMs` while the page is visible. A new `key` is another
- * question: its answer replaces the old one. */
+/**
+ * Sends a request immediately, and repeats it every `everyMs` while the page is visible (never if
+ * `everyMs` is 0). When `key` changes, the old response is discarded.
+ */
 export function usePolled<Answer>(
   key: string,
   everyMs: number,
@@ -55,7 +56,10 @@ export function usePolled<Answer>(
   }
 }
 
-/** Keys that mean something outside of text fields. `keys` may change with each rendering. */
+/**
+ * Registers keyboard shortcuts that apply outside input fields and dialogs. `keys` may change on
+ * every render.
+ */
 export function useKeys(keys: Readonly<Record<string, (event: KeyboardEvent) => void>>): void {
   const latest = useRef(keys)
   latest.current = keys
@@ -74,28 +78,31 @@ export function useKeys(keys: Readonly<Record<string, (event: KeyboardEvent) => 
   }, [])
 }
 
-/** The text of a field that stands for `value`: typing changes it, and a new `value` does, but no
- * other rendering. */
+/**
+ * Holds the text of an input that edits `value`. The text changes when the user types or `value`
+ * changes, but not on other renders.
+ */
 export function useTyped(value: string): readonly [string, (text: string) => void] {
   const [typed, setTyped] = useState(value)
-  // At once: a later effect would overwrite what is typed until then.
+  // This must be a layout effect, because a later effect would overwrite what the user has typed in
+  // the meantime.
   useLayoutEffect(() => setTyped(value), [value])
   return [typed, setTyped]
 }
 
 type Stored<Value> = readonly [Value, (value: Value) => void]
 
-/** State that outlives the view, in this window. */
+/** State that is stored in sessionStorage, so it outlives the component within this tab. */
 export function useKept<Value>(name: string, initial: Value): Stored<Value> {
   return useStored(() => sessionStorage, name, initial)
 }
 
-/** State that this browser keeps for all its windows and later visits. */
+/** State that is stored in localStorage, so it is shared by all tabs and later visits. */
 export function useRemembered<Value>(name: string, initial: Value): Stored<Value> {
   return useStored(() => localStorage, name, initial)
 }
 
-/** `storage` throws where the browser forbids it. */
+/** State that is backed by web storage. Calling `storage` throws if the browser blocks access. */
 function useStored<Value>(storage: () => Storage, name: string, initial: Value): Stored<Value> {
   const read = (): Value => {
     try {
@@ -107,7 +114,7 @@ function useStored<Value>(storage: () => Storage, name: string, initial: Value):
   }
   const [state, setState] = useState(read)
   useEffect(() => {
-    // Another window has changed it: this one must not write the old state back.
+    // Pick up changes from other tabs, so that this tab does not write stale state back.
     const look = ({ key }: StorageEvent): void => {
       if (key === name) setState(read())
     }
@@ -119,7 +126,7 @@ function useStored<Value>(storage: () => Storage, name: string, initial: Value):
     try {
       storage().setItem(name, JSON.stringify(value))
     } catch {
-      // Too large, or forbidden: it is kept as long as the view.
+      // The value is too large or storage is blocked, so it lasts only as long as the component.
     }
   }
   return [state, keep]

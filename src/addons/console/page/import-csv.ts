@@ -1,4 +1,5 @@
-// Records from a table: as transfer.ts writes it, as spreadsheets save it, and as people type it.
+// Parses records from CSV, whether it was exported by the console, saved by a spreadsheet or
+// written by hand.
 import type { Content } from '../contract.ts'
 import { BASE64, FORMULA } from '../transfer.ts'
 import {
@@ -17,26 +18,32 @@ import {
   WrongLine,
 } from './import-fields.ts'
 
-/** What the row with the names of the columns says of the table. */
+/** The file's format, as detected from its header row. */
 export interface CsvHead {
-  /** As they are written, and in lower case. */
+  /** The column names as written. `names` has the same names in lowercase. */
   readonly titles: readonly string[]
   readonly names: readonly string[]
-  /** '' with one column: its records are whole lines. */
+  /** The separator, or '' if there is only one column, in which case each line is one cell. */
   readonly separator: string
-  /** There are spaces around the separators, so those around cells mean nothing either. */
+  /**
+   * True if the header has spaces after its separators. Spaces around unquoted cells are then
+   * trimmed.
+   */
   readonly isPadded: boolean
-  /** Its line, and where the next one begins. */
+  /** The header's line number. `end` is the index at which the next line starts. */
   readonly line: number
   readonly end: number
 }
 
-/** Spreadsheets write semicolons where the comma is the decimal sign, and tabs in Unicode text. */
+/**
+ * Spreadsheets use semicolons in locales with a decimal comma, and tabs when saving as Unicode
+ * text.
+ */
 const SEPARATORS = [',', ';', '\t', '|']
-/** A title, notes and empty rows may stand above the names. */
+/** The maximum number of lines before the header row, such as a title, notes or empty rows. */
 const MOST_LINES_ABOVE = 20
 
-/** undefined: no row at the beginning of the file has a column called value. */
+/** Finds the header row. Returns undefined if none of the first rows has a column named "value". */
 export function csvHeadIn(beginning: string): CsvHead | undefined {
   const lines = beginning.split(/(?<=\n|\r(?!\n))/, MOST_LINES_ABOVE + 1)
   const named = /^"?sep=(.)"?\s*$/i.exec(lines[0] ?? '')?.[1]
@@ -66,7 +73,10 @@ function titleIn(text: string): string {
   return text.trim().replaceAll('"', '').trim()
 }
 
-/** For the text behind the head. `isWhole`: each row becomes a JSON object, which is the value. */
+/**
+ * Creates a parser for the text after the header row. If `isWhole` is set, each row becomes a JSON
+ * object that is used as the record's value.
+ */
 export function csvRecords(head: CsvHead, isWhole: boolean): Cut {
   const { names } = head
   const twice = names.find((name, i) => FIELDS.has(name) && names.indexOf(name) !== i)
@@ -78,7 +88,7 @@ export function csvRecords(head: CsvHead, isWhole: boolean): Cut {
   return function* (piece, isLast) {
     for (const { cells, line } of rows.push(piece, isLast)) {
       if (cells.every(isEmpty)) continue
-      // Files that were joined have their names again.
+      // Skip repeated header rows, which occur in concatenated files.
       if (
         names.length > 1 &&
         head.titles.every((title, i) => title === titleIn(cells[i]?.text ?? ''))
@@ -113,7 +123,7 @@ function draftOf(
     const fields = titles.map((title, i) => [title, cells[i]?.text ?? ''] as const)
     return onlyValue({ text: JSON.stringify(Object.fromEntries(fields)) })
   }
-  // A missing value would be a tombstone, which deletes.
+  // A missing value would become a tombstone, which can delete data.
   if (cells.length <= names.indexOf('value'))
     throw new WrongLine('the row ends before the "value" column')
   const cell = (name: string): Cell => cells[names.indexOf(name)] ?? { text: '', isQuoted: false }
@@ -135,16 +145,19 @@ function contentOf({ text, isQuoted }: Cell): Content {
 
 interface Row {
   readonly cells: readonly Cell[]
-  /** Where it begins. */
+  /** The line on which the row starts. */
   readonly line: number
 }
 
-/** Cuts rows out of text that comes in pieces; a quoted cell may have lines in it. */
+/** Splits streamed text into rows. A quoted cell can span several lines. */
 class CsvRows {
   readonly #head: CsvHead
   #cells: Cell[] = []
   #text = ''
-  /** 'quote': behind a quote that ends the cell or is the first of two. */
+  /**
+   * The parser state. 'quote' follows a quote that either closes the cell or is the first half of
+   * an escaped quote.
+   */
   #state: 'plain' | 'quoted' | 'quote' | 'closed' = 'plain'
   #line: number
   #firstLine: number

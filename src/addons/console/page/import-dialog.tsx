@@ -1,4 +1,4 @@
-// Imports a file: says what it has before anything is written, and how far the import has come.
+// The import dialog. It validates the file before writing anything, and then shows the progress.
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { RecordDraft, TopicFacts } from '../contract.ts'
 import { ask } from './ask.ts'
@@ -25,7 +25,7 @@ interface Choice {
   readonly isWhole: boolean
   readonly keepsPartitions: boolean
   readonly isRetimed: boolean
-  /** Counts the times that the file has to be read anew. */
+  /** Incremented whenever the file must be read again. */
   readonly turn: number
 }
 
@@ -43,7 +43,8 @@ export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: Im
   const { answer: found, error: wrong } = usePolled(`${choice.turn}`, 0, async (signal) => {
     return file === undefined ? undefined : survey(file, isWhole, signal)
   })
-  // A setting is changed outside of this dialog, and the import goes on afterwards.
+  // Progress is stored so that the user can close the dialog, change a topic setting and resume the
+  // import.
   const [kept, keep] = useKept<Progress | null>(`import ${topic} ${id}`, null)
   const left = useMemo(() => new AbortController(), [])
   useEffect(() => () => left.abort(), [])
@@ -170,10 +171,16 @@ interface TooOldProps extends Omit<ChoosingProps, 'found'> {
   readonly oldest: number
 }
 
-/** Seconds since 1970, read as milliseconds, lie in its first months. */
+/**
+ * A timestamp below this value (in early 1970) was probably given in seconds instead of
+ * milliseconds.
+ */
 const MOST_SECONDS = 10_000_000_000
 
-/** Retention goes by the timestamps: it would take old records minutes after their import. */
+/**
+ * Warns about old timestamps. Retention is based on timestamps, so it could delete old records
+ * minutes after the import.
+ */
 function TooOld({ topic, oldest, choice, isBusy, set }: TooOldProps) {
   const { answer } = usePolled('settings', 0, (signal) => ask('settings', { topic }, signal))
   const retention = answer?.find(({ name }) => name === 'retention.ms')?.value ?? '-1'
@@ -206,7 +213,7 @@ interface ActionsProps {
   readonly found: Survey | undefined
   readonly progress: Progress | undefined
   readonly isBusy: boolean
-  /** An import of this file was started in this dialog. */
+  /** Whether an import of this file has been started in this dialog. */
   readonly isTried: boolean
   readonly start: (from: Progress) => void
   readonly onClose: () => void

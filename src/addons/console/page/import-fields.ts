@@ -1,24 +1,30 @@
-// The fields of an imported record, as JSON and CSV both have them. What could mean two things is
-// refused, not guessed.
+// Parses the record fields that JSON and CSV imports have in common. Ambiguous values are rejected
+// instead of guessed.
 import type { Content, RecordDraft } from '../contract.ts'
 import { parseExact, textOfExact } from '../exact-json.ts'
 
-/** A file or one of its records has not the form; the message says why. */
+/** Thrown if a file or one of its records has an invalid format. */
 export class WrongLine extends Error {}
 
 export interface ReadRecord {
   readonly draft: RecordDraft
-  /** Names of its fields that a record has no place for. */
+  /** The names of the input fields that are not imported. */
   readonly ignored: readonly string[]
 }
 
-/** Takes text in pieces, and gives the records that each piece completes. */
+/**
+ * A streaming parser. It takes the next chunk of text and returns the records that the chunk
+ * completes.
+ */
 export type Cut = (piece: string, isLast: boolean) => Iterable<ReadRecord>
 
-/** Of one record: an unclosed quote or bracket would otherwise fill the memory. */
+/** The size limit for one record. Without it, an unclosed quote or bracket could exhaust memory. */
 export const MOST_RECORD_CHARACTERS = 200_000_000
 
-/** Also those that exports have and that the topic gives anew. */
+/**
+ * The recognized field names. `offset` and `topic` appear in exports and are ignored without a
+ * warning.
+ */
 export const FIELDS: ReadonlySet<string> = new Set([
   'key',
   'value',
@@ -29,7 +35,7 @@ export const FIELDS: ReadonlySet<string> = new Set([
   'topic',
 ])
 
-/** Adds the line to what `read` throws. */
+/** Runs `read`, and adds the line number to any format error that it throws. */
 export function inLine<Result>(line: number, read: () => Result): Result {
   try {
     return read()
@@ -74,7 +80,10 @@ export function headersIn(headers: unknown): RecordDraft['headers'] {
   })
 }
 
-/** What is neither text, bytes nor null becomes the JSON that it is: `written`, if that is known. */
+/**
+ * Converts a JSON value to record content. A value that is not a string, base64 bytes or null
+ * becomes JSON text, taken from `written` if it is provided.
+ */
 export function contentIn(value: unknown, written?: () => string): Content {
   if (value === null || value === undefined) return null
   if (typeof value === 'string') return { text: value }
@@ -90,7 +99,7 @@ export function bytesIn(base64: string): Content {
   return { base64 }
 }
 
-/** Spreadsheets group digits, and add decimal places that are zero. */
+/** Parses an integer, allowing the digit grouping and zero decimal places that spreadsheets add. */
 function wholeNumberIn(text: string): number | undefined {
   const digits = /^\d{1,3}([,.'’\s]\d{3}){2,}$/.test(text) ? text.replaceAll(/\D/g, '') : text
   const number = Number(/^(\d+)([.,]0{1,2})?$/.exec(digits)?.[1])
@@ -114,10 +123,13 @@ const CLOCK = String.raw`(?:[T,\s]+(\d\d?)(:\d\d(?::\d\d(?:[.,]\d+)?)?)\s*(Z|UTC
 const YEAR_FIRST = new RegExp(String.raw`^(\d{4})[-/.](\d\d?)[-/.](\d\d?)${CLOCK}`, 'i')
 const DAY_FIRST = new RegExp(String.raw`^(\d\d?)\.(\d\d?)\.(\d{4})${CLOCK}`, 'i')
 
-/** Milliseconds, or a date. Without a zone it is in the browser's, as all times of the page. */
+/**
+ * Parses epoch milliseconds or a date. A date without a time zone uses the browser's zone, like all
+ * times on the page.
+ */
 export function timeIn(value: unknown): number | null {
   const text = textIn(value)
-  // -1 is Kafka's for none.
+  // Kafka uses -1 for no timestamp.
   if (text === '' || text === '-1') return null
   const time = wholeNumberIn(text) ?? dateIn(text)
   if (time >= 0) return time
@@ -127,7 +139,9 @@ export function timeIn(value: unknown): number | null {
   throw new WrongLine(`${text} is not a valid timestamp. ${hint}`)
 }
 
-/** NaN where day and month could be taken for each other, or there is no such day. */
+/**
+ * Parses a date. Returns NaN if the order of day and month is ambiguous or the date does not exist.
+ */
 function dateIn(text: string): number {
   const [, day, month, year, ...clock] = DAY_FIRST.exec(text) ?? []
   const parts = day === undefined ? YEAR_FIRST.exec(text)?.slice(1) : [year, month, day, ...clock]

@@ -1,5 +1,5 @@
-// Records from JSON: one value after the other, each on a line or spread over several, or the
-// elements of one array.
+// Parses records from JSON: either a sequence of values, each on one or more lines, or the elements
+// of a single array.
 import { compactJson, memberText } from '../exact-json.ts'
 import {
   contentIn,
@@ -20,7 +20,7 @@ import {
 export interface JsonForm {
   /** The file is one array, whose elements are the records. */
   readonly isArray: boolean
-  /** Each of them is a value, also an object with a field `value`. */
+  /** If true, each entry becomes a record's value, even if it is an object with a `value` field. */
   readonly isWhole: boolean
 }
 
@@ -33,7 +33,10 @@ export function jsonRecords({ isArray, isWhole }: JsonForm): Cut {
   }
 }
 
-/** Only `value` is needed; JSON that is no record at all becomes a value. */
+/**
+ * Parses one entry. An object with a `value` field describes a record. Any other JSON becomes the
+ * value of a record.
+ */
 function recordOf(text: string, isWhole: boolean): ReadRecord {
   const parsed = jsonIn(text, 'the text is')
   if (isWhole || !isObject(parsed) || !('value' in parsed)) {
@@ -52,19 +55,23 @@ function recordOf(text: string, isWhole: boolean): ReadRecord {
 
 interface JsonText {
   readonly text: string
-  /** Where it begins. */
+  /** The line on which the value starts. */
   readonly line: number
 }
 
-/** Cuts values out of text that comes in pieces. It only counts brackets and quotes: whether a
- * value is JSON is seen when it is parsed. */
+/**
+ * Splits streamed text into JSON values. It only tracks brackets and quotes, and leaves validation
+ * to the JSON parser.
+ */
 export class JsonValues {
   readonly #isArray: boolean
-  /** 'word': a number, true, null, or something wrong. 'end': behind the array, and 'more' when
-   * something follows it. */
+  /**
+   * The scanner state. 'word' is inside a number, a literal or invalid text. 'end' is after the
+   * array, and 'more' means that further text follows the array.
+   */
   #state: 'start' | 'between' | 'word' | 'brackets' | 'string' | 'escape' | 'end' | 'more'
   #depth = 0
-  /** Of the value, from earlier pieces. */
+  /** The part of the current value that was in earlier chunks. */
   #text = ''
   #line = 1
   #firstLine = 1
@@ -107,7 +114,7 @@ export class JsonValues {
   }
 
   #between(char: string): void {
-    // Files that were joined have byte order marks inside, which count as space here.
+    // Concatenated files can contain byte order marks, which `\s` treats as whitespace.
     if (/[\s,]/.test(char) || this.#state === 'more') return
     this.#firstLine = this.#line
     if (this.#state === 'start') this.#state = 'between'
@@ -123,13 +130,14 @@ export class JsonValues {
     return char === '\n' || char === '\r' || (this.#isArray && (char === ',' || char === ']'))
   }
 
-  /** Whether the value ends with this character. */
+  /** Consumes one character and returns whether it ends the current value. */
   #closes(char: string): boolean {
     if (this.#state === 'escape') this.#state = 'string'
     else if (this.#state === 'string') {
       if (char === '\\') this.#state = 'escape'
       else if (char === '"') this.#state = 'brackets'
-      // No string has a line end: the value is wrong, and must not swallow those after it.
+      // A JSON string cannot contain a line break. End the invalid value here, so that it does not
+      // swallow the following values.
       return char === '\n' || char === '\r' || (this.#state === 'brackets' && this.#depth === 0)
     } else if (this.#state === 'brackets') {
       if (char === '"') this.#state = 'string'

@@ -1,13 +1,16 @@
-// Reads the records of a file piece by piece: finds its encoding, and whether it is JSON or CSV.
+// Streams the records of an import file, after detecting its encoding and whether it is JSON or
+// CSV.
 import { csvHeadIn, csvRecords } from './import-csv.ts'
 import { type Cut, type ReadRecord, WrongLine } from './import-fields.ts'
 import { jsonRecords, JsonValues } from './import-json.ts'
 
-/** The names of the columns are looked for in so many bytes. */
+/** The number of bytes at the start of the file that are searched for the header row. */
 const BEGINNING_BYTES = 64 * 1024
 
-/** The records of a file, as they are read. `isWhole`: each entry of it is the value of a record.
- * Throws WrongLine, which names the line. */
+/**
+ * Yields the records of a file. If `isWhole` is set, each entry becomes a record's value. Throws
+ * ImportFormatError, with the line number if one record is invalid.
+ */
 export async function* draftsIn(file: File, isWhole = false): AsyncGenerator<ReadRecord> {
   const bytes = new Uint8Array(await file.slice(0, BEGINNING_BYTES).arrayBuffer())
   if (bytes[0] === 0x50 && bytes[1] === 0x4b && bytes[2] === 3) {
@@ -35,14 +38,17 @@ export async function* draftsIn(file: File, isWhole = false): AsyncGenerator<Rea
   yield* cut('', true)
 }
 
-/** UTF-16 is what spreadsheets call Unicode text. */
+/** Detects UTF-8 or UTF-16. Spreadsheets use UTF-16 when saving as "Unicode text". */
 function encodingOf([first, second]: Uint8Array): string {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
   return 'utf-8'
 }
 
-/** Throws WrongLine for a code page: it cannot be told from another one, and would spoil names. */
+/**
+ * Yields the file's text in chunks. Throws ImportFormatError for legacy code pages, because they
+ * cannot be told apart and a wrong guess would corrupt the text.
+ */
 async function* piecesOf(file: File, encoding: string): AsyncGenerator<string> {
   const reader = file.stream().getReader()
   const decoder = new TextDecoder(encoding, { fatal: true })
@@ -53,7 +59,7 @@ async function* piecesOf(file: File, encoding: string): AsyncGenerator<string> {
       yield decoded(decoder, value)
     }
   } finally {
-    // A read that has failed has said so.
+    // If the stream has failed, the read above has already thrown the error.
     await reader.cancel().catch(() => undefined)
   }
 }
@@ -68,8 +74,11 @@ function decoded(decoder: InstanceType<typeof TextDecoder>, bytes: Uint8Array | 
   }
 }
 
-/** Lines may each be an array too: the file is one array only if nothing follows the first. A file
- * that is named as lines and has the single line [1, 2] has one record. */
+/**
+ * Returns whether the file is a single array of records. Each line can also be an array, so this is
+ * true only if nothing follows the first array. A .jsonl or .ndjson file with the single line [1,
+ * 2] has one record.
+ */
 async function isOneArray(file: File, encoding: string, beginning: string): Promise<boolean> {
   const isNamedLines = /\.(jsonl|ndjson)$/i.test(file.name)
   if (!(isNamedLines ? /^\s*\[ *[{\r\n]/ : /^\s*\[/).test(beginning)) return false

@@ -1,32 +1,32 @@
-// Writes the records of a file in portions, since it may be larger than the memory, and keeps count
-// of which are in the topic: an import that has stopped goes on with the others.
+// Runs an import in chunks, because the file may not fit into memory. It tracks which records have
+// been written, so that an interrupted import can resume.
 import type { RecordDraft, Written } from '../contract.ts'
 import { draftsIn } from './import-lines.ts'
 import { NoAnswer } from './no-answer.ts'
 
-/** What is known of a file before anything is written. */
+/** A summary of the file, computed before anything is written. */
 export interface Survey {
   readonly total: number
-  /** Tells its records from those of another file with the same name. */
+  /** A hash of the records, which distinguishes this file from another one with the same name. */
   readonly mark: number
   /** Fields that are not imported. */
   readonly ignored: readonly string[]
-  /** The smallest timestamp; Infinity without any. */
+  /** The smallest timestamp, or Infinity if no record has one. */
   readonly oldest: number
 }
 
-/** Records are counted from 0. */
+/** The progress of an import. Record indexes start at 0. */
 export interface Progress {
   readonly mark: number
-  /** This record and those behind it were never sent. */
+  /** The index of the first record that has never been sent. */
   readonly next: number
-  /** Before `next`, and not known to be written. */
+  /** The indexes below `next` of the records that have not been acknowledged. */
   readonly left: readonly number[]
-  /** So many of `left` may be written nevertheless. */
+  /** The number of records in `left` that may have been written anyway. */
   readonly unsure: number
-  /** Given up by the person. */
+  /** The number of records that the user chose to skip. */
   readonly leftOut: number
-  /** The record that the topic has refused for what it is. */
+  /** The index of the record that the broker rejected as invalid, if any. */
   readonly refused: number | null
 }
 
@@ -34,12 +34,15 @@ export interface Importing {
   readonly file: File
   readonly isWhole: boolean
   readonly keepsPartitions: boolean
-  /** The records get the time of the import. */
+  /** If true, records get the current time instead of the timestamps in the file. */
   readonly isRetimed?: boolean
   readonly signal: AbortSignal
-  /** Rejects with NoAnswer where it is not known what the server has done. */
+  /** Writes records. Rejects with NoResponseError if the outcome is unknown. */
   readonly write: (records: readonly RecordDraft[]) => Promise<Written>
-  /** Called before and after each portion: the page may be closed at any time. */
+  /**
+   * Saves the progress. It is called before and after each chunk, because the page can be closed at
+   * any time.
+   */
   readonly keep: (progress: Progress) => void
 }
 
@@ -47,7 +50,7 @@ const MOST_RECORDS = 2000
 const MOST_CHARACTERS = 4_000_000
 const MOST_IGNORED = 8
 
-/** Reads the whole file, so that a wrong line is refused while nothing is written. */
+/** Reads the whole file, so that an invalid line is reported before anything is written. */
 export async function survey(file: File, isWhole: boolean, signal: AbortSignal): Promise<Survey> {
   const ignored = new Set<string>()
   let [total, mark, oldest] = [0, 0, Infinity]
@@ -75,7 +78,10 @@ export function withoutRefused(progress: Progress): Progress {
   return { ...progress, left, leftOut: progress.leftOut + 1, refused: null }
 }
 
-/** Sends what `from` has not written. Rejects with the sentence of the first failure. */
+/**
+ * Sends the records that `from` does not list as written. Rejects with the message of the first
+ * failure.
+ */
 export async function runImport(how: Importing, from: Progress): Promise<void> {
   const again = new Set(from.left)
   let progress = from

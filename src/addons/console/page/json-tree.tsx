@@ -1,13 +1,14 @@
-// A JSON value that folds. Of long lists a part exists at first, so that 10 MB open at once.
+// A collapsible JSON tree. Long lists are rendered incrementally, so that even a 10 MB value opens
+// quickly.
 import { useState } from 'preact/hooks'
 import { textOfExact } from '../exact-json.ts'
 import { count } from './format.ts'
 
 interface TreeProps {
   readonly value: unknown
-  /** As an expression says it: value.items[2]. */
+  /** The value's path in search expression syntax, such as value.items[2]. */
   readonly path: string
-  /** Searches for records that have the same. */
+  /** Starts a search for records that have the same value at the same path. */
   readonly onFind?: (path: string, value: unknown) => void
 }
 

@@ -1,8 +1,8 @@
-// The lag of a group over the last minutes, as a line.
+// A line chart of a group's lag over the last few minutes.
 import { count } from './format.ts'
 
 export interface Sample {
-  /** Milliseconds. */
+  /** The time of the sample in epoch milliseconds. */
   readonly at: number
   readonly lag: number
 }

@@ -1,4 +1,5 @@
-// The lag of a group in a list: a lower bound where partitions are left out of it.
+// Shows a group's lag in a list. If some partitions have unknown lag, the total is marked as a
+// lower bound.
 import type { GroupLag } from '../contract.ts'
 import { briefCount, count, plural } from './format.ts'
 

@@ -1,5 +1,5 @@
-// The logs of a topic, to scale: from log start to log end, cut into segments, with the places that
-// mean something. It moves while records come and retention takes.
+// The Log tab. It draws each partition's log to scale, with its segments, last stable offset and
+// committed offsets, and updates as records are appended and deleted.
 import { useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
 import type { GroupOfTopic, PartitionFacts, Segment, TopicFacts } from '../contract.ts'

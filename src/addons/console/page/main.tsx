@@ -1,4 +1,5 @@
-// The console's page: navigation, and the view that the address names.
+// The entry point of the console's page. It renders the navigation and the view for the current
+// URL.
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Beetle } from '../../ui/beetle.tsx'
@@ -37,7 +38,7 @@ function Console() {
   useKeys({
     '?': () => setIsHelping(true),
     g: () => {
-      // `g g` goes to the groups.
+      // The shortcut `g g` opens the Groups page.
       if (isLeading) go(pathTo('groups'))
       setIsLeading(!isLeading)
     },
@@ -131,7 +132,7 @@ function Navigation({ cluster, path, find, help }: NavigationProps) {
   )
 }
 
-/** Lists the clusters also while this one does not answer. */
+/** The cluster selector. It works even when the current cluster is unreachable. */
 function ClusterChoice({ path }: { readonly path: string }) {
   const clusters = usePolled('clusters', 0, (signal) => ask('clusters', {}, signal)).answer ?? []
   return (
@@ -141,7 +142,8 @@ function ClusterChoice({ path }: { readonly path: string }) {
       value={CLUSTER}
       onChange={({ currentTarget }) => {
         const name = currentTarget.value
-        // The back button brings this page back as it was left.
+        // Restore the selection, because the back button shows this page in the state in which it
+        // was left.
         currentTarget.value = CLUSTER ?? ''
         location.assign(`/clusters/${name}/${path}`)
       }}

@@ -1,4 +1,4 @@
-// Actions that are needed rarely, behind one button.
+// A drop-down menu for less common actions.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 
 interface MenuProps {

@@ -1,4 +1,4 @@
-// Says that a list of groups or transactions may lack some, because their coordinator is down.
+// Warns that a list of groups or transactions may be incomplete because a coordinator is down.
 import { ask } from './ask.ts'
 import { usePolled } from './hooks.ts'
 

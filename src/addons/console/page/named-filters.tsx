@@ -1,4 +1,4 @@
-// Searches that the user has named. The browser keeps them for each topic.
+// Saved searches, which are stored per topic in localStorage.
 import { useState } from 'preact/hooks'
 import { address, change, type Changes } from './address.ts'
 import { Dialog, Form, useAction } from './dialog.tsx'
@@ -6,7 +6,7 @@ import { TextField } from './fields.tsx'
 import { useRemembered } from './hooks.ts'
 import { Menu } from './menu.tsx'
 
-/** The parts of the address that a filter holds. */
+/** The query parameters that a saved filter stores. */
 const PARTS = ['q', 'as', 'partition'] as const
 
 interface NamedFilter {

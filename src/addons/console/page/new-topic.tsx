@@ -1,4 +1,5 @@
-// The form for a new topic: with the cluster's defaults, or as another topic is.
+// The dialog for creating a topic, either with the cluster's defaults or as a clone of another
+// topic.
 import { useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
 import type { TopicFacts } from '../contract.ts'
@@ -9,7 +10,7 @@ import { plural } from './format.ts'
 import { type SettingPair, SettingRows } from './setting-rows.tsx'
 
 interface NewTopicProps {
-  /** Its settings, and if wanted its records, are taken over. */
+  /** The topic to clone. Its settings are copied, and optionally its records. */
   readonly like?: TopicFacts
   readonly onClose: () => void
 }
@@ -29,7 +30,7 @@ interface Form {
   readonly replicas: string
   readonly policy: string
   readonly retention: string
-  /** All but the two that have fields of their own. */
+  /** All settings except cleanup.policy and retention.ms, which have their own fields. */
   readonly others: readonly SettingPair[]
   readonly withRecords: boolean
 }

@@ -1,5 +1,5 @@
-// The failure after which the page does not know what the server has done: the question may have
-// reached it, and been carried out.
+// The error for a request that got no response. The server may or may not have carried out the
+// request.
 
 export class NoAnswer extends Error {
   constructor(cause?: unknown) {

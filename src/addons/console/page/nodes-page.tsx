@@ -1,4 +1,5 @@
-// The nodes: who leads and keeps how much, how the controllers stand, and the way to the settings.
+// The Nodes page, with each node's leader and replica counts, its role in the controller quorum,
+// and a link to its settings.
 import { Term } from '../../ui/term.tsx'
 import type { NodeFacts, NodesFacts } from '../contract.ts'
 import { pathTo } from './address.ts'
@@ -70,9 +71,9 @@ function Nodes({ facts: { nodes, quorum } }: { readonly facts: NodesFacts }) {
 interface NodeProps {
   readonly node: NodeFacts
   readonly quorum: NodesFacts['quorum']
-  /** Partitions that the busiest node leads. */
+  /** The highest number of partitions that any node leads. */
   readonly most: number
-  /** Not all nodes are Samsa's: each names its program. */
+  /** True if some nodes do not run Samsa. Each row then shows the node's software. */
   readonly isMixed: boolean
 }
 

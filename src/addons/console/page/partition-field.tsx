@@ -1,9 +1,9 @@
-// Which partition a form is about.
+// A form field for selecting a partition.
 import { Term } from '../../ui/term.tsx'
 
 interface PartitionProps {
   readonly partitions: readonly number[]
-  /** '' is none of them. */
+  /** The selected partition, or '' if none is selected. */
   readonly value: string
   readonly whenNone: string
   readonly onChange: (partition: string) => void

@@ -1,4 +1,4 @@
-// Gives a topic more partitions.
+// The dialog for adding partitions to a topic.
 import { useState } from 'preact/hooks'
 import type { TopicFacts } from '../contract.ts'
 import { ask } from './ask.ts'

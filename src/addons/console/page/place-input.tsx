@@ -1,11 +1,12 @@
-// An offset or a time to read from. Half of one means something else, so it counts when the person
-// says so: by Enter, by the button, or by leaving the field.
+// An input for the offset or time to read from. A partly typed value would mean a different
+// position, so the value is applied only on Enter, on a click on the button, or when the field
+// loses focus.
 import { useTyped } from './hooks.ts'
 
 interface PlaceInputProps {
   readonly kind: 'offset' | 'time'
   readonly label: string
-  /** What the address has. */
+  /** The current value from the URL. */
   readonly value: string
   readonly onDone: (text: string) => void
 }
@@ -34,7 +35,8 @@ export function PlaceInput({ kind, label, value, onDone }: PlaceInputProps) {
         value={typed}
         onInput={(event) => setTyped(event.currentTarget.value)}
         onBlur={(event) => {
-          // The field also loses the focus when the person goes to another window.
+          // The field also loses focus when the user switches windows, which must not apply the
+          // value.
           if (isNew && event.currentTarget.validity.valid && document.hasFocus()) onDone(typed)
         }}
       />

@@ -1,5 +1,5 @@
-// Writes records. What is typed stays until it is changed, also when the form is closed: the next
-// record is mostly like the last one.
+// The dialog for producing records. It keeps its input after it is closed, because the next record
+// is usually similar to the last one.
 import { useContext, useMemo, useRef, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
 import type { Decoders, Encoder, ProducedTo, WholeRecord, Written } from '../contract.ts'
@@ -33,7 +33,7 @@ interface ProduceProps {
   readonly topic: string
   readonly partitions: number
   readonly decoders: Decoders
-  /** Fills the form. */
+  /** An existing record that prefills the form. */
   readonly like?: WholeRecord
   readonly onClose: () => void
 }
@@ -57,7 +57,8 @@ export function ProduceDialog({
   const subjects = usePolled('subjects', 0, (signal) => ask('subjects', {}, signal))
   const formats = { topic, decoders, subjects: subjects.answer ?? [] }
   const { count: total, sent, isBusy, error, start } = useWriting(form, latest, set, formats)
-  // Until the subjects are known, text could be written to a topic that has a schema.
+  // Wait for the list of subjects. Otherwise plain text could be written to a topic that has a
+  // schema.
   const hasNone = useContext(ClusterContext)?.registry === null
   const isKnown = hasNone || (subjects.answer ?? subjects.error) !== undefined
   const isReady = total > 0 && topic !== '' && isKnown
@@ -102,7 +103,10 @@ export function ProduceDialog({
   )
 }
 
-/** `latest` is the form with what was typed while the answer was on its way. */
+/**
+ * Produces the form's records. `latest` is the current form, including edits made while the request
+ * was in flight.
+ */
 function useWriting(
   form: RecordForm,
   latest: { readonly current: RecordForm },
@@ -126,7 +130,7 @@ function useWriting(
   return { ...action, count: records.length, sent }
 }
 
-/** The topic that is written to: a record that is sent again may go to another one. */
+/** Holds the target topic, which the user can change when resending a record. */
 function useTarget(from: string, partitions: number, isFree: boolean) {
   const [topic, setTopic] = useState(from)
   const { answer: all = [] } = usePolled('topics', 0, (signal) => {
@@ -153,7 +157,7 @@ function failureOf({ left, failure }: Written, total: number, isCut: boolean): s
     : `${said} ${plural(unsure, 'record')} got no acknowledgment and may have been written anyway.`
 }
 
-/** Counting the bytes of a large value is too slow for each rendering. */
+/** Memoizes the placeholder, because measuring a large value on every render would be too slow. */
 function useHint(entry: Entry): string | undefined {
   return useMemo(() => hintOf(entry), [entry])
 }

@@ -1,5 +1,6 @@
-// The form in which a record is written, and the records that it stands for. A field cannot hold
-// everything that a record can: what it cannot is kept beside it, until somebody types there.
+// The state of the produce form and its conversion to records. An input field cannot hold every
+// possible key or value, so the original content of a resent record is kept separately until the
+// user edits the field.
 import { looksBinary } from '../binary-content.ts'
 import type {
   Content,
@@ -13,9 +14,9 @@ import type {
 import { byteLengthOf, size } from './format.ts'
 
 export interface Entry {
-  /** What the field shows. */
+  /** The text in the input field. */
   readonly text: string
-  /** Of the record that is sent again; it is sent in place of the text. */
+  /** The original content of a resent record. If it is present, it is sent instead of `text`. */
   readonly kept?: Content
 }
 
@@ -30,9 +31,9 @@ export interface RecordForm {
   readonly headers: readonly HeaderEntry[]
   readonly partition: string
   readonly isTombstone: boolean
-  /** Each line of the value is a record. */
+  /** If true, each line of the value becomes a separate record. */
   readonly isLines: boolean
-  /** Those that were chosen; for the others see `encoderOf`. */
+  /** The encoders that were chosen explicitly. See `encoderOf` for the defaults. */
   readonly encoders?: Encoders
 }
 
@@ -45,7 +46,10 @@ export const EMPTY: RecordForm = {
   isLines: false,
 }
 
-/** A browser needs minutes to lay out megabytes in a field. */
+/**
+ * The longest text that is put into an input field. A browser can take minutes to lay out megabytes
+ * of text.
+ */
 const MOST_FIELD_CHARACTERS = 50_000
 
 export function formOf(
@@ -72,21 +76,27 @@ export function formOf(
 
 const TEXT = { as: 'text' } as const
 
-/** What tells how a topic is usually written. */
+/** The information from which a topic's default encoders are derived. */
 export interface TopicFormats {
   readonly topic: string
   readonly decoders: Decoders
   readonly subjects: readonly string[]
 }
 
-/** The chosen one, else the topic's decoder, else its subject by Confluent's default naming. */
+/**
+ * Returns the chosen encoder. The fallbacks are the topic's decoder, then the subject TOPIC-key or
+ * TOPIC-value, then plain text.
+ */
 export function encoderOf(form: RecordForm, part: 'key' | 'value', formats: TopicFormats): Encoder {
   const subject = `${formats.topic}-${part}`
   const usual = formats.subjects.includes(subject) ? ({ as: 'registry', subject } as const) : TEXT
   return form.encoders?.[part] ?? formats.decoders[part] ?? usual
 }
 
-/** Of the parts that `draftsOf` gives as typed text. Kept content is bytes already. */
+/**
+ * Returns the encoders for the parts that are sent as typed text. Original content is already
+ * serialized and needs none.
+ */
 export function encodersOf(form: RecordForm, formats: TopicFormats): Encoders {
   const isTyped = {
     key: form.key.kept === undefined,
@@ -98,13 +108,19 @@ export function encodersOf(form: RecordForm, formats: TopicFormats): Encoders {
   return Object.fromEntries(all.filter(([part, { as }]) => isTyped[part] && as !== 'text'))
 }
 
-/** With another encoder the text in the field counts, no longer the bytes that it came from. */
+/**
+ * Changes a part's encoder. The visible text is then serialized again instead of sending the
+ * original bytes.
+ */
 export function withEncoder(form: RecordForm, part: 'key' | 'value', encoder: Encoder): RecordForm {
   const entry = isHidden(form[part]) ? form[part] : { text: form[part].text }
   return { ...form, [part]: entry, encoders: { ...form.encoders, [part]: encoder } }
 }
 
-/** A field of one line drops line ends, and one of several lines turns each into LF. */
+/**
+ * Creates the field state for existing content. A single-line input drops line breaks, and a
+ * textarea normalizes them to LF.
+ */
 function entryOf(kept: Content, field: 'line' | 'lines', decoded?: Decoded): Entry {
   const shown = decoded ?? kept
   const text = shown !== null && 'text' in shown ? shown.text : ''
@@ -118,7 +134,7 @@ export function isHidden({ text, kept }: Entry): boolean {
   return kept !== undefined && text === ''
 }
 
-/** What an empty field says of such content. */
+/** Returns the placeholder for a field whose original content is hidden. */
 export function hintOf(entry: Entry): string | undefined {
   const { kept } = entry
   if (kept === undefined || !isHidden(entry)) return undefined
@@ -129,7 +145,7 @@ export function hintOf(entry: Entry): string | undefined {
   )
 }
 
-/** Too large to be stored with each key that is pressed. */
+/** Returns whether the form is too large to save on every keystroke. */
 export function isLarge({ key, value, headers }: RecordForm): boolean {
   return [key, value, ...headers.map((each) => each.value)].some(({ text, kept }) => {
     const content = kept ?? { text }

@@ -1,4 +1,4 @@
-// One record as a whole, beside the list.
+// The side panel that shows one complete record.
 import type { Content, Decoders, RecordRow, Shown, WholeRecord } from '../contract.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
@@ -11,7 +11,7 @@ interface PanelProps {
   readonly topic: string
   readonly partition: number
   readonly offset: number
-  /** From the list, if it is there. */
+  /** The record's row in the list, if it is loaded. */
   readonly row: RecordRow | undefined
   readonly decoders: Decoders
   readonly onClose: () => void
@@ -127,7 +127,10 @@ export const MARKS = {
   },
 } as const
 
-/** undefined: the list has only its beginning. */
+/**
+ * Builds the complete record from a list row. Returns undefined if the row is truncated, binary or
+ * decoded, in which case the record must be fetched.
+ */
 function wholeFrom({ partition, offset, timestamp, ...row }: RecordRow): WholeRecord | undefined {
   if (row.hasMoreHeaders === true) return undefined
   const parts = [row.key, row.value, ...row.headers.map(({ value }) => value)]

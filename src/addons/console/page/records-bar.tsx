@@ -1,4 +1,4 @@
-// Which records are shown: searched for, from which place on, of which partition, and whether live.
+// The toolbar above the record list: search, start position, partition and live mode.
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { change } from './address.ts'
@@ -133,7 +133,7 @@ function PlaceField({ wish }: { readonly wish: Wish }) {
   const setTime = (text: string): void => {
     change({ from: `time:${new Date(text).toISOString()}`, record: null })
   }
-  // A search goes through everything, or through all from a time on.
+  // A search covers either all records or all records from a given time.
   const names = search === undefined ? (['newest', 'oldest', 'offset', 'time'] as const) : SEARCHED
   return (
     <>

@@ -1,5 +1,5 @@
-// The records that a view lists: pages towards one end of the topic, what comes in meanwhile, or
-// what a search finds. One wish at a time; a new one replaces everything.
+// The state of the record list: pages loaded in one direction, live records, or search results.
+// Only one query is active at a time, and a new query replaces all state.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type {
   Offsets,
@@ -19,31 +19,39 @@ export interface RecordsQuestion extends WithDecoders {
   readonly search?:
     | { readonly text: string }
     | { readonly expression: string; readonly zone: string }
-  /** Milliseconds; of a search. */
+  /** The earliest timestamp to search, in epoch milliseconds. */
   readonly since?: number
 }
 
 export interface Listed {
   readonly rows: readonly RecordRow[]
-  /** Came in and are not shown yet, because somebody reads what is there. */
+  /**
+   * The number of new records that are buffered because the user has scrolled down or opened a
+   * record.
+   */
   readonly held: number
-  /** Of a burst too large to be sent. */
+  /** The number of records that the server skipped during large bursts. */
   readonly skipped: number
   readonly isLoading: boolean
   readonly isAll: boolean
-  /** Partitions whose records are missing here. */
+  /** Partitions that are missing from the list because they have no leader. */
   readonly leaderless: readonly number[]
   readonly progress: Omit<SearchLine, 'rows'> | undefined
   readonly error: string | undefined
 }
 
 const PAGE = 100
-/** Beyond it the oldest leave the list of a live view, and are read again when somebody scrolls
- * there. */
+/**
+ * The row limit in live mode. Older rows are dropped, and are fetched again if the user scrolls to
+ * them.
+ */
 const MOST_ROWS = 20_000
 const AGAIN_MS = 1000
 const SETTLE_MS = 2000
-/** Transactions with more records than that are settled from their newest on. */
+/**
+ * The maximum number of records per partition whose transaction state is refreshed at once. The
+ * newest come first.
+ */
 const MOST_SETTLED = 500
 
 const NOTHING: Listed = {
@@ -63,7 +71,7 @@ function pause(ms: number): Promise<void> {
   })
 }
 
-/** What one question has led to. Lives as long as the question. */
+/** Loads and holds the results of one query. It is closed when the query changes. */
 class Reading {
   readonly #question: RecordsQuestion
   readonly #left = new AbortController()
@@ -75,7 +83,7 @@ class Reading {
   #isReading = false
   #live: AbortController | undefined
   #isLiveWanted = false
-  /** Whether new records go to the top at once. */
+  /** Whether the list is scrolled to the top, so that new records are shown immediately. */
   isAtTop = true
 
   constructor(question: RecordsQuestion, show: (listed: Listed) => void) {
@@ -88,7 +96,8 @@ class Reading {
     this.#set(NOTHING)
     if (this.#question.search !== undefined) await this.#search()
     else await this.more()
-    // A topic that was just created, or a broker that starts: it is there soon.
+    // Retry until the first page loads. The topic may have just been created, or the broker may be
+    // starting.
     while (this.#next === undefined && this.#question.search === undefined) {
       await pause(AGAIN_MS)
       if (this.#left.signal.aborted) return
@@ -102,7 +111,7 @@ class Reading {
     this.#live?.abort()
   }
 
-  /** The next page; does nothing while one is on its way. */
+  /** Loads the next page. Does nothing if a page is already loading. */
   async more(): Promise<void> {
     const { topic, partitions, place, search, decoders = {} } = this.#question
     if (this.#isReading || this.#listed.isAll || search !== undefined) return
@@ -123,7 +132,7 @@ class Reading {
     this.#isReading = false
   }
 
-  /** Shows what was held back. */
+  /** Shows the buffered live records. */
   release(): void {
     this.isAtTop = true
     const held = this.#held
@@ -133,7 +142,7 @@ class Reading {
 
   setLive(isLive: boolean): void {
     this.#isLiveWanted = isLive
-    // The live view begins where the first page has ended.
+    // Live mode starts from the end offsets of the first page, so it has to wait for that page.
     if (this.#next === undefined) return
     const { place, search } = this.#question
     const isPossible = place.at === 'newest' && search === undefined && !this.#left.signal.aborted
@@ -156,7 +165,8 @@ class Reading {
       } catch (error) {
         this.#fail(error)
       }
-      // The broker was stopped, or the topic is new: what came meanwhile is read then.
+      // The stream ends if, for example, the broker stops. Reconnecting also fetches the records
+      // that arrived in the meantime.
       await pause(AGAIN_MS)
     }
   }
@@ -177,12 +187,13 @@ class Reading {
   async #settleAgain(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await pause(SETTLE_MS)
-      // The page itself says when nobody answers.
+      // Errors are ignored here, because the page already shows a banner when the cluster is
+      // unreachable.
       if (!signal.aborted) await this.#settle(signal).catch(() => undefined)
     }
   }
 
-  /** Asks what became of transactions that were open when their records came. */
+  /** Refreshes the transaction state of records that are marked as open or waiting. */
   async #settle(signal: AbortSignal): Promise<void> {
     const open = this.#listed.rows.filter(({ transaction }) => {
       return transaction === 'open' || transaction === 'waiting'
@@ -241,7 +252,7 @@ class Reading {
     }
   }
 
-  /** Ends a search; what was found stays. */
+  /** Stops a search and keeps the results found so far. */
   stop(): void {
     this.#left.abort()
     this.#show({ ...this.#listed, isLoading: false, isAll: true })
@@ -265,7 +276,7 @@ export interface Records extends Listed {
   readonly setAtTop: (isAtTop: boolean) => void
 }
 
-/** `turn`: another number asks the same question again. */
+/** Returns the records for a query. Changing the last argument runs the same query again. */
 export function useRecords(question: RecordsQuestion, isLive: boolean, turn: number): Records {
   const [listed, setListed] = useState(NOTHING)
   const reading = useRef<Reading>(undefined)

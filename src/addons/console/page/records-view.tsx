@@ -1,4 +1,5 @@
-// The records of a topic: a bar that says which, the list, and the record that is open.
+// The Records tab, which consists of the toolbar, the record list and the panel for the selected
+// record.
 import type { RefObject } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Decoders, RecordRow, Shown, TopicFacts, WholeRecord } from '../contract.ts'
@@ -20,7 +21,7 @@ interface RecordsViewProps {
   readonly topic: string
   readonly facts: TopicFacts | undefined
   readonly query: URLSearchParams
-  /** Another number reads again: something was changed here. */
+  /** A counter that is incremented to reload the list after the user has changed the topic. */
   readonly turn: number
   readonly produce: (like?: WholeRecord) => void
   readonly decoders: Decoders
@@ -87,7 +88,10 @@ export function RecordsView(props: RecordsViewProps) {
   )
 }
 
-/** Reads again when a partition has its leader back, or the topic has more partitions. */
+/**
+ * Returns the records for a query, and reloads them when a partition regains its leader or
+ * partitions are added.
+ */
 function useCurrentRecords(
   question: RecordsQuestion,
   isLive: boolean,
@@ -100,7 +104,7 @@ function useCurrentRecords(
   useEffect(() => {
     if (isBack) setReturns(returns + 1)
   }, [isBack])
-  // The live view follows the partitions that there were when it began.
+  // Live mode follows only the partitions that existed when it started.
   const counted = useRef<number>(undefined)
   useEffect(() => {
     if (counted.current !== undefined) setReturns((before) => before + 1)
@@ -240,7 +244,7 @@ function Brief({ shown, none }: { readonly shown: Shown | null; readonly none: s
   )
 }
 
-/** A row has one line: line ends and what else has no width are shown as a space. */
+/** Shortens text to one line, replacing whitespace and control characters with spaces. */
 function oneLine(text: string): string {
   return text.slice(0, 500).replaceAll(/[\s\p{Cc}]+/gu, ' ')
 }

@@ -1,4 +1,5 @@
-// Moves a group: first where to, then a preview of each partition, and exactly that is done.
+// The dialog for resetting a group's offsets. It previews the change for each partition and then
+// commits exactly those offsets.
 import { useState } from 'preact/hooks'
 import type { GroupFacts, OffsetChange, ResetPlan, ResetTarget } from '../contract.ts'
 import { ask } from './ask.ts'
@@ -30,12 +31,16 @@ interface Form {
   readonly number: string
 }
 
-/** What the form would do, as soon as it says something; never what an earlier form would. */
+/**
+ * Fetches the reset plan once the form is valid. It never returns the plan for an earlier state of
+ * the form.
+ */
 function usePlan({ group, state }: GroupFacts, form: Form): Polled<ResetPlan | undefined> {
   const { topic, partition, name } = form
   const target = targetOf(name, name === 'time' ? form.time : form.number)
   const partitions = partition === '' ? null : [Number(partition)]
-  // When the last member has left, what was refused is possible.
+  // The group state is part of the key, so that a rejected plan is requested again when the last
+  // member leaves.
   return usePolled(JSON.stringify([topic, partitions, target, state]), 0, async (signal) => {
     if (target === undefined || topic === '') return undefined
     return ask('planReset', { group, topic, partitions, target }, signal)
@@ -175,7 +180,7 @@ function targetOf(name: TargetName, text: string): ResetTarget | undefined {
   if (name === 'earliest' || name === 'latest') return { to: name }
   if (name === 'time') {
     const time = Date.parse(text)
-    // A year that is half typed lies before 1970.
+    // A partly typed year gives a time before 1970.
     return time >= 0 ? { to: 'time', time } : undefined
   }
   const value = Number(text)

@@ -1,25 +1,28 @@
-// A long list of which only the visible rows exist: 10,000 topics or records scroll as ten do.
+// A virtualized list. Only the visible rows are rendered, so 10,000 topics or records scroll
+// smoothly.
 import type { ComponentChildren, RefObject } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 
 export const ROW_HEIGHT = 30
-/** Rows beyond the visible ones, so that scrolling shows no gaps. */
+/**
+ * The number of extra rows rendered above and below the viewport, so that scrolling shows no gaps.
+ */
 const SPARE = 12
 
 interface RowsProps {
   readonly count: number
   readonly row: (index: number) => ComponentChildren
-  /** Its columns stand in console.css, where they depend on the width of the window. */
+  /** Selects the column layout in console.css, which depends on the window width. */
   readonly kind: 'topics' | 'records' | 'groups'
   readonly head: ComponentChildren
   readonly label: string
-  /** The last rows are visible: there may be more. */
+  /** Called when the last row is rendered, so that more rows can be loaded. */
   readonly onEnd?: () => void
-  /** The rows [first, last) can be seen. */
+  /** Called when the range of rendered rows, [first, last), changes. */
   readonly onSeen?: (first: number, last: number) => void
   readonly scroller?: RefObject<HTMLDivElement | null>
   readonly onScroll?: (top: number) => void
-  /** Stands in place of the rows, or behind them. */
+  /** Content shown after the rows, such as an empty state. */
   readonly children?: ComponentChildren
 }
 

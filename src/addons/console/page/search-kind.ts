@@ -1,19 +1,21 @@
-// Guesses whether a search is text or an expression. The server has the parser; this looks at the
-// words only, and the page offers the other way when a guess leads nowhere.
+// Guesses whether a search is plain text or an expression. The parser runs on the server, so this
+// only uses heuristics. The page offers to switch if the guess gives no results.
 
 export type SearchKind = 'text' | 'expression'
 
 const NAME = '(key|value|headers|partition|offset|timestamp|time)'
-/** How an expression begins, also a wrong one, and text hardly ever does. */
+/** Matches the typical start of an expression, valid or not. Plain text rarely starts this way. */
 const BEGINNING = new RegExp(String.raw`^[\s!(]*${NAME}\s*(\.\w|\[|\?\.|[=!<>]=|[<>])`)
 const OF_RECORD = new RegExp(`^${NAME}$`)
 const KEYWORD = /^(typeof|null|undefined|true|false)$/
-/** Strings, and patterns where an operand can begin. */
+/**
+ * Matches string literals, and regular expression literals in positions where an operand can start.
+ */
 const LITERAL =
   /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|(?<=^\s*|[(!&|,>]\s*)\/(?:[^/\\]|\\.)+\/[a-z]*/g
 const WORD = /(?<![\w$.])[a-zA-Z_$][\w$]*/g
 const PARAMETERS = /([\w$]+|\([\w$,\s]*\))\s*=>/g
-/** A comparison between two operands, or a call of a method. */
+/** Matches a comparison or a method call. */
 const TEST = /[\w)\]]\s*([=!]==?|[<>]=?)\s*[\w([!+-]|[\w)\]]\.\w+\(/
 
 export function kindOf(text: string): SearchKind {
@@ -29,7 +31,9 @@ export function mayBeExpression(text: string): boolean {
   return TEST.test(codeOf(text))
 }
 
-/** With a number in place of each literal, whose letters are no names. */
+/**
+ * Replaces each literal with a number, so that words inside literals are not mistaken for names.
+ */
 function codeOf(text: string): string {
   return text.replaceAll(LITERAL, '(0)')
 }

@@ -1,4 +1,4 @@
-// Any settings for a new topic, a row for each.
+// An editable list of settings for a new topic.
 import { ask } from './ask.ts'
 import { TextField } from './fields.tsx'
 import { inWords } from './format.ts'

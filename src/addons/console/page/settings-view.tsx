@@ -1,5 +1,4 @@
-// The settings of a node or a topic: what holds, where it comes from, and a way to change it in
-// place.
+// The settings of a node or topic. It shows each value and its source, and lets the user edit it.
 import { useMemo, useState } from 'preact/hooks'
 import type { Setting, SettingsOf, SettingSource } from '../contract.ts'
 import { change } from './address.ts'
@@ -10,7 +9,10 @@ import { FilterField } from './filter-field.tsx'
 import { inWords } from './format.ts'
 import { usePolled } from './hooks.ts'
 
-/** A node of Apache Kafka may still tell the old value right after a change. */
+/**
+ * The polling interval. Polling is needed because Apache Kafka may still return the old value just
+ * after a change.
+ */
 const EVERY_MS = 2000
 
 const SOURCES: Readonly<Record<SettingSource, readonly [name: string, meaning: string]>> = {
@@ -80,7 +82,7 @@ export function SettingsView({ of, query }: SettingsProps) {
   )
 }
 
-/** What somebody has set comes first. */
+/** Filters the settings and lists those with non-default sources first. */
 function sorted(settings: readonly Setting[], wanted: string): readonly Setting[] {
   const fitting = settings.filter(({ name, documentation }) => {
     return name.includes(wanted) || documentation.toLowerCase().includes(wanted)
@@ -121,7 +123,7 @@ function SettingRow({ setting, edit }: SettingRowProps) {
   )
 }
 
-/** Names stand between backticks. */
+/** Renders text between backticks as code. */
 export function withCode(text: string) {
   return text.split('`').map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))
 }

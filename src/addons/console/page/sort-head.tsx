@@ -1,4 +1,4 @@
-// The head of a column by which a list can be sorted. The order stands in the address.
+// A sortable column header. The sort order is stored in the URL.
 import type { ComponentChildren } from 'preact'
 import { withQuery } from './address.ts'
 
@@ -7,7 +7,9 @@ export interface Order<Sort extends string> {
   readonly isUp: boolean
 }
 
-/** Names begin with A, figures with the largest. */
+/**
+ * Reads the sort order from the URL. By default, names are ascending and numbers are descending.
+ */
 export function orderIn<Sort extends string>(
   query: URLSearchParams,
   sorts: readonly Sort[],

@@ -1,5 +1,5 @@
-// Records, size, rate and policy of topics, by name: once for all in portions, and again and
-// again for those that can be seen.
+// Loads the record count, size, rate and cleanup policy of topics. All topics are loaded once in
+// chunks, and the visible ones are refreshed periodically.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { TopicEntry } from '../contract.ts'
 import { ask } from './ask.ts'
@@ -8,10 +8,10 @@ export interface TopicFigure {
   readonly records: number | null
   readonly bytes: number | null
   readonly policy: string | null
-  /** Sum of the log ends, and when it was. */
+  /** The sum of the log end offsets, measured at the time `at`. */
   readonly ends: number | null
   readonly at: number
-  /** Records in a second; undefined until there are two answers. */
+  /** Records per second, or undefined until there are two samples. */
   readonly rate: number | undefined
 }
 
@@ -53,7 +53,8 @@ export function useFigures(topics: readonly TopicEntry[], seen: readonly string[
         await look(portion, left.signal)
       }
     }
-    // The page itself says when the cluster does not answer.
+    // Errors are ignored here, because the page already shows a banner when the cluster is
+    // unreachable.
     all().catch(() => undefined)
     return () => left.abort()
   }, [names])

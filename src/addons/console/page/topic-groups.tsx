@@ -1,4 +1,4 @@
-// Who reads a topic, and how far behind.
+// The Groups tab of a topic, which lists the groups that consume it and their lag.
 import { pathToGroup } from './address.ts'
 import { ask } from './ask.ts'
 import { Failure } from './dialog.tsx'

@@ -1,4 +1,5 @@
-// One topic: its records, its partitions, who reads it, and what can be done with it.
+// The page of one topic, with tabs for its records, log, groups and settings, and a menu of
+// actions.
 import { useState } from 'preact/hooks'
 import type { Decoders, TopicFacts, WholeRecord } from '../contract.ts'
 import { go, pathTo } from './address.ts'

@@ -1,4 +1,4 @@
-// All topics. The names come first; figures follow for what can be seen, then for the rest.
+// The Topics page. It loads the names first, then the statistics of the topics.
 import { useContext, useEffect, useMemo, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
 import type { TopicEntry } from '../contract.ts'
@@ -66,7 +66,7 @@ export function TopicsPage({ query }: { readonly query: URLSearchParams }) {
   )
 }
 
-/** The topics that the address asks for, in its order, with their figures. */
+/** Returns the topics filtered and sorted according to the URL, with their statistics. */
 function useSorted(all: readonly TopicEntry[], query: URLSearchParams) {
   const wanted = (query.get('q') ?? '').toLowerCase()
   const withInternal = query.get('internal') === 'yes'
@@ -89,7 +89,7 @@ function useSorted(all: readonly TopicEntry[], query: URLSearchParams) {
 
 interface TopicsBarProps {
   readonly count: number | undefined
-  /** Enter opens it. */
+  /** The first topic in the list, which opens when the user presses Enter in the filter. */
   readonly first: string | undefined
   readonly query: URLSearchParams
   readonly hasInternal: boolean
@@ -190,7 +190,7 @@ function exact(value: number | null | undefined): string {
   return value === null || value === undefined ? '' : count(value)
 }
 
-/** Not known yet is empty; what the cluster does not tell is a dash. */
+/** Formats a statistic. It is blank while loading, and a dash if the cluster does not report it. */
 function shown(value: number | null | undefined, format: (value: number) => string): string {
   if (value === undefined) return ''
   return value === null ? '–' : format(value)

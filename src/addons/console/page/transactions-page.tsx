@@ -1,4 +1,5 @@
-// Transactions that are open now, what each waits for, and the readers that wait for it.
+// The Transactions page. It lists open transactions, their state and the offsets at which they
+// block consumers.
 import { useState } from 'preact/hooks'
 import type { TransactionFacts, TransactionPlace } from '../contract.ts'
 import { pathTo } from './address.ts'

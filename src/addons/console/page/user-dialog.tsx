@@ -1,4 +1,4 @@
-// Makes a SCRAM user, or gives one another password.
+// The dialog for creating a SCRAM user or changing a user's password.
 import { useState } from 'preact/hooks'
 import type { Mechanism, UserFacts } from '../contract.ts'
 import { ask } from './ask.ts'
@@ -9,7 +9,7 @@ const MECHANISMS: readonly Mechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512']
 
 interface UserProps {
   readonly of?: UserFacts
-  /** A new user must not replace one of these. */
+  /** The existing users. A new user must not have the same name as one of them. */
   readonly others?: readonly UserFacts[]
   readonly onClose: () => void
 }

@@ -1,5 +1,5 @@
-// The places of the console: what the navigation lists, and which component shows an address. A new
-// place is one entry of this table.
+// The table of the console's top-level pages, used for navigation and routing. To add a page, add
+// an entry here.
 import type { ComponentChildren } from 'preact'
 import { AccessPage } from './access-page.tsx'
 import type { Address } from './address.ts'
@@ -12,10 +12,10 @@ import { TopicsPage } from './topics-page.tsx'
 import { TransactionsPage } from './transactions-page.tsx'
 
 export interface View {
-  /** The first word of the path. */
+  /** The first segment of the URL path. */
   readonly path: string
   readonly title: string
-  /** Behind g: `g t` goes to the topics. */
+  /** The second key of the page's shortcut. For example, `g t` opens the Topics page. */
   readonly key: string
   readonly show: (address: Address) => ComponentChildren
 }

@@ -1,4 +1,4 @@
-// What the address of a topic says about its records:
+// Parses the state of the Records tab from the URL query, such as
 // ?from=time:2026-12-24T18:00:00&partition=2&q=text.
 import type { Place } from '../contract.ts'
 import { ZONE } from './format.ts'
