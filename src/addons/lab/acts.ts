@@ -109,11 +109,11 @@ export interface Done {
 
 const NODE_WORDS: Record<NodeAct, (node: number) => string> = {
   kill: (node) => t`kill node ${node}`,
-  power: (node) => t`node ${node} loses power`,
+  power: (node) => t`power off node ${node}`,
   stop: (node) => t`stop node ${node}`,
   start: (node) => t`start node ${node}`,
   pause: (node) => t`pause node ${node}`,
-  resume: (node) => t`let node ${node} go on`,
+  resume: (node) => t`resume node ${node}`,
   fill: (node) => t`fill the disk of node ${node}`,
   free: (node) => t`free the disk of node ${node}`,
 }
@@ -133,37 +133,37 @@ export function wordsOf(act: Act): string {
     case 'abort':
       return t`abort transaction ${act.transaction}`
     case 'consume':
-      if (act.protocol !== 'consumer') return t`${act.name} joins the group ${act.group}`
-      return t`${act.name} joins the group ${act.group} with the consumer protocol`
+      if (act.protocol !== 'consumer') return t`add ${act.name} to group ${act.group}`
+      return t`add ${act.name} to group ${act.group} with the consumer protocol`
     case 'tune':
-      return t`change the consumers of ${act.group}`
+      return t`reconfigure the consumers in group ${act.group}`
     case 'rewind':
-      return t`rewind the group ${act.group}`
+      return t`reset the offsets of group ${act.group}`
     case 'dismiss':
-      return t`all consumers of ${act.group} leave`
+      return t`close all consumers in group ${act.group}`
     case 'leave':
-      return t`${act.name} leaves`
+      return t`make ${act.name} leave its group`
     case 'crash':
-      return t`${act.name} crashes`
+      return t`crash ${act.name}`
     case 'cut':
       return t`cut the link from ${act.from} to ${act.to}`
     case 'mend':
-      return t`mend the link from ${act.from} to ${act.to}`
+      return t`restore the link from ${act.from} to ${act.to}`
     case 'lose':
-      return t`lose a message`
+      return t`drop a message`
     case 'create':
       if (act.partitions === 1) {
-        return t`create topic ${act.topic}, 1 partition on ${act.replicas} nodes`
+        return t`create topic ${act.topic} with 1 partition and replication factor ${act.replicas}`
       }
-      return t`create topic ${act.topic}, ${act.partitions} partitions on ${act.replicas} nodes`
+      return t`create topic ${act.topic} with ${act.partitions} partitions and replication factor ${act.replicas}`
     case 'grow':
-      return t`set the partitions of ${act.topic} to ${act.partitions}`
+      return t`change the partition count of ${act.topic} to ${act.partitions}`
     case 'set':
       if (act.topic === null) return t`set ${act.name}=${act.value} for all brokers`
       return t`set ${act.name}=${act.value} for ${act.topic}`
     case 'stream':
-      if (act.makes === 'sum') return t`${act.name} starts: it sums ${act.from} into ${act.to}`
-      return t`${act.name} starts: it counts ${act.from} into ${act.to}`
+      if (act.makes === 'sum') return t`start ${act.name}, which sums ${act.from} into ${act.to}`
+      return t`start ${act.name}, which counts ${act.from} into ${act.to}`
     case 'clean':
       return t`clean the logs`
     case 'nothing':
@@ -180,7 +180,7 @@ function wordsOfWrite(act: Extract<Act, { readonly do: 'write' }>): string {
       ? t`delete ${key} (acks=${acks})`
       : t`write ${[value, ...more].join(', ')} (acks=${acks})`
   const keyed = key === null || value === null ? what : t`${what}, key ${key}`
-  return transaction === undefined ? keyed : t`${keyed}, in ${transaction}`
+  return transaction === undefined ? keyed : t`${keyed}, in transaction ${transaction}`
 }
 
 type Check = (value: unknown) => boolean

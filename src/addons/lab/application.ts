@@ -165,7 +165,7 @@ export class Application {
     await this.#options.client.sleep(this.#settings.workMs)
     this.#inWork--
     if (this.#hasLeft) return
-    const text = record.value === null ? 'a deletion' : shownText(record.value)
+    const text = record.value === null ? 'tombstone' : shownText(record.value)
     this.#seen = [...this.#seen, text].slice(-MOST_SEEN)
     this.#options.tally.finish(record, this.#settings.name)
   }

@@ -32,7 +32,7 @@ const ABSENT: Side = { text: '–', tone: 'plain' }
 function factsOf(view: View): Map<string, Side> {
   const facts = new Map<string, Side>()
   for (const write of view.writes.values()) {
-    facts.set(write.value === null ? t`deletion of ${write.key}` : t`“${write.value}”`, {
+    facts.set(write.value === null ? t`tombstone for ${write.key}` : t`“${write.value}”`, {
       ...fateOf(write, view),
     })
   }
@@ -44,16 +44,16 @@ function factsOf(view: View): Map<string, Side> {
 }
 
 function leadOf({ leader, epoch, inSync }: PartitionRow): Side {
-  if (leader < 0) return { text: t`nobody leads`, tone: 'bad' }
+  if (leader < 0) return { text: t`no leader`, tone: 'bad' }
   return {
-    text: t`node ${leader} leads, epoch ${epoch}, in sync: ${inSync.join(', ')}`,
+    text: t`leader: node ${leader}, epoch ${epoch}, ISR: ${inSync.join(', ')}`,
     tone: 'plain',
   }
 }
 
 function stateOf({ state }: NodeRow): Side {
   return {
-    text: translated(state === 'down' ? 'dead' : state),
+    text: translated(state),
     tone: state === 'running' ? 'plain' : 'bad',
   }
 }
@@ -62,15 +62,15 @@ function stateOf({ state }: NodeRow): Side {
 export function fateOf(write: WriteRow, view: View): Side {
   const { state, error } = write
   if (state === 'failed') {
-    return { text: error === UNREACHED ? t`no answer` : t`refused`, tone: 'bad' }
+    return { text: error === UNREACHED ? t`no response` : t`rejected`, tone: 'bad' }
   }
   if (state === 'sending') {
-    if (error === null) return { text: t`on its way`, tone: 'plain' }
-    if (error !== UNREACHED) return { text: t`refused for now`, tone: 'bad' }
-    if (controllerOf(view) === undefined) return { text: t`waits: no controller`, tone: 'plain' }
-    return { text: t`waits for an answer`, tone: 'plain' }
+    if (error === null) return { text: t`in flight`, tone: 'plain' }
+    if (error !== UNREACHED) return { text: t`rejected, retrying`, tone: 'bad' }
+    if (controllerOf(view) === undefined) return { text: t`waiting (no controller)`, tone: 'plain' }
+    return { text: t`waiting for a response`, tone: 'plain' }
   }
-  if (write.acks === '0') return { text: t`sent, not asked`, tone: 'plain' }
-  if (isLost(write, view)) return { text: t`acknowledged, and lost`, tone: 'bad' }
+  if (write.acks === '0') return { text: t`sent with acks=0`, tone: 'plain' }
+  if (isLost(write, view)) return { text: t`acknowledged but lost`, tone: 'bad' }
   return { text: t`acknowledged`, tone: 'good' }
 }

@@ -21,22 +21,36 @@ import {
   type View,
   type WriteRow,
 } from './tables.ts'
+import { standardCheck } from './old-spellings.ts'
 
 /** True or false, or why it is no sentence that anybody knows. */
 export type Verdict = boolean | { readonly problem: string }
 
 export function holds(sentence: string, view: View): Verdict {
+  const standard = standardCheck(sentence)
   for (const [form, test] of FORMS) {
-    const found = form.exec(sentence)
+    const found = form.exec(standard)
     if (found !== null) return test(view, ...found.slice(1).map((text) => text ?? ''))
   }
-  return { problem: `Nobody can check “${sentence}”.` }
+  return { problem: `Unknown check “${sentence}”. See docs/learning.md for the supported checks.` }
 }
 
 type Test = (view: View, ...parts: string[]) => boolean
 
 const PARTITION = '([\\w.-]+-\\d+)'
 const NAME = '([\\w.-]+)'
+/** The state of a write or a consumer, by the words that a check uses for it. */
+const STATES: Readonly<Record<string, string>> = {
+  'is in flight': 'sending',
+  'is acknowledged': 'acknowledged',
+  'has failed': 'failed',
+  'is joining': 'joining',
+  'is reading': 'reading',
+  'is processing': 'working',
+  'has crashed': 'dead',
+  'has left': 'left',
+}
+
 const FORMS: readonly (readonly [RegExp, Test])[] = [
   form('"(.+)" is (not )?(?:replicated|committed)', (view, value, not) => {
     return isReplicated(view, value) === (not === '')
@@ -83,10 +97,10 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
   form('key (\\S+) is deleted', (view, key) =>
     acknowledged(view, null).some((write) => write.key === key),
   ),
-  form('no write is on its way', (view) =>
+  form('no write is in flight', (view) =>
     [...view.writes.values()].every(({ state }) => state !== 'sending'),
   ),
-  form('"(.+)" is stored once for each write', (view, value) => {
+  form('"(.+)" has no duplicates', (view, value) => {
     const places = new Set(copiesOf(view, value).map(({ name, offset }) => `${name}/${offset}`))
     return places.size > 0 && places.size === acknowledged(view, value).length
   }),
@@ -95,10 +109,12 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
   form('"(.+)" is on (\\d+) nodes?', (view, value, count) => {
     return nodesWith(view, value).size === Number(count)
   }),
-  form('"(.+)" is (sending|acknowledged|failed)', (view, value, state) =>
-    [...view.writes.values()].some((write) => write.value === value && write.state === state),
+  form('"(.+)" (is in flight|is acknowledged|has failed)', (view, value, text) =>
+    [...view.writes.values()].some(
+      (write) => write.value === value && write.state === STATES[text],
+    ),
   ),
-  form('"(.+)" is refused', (view, value) =>
+  form('"(.+)" is rejected', (view, value) =>
     [...view.writes.values()].some((write) => write.value === value && isRefused(write)),
   ),
   form('"(.+)" is lost', (view, value) => {
@@ -128,12 +144,12 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
     const hasKey = (name: string): boolean => recordsOf(view, name).some((one) => one.key === key)
     return partitionsOf(view, topic).filter(hasKey).length > 1
   }),
-  form('fewer partitions were refused', (view) =>
+  form('a partition decrease was rejected', (view) =>
     [...view.requests.values()].some(
       ({ shrinks, state }) => shrinks === true && state === 'refused',
     ),
   ),
-  form('a change of partitions was refused', (view) =>
+  form('a partition change was rejected', (view) =>
     [...view.requests.values()].some(({ kind, state }) => kind === 'grow' && state === 'refused'),
   ),
   form(`${PARTITION} has (\\d+) records?( or more)?`, (view, name, count, more) => {
@@ -143,7 +159,10 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
   form(`${PARTITION} has (\\d+) segments? or more`, (view, name, count) => {
     return (leadersLog(view, name)?.segments.length ?? 0) >= Number(count)
   }),
-  form(`${PARTITION} begins after 0`, (view, name) => (leadersLog(view, name)?.start ?? 0) > 0),
+  form(
+    `the log start offset of ${PARTITION} is above 0`,
+    (view, name) => (leadersLog(view, name)?.start ?? 0) > 0,
+  ),
   form(`${PARTITION} has an? (commit|abort) marker`, (view, name, marker) =>
     recordsOf(view, name).some((record) => record.marker === marker),
   ),
@@ -152,7 +171,7 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
     return leader >= 0 && (leader === Number(node)) === (how === 'leads')
   }),
   form(`${PARTITION} has no leader`, (view, name) => partition(view, name)?.leader === -1),
-  form(`(\\d+) nodes? (?:is|are) in sync with ${PARTITION}`, (view, count, name) => {
+  form(`(\\d+) replicas? of ${PARTITION} (?:is|are) in sync`, (view, count, name) => {
     return partition(view, name)?.inSync.length === Number(count)
   }),
   form(`${PARTITION} is in epoch (\\d+) or later`, (view, name, epoch) => {
@@ -165,7 +184,7 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
     const running = [...view.nodes.values()].filter(({ state }) => state === 'running')
     return running.length === Number(count)
   }),
-  form('the link from (\\d) to (\\d) is (cut|whole)', (view, from, to, how) => {
+  form('the link from (\\d) to (\\d) is (cut|up)', (view, from, to, how) => {
     return view.cuts.has(`${from}>${to}`) === (how === 'cut')
   }),
   form('there is (a|no) controller', (view, how) => {
@@ -175,7 +194,7 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
     const controller = controllerOf(view)
     return controller !== undefined && view.nodes.get(controller)!.epoch >= Number(term)
   }),
-  form('(\\d+) votes have failed', (view, count) =>
+  form('(\\d+) elections have failed', (view, count) =>
     [...view.nodes.values()].some(({ failedVotes = 0 }) => failedVotes >= Number(count)),
   ),
   form('the steady producer is (writing|stopped)', (view, state) =>
@@ -191,7 +210,7 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
   ...ofGroups(),
   ...ofConsumers(),
   form(
-    `group ([\\w.-]+) has committed (\\d+) or more of ${PARTITION}`,
+    `group ([\\w.-]+) has committed offset (\\d+) or later in ${PARTITION}`,
     (view, group, offset, name) => {
       return (view.offsets.get(`${group}/${name}`) ?? 0) >= Number(offset)
     },
@@ -204,9 +223,7 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
   form('somebody has read "(.+?)"', (view, value) =>
     [...view.clients.values()].some(({ seen }) => seen.includes(value)),
   ),
-  form('an answer to the producer was lost', (view) =>
-    [...view.lost.values()].some(isAnswerToProducer),
-  ),
+  form('a produce response was lost', (view) => [...view.lost.values()].some(isAnswerToProducer)),
   form('the table of ([\\w.-]+) has ([^=]+)=(.+)', (view, name, key, value) =>
     [...view.clients.values()].some((one) => one.name === name && one.table?.[key] === value),
   ),
@@ -214,8 +231,10 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
   form('([\\w.]+) of (all brokers|[\\w.-]+) is (\\S+)', (view, name, owner, value) => {
     return view.settings.get(`${owner === 'all brokers' ? '*' : owner} ${name}`) === value
   }),
-  form('([\\w.-]+) is (joining|reading|working|dead|left)', (view, consumer, state) =>
-    [...view.clients.values()].some((one) => one.name === consumer && one.state === state),
+  form(
+    '([\\w.-]+) (is (?:joining|reading|processing)|has (?:crashed|left))',
+    (view, consumer, text) =>
+      [...view.clients.values()].some((one) => one.name === consumer && one.state === STATES[text]),
   ),
 ]
 
@@ -228,14 +247,14 @@ function ofGroups(): (readonly [RegExp, Test])[] {
     group('has (\\d+) running consumers?( or more)?', (view, name, count, more) => {
       return isSo(consumersOf(view, name).filter(isAlive).length, count, more)
     }),
-    group('has only living members', (view, name) => {
+    group('has only live members', (view, name) => {
       const living = new Set(
         consumersOf(view, name).flatMap((one) => (isAlive(one) ? one.name : [])),
       )
       const members = Object.keys(view.groups.get(name)?.members ?? {})
       return members.length > 0 && members.every((member) => living.has(member))
     }),
-    group('has another coordinator', (view, name) => {
+    group('has a new coordinator', (view, name) => {
       const { epoch = 0, leader = -1 } = homeOf(view, name) ?? {}
       return epoch > 0 && view.nodes.get(String(leader))?.state === 'running'
     }),
@@ -254,30 +273,30 @@ function ofGroups(): (readonly [RegExp, Test])[] {
     group('has a lag of (\\d+) or more in one partition', (view, name, count) =>
       [...lagsOf(view, name).values()].some((lag) => lag >= Number(count)),
     ),
-    group('has done (\\d+) records? or more', (view, name, count) => {
+    group('has processed (\\d+) records? or more', (view, name, count) => {
       return outcomeOf(view, name).done >= Number(count)
     }),
-    group('has done a record twice', (view, name) => outcomeOf(view, name).twice > 0),
-    group('has missed a record', (view, name) => outcomeOf(view, name).missed > 0),
-    group('has done a key out of order', (view, name) => outcomeOf(view, name).overtaken > 0),
-    group('has done (\\d+) records? beyond its commit', (view, name, count) => {
+    group('has processed a duplicate', (view, name) => outcomeOf(view, name).twice > 0),
+    group('has skipped a record', (view, name) => outcomeOf(view, name).missed > 0),
+    group('has processed a key out of order', (view, name) => outcomeOf(view, name).overtaken > 0),
+    group('has processed (\\d+) records? beyond its committed offset', (view, name, count) => {
       return outcomeOf(view, name).ahead >= Number(count)
     }),
-    group('has committed (\\d+) records? too early', (view, name, count) => {
+    group('has committed (\\d+) unprocessed records?', (view, name, count) => {
       return outcomeOf(view, name).owed >= Number(count)
     }),
-    group('has committed all that it has done', (view, name) => {
+    group('has committed all processed records', (view, name) => {
       const { done, ahead } = outcomeOf(view, name)
       return done > 0 && ahead === 0
     }),
-    group('was too slow (\\d+) times?', (view, name, count) => {
+    group('exceeded max\\.poll\\.interval\\.ms (\\d+) times?', (view, name, count) => {
       const times = consumersOf(view, name).reduce((sum, { overruns = 0 }) => sum + overruns, 0)
       return times >= Number(count)
     }),
-    group('was refused a commit', (view, name) =>
+    group('had a commit rejected', (view, name) =>
       consumersOf(view, name).some(({ refusedCommits = 0 }) => refusedCommits > 0),
     ),
-    group('is rewound', (view, name) =>
+    group('had its offsets reset', (view, name) =>
       [...view.requests.values()].some((one) => one.group === name && one.state === 'done'),
     ),
   ]
@@ -287,37 +306,39 @@ type ConsumerTest = (consumer: ClientRow, view: View, ...parts: string[]) => boo
 
 function ofConsumers(): (readonly [RegExp, Test])[] {
   const any = (text: string, test: ConsumerTest) =>
-    form(`a consumer of ${NAME} ${text}`, (view, group, ...parts) =>
+    form(`a consumer in group ${NAME} ${text}`, (view, group, ...parts) =>
       consumersOf(view, group).some((consumer) => test(consumer, view, ...parts)),
     )
   const living = (text: string, test: ConsumerTest) =>
     any(text, (consumer, ...rest) => isAlive(consumer) && test(consumer, ...rest))
   const every = (text: string, test: ConsumerTest) =>
-    form(`every consumer of ${NAME} ${text}`, (view, group, ...parts) => {
+    form(`every consumer in group ${NAME} ${text}`, (view, group, ...parts) => {
       const all = consumersOf(view, group).filter(isAlive)
       return all.length > 0 && all.every((consumer) => test(consumer, view, ...parts))
     })
   return [
-    any('has (crashed|left)', ({ state }, _view, how) => state === (how === 'left' ? how : 'dead')),
-    any('has crashed with a partition', ({ diedReading }) => diedReading === true),
-    form(`the newest consumer of ${NAME} has left`, (view, group) => {
+    any('(has crashed|has left)', ({ state }, _view, text) => state === STATES[text]),
+    any('has crashed with an assigned partition', ({ diedReading }) => diedReading === true),
+    form(`the newest consumer in group ${NAME} has left`, (view, group) => {
       return consumersOf(view, group).at(-1)?.state === 'left'
     }),
-    any('is (reading|working)', ({ state }, _view, wanted) => state === wanted),
-    living('has a partition', ({ reads }) => Object.keys(reads).length > 0),
-    living('has no partition', ({ name, group }, view) => {
+    any('(is reading|is processing)', ({ state }, _view, text) => state === STATES[text]),
+    living('has an assigned partition', ({ reads }) => Object.keys(reads).length > 0),
+    living('has no assigned partition', ({ name, group }, view) => {
       return view.groups.get(group!)?.members[name]?.length === 0
     }),
-    living('commits (before|after|by time|never)', ({ settings }, _view, how) => {
+    living('commits (before|after) processing', ({ settings }, _view, how) => {
       return settings?.commits === how
     }),
+    living('uses auto commit', ({ settings }) => settings?.commits === 'by time'),
+    living('never commits', ({ settings }) => settings?.commits === 'never'),
     living('uses the consumer protocol', ({ protocol }) => protocol === 'consumer'),
-    every('needs (\\d+) ms', needs),
+    every('takes (\\d+) ms per record', needs),
     every('has ([a-z.]+)=(\\S+)', hasSetting),
-    living('works in the background', ({ settings }) => settings?.worksAside === true),
-    living('needs (\\d+) ms', needs),
+    living('processes asynchronously', ({ settings }) => settings?.worksAside === true),
+    living('takes (\\d+) ms per record', needs),
     living('has ([a-z.]+)=(\\S+)', hasSetting),
-    living('stands at the end', ({ reads }, view) => {
+    living('is at the log end', ({ reads }, view) => {
       const places = Object.entries(reads)
       const isAtEnd = ([name, next]: [string, number]): boolean => {
         const log = leadersLog(view, name)

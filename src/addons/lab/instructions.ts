@@ -2,6 +2,7 @@
 import { type Act, type NodeAct, USUAL_PACE } from './acts.ts'
 import { controllerOf, holds, isAnswerToProducer } from './conditions.ts'
 import { consumersOf, groupsIn, homeOf, isAlive } from './group-facts.ts'
+import { standardAction } from './old-spellings.ts'
 import type { View } from './tables.ts'
 
 /** undefined: not yet. */
@@ -68,15 +69,19 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
     }),
   ],
   [
-    /^(kill|power|stop|start|pause|resume|fill|free) (.+)$/,
+    /^(kill|power off|stop|start|pause|resume|(?:fill|free) the disk of) (.+)$/,
     (view, name, text) => {
       const node = nodeOf(text, view)
-      return node === undefined ? undefined : { do: name as NodeAct, node }
+      return node === undefined ? undefined : { do: name.split(' ')[0] as NodeAct, node }
     },
   ],
   [
-    /^(cut|mend) (\d) to (\d)$/,
-    (_view, name, from, to) => ({ do: name as 'cut', from: Number(from), to: Number(to) }),
+    /^(cut|restore) the link from (\d) to (\d)$/,
+    (_view, name, from, to) => ({
+      do: name === 'cut' ? 'cut' : 'mend',
+      from: Number(from),
+      to: Number(to),
+    }),
   ],
   [
     ADD,
@@ -95,32 +100,36 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
       ) as Act,
   ],
   [
-    /^(leave|crash) a consumer of ([\w.-]+)$/,
+    /^(close|crash) a consumer in group ([\w.-]+)$/,
     (view, how, group) => {
       const living = consumersOf(view, group).filter(isAlive)
       const chosen = living.find(({ reads }) => Object.keys(reads).length > 0) ?? living[0]
-      return chosen === undefined ? NOTHING : { do: how as 'crash', name: chosen.name }
+      return chosen === undefined
+        ? NOTHING
+        : { do: how === 'close' ? 'leave' : 'crash', name: chosen.name }
     },
   ],
-  [/^leave all of ([\w.-]+)$/, (_view, group) => ({ do: 'dismiss', group })],
-  [/^rewind ([\w.-]+)$/, (_view, group) => ({ do: 'rewind', group })],
+  [/^close all consumers in group ([\w.-]+)$/, (_view, group) => ({ do: 'dismiss', group })],
+  [/^reset the offsets of ([\w.-]+)$/, (_view, group) => ({ do: 'rewind', group })],
   [
     /^change ([\w.-]+), (.+)$/,
     (_view, group, options) => {
       const pace = Object.assign({}, ...options.split(', ').map(optionOf)) as Options
       if (Object.keys(pace).some((name) => !(name in USUAL_PACE))) {
-        throw new Error('Of running consumers only the speed and max.poll settings can change.')
+        throw new Error(
+          '“change” supports only “N ms per record”, max.poll.records and max.poll.interval.ms.',
+        )
       }
       return { ...pace, do: 'tune', group }
     },
   ],
   [
-    /^give ([\w.-]+) (\d{1,2}) partitions?$/,
+    /^alter ([\w.-]+) to (\d{1,2}) partitions?$/,
     (_view, topic, count) => ({ do: 'grow', topic, partitions: Number(count) }),
   ],
   [
-    /^(leave|crash) ([\w.-]+)$/,
-    (_view, name, consumer) => ({ do: name as 'crash', name: consumer }),
+    /^(close|crash) ([\w.-]+)$/,
+    (_view, name, consumer) => ({ do: name === 'close' ? 'leave' : 'crash', name: consumer }),
   ],
   [
     /^(begin|commit|abort) ([\w.-]+)$/,
@@ -136,7 +145,7 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
     }),
   ],
   [
-    /^set ([\w.]+)=(\S*) of (all brokers|[\w.-]+)$/,
+    /^set ([\w.]+)=(\S*) for (all brokers|[\w.-]+)$/,
     (_view, name, value, owner) => ({
       do: 'set',
       topic: owner === 'all brokers' ? null : owner,
@@ -145,20 +154,20 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
     }),
   ],
   [
-    /^run (an application|[\w.-]+), it (sum|count)s ([\w.-]+) into ([\w.-]+)$/,
+    /^run (an application|[\w.-]+) that (sum|count)s ([\w.-]+) into ([\w.-]+)$/,
     (view, given, makes, from, to) => {
       const name = given === 'an application' ? nextName('stream', view) : given
       return { do: 'stream', name, from, to, makes: makes as 'sum' }
     },
   ],
   [
-    /^lose the answer to the producer$/,
+    /^drop the produce response$/,
     (view) => {
       const answer = [...view.messages.values()].find(isAnswerToProducer)
       return answer === undefined ? undefined : { do: 'lose', message: answer.id }
     },
   ],
-  [/^clean$/, () => ({ do: 'clean' })],
+  [/^clean the logs$/, () => ({ do: 'clean' })],
 ]
 
 /** What a `do:` line means at this moment; undefined while it cannot be done yet. Throws where it
@@ -171,12 +180,13 @@ export function actOf(line: string, view: View): Act | undefined {
     if (how === 'unless') return verdict ? NOTHING : act
     return verdict ? act : undefined
   }
+  const standard = standardAction(line)
   for (const [form, make] of ACTS) {
-    const found = form.exec(line)
+    const found = form.exec(standard)
     if (found !== null) return make(view, ...found.slice(1).map((text) => text ?? ''))
   }
   if (rest !== undefined && typeof verdict === 'object') throw new Error(verdict.problem)
-  throw new Error(`Nobody knows how to “${line}”.`)
+  throw new Error(`Unknown action “${line}”. See docs/learning.md for the supported actions.`)
 }
 
 /**
@@ -199,10 +209,12 @@ export function nextName(kind: string, view: View): string {
 }
 
 const OPTIONS: readonly (readonly [RegExp, (value: string) => Options])[] = [
-  [/^it commits (before|after|by time|never)$/, (how) => ({ commits: how as 'after' })],
-  [/^it needs (\d{1,5}) ms$/, (ms) => ({ workMs: Number(ms) })],
-  [/^it works in the background$/, () => ({ worksAside: true })],
-  [/^it reads ([\w.-]+)$/, (topic) => ({ topic })],
+  [/^commit (before|after) processing$/, (how) => ({ commits: how as 'after' })],
+  [/^enable\.auto\.commit=true$/, () => ({ commits: 'by time' })],
+  [/^never commit$/, () => ({ commits: 'never' })],
+  [/^(\d{1,5}) ms per record$/, (ms) => ({ workMs: Number(ms) })],
+  [/^process asynchronously$/, () => ({ worksAside: true })],
+  [/^subscribe to ([\w.-]+)$/, (topic) => ({ topic })],
   [/^auto\.offset\.reset=(earliest|latest)$/, (start) => ({ startsAt: start as 'latest' })],
   [
     /^isolation\.level=read_(committed|uncommitted)$/,
@@ -217,7 +229,9 @@ function optionOf(text: string): Options {
     const found = form.exec(text)
     if (found !== null) return make(found[1] ?? '')
   }
-  throw new Error(`“${text}” is nothing that a consumer can do.`)
+  throw new Error(
+    `Unknown consumer option “${text}”. See docs/learning.md for the supported options.`,
+  )
 }
 
 function firstTopic(view: View): string {
@@ -234,7 +248,10 @@ function nodeOf(text: string, view: View): number | undefined {
     return controller === undefined ? undefined : Number(controller)
   }
   const [, role, name] = /^the (leader|coordinator) of ([\w.-]+)$/.exec(text) ?? []
-  if (name === undefined) throw new Error(`“${text}” is no node.`)
+  if (name === undefined)
+    throw new Error(
+      `Unknown node “${text}”: expected “node N”, “the controller”, “the leader of PARTITION” or “the coordinator of GROUP”.`,
+    )
   const leader = (role === 'leader' ? view.partitions.get(name) : homeOf(view, name))?.leader ?? -1
   return leader < 0 ? undefined : leader
 }

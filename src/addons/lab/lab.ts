@@ -179,7 +179,7 @@ export class Lab {
       void this.#administrator()
         .create(topic)
         .then((refusal) => {
-          if (refusal !== null) throw new Error(`topic ${topic.name}: ${refusal}`)
+          if (refusal !== null) throw new Error(`Cannot create topic ${topic.name}: ${refusal}`)
           left--
         })
     }
@@ -192,7 +192,8 @@ export class Lab {
 
   async #until(isTrue: () => boolean): Promise<void> {
     for (let events = 0; !isTrue(); events++) {
-      if (events > MOST_SETUP_EVENTS) throw new Error('the cluster does not become ready')
+      if (events > MOST_SETUP_EVENTS)
+        throw new Error('The cluster did not become ready while the lesson was being set up')
       await this.#cluster.step()
     }
   }

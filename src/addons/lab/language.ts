@@ -8,6 +8,7 @@
 //
 // Only the page calls speak(). The worker and the tests stay English, so rows and checks are the
 // same in every language. test/addons/lab/languages.test.ts lists the sentences that a book lacks.
+import { standardCheck } from './old-spellings.ts'
 
 /** Sentences by their English; {1} and {2} stand for the values, in the order of the English. */
 export type PhraseBook = ReadonlyMap<string, string>
@@ -56,6 +57,15 @@ export function translated(english: string): string {
     if (found !== null) return filled(text, found.slice(1))
   }
   return english
+}
+
+/** Translates a `check:` line. An older spelling falls back to the standard one's translation. */
+export function translatedCheck(check: string): string {
+  for (const english of [check, standardCheck(check)]) {
+    const text = translated(english)
+    if (text !== english) return text
+  }
+  return check
 }
 
 export function keyOf(parts: readonly string[]): string {

@@ -1,6 +1,7 @@
 // Lessons as text: how a file is read, and what its lines ask the lab to do. docs/learning.md
 // describes the form for teachers.
 import { isError } from '../../../base/built-in-types.ts'
+import { findTerm } from '../ui/terms.ts'
 import { holds } from './conditions.ts'
 import type { Setup, TopicSetup } from './events.ts'
 import { actOf } from './instructions.ts'
@@ -76,8 +77,12 @@ class LessonReader {
   }
 
   done(): Lesson {
-    if (this.#title === '') throw new BadLesson('A lesson begins with its title: # Title')
-    if (this.#steps.length === 0) throw new BadLesson('A lesson has steps: ## What to do')
+    if (this.#title === '')
+      throw new BadLesson('The lesson has no title. Add a line such as “# Title”.')
+    if (this.#steps.length === 0)
+      throw new BadLesson(
+        'The lesson has no steps. Start each step with a line such as “## Step title”.',
+      )
     return {
       title: this.#title,
       about: this.#about,
@@ -121,9 +126,12 @@ class LessonReader {
     else if (word === 'producer' && /^batch\.size=[1-9]\d{0,8}$/.test(rest)) {
       this.#producer = { batchBytes: Number(rest.split('=')[1]) }
     } else if (word === 'seed' && /^\d{1,9}$/.test(rest)) this.#seed = Number(rest)
-    else if (word === 'begin' && rest === 'with the start') this.#isReady = false
+    else if (word === 'begin' && /^(at startup|with the start)$/.test(rest)) this.#isReady = false
     else if (word === 'show' && rest === 'the quorum') this.#showsQuorum = true
-    else throw new Error(`Nobody knows the setting “${word}: ${rest}”.`)
+    else
+      throw new Error(
+        `Unknown lesson setting “${word}: ${rest}”. See docs/learning.md for the supported settings.`,
+      )
   }
 }
 
@@ -137,7 +145,10 @@ function topicOf(text: string): TopicSetup {
     if (what === 'partition') topic.partitions = Number(count)
     else if (what === 'replica') topic.replicas = Number(count)
     else if (key !== undefined) topic.settings[key] = value!
-    else throw new Error(`“${part}” is neither partitions, replicas nor key=value.`)
+    else
+      throw new Error(
+        `Invalid topic option “${part}”: expected “N partitions”, “N replicas” or key=value.`,
+      )
   }
   return topic
 }
@@ -149,8 +160,9 @@ export function whereShown(
   lessons: readonly Pick<Lesson, 'steps'>[],
   term: string,
 ): { readonly lesson: number; readonly step: number } | undefined {
-  const isNamed = ({ shows }: Step): boolean => shows.includes(term)
-  const isMarked = ({ text }: Step): boolean => text.some((each) => each.includes(`[${term}]`))
+  const isNamed = ({ shows }: Step): boolean => shows.some((name) => findTerm(name) === term)
+  const isMarked = ({ text }: Step): boolean =>
+    [...text.join('\n').matchAll(/\[([^\]|]+)\]/g)].some(([, name]) => findTerm(name!) === term)
   for (const isThere of [isNamed, isMarked]) {
     for (const [lesson, { steps }] of lessons.entries()) {
       const step = steps.findIndex(isThere)

@@ -19,7 +19,7 @@ export function summaryOf(apiKey: number, isRequest: boolean, body: unknown): Su
   const words = apiByKey(apiKey)!
     .name.replaceAll(/(?<=[a-z])([A-Z])/g, ' $1')
     .toLowerCase()
-  return { text: isRequest ? words : t`answer: ${words}`, isRoutine: ROUTINE.has(apiKey) }
+  return { text: isRequest ? words : t`response: ${words}`, isRoutine: ROUTINE.has(apiKey) }
 }
 
 /** Between brokers and controller all the time, and of clients before they do anything. */
@@ -36,12 +36,12 @@ const SUMMARIES: Record<number, readonly [Say<never>, Say<never>]> = {
       const count = batches.reduce((sum, { recordCount }) => sum + recordCount, 0)
       const acks = ACKS[body.acks]
       const text =
-        count === 1 ? t`write 1 record, acks=${acks}` : t`write ${count} records, acks=${acks}`
+        count === 1 ? t`produce 1 record, acks=${acks}` : t`produce ${count} records, acks=${acks}`
       return { text, isRoutine: false }
     },
     (body: ResponseOf<typeof Produce>) => {
       const offset = body.responses[0]?.partitionResponses[0]?.baseOffset ?? -1
-      const text = offset < 0 ? t`the write is refused` : t`written at offset ${offset}`
+      const text = offset < 0 ? t`write rejected` : t`written at offset ${offset}`
       return { text, isRoutine: false }
     },
   ],
@@ -50,9 +50,8 @@ const SUMMARIES: Record<number, readonly [Say<never>, Say<never>]> = {
       const offsets = body.topics.flatMap(({ partitions }) =>
         partitions.map(({ fetchOffset }) => fetchOffset),
       )
-      if (offsets.length === 0)
-        return { text: t`anything new? the same as before`, isRoutine: true }
-      return { text: t`anything new? from offset ${offsets.join(', ')}`, isRoutine: false }
+      if (offsets.length === 0) return { text: t`fetch (offsets unchanged)`, isRoutine: true }
+      return { text: t`fetch from offset ${offsets.join(', ')}`, isRoutine: false }
     },
     (body: ResponseOf<typeof Fetch>) => {
       const parts = body.responses.flatMap(({ partitions }) => partitions)
@@ -61,8 +60,8 @@ const SUMMARIES: Record<number, readonly [Say<never>, Say<never>]> = {
         .reduce((sum, { recordCount }) => sum + recordCount, 0)
       if (count > 0) return { text: records(count), isRoutine: false }
       const watermark = parts[0]?.highWatermark
-      if (watermark === undefined) return { text: t`nothing new`, isRoutine: true }
-      return { text: t`no records; replicated up to ${watermark}`, isRoutine: false }
+      if (watermark === undefined) return { text: t`no new records`, isRoutine: true }
+      return { text: t`no records, high watermark ${watermark}`, isRoutine: false }
     },
   ],
   52: [
@@ -70,23 +69,21 @@ const SUMMARIES: Record<number, readonly [Say<never>, Say<never>]> = {
       const ask = body.topics[0]?.partitions[0]
       const term = ask?.replicaEpoch ?? '?'
       const text =
-        ask?.preVote === true
-          ? t`would you vote for me in term ${term}?`
-          : t`vote for me in term ${term}?`
+        ask?.preVote === true ? t`pre-vote request, term ${term}` : t`vote request, term ${term}`
       return { text, isRoutine: false }
     },
     (body: ResponseOf<typeof Vote>) => {
       const isGranted = body.topics[0]?.partitions[0]?.voteGranted === true
-      return { text: isGranted ? t`yes, you have my vote` : t`no`, isRoutine: false }
+      return { text: isGranted ? t`vote granted` : t`vote rejected`, isRoutine: false }
     },
   ],
   56: [
     (body: RequestOf<typeof AlterPartition>) => {
       const part = body.topics[0]?.partitions[0]
       const members = part?.newIsrWithEpochs.map(({ brokerId }) => brokerId) ?? []
-      return { text: t`in sync are now ${members.join(', ')}`, isRoutine: false }
+      return { text: t`change the ISR to ${members.join(', ')}`, isRoutine: false }
     },
-    () => ({ text: t`the replicas in sync are noted`, isRoutine: false }),
+    () => ({ text: t`response to the ISR change`, isRoutine: false }),
   ],
 }
 

@@ -2,6 +2,8 @@
 // translation in the next line, behind two spaces. Lines that begin with # are comments.
 import type { PhraseBook } from './language.ts'
 import { BadLesson } from './lesson.ts'
+import { standardCheck } from './old-spellings.ts'
+import { RENAMED_PHRASES } from './renamed-phrases.ts'
 
 export interface Language {
   /** As its speakers call it. */
@@ -13,7 +15,8 @@ export interface Language {
 export function readLanguage(text: string): Language {
   const [first = '', ...lines] = text.split(/\r?\n/)
   const [, name] = /^\uFEFF?language: +(.+?) *$/.exec(first) ?? []
-  if (name === undefined) throw new BadLesson('Line 1: It begins with its name: language: Deutsch')
+  if (name === undefined)
+    throw new BadLesson('Line 1: Expected the name of the language, such as “language: Deutsch”.')
   const phrases = new Map<string, string>()
   let english: string | undefined
   for (const [i, line] of lines.entries()) {
@@ -22,11 +25,24 @@ export function readLanguage(text: string): Language {
       english = line.trim()
       continue
     }
-    if (english === undefined) throw new BadLesson(`Line ${i + 2}: The English is missing.`)
+    if (english === undefined)
+      throw new BadLesson(
+        `Line ${i + 2}: This translation has no English sentence on the line before it.`,
+      )
     const stray = line.match(/\{\d\}/g)?.find((hole) => !english!.includes(hole))
-    if (stray !== undefined) throw new BadLesson(`Line ${i + 2}: The English has no ${stray}.`)
+    if (stray !== undefined)
+      throw new BadLesson(`Line ${i + 2}: The English sentence has no placeholder ${stray}.`)
     phrases.set(english, line.trim())
     english = undefined
   }
-  return { name, phrases }
+  return { name, phrases: withCurrentKeys(phrases) }
+}
+
+/** Makes each translation of an older wording available under the current wording too. */
+function withCurrentKeys(phrases: PhraseBook): PhraseBook {
+  const current = Array.from(phrases, ([english, text]) => {
+    return [RENAMED_PHRASES.get(english) ?? standardCheck(english), text] as const
+  })
+  // Entries that the file has for the current wording come last, so they take precedence.
+  return new Map([...current, ...phrases])
 }

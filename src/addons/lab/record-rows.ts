@@ -61,7 +61,7 @@ export function rowsIn(bytes: Uint8Array, kind: LogKind): NumberedRow[] {
     }
     const whole = batch.buffer.subarray(batch.start, batch.end)
     const records = decodeRecords(whole, codecs, MOST_BYTES)
-    if (!Array.isArray(records)) throw new Error(`a batch cannot be read: ${records.error}`)
+    if (!Array.isArray(records)) throw new Error(`Cannot decode a record batch: ${records.error}`)
     return records.map((record) => {
       const { offset, timestamp } = record
       const { change, ...said } = TEXTS[kind](record)
@@ -90,7 +90,7 @@ function controlText(type: number): Pick<RecordRow, 'marker' | 'value'> {
   if (type === CONTROL_TYPES.commit) return { marker: 'commit', value: null }
   if (type === CONTROL_TYPES.abort) return { marker: 'abort', value: null }
   const isNewLeader = type === CONTROL_TYPES.leaderChange
-  return { marker: null, value: isNewLeader ? 'a new controller begins' : 'how the log began' }
+  return { marker: null, value: isNewLeader ? 'new controller elected' : 'quorum control record' }
 }
 
 function metadataText(bytes: Uint8Array): string {
@@ -98,13 +98,13 @@ function metadataText(bytes: Uint8Array): string {
   const { value } = record
   switch (record.name) {
     case 'TopicRecord':
-      return `topic ${record.value.name} is created`
+      return `topic ${record.value.name} created`
     case 'PartitionRecord':
-      return `partition ${record.value.partitionId}: node ${record.value.leader} leads`
+      return `partition ${record.value.partitionId}: leader ${record.value.leader}`
     case 'PartitionChangeRecord':
       return partitionChange(record.value)
     case 'RegisterBrokerRecord':
-      return `broker ${record.value.brokerId} is here`
+      return `broker ${record.value.brokerId} registered`
     case 'BrokerRegistrationChangeRecord':
       return registrationChange(record.value)
     case 'ConfigRecord':
@@ -123,9 +123,9 @@ function partitionChange(value: {
   readonly isr: readonly number[] | null
 }): string {
   const said: string[] = []
-  if (value.leader >= 0) said.push(`node ${value.leader} leads`)
-  if (value.leader === -1) said.push('nobody leads')
-  if (value.isr !== null) said.push(`in sync: ${value.isr.join(', ')}`)
+  if (value.leader >= 0) said.push(`leader ${value.leader}`)
+  if (value.leader === -1) said.push('no leader')
+  if (value.isr !== null) said.push(`ISR: ${value.isr.join(', ')}`)
   return `partition ${value.partitionId}: ${said.join('; ') || 'changed'}`
 }
 
@@ -134,9 +134,9 @@ function registrationChange(value: {
   readonly fenced: number
   readonly inControlledShutdown: number
 }): string {
-  if (value.fenced > 0) return `broker ${value.brokerId} is fenced`
-  if (value.fenced < 0) return `broker ${value.brokerId} may serve`
-  return `broker ${value.brokerId} is stopping`
+  if (value.fenced > 0) return `broker ${value.brokerId} fenced`
+  if (value.fenced < 0) return `broker ${value.brokerId} unfenced`
+  return `broker ${value.brokerId} shutting down`
 }
 
 function groupText({ key, value }: DecodedRecord): Said {
@@ -187,7 +187,7 @@ function assignmentText({
   const { memberEpoch: epoch, assignedPartitions: topics } = value
   const count = topics.reduce((sum, { partitions }) => sum + partitions.length, 0)
   const many = count === 1 ? '1 partition' : `${count} partitions`
-  const said = `a member reads ${many}, epoch ${epoch}`
+  const said = `member assigned ${many}, epoch ${epoch}`
   return { key: name, value: said, change: { ...change, reads: { epoch, topics } } }
 }
 

@@ -14,13 +14,13 @@ const ELSEWHERE: ReadonlySet<string> = new Set([
   'NOT_COORDINATOR',
 ])
 
-const TOO_FEW = phrase('fewer replicas are in sync than min.insync.replicas asks for')
+const TOO_FEW = phrase('the ISR is smaller than min.insync.replicas')
 const REASONS: Readonly<Record<string, string>> = {
   NOT_ENOUGH_REPLICAS: TOO_FEW,
   NOT_ENOUGH_REPLICAS_AFTER_APPEND: TOO_FEW,
-  MESSAGE_TOO_LARGE: phrase('it is larger than max.message.bytes allows'),
+  MESSAGE_TOO_LARGE: phrase('the record is larger than max.message.bytes'),
   KAFKA_STORAGE_ERROR: phrase('the leader cannot write to its disk'),
-  INVALID_RECORD: phrase('a compacted topic takes only records with a key'),
+  INVALID_RECORD: phrase('a compacted topic requires every record to have a key'),
 }
 
 export function reasonOf(error: unknown): string {

@@ -26,7 +26,7 @@ export async function playSteps(
       const end = lab.now + MOST_MS
       while (!isTrue()) {
         if (lab.nextAt > end)
-          throw new StepNeverDone(`The step “${title}” is never done: ${what()}`)
+          throw new StepNeverDone(`Step “${title}” timed out waiting for: ${what()}`)
         played(await lab.step())
       }
     }

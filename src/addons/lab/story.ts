@@ -76,8 +76,8 @@ const TELLERS: Partial<Record<keyof Tables, unknown>> = {
     if (isInternal(key)) {
       if (after.leader !== before?.leader) tellOfCoordinator(after, view, say)
     } else if (before !== undefined) tellOfPartition(key, [before, after], view, say)
-    else if (after.leader < 0) say(t`${key} is there, and has no leader`, 'bad')
-    else say(t`${key} is there: node ${after.leader} leads it`)
+    else if (after.leader < 0) say(t`Partition ${key} was created, but has no leader`, 'bad')
+    else say(t`Partition ${key} was created with node ${after.leader} as its leader`)
   },
   logs: ({ key, before, after }: Rows<'logs'>, view: View, say: Say): void => {
     const [, name = ''] = key.split('/')
@@ -95,16 +95,16 @@ const TELLERS: Partial<Record<keyof Tables, unknown>> = {
     if (after === undefined || after.state === 'sent') return
     const what = translated(after.what)
     if (after.error === null) say(t`Done: ${what}`, 'good')
-    else say(t`Kafka refuses to ${what}: ${translated(after.error)}`, 'bad', true)
+    else say(t`Kafka rejected the request to ${what}: ${translated(after.error)}`, 'bad', true)
   },
   lost: ({ after }: Rows<'lost'>, _view: View, say: Say): void => {
     if (after === undefined) return
-    say(t`“${translated(after.text)}” never arrives: its connection broke`, 'bad')
+    say(t`The message “${translated(after.text)}” was lost because its connection broke`, 'bad')
   },
   groups: ({ key, after }: Rows<'groups'>, _view: View, say: Say): void => {
     const isFirst = after?.generation === 0 || Object.keys(after?.members ?? {}).length === 0
     if (after !== undefined && !isFirst)
-      say(t`The group ${key} shares the partitions out: ${sharesOf(after)}`)
+      say(t`Group ${key} has a new partition assignment: ${sharesOf(after)}`)
   },
   clients: ({ before, after }: Rows<'clients'>, view: View, say: Say): void => {
     if (before !== undefined && after !== undefined) tellOfClient([before, after], view, say)
@@ -115,9 +115,14 @@ const TELLERS: Partial<Record<keyof Tables, unknown>> = {
     const record = view.records.get(`${view.partitions.get(name)?.leader}/${name}/${offset}`)
     if (record === undefined) return
     const what = valueOf(record)
-    if (after.times > 1) say(t`The group ${group} has done ${what} ${after.times} times now`, 'bad')
+    if (after.times > 1)
+      say(t`Duplicate: group ${group} has now processed ${what} ${after.times} times`, 'bad')
     else if (after.isOvertaken) {
-      say(t`The group ${group} does ${what} after a younger record with the same key`, 'bad', true)
+      say(
+        t`Out of order: group ${group} processed ${what} after a newer record with the same key`,
+        'bad',
+        true,
+      )
     }
   },
 }
@@ -127,19 +132,23 @@ function tellOfWrite(before: WriteRow | undefined, after: WriteRow, say: Say): v
   const why = translated(after.error ?? '')
   // Trouble passes: the producer tries again.
   if (after.state === 'sending' && after.error !== null && after.error !== before?.error) {
-    if (after.error === UNREACHED)
-      say(t`${what} waits: the producer gets no answer, and tries again`)
-    else say(t`${what} is refused for now: ${why}. The producer tries again`, 'bad', true)
+    if (after.error === UNREACHED) say(t`The producer got no response for ${what} and is retrying`)
+    else say(t`${what} was rejected: ${why}. The producer is retrying`, 'bad', true)
   }
   if (after.state === before?.state) return
   if (after.state === 'acknowledged') {
     if (after.acks === '0')
-      say(t`The producer has sent ${what}, and does not ask what became of it`)
-    else say(t`The producer is told that ${what} is written`, 'good')
+      say(t`The producer sent ${what} with acks=0, so it does not wait for an acknowledgment`)
+    else say(t`The producer received the acknowledgment for ${what}`, 'good')
   }
   if (after.state !== 'failed') return
-  if (after.error !== UNREACHED) say(t`${what} is not written: ${why}`, 'bad', true)
-  else say(t`The producer gives up on ${what}: no answer came, so it may be written`, 'bad', true)
+  if (after.error !== UNREACHED) say(t`Writing ${what} failed: ${why}`, 'bad', true)
+  else
+    say(
+      t`The producer gave up on ${what} without a response. The record may still have been written`,
+      'bad',
+      true,
+    )
 }
 
 function tellOfClient(
@@ -150,29 +159,49 @@ function tellOfClient(
   const { name, settings, state } = after
   if (after.kind === 'producer' && state !== before.state) {
     if (state === 'committed')
-      say(t`The transaction ${name} is committed: its records count`, 'good')
-    if (state === 'aborted') say(t`The transaction ${name} is aborted: its records do not count`)
-    if (state === 'failed') say(t`The transaction ${name} has failed: begin again`, 'bad', true)
+      say(
+        t`Transaction ${name} is committed, so read_committed consumers can read its records`,
+        'good',
+      )
+    if (state === 'aborted')
+      say(t`Transaction ${name} is aborted, so read_committed consumers skip its records`)
+    if (state === 'failed') say(t`Transaction ${name} failed. Begin a new transaction`, 'bad', true)
   }
   if (settings === undefined) return
   if (isAlive(before) && !isAlive(after)) tellOfMissed(name, view, say)
   if ((after.overruns ?? 0) > (before.overruns ?? 0)) {
     const ms = settings.pollIntervalMs
-    say(t`${name} has not polled for ${ms} ms, so it is out of its group`, 'bad', true)
+    say(
+      t`${name} did not poll within max.poll.interval.ms (${ms} ms), so it left its group`,
+      'bad',
+      true,
+    )
   }
   if ((after.refusedCommits ?? 0) > (before.refusedCommits ?? 0)) {
-    say(t`The coordinator refuses the commit of ${name}: it is no member any more`, 'bad', true)
+    say(
+      t`The coordinator rejected the offset commit of ${name}, which is no longer a group member`,
+      'bad',
+      true,
+    )
   }
   for (const [partition, next] of Object.entries(after.reads)) {
     if (partition in before.reads) continue
     const committed = view.offsets.get(`${settings.group}/${partition}`)
     if (committed !== undefined && committed < (leadersLog(view, partition)?.start ?? 0)) {
-      say(t`${name} begins ${partition} anew: the log no longer has the committed offset`, 'bad')
+      say(
+        t`${name} resets its position in ${partition} because the committed offset is no longer in the log`,
+        'bad',
+      )
     } else if (committed !== undefined) {
-      say(t`${name} begins ${partition} at offset ${next}: its group has committed that`)
+      say(t`${name} starts reading ${partition} at offset ${next}, the group's committed offset`)
     } else if (settings.startsAt === 'latest') {
-      say(t`${name} begins ${partition} at the end, offset ${next}: nothing is committed`)
-    } else say(t`${name} begins ${partition} with the oldest record: nothing is committed`)
+      say(
+        t`${name} starts reading ${partition} at the log end (offset ${next}) because the group has no committed offset`,
+      )
+    } else
+      say(
+        t`${name} starts reading ${partition} at the earliest offset because the group has no committed offset`,
+      )
   }
 }
 
@@ -183,16 +212,16 @@ function tellOfMissed(name: string, view: View, say: Say): void {
   if (count === 0) return
   const text =
     count === 1
-      ? t`${name} had committed a record that it had not done: its group misses it`
-      : t`${name} had committed ${count} records that it had not done: its group misses them`
+      ? t`${name} committed a record that it never processed, so its group skips that record`
+      : t`${name} committed ${count} records that it never processed, so its group skips them`
   say(text, 'bad', true)
 }
 
 function tellOfCoordinator(partition: PartitionRow, view: View, say: Say): void {
   for (const group of groupsIn(view)) {
     if (homeOf(view, group) !== partition) continue
-    if (partition.leader < 0) say(t`The group ${group} has no coordinator`, 'bad')
-    else say(t`Node ${partition.leader} is the coordinator of the group ${group}`)
+    if (partition.leader < 0) say(t`Group ${group} has no coordinator`, 'bad')
+    else say(t`Node ${partition.leader} is the coordinator of group ${group}`)
   }
 }
 
@@ -203,35 +232,42 @@ function tellOfNode(
   say: Say,
 ): void {
   if (after.state === 'running' && before.state === 'starting')
-    say(t`Node ${id} serves clients now`, 'good')
-  if (after.state === 'failed' && before.state !== 'failed') say(t`Node ${id} gives up`, 'bad')
+    say(t`Node ${id} is ready to serve clients`, 'good')
+  if (after.state === 'failed' && before.state !== 'failed')
+    say(t`Node ${id} stopped after a fatal error`, 'bad')
   const { failedVotes = 0, votes } = after
   if (failedVotes > (before.failedVotes ?? 0)) {
     const [got, all] = [before.votes?.granted.length ?? 1, view.nodes.size]
     const isFirst = failedVotes === 1
     // A candidate has won the pre-vote, so whoever refuses it now has voted otherwise.
     if (before.role === 'candidate' && (before.votes?.refused.length ?? 0) > 0) {
-      say(t`Node ${id} gets ${got} of ${all} votes: the votes are split, so nobody wins`)
+      say(
+        t`Node ${id} got ${got} of ${all} votes. The vote was split, so this election has no winner`,
+      )
     } else if (controllerOf(view) === undefined) {
-      const text = t`Node ${id} gets ${got} of ${all} votes: no majority, so nothing can be committed`
+      const text = t`Node ${id} got ${got} of ${all} votes. Without a majority, no metadata can be committed`
       say(text, 'bad', isFirst)
     } else if (isFirst) {
       // The cluster goes on meanwhile, and the ballot of the node counts the repetitions.
-      say(t`Node ${id} gets ${got} of ${all} votes: the others have a controller`, 'bad', true)
+      say(
+        t`Node ${id} got ${got} of ${all} votes. The other nodes already have a controller`,
+        'bad',
+        true,
+      )
     }
   }
   // A node that starts asks too, and is told who the controller is.
   const isExpected = after.state === 'starting' && controllerOf(view) !== undefined
   if (votes !== undefined && before.votes === undefined && !isExpected) {
-    say(t`Node ${id} hears no controller and asks for votes`)
+    say(t`Node ${id} cannot reach a controller and requests votes`)
   }
   if (after.role === before.role) return
   if (after.role === 'leader') {
     const term = after.epoch
-    say(t`Node ${id} is the controller now: a majority voted for it in term ${term}`, 'good', true)
+    say(t`Node ${id} was elected controller by a majority in term ${term}`, 'good', true)
   }
   if (after.role === 'resigned' && after.state === 'running') {
-    say(t`Node ${id} hears from no majority, and is no longer the controller`, 'bad', true)
+    say(t`Node ${id} lost contact with the majority and resigned as controller`, 'bad', true)
   }
 }
 
@@ -244,38 +280,39 @@ function tellOfPartition(
   const { leader, epoch } = after
   if (leader !== before.leader) {
     const why = reasonOf(before.leader, after, view)
-    if (leader < 0) say(t`${why}, and nobody else was in sync: ${name} has no leader`, 'bad', true)
+    if (leader < 0)
+      say(t`${why}, and no other replica was in sync, so ${name} has no leader`, 'bad', true)
     else {
-      const text = t`${why}, so the controller makes node ${leader} the leader of ${name}, in epoch ${epoch}`
+      const text = t`${why}, so the controller elected node ${leader} as the leader of ${name} (leader epoch ${epoch})`
       say(text, 'good', true)
     }
   }
   for (const node of before.inSync) {
     if (after.inSync.includes(node)) continue
-    say(t`Node ${node} is no longer in sync with ${name}: nobody waits for it`, 'bad')
+    say(t`Node ${node} was removed from the ISR of ${name}, so writes no longer wait for it`, 'bad')
   }
   for (const node of after.inSync) {
-    if (!before.inSync.includes(node)) say(t`Node ${node} is in sync with ${name} again`, 'good')
+    if (!before.inSync.includes(node)) say(t`Node ${node} rejoined the ISR of ${name}`, 'good')
   }
 }
 
 /** Why `leader` does not lead any more. */
 function reasonOf(leader: number, after: PartitionRow, view: View): string {
   if (after.isUnclean === true) {
-    return t`No replica in sync is running, and unclean.leader.election.enable is set`
+    return t`No in-sync replica is running and unclean.leader.election.enable is true`
   }
   const state = view.nodes.get(String(leader))?.state
-  if (state === undefined) return t`A replica that was in sync is back`
-  if (state === 'stopping') return t`Node ${leader} is stopping`
+  if (state === undefined) return t`An in-sync replica is back`
+  if (state === 'stopping') return t`Node ${leader} is shutting down`
   const isCut = [...view.cuts.keys()].some((link) => link.split('>').includes(String(leader)))
   if (state === 'running' && !isCut) {
     const isPreferred = after.leader === after.replicas[0]
-    const back = t`Node ${after.leader} is first among the replicas, and it is in sync again`
-    return isPreferred ? back : t`Node ${leader} gives up its place`
+    const back = t`Node ${after.leader} is the preferred leader and is in sync again`
+    return isPreferred ? back : t`Node ${leader} gave up leadership`
   }
-  if (state === 'running' || state === 'paused') return t`Node ${leader} was silent for too long`
-  if (state === 'starting') return t`Node ${leader} is starting again`
-  return t`Node ${leader} is dead`
+  if (state === 'running' || state === 'paused') return t`Node ${leader} missed its heartbeats`
+  if (state === 'starting') return t`Node ${leader} is restarting`
+  return t`Node ${leader} is down`
 }
 
 function tellOfLog(
@@ -286,7 +323,7 @@ function tellOfLog(
 ): void {
   const [node = '', name = ''] = key.split('/')
   if (after.start > before.start) {
-    say(t`Node ${node} deletes the records of ${name} before offset ${after.start}`)
+    say(t`Node ${node} deleted the records of ${name} before offset ${after.start}`)
   }
   if (after.state === 'leader' && before.state !== 'leader') tellOfLost(node, name, view, say)
   // The leader knows first; the others hear of it.
@@ -297,8 +334,9 @@ function tellOfLog(
   if (![...view.writes.values()].some((write) => isOf(write, last))) return
   const count = view.partitions.get(name)?.inSync.length ?? 0
   const what = valueOf(last)
-  if (count === 1) say(t`${what} counts as replicated: nobody else is in sync`, 'good')
-  else say(t`${what} is replicated: all ${count} in sync have it`, 'good')
+  if (count === 1)
+    say(t`${what} counts as replicated because the leader is the only in-sync replica`, 'good')
+  else say(t`${what} is replicated to all ${count} in-sync replicas`, 'good')
 }
 
 function tellOfPowerLoss(key: string, gone: readonly RecordRow[], view: View, say: Say): void {
@@ -308,13 +346,17 @@ function tellOfPowerLoss(key: string, gone: readonly RecordRow[], view: View, sa
   if (only === undefined) return
   const text =
     records.length === 1
-      ? t`Node ${node} had ${valueOf(only)} in memory only: it never reached the disk`
-      : t`Node ${node} had ${records.length} records in memory only: they never reached the disk`
+      ? t`Node ${node} lost ${valueOf(only)}, which had not been flushed to disk`
+      : t`Node ${node} lost ${records.length} records that had not been flushed to disk`
   say(text, 'bad', true)
   for (const write of view.writes.values()) {
     const isGone = records.some((record) => isOf(write, record)) && !hasCopy(write, view)
     if (!isGone || !isLost(write, view)) continue
-    say(t`${valueOf(write)} was acknowledged, and is lost: no disk has it`, 'bad', true)
+    say(
+      t`${valueOf(write)} was acknowledged but is lost, because no replica has it on disk`,
+      'bad',
+      true,
+    )
   }
 }
 
@@ -336,7 +378,7 @@ function tellOfLost(node: string, name: string, view: View, say: Say): void {
     const record = view.records.get(`${last}/${name}/${offset}`)
     if (record === undefined || !isOf(write, record)) continue
     const what = valueOf(write)
-    const text = t`${what} is lost: the producer was told that it is written, and node ${node}, which leads now, never got it`
+    const text = t`${what} is lost: it was acknowledged, but the new leader, node ${node}, never received it`
     say(text, 'bad', true)
   }
 }
@@ -355,25 +397,29 @@ function tellOfLoss(
   if (isSame) return
   const what = valueOf(before)
   if (after === undefined && Number(offset) < log.end) {
-    if (before.value === null) return say(t`Node ${node} compacts ${what} away`)
-    return say(t`Node ${node} compacts ${what} away: its key has a newer record`)
+    if (before.value === null) return say(t`Compaction on node ${node} removed ${what}`)
+    return say(
+      t`Compaction on node ${node} removed ${what} because a newer record has the same key`,
+    )
   }
   const told = [...view.writes.values()].find(
     (write) => write.state === 'acknowledged' && write.acks !== '0' && isOf(write, before),
   )
-  const cut = t`Node ${node} cuts ${what} from the end of its log, because the leader does not have it`
+  const cut = t`Node ${node} truncated ${what} from its log because the leader does not have that record`
   const isLast = told !== undefined && !hasCopy(told, view)
-  const text = isLast ? t`${cut}. That was the last copy of it: it is lost for good` : cut
+  const text = isLast ? t`${cut}. That was the last copy, so the record is permanently lost` : cut
   say(text, 'bad', told !== undefined)
 }
 
 function valueOf({ key, value }: Pick<RecordRow, 'key' | 'value'>): string {
-  return value === null ? t`the deletion of “${key}”` : t`“${value}”`
+  return value === null ? t`the tombstone for “${key}”` : t`“${value}”`
 }
 
 function sharesOf({ members }: GroupRow): string {
   const shares = Object.entries(members).map(([name, partitions]) =>
-    partitions.length === 0 ? t`${name} reads nothing` : t`${name} reads ${partitions.join(', ')}`,
+    partitions.length === 0
+      ? t`${name} has no partitions`
+      : t`${name} is assigned ${partitions.join(', ')}`,
   )
   return shares.join('; ')
 }

@@ -128,7 +128,7 @@ export interface WriteRow {
 }
 
 /** An `error` with which nobody has refused the record: the producer looks for the leader. */
-export const UNREACHED = phrase('the producer does not reach the leader')
+export const UNREACHED = phrase('the producer cannot reach the leader')
 
 export interface Message {
   readonly id: number

@@ -209,7 +209,7 @@ function valuesOf(body: unknown): string[] {
     if (name === 'records' && ArrayBuffer.isView(value)) {
       const records = recordsIn(value as Uint8Array)
       // What Kafka's own topics hold is no text.
-      const texts = records.map(({ value }) => (value === null ? 'a deletion' : textIn(value)))
+      const texts = records.map(({ value }) => (value === null ? 'tombstone' : textIn(value)))
       pushAll(
         found,
         texts.filter((text) => text !== undefined),

@@ -1,121 +1,170 @@
 // Kafka's words, each with one explanation that every page shows.
 
 export const TERMS = {
-  'answered in':
-    'From the request to its answer. A Fetch waits for records, a Produce for replicas, a JoinGroup for the other members.',
-  topic: 'A named stream of records. It is split into partitions.',
-  partition: 'One log of a topic. Records keep their order within a partition, not across them.',
-  record: 'A key, a value, headers and a time. It never changes once it is written.',
-  message: 'Another word for record. On the wire also a request, or its answer.',
-  timestamp: 'When a record was made, in milliseconds. Its producer says so, or the broker.',
-  batch: 'Records that travel and lie on disk together, because one by one is slow.',
+  'response time':
+    'The time from a request to its response. It includes waiting: Fetch waits for records, Produce for replicas, and JoinGroup for the other members.',
+  topic: 'A named stream of records, divided into partitions.',
+  partition:
+    'One of the logs that make up a topic. Records are ordered within a partition, but not across partitions.',
+  record:
+    'The unit of data in Kafka: a key, a value, headers and a timestamp. A record never changes after it is written.',
+  message:
+    'Another word for a record. In the network protocol, it also means a request or a response.',
+  timestamp:
+    'The time of a record, in milliseconds. The producer or the broker sets it, depending on message.timestamp.type.',
+  batch:
+    'A group of records that are sent and stored together, which is much faster than handling them one by one.',
   offset:
-    'The number of a record in its partition. Once the record is replicated, its number is never used again.',
-  segment: 'One file of a log. Retention deletes whole segments, the oldest first.',
+    'The position of a record in its partition. Once a record is replicated, its offset is never reused.',
+  segment: 'One of the files that make up a log. Retention deletes whole segments, oldest first.',
   'active segment':
-    'The segment that new records go to. It is never compacted. Retention can delete it too, and begins a new one.',
-  'log start': 'The oldest offset that can still be read. Retention and DeleteRecords move it.',
+    'The segment that new records are appended to. It is never compacted. If retention deletes it, the broker starts a new segment.',
+  'log start offset':
+    'The earliest offset that can still be read. Retention and DeleteRecords requests advance it.',
   'last stable offset':
-    'Readers of committed records stop here: the first transaction that is still open begins at it.',
+    'The offset at which the oldest open transaction starts. Consumers with read_committed do not read past it.',
   'high watermark':
-    'Every replica in sync has the records before it. Consumers see nothing beyond it.',
-  'log end': 'The offset that the next record will get.',
-  leader: 'The broker that takes the writes of a partition. The others copy from it.',
+    'The offset up to which all in-sync replicas have the log. Consumers can read only the records before it.',
+  'log end offset': 'The offset that the next record written to the partition will get.',
+  leader: 'The broker that accepts the writes for a partition. The followers replicate its log.',
   replica: 'A copy of a partition on one broker.',
-  'in sync':
-    'Replicas that keep up with the leader. Each has all replicated records, so it can take over.',
-  ISR: 'The in-sync replicas of a partition: the leader, and the followers that keep up with it.',
-  'leader epoch': 'Counts the leaders of a partition. A higher one makes earlier leaders void.',
+  'in-sync replica':
+    'A replica that is caught up with the leader. It has every committed record, so it can become the next leader.',
+  ISR: 'The set of in-sync replicas of a partition: the leader and the followers that are caught up with it.',
+  'leader epoch':
+    'A number that increases whenever a partition gets a new leader. Brokers use it to detect outdated leaders.',
   'consumer group':
-    'Consumers that share the partitions of their topics. Each partition is read by one of them.',
-  member: 'One consumer in a group.',
-  'committed offset': 'Where the group goes on after a restart: the next offset that it will read.',
-  'share group start':
-    'Everything before it is done. Records behind it are given to members one by one, and may be done too.',
+    'Consumers with the same group.id, which divide the partitions of their topics among them. Each partition is assigned to one member.',
+  member: 'A consumer that belongs to a consumer group.',
+  'committed offset':
+    'The position that a group has saved for a partition. After a restart or a rebalance, the group resumes at this offset.',
+  'share-partition start offset':
+    'The share group has finished all records before this offset. Later records are delivered to members individually, and some may be finished too.',
   'group epoch':
-    'Counts the changes of members and topics. The partitions are shared out anew for each of them.',
-  lag: 'Records that the group has not committed yet: log end minus committed offset.',
-  coordinator: 'The broker that keeps the members and the offsets of a group.',
-  tombstone: 'A record without a value. Compaction deletes the key, and later the tombstone too.',
+    'A number that increases whenever the members or the subscribed topics of a group change. Each increase triggers a new partition assignment.',
+  lag: 'How many records a group is behind: the log end offset minus the committed offset.',
+  coordinator: 'The broker that manages the members and the committed offsets of a group.',
+  tombstone:
+    'A record with a null value, which marks its key as deleted. Compaction removes the older records of that key, and later the tombstone too.',
   'cleanup policy':
-    'delete: old segments go after a time or above a size. compact: the newest record of each key stays.',
-  transaction: 'Records of which readers of committed records get all, or none.',
-  broker: 'A server that keeps logs and answers clients. Several of them make a cluster.',
-  cluster: 'Brokers that share topics. Clients need the address of one of them to find all.',
-  event: 'Something that happened, written down as a record.',
-  key: 'Part of a record. Records with the same key go to the same partition and keep their order, until partitions are added.',
+    'How a topic discards old data (cleanup.policy). With delete, segments are removed by age or size. With compact, the latest record of each key is kept.',
+  transaction:
+    'A set of writes that is committed or aborted atomically. Consumers with read_committed see either all of its records or none.',
+  broker:
+    'A Kafka server. It stores partitions and serves client requests. Several brokers form a cluster.',
+  cluster:
+    'A set of brokers that host topics together. A client needs the address of only one broker to discover the others.',
+  event: 'Something that happened, stored as a record.',
+  key: 'An optional part of a record. Records with the same key go to the same partition and stay in order, as long as the partition count does not change.',
   'commit log':
-    'A list of records that only grows at its end. Databases have one inside; Kafka is one.',
-  producer: 'A program that writes records.',
-  consumer: 'A program that reads records. It removes nothing: others can read the same.',
+    'An append-only sequence of records. Databases use one internally, and every Kafka partition is one.',
+  producer: 'A client that writes records to topics.',
+  consumer:
+    'A client that reads records from topics. Reading does not delete records, so other consumers can read them too.',
   'publish and subscribe':
-    'Writers do not know who reads, readers do not know who writes; the topic stands between them.',
-  follower: 'A replica that copies from the leader. It takes over when the leader is gone.',
+    'A messaging pattern in which producers publish to a topic and consumers subscribe to it, without knowing about each other.',
+  follower:
+    'A replica that fetches records from the leader. An in-sync follower can take over if the leader fails.',
   'replication factor':
-    'How many brokers have a copy of each partition. Three survive the loss of two.',
-  acks: 'Whose word is enough for a producer: nobody (0), the leader (1), or all replicas in sync (all).',
+    'The number of replicas of each partition. With three replicas, the data survives the loss of two brokers.',
+  acks: 'The producer setting for how many replicas must confirm a write: none (0), the leader (1), or all in-sync replicas (all).',
   'min.insync.replicas':
-    'So many replicas must be in sync, or writes with acks=all are refused rather than lost.',
+    'The minimum size of the ISR for writes with acks=all. With fewer in-sync replicas, the leader rejects such writes.',
   controller:
-    'The node that decides who leads which partition, and writes it into the metadata log.',
-  quorum: 'The nodes that elect the controller. A majority of them must agree to anything.',
-  term: 'Counts the elections of controllers. A node gives one vote in each. Kafka also calls it an epoch.',
-  KRaft: 'How Kafka keeps its own metadata: a log, replicated by the rules of Raft.',
-  ZooKeeper: 'Kept the metadata of Kafka before version 4. Nothing needs it any more.',
+    'The node that manages the cluster metadata. It elects partition leaders and records its decisions in the metadata log.',
+  quorum:
+    'The nodes that elect the controller and replicate the metadata log. Every decision needs a majority of them.',
+  term: 'The number of a controller election in Raft. Each node has one vote per term. Kafka also calls it an epoch.',
+  KRaft:
+    'The protocol with which Kafka manages its own metadata, in a log that is replicated with the Raft consensus algorithm.',
+  ZooKeeper:
+    'A separate service that stored the cluster metadata before Kafka 4.0. KRaft has replaced it.',
   'consumer protocol':
-    'The coordinator of a group shares the partitions out, and members read on what they keep. In the ' +
-    'classic protocol a member does it, and by default all of them stop for it.',
-  rebalance: 'A consumer group shares its partitions out anew, because a member came or went.',
-  heartbeat: 'What a member of a group, or a broker, sends to say that it is alive.',
-  'session timeout': 'After so long without a heartbeat a member, or a broker, counts as dead.',
-  fencing: 'Shutting out who is outdated: an old leader, a silent broker, a second producer.',
+    'The rebalance protocol selected by group.protocol=consumer. The coordinator assigns the partitions, and members continue to read the partitions that they keep. In the classic protocol, a member computes the assignment, and by default all members pause.',
+  rebalance:
+    'The reassignment of partitions among the members of a consumer group, for example when a member joins or leaves.',
+  assignment: 'The partitions that a member of a consumer group is responsible for reading.',
+  duplicate:
+    'A record that is written or processed more than once, usually after a retry or a crash.',
+  truncation:
+    'Removing records from the end of a log. A follower truncates the records that its leader does not have.',
+  heartbeat: 'A periodic request with which a group member or a broker shows that it is alive.',
+  'session timeout':
+    'How long a group member or a broker can go without a heartbeat before it is considered failed.',
+  fencing:
+    'Blocking an outdated participant, such as a former leader, a broker that missed its heartbeats, or a replaced transactional producer.',
   fsync:
-    'Brings to disk what the operating system holds in memory. Kafka does not wait for it: the other copies do its work.',
+    'The system call that flushes cached writes to disk. By default Kafka does not wait for it, and relies on replication for durability.',
   'bootstrap server':
-    'The first broker that a client asks. It names all others, so one that is up is enough.',
+    'A broker that a client contacts first (bootstrap.servers) to discover the rest of the cluster. One reachable broker is enough.',
   'at least once':
-    'Commit after the work: a crash in between makes the work happen twice, and loses nothing.',
-  'at most once': 'Commit before the work: a crash in between loses it, and repeats nothing.',
+    'The guarantee you get by committing offsets after processing. A crash can cause duplicates, but no record is skipped.',
+  'at most once':
+    'The guarantee you get by committing offsets before processing. A crash can skip records, but causes no duplicates.',
   'exactly once':
-    'Results and offsets are written in one transaction, so each record counts once, whatever crashes. It ends at the border of Kafka.',
-  'idempotent producer': 'Numbers its records, so that one that is sent twice is stored once.',
-  retention: 'How long, or up to which size, a topic keeps its records.',
-  compaction: 'Removes records whose key has a newer one. What stays is the present state.',
-  stream: 'Records as events, one after the other, without an end.',
-  table: 'The newest value of each key. A stream of changes builds it, wherever it is read.',
-  'state store': 'Where a stream application keeps its tables.',
-  changelog: 'A topic with each change of a table. Whoever reads it has the same table.',
-  serde: 'Turns keys and values into bytes and back. Kafka itself knows only bytes.',
-  'Kafka Streams': 'A library that turns topics into other topics: it filters, joins, counts.',
-  'Kafka Connect': 'Runs connectors, which carry records between Kafka and other systems.',
-  source: 'A connector that brings data from another system into a topic.',
-  sink: 'A connector that brings the records of a topic into another system.',
-  serializer: 'Turns a key or a value into bytes for a producer. A deserializer turns them back.',
+    'The guarantee you get by writing results and offsets in one transaction. Each record takes effect once, even after a crash. It does not cover side effects outside Kafka.',
+  'idempotent producer':
+    'A producer that adds sequence numbers to its records (enable.idempotence), so that the broker can discard duplicates caused by retries.',
+  retention:
+    'The limit on how long a topic keeps records (retention.ms) or how large each partition can grow (retention.bytes).',
+  compaction:
+    'The cleanup that removes a record when a newer record has the same key. The latest value of each key remains.',
+  stream: 'An unbounded sequence of events.',
+  table:
+    'The latest value of each key. Any application can build a table by reading the stream of its changes.',
+  'state store': 'The local storage in which a stream application keeps a table.',
+  changelog:
+    'A topic that records every change to a table, so that the table can be restored from it.',
+  serde:
+    'A serializer and a deserializer, which convert keys or values to bytes and back. Kafka itself stores only bytes.',
+  'Kafka Streams':
+    'A stream processing library. It reads topics, filters, joins or aggregates the records, and writes the results to other topics.',
+  'Kafka Connect':
+    'A framework that runs connectors, which copy data between Kafka and other systems.',
+  source: 'A connector that imports data from another system into a topic.',
+  sink: 'A connector that exports the records of a topic to another system.',
+  serializer:
+    'The part of a producer that converts a key or a value to bytes. A deserializer converts the bytes back.',
   schema:
-    'Says which fields a value has, and of which types. Brokers do not check it: writers and readers do.',
+    'A definition of the fields and types of a value. Producers and consumers enforce schemas, and brokers do not.',
   throughput:
-    'Records or bytes in a second. Batches and partitions raise it; it says nothing of how long one record takes.',
+    'The number of records or bytes handled per second. Batching and partitioning increase it. It is different from latency, the time that one record takes.',
   'isolation level':
-    'Whether a consumer waits for the end of transactions and skips aborted ones (read_committed), or reads everything.',
+    'The consumer setting isolation.level. With read_committed, a consumer waits for open transactions and skips aborted records. With read_uncommitted, it reads all records.',
   'auto.offset.reset':
-    'Where a consumer begins when its group has no usable committed offset: at the end (latest, the default) or with the oldest record (earliest).',
+    'The setting for where a consumer starts if its group has no valid committed offset: at the end of the log (latest, the default) or at the start (earliest).',
   'auto commit':
-    'The client commits what it has handed to the program, every five seconds by default. It does not know what is done.',
-  poll: 'A program asks its consumer for the next records. It gets up to max.poll.records of them.',
+    'With enable.auto.commit, the consumer periodically commits the records that it has returned to the application (every 5 seconds by default), whether or not they were processed.',
+  poll: 'The call with which an application gets the next records from its consumer. It returns at most max.poll.records records.',
   'max.poll.interval.ms':
-    'The time that a program may take between two polls. After it the consumer leaves its group.',
+    'The maximum time between two polls. If the application takes longer, the consumer leaves its group.',
   'hot key':
-    'A key with far more records than the others. One partition and one consumer get them all.',
+    'A key with far more records than the other keys. All of them go to one partition, and therefore to one consumer in each group.',
   'fault tolerance':
-    'What a system can lose and still serve. Copies buy it, and cost time and room.',
-  'horizontal scaling': 'More machines instead of a bigger one. Partitions make it possible.',
+    'The ability to keep working when parts of a system fail. Kafka achieves it through replication, at the cost of latency and disk space.',
+  'horizontal scaling':
+    'Adding capacity with more machines instead of a bigger machine. In Kafka, partitions make this possible.',
 } as const
 
 export type TermName = keyof typeof TERMS
 
+/** Older names of terms, which teachers' lessons may still use. */
+const ALIASES: ReadonlyMap<string, TermName> = new Map([
+  ['answered in', 'response time'],
+  ['in sync', 'in-sync replica'],
+  ['log end', 'log end offset'],
+  ['log start', 'log start offset'],
+  ['share group start', 'share-partition start offset'],
+])
+
+/** Returns the glossary term with this name or alias, or undefined if there is none. */
+export function findTerm(name: string): TermName | undefined {
+  return Object.hasOwn(TERMS, name) ? (name as TermName) : ALIASES.get(name)
+}
+
 /** Headings that are explained where they stand only: no lesson of the lab shows them. */
 export const HEADINGS: readonly string[] = [
-  'answered in',
-  'share group start',
+  'response time',
+  'share-partition start offset',
   'group epoch',
 ] satisfies readonly TermName[]

@@ -12,7 +12,7 @@ const THEMES: Readonly<Record<Theme, { readonly next: Theme; readonly sign: stri
 export function ThemeButton({ labels }: { readonly labels?: Readonly<Record<Theme, string>> }) {
   const [theme, setTheme] = useState(chosenTheme)
   const { next, sign } = THEMES[theme]
-  const label = labels?.[theme] ?? `Theme: ${theme === 'system' ? 'as this machine' : theme}`
+  const label = labels?.[theme] ?? `Theme: ${theme}`
   const change = (): void => {
     showTheme(next)
     setTheme(next)

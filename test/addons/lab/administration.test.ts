@@ -61,5 +61,5 @@ test('two runs differ in what followed from another act', async () => {
   expect(differencesOf(one.view, one.view)).toEqual([])
   expect(differences.map(({ what }) => what)).toEqual(['“tea”', 'orders-0', 'node 1'])
   expect(differences[0]!.sides.map(({ text }) => text)).toEqual(['acknowledged', '–'])
-  expect(differences[2]!.sides[1]).toEqual({ text: 'dead', tone: 'bad' })
+  expect(differences[2]!.sides[1]).toEqual({ text: 'down', tone: 'bad' })
 })

@@ -30,124 +30,127 @@ const valuesOf = (view: View, partition: string) => Object.values(logOf(view, pa
 /** By lesson and step: what the text says beyond the step's checks. */
 const CLAIMS: Record<string, Record<string, Claim>> = {
   '01-log.md': {
-    'Somebody else reads them too': (view) => {
+    'Add a second group': (view) => {
       expect(seenBy(view, 'billing')).toEqual([['coffee', 'tea', 'cake']])
       expect(logOf(view, 'orders-0')).toEqual({ 0: 'coffee', 1: 'tea', 2: 'cake' })
     },
   },
   '02-partitions.md': {
-    'Other keys': (view) => {
+    'Use other keys': (view) => {
       const logs = [0, 1, 2].map((index) => valuesOf(view, `orders-${index}`))
       expect(logs).toEqual([['tea'], ['coffee', 'cake'], ['soup']])
     },
   },
   '03-groups.md': {
-    'A third one': (view) => {
+    'Add a third consumer': (view) => {
       for (const name of ['orders-0', 'orders-1']) expect(valuesOf(view, name)).not.toEqual([])
       expect(seenBy(view, 'readers')[0]).not.toEqual([])
     },
-    'One of them dies': (view) => {
+    'Crash a consumer': (view) => {
       const shares = Object.values(view.groups.get('readers')!.members)
       expect(shares.map(String).toSorted()).toEqual(['orders-0', 'orders-1'])
     },
-    'Who keeps the group?': (view, story) => {
+    'Kill the group coordinator': (view, story) => {
       const { leader, replicas } = homeOf(view, 'readers')!
       expect(replicas).toHaveLength(3)
-      expect(story).toContain(`Node ${leader} is the coordinator of the group readers`)
+      expect(story).toContain(`Node ${leader} is the coordinator of group readers`)
     },
-    'The first one reads on': (view) => {
+    'Watch an incremental rebalance': (view) => {
       expect(Object.keys(view.groups.get('readers')!.members)).toHaveLength(2)
     },
   },
   '04-offsets.md': {
-    'Somebody takes over': (view) => expect(seenBy(view, 'careful')).toEqual([['coffee'], ['tea']]),
-    'The other way round': (view) => {
+    'Another consumer takes over': (view) =>
+      expect(seenBy(view, 'careful')).toEqual([['coffee'], ['tea']]),
+    'At most once: skipped records': (view) => {
       expect(view.offsets.get('hasty/orders-0')).toBe(1)
       expect(seenBy(view, 'hasty')).toEqual([[]])
     },
   },
   '05-retention.md': {
-    'Who comes late': (view) => {
+    'Add a late consumer': (view) => {
       expect(logOf(view, 'orders-0')).toMatchObject({ 5: 'bread' })
       expect(valuesOf(view, 'orders-0')).not.toContain('coffee')
       expect(seenBy(view, 'latecomers')).toEqual([valuesOf(view, 'orders-0')])
     },
   },
   '06-compaction.md': {
-    'The cleaner comes': (view) => {
+    'Wait for the log cleaner': (view) => {
       expect(logOf(view, 'prices-0')).toEqual({ 1: '3 euros', 2: '1 euro' })
     },
-    'What a reader gets': (view) => {
-      expect(seenBy(view, 'shops')).toEqual([['1 euro', 'a deletion', '4 euros']])
+    'Consume the compacted topic': (view) => {
+      expect(seenBy(view, 'shops')).toEqual([['1 euro', 'tombstone', '4 euros']])
     },
   },
   '07-replicas.md': {
-    'Stop a follower': (view) => {
+    'Pause a follower': (view) => {
       expect(view.logs.get('1/orders-0')!.highWatermark).toBe(1)
       expect(view.partitions.get('orders-0')!.inSync).toContain(3)
       expect(holds('"tea" is on node 3', view)).toBe(false)
     },
-    'The leader stops waiting': (view) => expect(holds('"tea" is on 2 nodes', view)).toBe(true),
+    'The ISR shrinks': (view) => expect(holds('"tea" is on 2 nodes', view)).toBe(true),
   },
   '08-acks.md': {
-    'It comes back': (view) => expect(logOf(view, 'orders-0')).toEqual({}),
+    'Restart the old leader': (view) => expect(logOf(view, 'orders-0')).toEqual({}),
     // The offset of the lost record is used again.
     'Kill the leader again': (view) => expect(logOf(view, 'orders-0')).toEqual({ 0: 'tea' }),
-    'Ask for enough copies': (view) => expect(holds('"cake" is on 0 nodes', view)).toBe(true),
+    'Set min.insync.replicas': (view) => expect(holds('"cake" is on 0 nodes', view)).toBe(true),
   },
   '09-epochs.md': {
-    'The old leader returns': (view) => expect(view.partitions.get('orders-0')!.leader).toBe(2),
-    'Without power': (view, story) => {
-      expect(story.at(-1)).toMatch(/^Node 2 had .* never reached the disk$/)
+    'Restart the old leader': (view) => expect(view.partitions.get('orders-0')!.leader).toBe(2),
+    'Power off a broker': (view, story) => {
+      expect(story.at(-1)).toMatch(/^Node 2 lost .* had not been flushed to disk$/)
       expect(holds('"cake" is on 2 nodes', view)).toBe(true)
     },
-    'The others still have it': (_view, story) => expect(story.join()).not.toContain(' cuts '),
+    'Recover from the other replicas': (_view, story) =>
+      expect(story.join()).not.toContain(' truncated '),
   },
   '10-raft.md': {
     'Kill the controller': (_view, story) => {
-      expect(story.join()).toContain('the votes are split')
-      expect(story.join()).not.toContain('nothing can be committed')
+      expect(story.join()).toContain('The vote was split')
+      expect(story.join()).not.toContain('no metadata can be committed')
     },
-    'Kill the next one': (_view, story) => {
-      expect(story.at(-1)).toMatch(/1 of 3 votes: no majority, so nothing can be committed$/)
+    'Lose the majority': (_view, story) => {
+      expect(story.at(-1)).toMatch(/1 of 3 votes\. Without a majority, no metadata can be committed$/)
     },
   },
   '11-transactions.md': {
-    'An answer gets lost': (view) => expect(logOf(view, 'orders-0')).toEqual({ 0: 'coffee' }),
-    'Another one does not': (view) => expect(seenBy(view, 'readers')).toEqual([['coffee']]),
-    'Commit it': (view) => {
+    'Drop a response': (view) => expect(logOf(view, 'orders-0')).toEqual({ 0: 'coffee' }),
+    'Consume with read_uncommitted': (view) =>
+      expect(seenBy(view, 'readers')).toEqual([['coffee']]),
+    'Commit the transaction': (view) => {
       expect(logOf(view, 'orders-0')[3]).toBe('commit')
       expect(lagsOf(view, 'eager').get('orders-0')).toBe(1)
     },
-    'Change your mind': (view, story) => {
+    'Abort a transaction': (view, story) => {
       expect(seenBy(view, 'readers')).toEqual([['coffee', 'debit', 'credit', 'tea']])
       expect(valuesOf(view, 'orders-0')).toContain('mistake')
       expect(story.join()).not.toContain('is committed')
     },
   },
   '12-streams.md': {
-    'It dies': (view) => {
+    'Restore the table after a crash': (view) => {
       const [, second] = consumersOf(view, 'totals')
       expect(second).toMatchObject({ table: { anna: '15', ben: '27' }, seen: [] })
       expect(valuesOf(view, 'totals-0')).toEqual(['10', '20', '15', '27'])
     },
   },
   '13-nothing.md': {
-    'Another one has the partition': (view) => {
+    'Cause 3: another member has the partition': (view) => {
       expect(seenBy(view, 'shop')).toEqual([['cake'], [], []])
     },
-    'A transaction is in the way': (view) => {
+    'Cause 4: an open transaction': (view) => {
       expect(seenBy(view, 'shop').flat()).not.toContain('juice')
       expect(lagsOf(view, 'shop').get('orders-0')).toBeGreaterThanOrEqual(2)
     },
   },
   '14-auto-commit.md': {
-    'Read twice': (view) => {
+    'A crash causes duplicates': (view) => {
       const [first, second] = seenBy(view, 'auto')
       expect(second![0]).toBe(first!.at(-2))
       expect(outcomeOf(view, 'auto').missed).toBe(0)
     },
-    'Not at all': (view) => {
+    'A crash skips records': (view) => {
       const [dead, next] = consumersOf(view, 'pool')
       const { missed } = outcomeOf(view, 'pool')
       expect(next!.reads['orders-0']).toBe(dead!.seen.length + missed)
@@ -161,7 +164,7 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
     },
   },
   '16-lag.md': {
-    'A fourth consumer': (view) => {
+    'Add a fourth consumer': (view) => {
       const [hot, ...others] = [...lagsOf(view, 'workers').values()].toSorted((a, b) => b - a)
       expect(hot).toBeGreaterThanOrEqual(7)
       expect(Math.max(...others)).toBeLessThanOrEqual(1)
@@ -169,7 +172,7 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
   },
   '17-more-partitions.md': {
     'Add a partition': (view) => expect(outcomeOf(view, 'shop').overtaken).toBe(0),
-    'No way back': (view) => {
+    'Partitions cannot be removed': (view) => {
       expect(valuesOf(view, 'orders-0')).toContain('anna 1')
       expect(valuesOf(view, 'orders-1').join()).toContain('anna')
       expect(holds('orders has 2 partitions', view)).toBe(true)
@@ -208,9 +211,9 @@ const SEQUELS: Record<
       checks: ['group latecomers has read "late"', 'group latecomers has not read "a"'],
       claim: (_view, story) => {
         expect(story).toContain(
-          'consumer-2 begins orders-0 anew: the log no longer has the committed offset',
+          'consumer-2 resets its position in orders-0 because the committed offset is no longer in the log',
         )
-        expect(story.join()).not.toContain('its group has committed that')
+        expect(story.join()).not.toContain("the group's committed offset")
       },
     },
   ],
@@ -234,7 +237,7 @@ const SEQUELS: Record<
         'write "a", "b", "c", "d", "e" at once',
       ],
       checks: ['group slow has committed 11 or more of orders-0'],
-      claim: (_view, story) => expect(story.join()).not.toContain('out of its group'),
+      claim: (_view, story) => expect(story.join()).not.toContain('left its group'),
     },
   ],
 }

@@ -7,11 +7,11 @@ import { emptyView } from '../../../src/addons/lab/tables.ts'
 import { lessonFiles } from './lesson-files.ts'
 
 test.each([
-  ['13-nothing.md', 'It came too late', 'shop'],
-  ['14-auto-commit.md', 'Commit by time', 'auto'],
-  ['14-auto-commit.md', 'The commit runs ahead', 'pool'],
-  ['03-groups.md', 'Another way to share', 'modern'],
-  ['14-auto-commit.md', 'What to do', 'readers'],
+  ['13-nothing.md', 'Cause 1: auto.offset.reset is latest', 'shop'],
+  ['14-auto-commit.md', 'Enable auto commit', 'auto'],
+  ['14-auto-commit.md', 'The commit gets ahead of processing', 'pool'],
+  ['03-groups.md', 'Use the consumer protocol', 'modern'],
+  ['14-auto-commit.md', 'Use auto commit safely', 'readers'],
 ])('in %s, the step "%s" offers the group %s', (file, title, group) => {
   const { steps } = readLesson(new Map(lessonFiles()).get(file))
   const { does } = steps.find((step) => step.title === title)

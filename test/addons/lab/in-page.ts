@@ -66,13 +66,13 @@ async function doStep(step: Step) {
   const needsHands = step.does.some((line) => !line.startsWith('pause'))
   if (needsHands && lesson()['done'] === 'true') throw new Error('it is done before')
   // Hands are slow: as a person would, the test lets time run fast only while it waits.
-  await setSpeed(step.does.some((line) => line.startsWith('lose')) ? '0.1×' : '1×')
+  await setSpeed(step.does.some((line) => line.startsWith('drop')) ? '0.1×' : '1×')
   for (const line of step.does) {
     // The message is caught on the stage, before it is known here.
-    if (line.startsWith('lose')) await doAct({ do: 'lose', message: 0 })
+    if (line.startsWith('drop')) await doAct({ do: 'lose', message: 0 })
     else {
       await doAct(await until(line, () => actOf(line, viewNow())))
-      if (step.does.every((one) => !one.startsWith('lose'))) await letPass(0.4)
+      if (step.does.every((one) => !one.startsWith('drop'))) await letPass(0.4)
     }
   }
   await speedUp()

@@ -129,11 +129,11 @@ describe('in free play', () => {
       'start node 3',
       'clean',
     ])
-    expect(story).toContain('Node 1 had “tea” in memory only: it never reached the disk')
-    expect(story.filter((text) => /lost|cuts/.test(text))).toEqual([
-      '“tea” was acknowledged, and is lost: no disk has it',
+    expect(story).toContain('Node 1 lost “tea”, which had not been flushed to disk')
+    expect(story.filter((text) => /is lost|permanently lost|truncated/.test(text))).toEqual([
+      '“tea” was acknowledged but is lost, because no replica has it on disk',
     ])
-    expect(fates).toEqual(['acknowledged, and lost'])
+    expect(fates).toEqual(['acknowledged but lost'])
   })
 
   test('a record of a node that was stopped properly is on its disk', async () => {
@@ -153,7 +153,7 @@ describe('in free play', () => {
     const add =
       'add a consumer to pool, it commits by time, it needs 2000 ms, it works in the background'
     const { view, story } = await play([`write ${backlog} at once`, add, 'clean', 'clean'], 4000)
-    expect(story.join()).not.toContain('out of its group')
+    expect(story.join()).not.toContain('left its group')
     expect(holds('group pool has committed 2 records too early', view)).toBe(true)
   })
 
@@ -162,9 +162,9 @@ describe('in free play', () => {
     const { view, story, fates } = await play(cut, 3000)
     expect(holds('"tea" is on node 1', view)).toBe(true)
     expect(holds('"tea" is replicated', view)).toBe(false)
-    expect(fates).toEqual(['acknowledged, and lost'])
+    expect(fates).toEqual(['acknowledged but lost'])
     expect(view.nodes.get('1')!.failedVotes).toBeGreaterThan(1)
-    expect(story.filter((text) => text.includes('the others have a controller'))).toHaveLength(1)
+    expect(story.filter((text) => text.includes('other nodes already have a controller'))).toHaveLength(1)
   })
 
   test('a leader that was not in sync is not said to have been', async () => {
@@ -183,13 +183,13 @@ describe('in free play', () => {
       3000,
     )
     expect(story.findLast((text) => text.includes('the leader of teas-0'))).toMatch(
-      /^No replica in sync is running, and unclean/,
+      /^No in-sync replica is running and unclean/,
     )
   })
 
   test('a leader that the controller cannot reach does not give up its place by itself', async () => {
     const { story } = await play(['cut 2 to 1', 'clean'], 4000)
-    expect(story.find((text) => text.includes('the leader of'))).toMatch(/^Node 1 was silent/)
+    expect(story.find((text) => text.includes('the leader of'))).toMatch(/^Node 1 missed its heartbeats/)
   })
 
   test('a batch whose last record is compacted away is shown with its first', async () => {
@@ -214,17 +214,17 @@ describe('in free play', () => {
     ])
     expect(story.filter((text) => text.startsWith('You: write'))).toEqual([
       'You: write tea (acks=all), key anna',
-      'You: write debit (acks=all), in payment, to orders',
+      'You: write debit (acks=all), in transaction payment, to orders',
     ])
   })
 
   test('nobody acknowledges a write with acks=0', async () => {
-    expect((await play(['write "tea" with acks=0'])).fates).toEqual(['sent, not asked'])
+    expect((await play(['write "tea" with acks=0'])).fates).toEqual(['sent with acks=0'])
   })
 
   test('a group with members is not rewound', async () => {
     const { story } = await play(['add a consumer to shop', 'clean', 'rewind shop'])
-    expect(story).toContain('Kafka refuses to rewind the group shop: the group still has members')
+    expect(story).toContain('Kafka rejected the request to reset the offsets of group shop: the group still has members')
   })
 
   test('a slow member of the consumer protocol is thrown out, and joins again', async () => {

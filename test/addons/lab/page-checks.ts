@@ -172,7 +172,7 @@ const CHECKS: Record<string, Check> = {
   async 'an answer that has arrived can be lost in the past'(page, visit) {
     await visit('lesson=11')
     await page.click('[data-act="write"]')
-    await says(page, /The producer is told that/)
+    await says(page, /The producer received the acknowledgment/)
     const answer = page.locator('.message.reply[title^="Produce"]')
     for (let i = 0; i < 3 && (await answer.count()) === 0; i++) {
       await page.click('[data-act="back"]')
@@ -252,7 +252,7 @@ const CHECKS: Record<string, Check> = {
       ['page.js', /page\.js.*text\/javascript/],
       ['page.css', /page\.css.*text\/css/],
       ['worker.js', /worker\.js.*text\/javascript/],
-      ['lessons.json', /lessons\.json .*cannot be read/],
+      ['lessons.json', /lessons\.json could not be loaded/],
     ] as const) {
       await page.route(`**/${file}`, (route) =>
         route.fulfill({ contentType: 'text/plain', body: ';' }),

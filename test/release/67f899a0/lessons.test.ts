@@ -4,12 +4,14 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { afterEach, expect, test } from 'vitest'
 import { holds } from '../../../src/addons/lab/conditions.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
-import { speak, translated } from '../../../src/addons/lab/language.ts'
+import { speak, translated, translatedCheck } from '../../../src/addons/lab/language.ts'
 import { readLesson } from '../../../src/addons/lab/lesson.ts'
+import { standardCheck } from '../../../src/addons/lab/old-spellings.ts'
 import { readLanguage } from '../../../src/addons/lab/phrase-book.ts'
 import { emptyView } from '../../../src/addons/lab/tables.ts'
 import { translate } from '../../../src/addons/lab/translation.ts'
-import { TERMS } from '../../../src/addons/ui/terms.ts'
+import { findTerm, TERMS } from '../../../src/addons/ui/terms.ts'
+import { markedSentences } from '../../addons/lab/sentences.ts'
 
 const textOf = (name: string) => readFileSync(new URL(name, import.meta.url), 'utf8')
 const recorded = JSON.parse(textOf('lesson-lines.json'))
@@ -39,5 +41,25 @@ test('evaluates every check: line as before', () => {
 })
 
 test('knows every glossary term', () => {
-  expect(Object.keys(TERMS)).toEqual(expect.arrayContaining(recorded.terms))
+  expect(recorded.terms.filter((name) => findTerm(name) === undefined)).toEqual([])
+})
+
+test('still shows every translation of the old phrase book', () => {
+  const [texts, checks] = textOf('de.txt').split('# The check: lines of lessons')
+  const { phrases } = readLanguage(textOf('de.txt'))
+  const entriesOf = (part: string) => [...part.matchAll(/^(\S.*)\n {2}(.+)$/gm)]
+  const shown = [...markedSentences(), ...Object.entries(TERMS).flat()]
+  const translations = new Set(shown.map((english) => phrases.get(english)))
+  const unused = entriesOf(texts!).filter(([, , german]) => !translations.has(german))
+  expect(unused.map(([, english]) => english)).toEqual([])
+  for (const [, english, german] of entriesOf(checks!)) {
+    expect(phrases.get(standardCheck(english!))).toBe(german)
+  }
+})
+
+test("translates the older spellings of checks with Samsa's own phrase book", () => {
+  speak(readLanguage(readFileSync('src/addons/lab/languages/de.txt', 'utf8')).phrases)
+  const steps = names.flatMap((name) => readLesson(textOf(`lessons/${name}`)).steps)
+  const checks = steps.flatMap((step) => step.checks)
+  expect(checks.filter((check) => translatedCheck(check) === check)).toEqual([])
 })

@@ -244,7 +244,7 @@ function Asked({ client: { key, asked }, rates }: AskedProps) {
           <th class="number">Rate</th>
           <th class="number wide-only">Total</th>
           <th class="number">
-            <Term name="answered in">Latency</Term>
+            <Term name="response time">Latency</Term>
           </th>
           <th class="number">Errors</th>
         </tr>

@@ -164,13 +164,13 @@ function Offsets({ facts: { offsets, type } }: { readonly facts: GroupFacts }) {
           <th class="number">Partition</th>
           <th class="number">
             {type === 'share' ? (
-              <Term name="share group start">Start offset</Term>
+              <Term name="share-partition start offset">Start offset</Term>
             ) : (
               <Term name="committed offset">Committed offset</Term>
             )}
           </th>
           <th class="number">
-            <Term name="log end">End offset</Term>
+            <Term name="log end offset">End offset</Term>
           </th>
           <th class="number">Lag</th>
           <th class="bar-cell wide-only" />

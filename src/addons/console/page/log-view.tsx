@@ -26,12 +26,12 @@ export function LogView({ topic, facts: known }: LogViewProps) {
   return (
     <div class="log scroll">
       <p class="legend">
-        <Term name="log start" />
+        <Term name="log start offset" />
         <Term name="last stable offset" />
         <Term name="high watermark" />
         <Term name="segment" />
         <Term name="active segment" />
-        <Term name="in sync" />
+        <Term name="in-sync replica" />
       </p>
       {facts.partitions.map((partition) => (
         <PartitionLog

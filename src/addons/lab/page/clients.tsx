@@ -21,9 +21,9 @@ const STATES: Readonly<Record<string, string>> = {
   running: phrase('running'),
   joining: phrase('joining'),
   reading: phrase('reading'),
-  working: phrase('working'),
-  'thrown out': phrase('thrown out'),
-  dead: phrase('dead'),
+  working: phrase('processing'),
+  'thrown out': phrase('poll timeout'),
+  dead: phrase('down'),
   left: phrase('left'),
   open: phrase('open'),
   ending: phrase('ending'),
@@ -133,10 +133,11 @@ function ClientCard({ id, client, view, act }: CardProps) {
         <span class={`state ${state.replace(' ', '-')}`}>{translated(STATES[state] ?? state)}</span>
       </h2>
       {habits.length > 0 && <p class="reads">{habits.join(' · ')}</p>}
-      {isIdle && <p class="reads">{t`has no partition`}</p>}
+      {isIdle && <p class="reads">{t`no partition assigned`}</p>}
       {Object.entries(reads).map(([partition, next]) => (
         <p key={partition} class="reads">
-          <span class="mono">{partition}</span> {t`next ${next}, lag ${lags?.get(partition) ?? 0}`}
+          <span class="mono">{partition}</span>{' '}
+          {t`position ${next}, lag ${lags?.get(partition) ?? 0}`}
         </p>
       ))}
       {table !== null && lives && <Table rows={table} />}
@@ -159,15 +160,15 @@ function habitsOf(client: ClientRow): string[] {
   if (settings === undefined) return []
   const commits = {
     after: [],
-    before: [t`commits before the work`],
+    before: [t`commits before processing`],
     'by time': [t`auto commit`],
     never: [t`never commits`],
   }
   const usual = settingsOf({ ...client, settings: { ...settings, ...USUAL_SETTINGS } })
   return [
     ...commits[settings.commits],
-    ...(settings.workMs === USUAL_PACE.workMs ? [] : [t`${settings.workMs / 1000} s a record`]),
-    ...(settings.worksAside === true ? [t`works in the background`] : []),
+    ...(settings.workMs === USUAL_PACE.workMs ? [] : [t`${settings.workMs / 1000} s per record`]),
+    ...(settings.worksAside === true ? [t`processes asynchronously`] : []),
     ...(protocol === 'consumer' ? [t`consumer protocol`] : []),
     ...Object.entries(settingsOf(client)).flatMap(([key, value]) =>
       usual[key] === value ? [] : [`${key}=${value}`],
@@ -182,7 +183,7 @@ function ConsumerActs({ name, act }: Pick<ClientsProps, 'act'> & { readonly name
         type="button"
         class="button"
         data-act={`leave ${name}`}
-        title={t`It says goodbye, so the others take over at once`}
+        title={t`Close the consumer cleanly, so that the group rebalances immediately`}
         onClick={() => act({ do: 'leave', name })}
       >
         {t`Leave`}
@@ -191,7 +192,7 @@ function ConsumerActs({ name, act }: Pick<ClientsProps, 'act'> & { readonly name
         type="button"
         class="button danger"
         data-act={`crash ${name}`}
-        title={t`It ends without a word, as by kill -9`}
+        title={t`Kill the consumer without leaving the group, as kill -9 does`}
         onClick={() => act({ do: 'crash', name })}
       >
         {t`Crash`}
@@ -202,7 +203,7 @@ function ConsumerActs({ name, act }: Pick<ClientsProps, 'act'> & { readonly name
 
 function Table({ rows }: { readonly rows: Readonly<Record<string, string>> }) {
   const all = Object.entries(rows)
-  if (all.length === 0) return <p class="faint">{t`Its table is empty.`}</p>
+  if (all.length === 0) return <p class="faint">{t`The table is empty.`}</p>
   return (
     <table class="stream-table">
       <tbody>
@@ -234,7 +235,7 @@ function TransactionActs({ name: transaction, isOpen, act }: TransactionProps) {
           data-act={`${step} ${transaction}`}
           onClick={() => act({ do: step, transaction })}
         >
-          {step === 'begin' ? t`Begin again` : step === 'commit' ? t`Commit` : t`Abort`}
+          {step === 'begin' ? t`Begin transaction` : step === 'commit' ? t`Commit` : t`Abort`}
         </button>
       ))}
     </p>
@@ -260,23 +261,23 @@ function NewStream({ view, act, close }: NewProps) {
     <form class="settings" onSubmit={start}>
       <h3>{t`New stream application`}</h3>
       <Choice
-        label={t`For each key it`}
+        label={t`Aggregation per key`}
         name="makes"
         value={makes}
         choose={(value) => setMakes(value as 'sum')}
       >
         {[
-          ['sum', t`adds up the values`],
-          ['count', t`counts the records`],
+          ['sum', t`sum of values`],
+          ['count', t`record count`],
         ]}
       </Choice>
-      <Choice label={t`Of`} name="stream-from" value={from} choose={setFrom}>
+      <Choice label={t`Input topic`} name="stream-from" value={from} choose={setFrom}>
         {names}
       </Choice>
-      <Choice label={t`Writes changes to`} name="stream-to" value={to} choose={setTo}>
+      <Choice label={t`Output topic`} name="stream-to" value={to} choose={setTo}>
         {names}
       </Choice>
-      {topics.length < 2 && <p class="faint">{t`It needs a second topic for its results.`}</p>}
+      {topics.length < 2 && <p class="faint">{t`Create a second topic for the output first.`}</p>}
       <button
         type="submit"
         class="button main"

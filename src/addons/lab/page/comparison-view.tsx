@@ -10,9 +10,9 @@ export function ComparisonView({ player }: { readonly player: Player }) {
   if (one === undefined || other === undefined) return null
   const differences = differencesOf(one.recording.view, other.recording.view)
   return (
-    <section class="comparison" aria-label={t`What is different`}>
+    <section class="comparison" aria-label={t`Differences between the runs`}>
       {differences.length === 0 ? (
-        <p class="faint">{t`At this moment both are the same.`}</p>
+        <p class="faint">{t`The two runs do not differ at this moment.`}</p>
       ) : (
         <table>
           <thead>

@@ -44,7 +44,7 @@ export function NewConsumer({ view, act, close }: NewConsumerProps) {
     <form class="settings" onSubmit={add}>
       <h3>{t`New consumer`}</h3>
       <label>
-        {t`Group`}
+        {t`Group (group.id)`}
         <input
           class="field"
           name="group"
@@ -58,7 +58,7 @@ export function NewConsumer({ view, act, close }: NewConsumerProps) {
       </label>
       {topics.length > 1 && (
         <Choice
-          label={t`Reads`}
+          label={t`Topic`}
           name="reads"
           value={draft.topic}
           choose={(topic) => change({ topic })}
@@ -67,7 +67,7 @@ export function NewConsumer({ view, act, close }: NewConsumerProps) {
         </Choice>
       )}
       <Choice
-        label={t`Commits`}
+        label={t`Commit offsets`}
         name="commits"
         value={draft.commits}
         choose={(commits) => change({ commits: commits as Commits })}
@@ -85,9 +85,9 @@ export function NewConsumer({ view, act, close }: NewConsumerProps) {
 
 function commitChoices(): [Commits, string][] {
   return [
-    ['after', t`after the work`],
-    ['before', t`before the work`],
-    ['by time', t`by time (auto commit)`],
+    ['after', t`after processing`],
+    ['before', t`before processing`],
+    ['by time', t`automatically (auto commit)`],
     ['never', t`never`],
   ]
 }
@@ -124,7 +124,7 @@ function MoreSettings({ draft, change }: FieldsProps<Draft>) {
         </Choice>
         <PollLimits {...{ draft, change }} />
         <Choice
-          label={t`Partitions are shared out by`}
+          label={t`Partitions assigned by`}
           name="protocol"
           value={draft.protocol}
           choose={(protocol) => change({ protocol: protocol as 'consumer' })}
@@ -141,7 +141,7 @@ function MoreSettings({ draft, change }: FieldsProps<Draft>) {
             checked={draft.worksAside}
             onChange={() => change({ worksAside: !draft.worksAside })}
           />{' '}
-          {t`works in the background`}
+          {t`processes asynchronously`}
         </label>
       </div>
     </details>
@@ -152,7 +152,7 @@ function WorkTime({ draft, change }: FieldsProps<Pace>) {
   const times = [...new Set([...WORK_MS, draft.workMs])].toSorted((a, b) => a - b)
   return (
     <Choice
-      label={t`Needs for a record`}
+      label={t`Processing time per record`}
       name="work-ms"
       value={String(draft.workMs)}
       choose={(ms) => change({ workMs: Number(ms) })}
@@ -201,13 +201,13 @@ export function GroupForm({ group, pace, act, close }: GroupFormProps) {
   const draft = pace && { ...pace, ...changes }
   return (
     <form class="settings" onSubmit={does({ do: 'tune', group, ...changes })}>
-      <h3>{t`All consumers of ${group}`}</h3>
+      <h3>{t`All consumers in group ${group}`}</h3>
       {draft !== undefined && (
         <>
           <WorkTime {...{ draft, change }} />
           <PollLimits {...{ draft, change }} />
           <button type="submit" class="button main" data-act="tune">
-            {t`Change`}
+            {t`Apply`}
           </button>
         </>
       )}
@@ -219,16 +219,16 @@ export function GroupForm({ group, pace, act, close }: GroupFormProps) {
           disabled={pace === undefined}
           onClick={does({ do: 'dismiss', group })}
         >
-          {t`All leave`}
+          {t`Close all`}
         </button>
         <button
           type="button"
           class="button"
           data-act="rewind"
-          title={t`Sets the committed offsets to the oldest records`}
+          title={t`Reset the group's committed offsets to the earliest offsets`}
           onClick={does({ do: 'rewind', group })}
         >
-          {t`Rewind`}
+          {t`Reset offsets`}
         </button>
       </p>
     </form>

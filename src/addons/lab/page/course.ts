@@ -224,7 +224,7 @@ export class Course {
       if (index < 0 && place.lesson !== '') this.#lack(place.lesson)
       else if (shared !== own) {
         this.notice = () =>
-          t`This moment was shared from Samsa ${shared}; here runs ${own}. It may have gone another way.`
+          t`This link was created with Samsa ${shared}, but this lab runs Samsa ${own}. The replay may differ from the original run.`
       }
       return
     }
@@ -239,12 +239,12 @@ export class Course {
     else this.startAt(wishes.step, index)
     if (index !== found && wishes.lesson !== undefined) this.#lack(wishes.lesson)
     if (place === 'damaged') {
-      this.notice = () => t`This address was cut on its way: the shared moment cannot be shown.`
+      this.notice = () => t`This link is incomplete or damaged, so the shared run cannot be shown.`
     }
   }
 
   #lack(lesson: string): void {
-    this.notice = () => t`There is no lesson “${lesson}” here.`
+    this.notice = () => t`Lesson “${lesson}” was not found.`
   }
 
   #within(index: number, step: number): number {
@@ -305,7 +305,8 @@ export class Course {
       this.#arrivedAt = time
       if (run.failure !== undefined) {
         this.startAt(0)
-        this.notice = () => t`This lesson cannot go to that step by itself, so it begins again.`
+        this.notice = () =>
+          t`The lab could not replay this lesson up to that step, so the lesson has restarted.`
         return
       }
     }

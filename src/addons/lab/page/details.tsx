@@ -43,7 +43,7 @@ export function MessageView({ player }: { readonly player: Player }) {
           type="button"
           class="button danger"
           data-act="lose"
-          title={t`The connection breaks before it arrives`}
+          title={t`Break the connection before this message arrives`}
           onClick={() => {
             player.act({ do: 'lose', message: message.id }, run)
             // In the past the act has begun another run.
@@ -51,14 +51,14 @@ export function MessageView({ player }: { readonly player: Player }) {
             player.changed()
           }}
         >
-          {t`Lose it`}
+          {t`Drop message`}
         </button>
       )}
       {content !== undefined && (
         <pre>{JSON.stringify(content.body, null, 1).replaceAll(/^ *[[\]{}],?\n/gm, '')}</pre>
       )}
       {content !== undefined && (
-        <p class="faint">{t`As on the wire, version ${content.version}.`}</p>
+        <p class="faint">{t`The fields as sent on the wire (API version ${content.version}).`}</p>
       )}
     </section>
   )
@@ -79,7 +79,7 @@ export function RecordView({ place, record, close }: RecordProps) {
   return (
     <section class="details" aria-label={t`Record`}>
       <h2>
-        {t`Record ${offset} of ${partition}`}
+        {t`Record at offset ${offset} of ${partition}`}
         <button
           type="button"
           class="button icon plain"
@@ -91,16 +91,16 @@ export function RecordView({ place, record, close }: RecordProps) {
         </button>
       </h2>
       {record === undefined ? (
-        <p>{t`Node ${node} does not have it at this moment.`}</p>
+        <p>{t`Node ${node} does not have this record at this moment.`}</p>
       ) : (
         <dl>
           <dt>{t`Key`}</dt>
           <dd class="mono">{record.key ?? t`none`}</dd>
           <dt>{t`Value`}</dt>
-          <dd class="mono">{record.value ?? t`none: a tombstone`}</dd>
+          <dd class="mono">{record.value ?? t`null (tombstone)`}</dd>
           <dt>{t`Leader epoch`}</dt>
           <dd>{record.epoch}</dd>
-          <dt>{t`Producer id`}</dt>
+          <dt>{t`Producer ID`}</dt>
           <dd>{record.producer < 0 ? t`none` : record.producer}</dd>
         </dl>
       )}

@@ -39,12 +39,12 @@ export function Glossary({ course, close }: GlossaryProps) {
       <input
         class="field"
         type="search"
-        aria-label={t`Find a word`}
-        placeholder={t`Find a word`}
+        aria-label={t`Search the glossary`}
+        placeholder={t`Search the glossary`}
         value={wanted}
         onInput={({ currentTarget }) => setWanted(currentTarget.value)}
       />
-      {found.length === 0 && <p class="faint">{t`No word here is called that.`}</p>}
+      {found.length === 0 && <p class="faint">{t`No matching term.`}</p>}
       <dl>
         {found.map(([name, meaning]) => {
           const place = whereShown(lessons, name)
@@ -62,7 +62,7 @@ export function Glossary({ course, close }: GlossaryProps) {
                     title={t`Lesson ${place.lesson + 1}: ${lesson?.steps[place.step]?.title}`}
                     onClick={() => course.see(place.lesson, place.step)}
                   >
-                    {t`See it`}
+                    {t`Show in a lesson`}
                   </button>
                 )}
               </dd>

@@ -30,7 +30,7 @@ export function GroupCard({ group, view, act }: GroupProps) {
           name={`group ${group}`}
           class="button icon"
           label="⋯"
-          title={t`More for the group ${group}`}
+          title={t`Actions for group ${group}`}
         >
           {(close) => <GroupForm {...{ group, pace, act, close }} />}
         </Popover>
@@ -40,8 +40,8 @@ export function GroupCard({ group, view, act }: GroupProps) {
           {coordinator < 0 ? t`no coordinator` : t`coordinator: node ${coordinator}`}
         </span>
         {lags.length > 1 && <span class="faint">{t`lag by partition: ${lags.join(', ')}`}</span>}
-        {twice > 0 && <span class="badge warn">{t`${twice} done again`}</span>}
-        {missed > 0 && <span class="badge bad">{t`${missed} missed`}</span>}
+        {twice > 0 && <span class="badge warn">{t`duplicates: ${twice}`}</span>}
+        {missed > 0 && <span class="badge bad">{t`${missed} skipped`}</span>}
         {overtaken > 0 && <span class="badge bad">{t`${overtaken} out of order`}</span>}
       </p>
     </section>

@@ -29,7 +29,7 @@ export function Handout({ sheets, lacked }: HandoutProps) {
       <button type="button" class="button main print" onClick={() => print()}>
         {t`Print`}
       </button>
-      {lacked !== undefined && <p class="notice warn">{t`There is no lesson “${lacked}” here.`}</p>}
+      {lacked !== undefined && <p class="notice warn">{t`Lesson “${lacked}” was not found.`}</p>}
       {sheets.map((sheet) => (
         <LessonSheet key={sheet.number} {...sheet} />
       ))}

@@ -1,8 +1,8 @@
 // The text of a lesson with its marks, for the page and for the handout.
 import type { ComponentChildren } from 'preact'
 import { Term } from '../../ui/term.tsx'
-import { TERMS, type TermName } from '../../ui/terms.ts'
-import { t, translated } from '../language.ts'
+import { findTerm, TERMS, type TermName } from '../../ui/terms.ts'
+import { t, translated, translatedCheck } from '../language.ts'
 
 export function Paragraph({ text }: { readonly text: string }) {
   if (text.startsWith('    ')) {
@@ -40,7 +40,7 @@ export function Word({ name, text }: { readonly name: TermName; readonly text?: 
 }
 
 export function checkText(check: string): string {
-  return translated(check).replaceAll(/"(.+?)"/g, (_, text: string) => t`“${text}”`)
+  return translatedCheck(check).replaceAll(/"(.+?)"/g, (_, text: string) => t`“${text}”`)
 }
 
 /** The words of the glossary that a text marks. */
@@ -64,5 +64,6 @@ export function inline(text: string): ComponentChildren[] {
 /** [record], or [Records|record] where the sentence needs another word. */
 function termOf(part: string): { readonly name: TermName; readonly text: string } | undefined {
   const [, text = '', name = text] = /^\[([^|]+)(?:\|(.+))?\]$/.exec(part) ?? []
-  return Object.hasOwn(TERMS, name) ? { name: name as TermName, text } : undefined
+  const term = findTerm(name)
+  return term === undefined ? undefined : { name: term, text }
 }

@@ -54,7 +54,7 @@ export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
         <button
           type="button"
           class="button icon plain fold"
-          aria-label={t`The text of the step`}
+          aria-label={t`Show or hide the step's text`}
           aria-expanded={!isFolded}
           onClick={() => setIsFolded(!isFolded)}
         >
@@ -69,7 +69,7 @@ function WayOn({ course }: Pick<LessonProps, 'course'>) {
   if (course.seemsStuck) {
     return (
       <p class="notice warn stuck" role="status">
-        {t`Does it not come to an end? After what has happened, it may never.`}{' '}
+        {t`This step may not be able to finish in the cluster's current state.`}{' '}
         <button type="button" class="link" data-act="skip" onClick={() => course.skip()}>
           {t`Skip this step`}
         </button>
@@ -79,9 +79,9 @@ function WayOn({ course }: Pick<LessonProps, 'course'>) {
   if (!course.mayHaveSlipped) return null
   return (
     <p class="notice slipped" role="status">
-      {t`Not getting further? After a slip, a fresh cluster helps.`}{' '}
+      {t`Stuck? You can retry with a fresh cluster.`}{' '}
       <button type="button" class="link" onClick={() => course.startAt(course.step)}>
-        {t`This step again`}
+        {t`Restart this step`}
       </button>
     </p>
   )

@@ -106,7 +106,7 @@ function Role({ leads, isInSync, isDown }: RoleProps) {
   }
   if (isInSync === undefined) return <span class="role follower badge">{t`follower`}</span>
   if (isInSync) return <span class="role in-sync badge">{t`in sync`}</span>
-  return <span class="role behind badge bad">{t`behind`}</span>
+  return <span class="role behind badge bad">{t`out of sync`}</span>
 }
 
 /** Stands for the records that do not fit, with the consumers that are still there. */
@@ -137,7 +137,7 @@ function Signs({ signs }: { readonly signs: readonly PlacedSign[] }) {
           title={
             kind === 'reads'
               ? t`${name} reads offset ${offset} next`
-              : t`the group ${name} has committed offset ${offset}`
+              : t`group ${name} has committed offset ${offset}`
           }
         >
           {text}
@@ -218,12 +218,12 @@ function Hole({ offset, log, lost, isNext, signs, edge }: CellProps & { readonly
   const what = textOf(gone)
   const title =
     lost === undefined
-      ? t`“${what}” never reached the disk`
-      : t`“${what}” was acknowledged, and this log does not have it`
+      ? t`“${what}” was never flushed to disk`
+      : t`“${what}” was acknowledged, but this log no longer has it`
   return (
     <li class={`cell lost ${lost === undefined ? 'unsynced' : ''}`} title={title}>
       <span class="offset">
-        {offset} <b>{lost === undefined ? t`unsaved` : t`lost`}</b>
+        {offset} <b>{lost === undefined ? t`RAM only` : t`lost`}</b>
       </span>
       <s class="value">{what}</s>
       <Signs signs={signs} />

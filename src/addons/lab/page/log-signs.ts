@@ -62,7 +62,7 @@ export function mishapOf(view: View, groups: readonly string[], place: string): 
     const row = view.work.get(`${group}/${place}`)
     return row === undefined ? [] : [{ ...row, fate: fateOfWork(view, `${group}/${place}`, row) }]
   })
-  if (rows.some(({ fate }) => fate === 'missed')) return t`missed`
+  if (rows.some(({ fate }) => fate === 'missed')) return t`skipped`
   if (rows.some(({ isOvertaken }) => isOvertaken)) return t`late`
   const times = Math.max(0, ...rows.map((row) => row.times))
   return times > 1 ? `${times}×` : undefined

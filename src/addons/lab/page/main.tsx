@@ -43,7 +43,7 @@ async function open(library: Library, root: HTMLElement): Promise<void> {
 
 async function loadLibrary(): Promise<Library> {
   const response = await fetch(new URL('lessons.json', import.meta.url))
-  if (!response.ok) throw new Error(`the server answers ${response.status}`)
+  if (!response.ok) throw new Error(`HTTP status ${response.status}`)
   return readLibrary((await response.json()) as LibraryFile)
 }
 
@@ -54,7 +54,7 @@ void loadLibrary().then(
   (library) => open(library, page),
   (error: unknown) => {
     const why = error instanceof Error ? error.message : String(error)
-    const text = `The lab cannot start: lessons.json beside this page cannot be read (${why}).`
+    const text = `The lab cannot start because lessons.json could not be loaded (${why}). Check that it is in the same folder as this page.`
     render(
       <p class="waiting" role="alert">
         {text}

@@ -12,13 +12,19 @@ interface MenuProps {
 }
 
 const OF_A_PROCESS: readonly (readonly [NodeAct, string, string])[] = [
-  ['stop', phrase('Stop'), phrase('It hands over what it leads and ends, as on SIGTERM')],
+  [
+    'stop',
+    phrase('Stop'),
+    phrase(
+      'Controlled shutdown, as on SIGTERM: the node hands over its partition leaderships and exits',
+    ),
+  ],
   [
     'power',
-    phrase('Lose power'),
-    phrase('The process ends, and what was not synced to disk is gone'),
+    phrase('Power off'),
+    phrase('Kill the node and discard all data that was not flushed to disk'),
   ],
-  ['fill', phrase('Fill the disk'), phrase('Nothing can be written until it is free again')],
+  ['fill', phrase('Fill the disk'), phrase('Make all disk writes fail until you free the disk')],
 ]
 
 export function NodeMenu({ act, id, node, view }: MenuProps) {
@@ -46,7 +52,7 @@ export function NodeMenu({ act, id, node, view }: MenuProps) {
         class="button"
         data-act={`${isPaused ? 'resume' : 'pause'} ${id}`}
         onClick={does({ do: isPaused ? 'resume' : 'pause', node: id })}
-        title={t`The process stands still; its connections stay`}
+        title={t`A paused node does nothing, but its connections stay open`}
       >
         {isPaused ? t`Resume` : t`Pause`}
       </button>
@@ -55,7 +61,7 @@ export function NodeMenu({ act, id, node, view }: MenuProps) {
         class="button danger"
         data-act={`kill ${id}`}
         onClick={does({ do: 'kill', node: id })}
-        title={t`The process ends at once, as by kill -9. Its disk stays`}
+        title={t`Kill the process immediately, as kill -9 does. The data on disk is kept`}
       >
         {t`Kill`}
       </button>
@@ -73,7 +79,7 @@ function MoreActs({ act, id, node, view }: MenuProps) {
       name={`node ${id}`}
       class="button icon"
       label="⋯"
-      title={t`More for node ${id}`}
+      title={t`Actions for node ${id}`}
       side="end"
     >
       {(close) => {
@@ -108,7 +114,7 @@ function MoreActs({ act, id, node, view }: MenuProps) {
               >
                 {link.do === 'cut'
                   ? t`Cut ${link.from} → ${link.to}`
-                  : t`Mend ${link.from} → ${link.to}`}
+                  : t`Restore ${link.from} → ${link.to}`}
               </button>
             ))}
           </div>

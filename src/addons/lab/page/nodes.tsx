@@ -69,12 +69,12 @@ export function Nodes({ view, act, columns, showsQuorum, selected, select }: Nod
 function Legend({ view }: { readonly view: View }) {
   const clients = [...view.clients.values()]
   return (
-    <ul class="legend" aria-label={t`What the records look like`}>
+    <ul class="legend" aria-label={t`Legend`}>
       <li>
         <i class="committed" /> {t`replicated`}
       </li>
       <li>
-        <i class="pending" /> {t`written, not known to be safe yet`}
+        <i class="pending" /> {t`written, not yet known to be replicated`}
       </li>
       {clients.some(({ state }) => state === 'open') && (
         <li>
@@ -87,7 +87,7 @@ function Legend({ view }: { readonly view: View }) {
       {clients.some(({ group }) => group !== null) && (
         <>
           <li>
-            <span class="sign reads" /> {t`a consumer reads this next`}
+            <span class="sign reads" /> {t`consumer position`}
           </li>
           <li>
             <i class="assignment" /> {t`assigned partition`}
@@ -109,7 +109,7 @@ interface SignsProps {
 
 function NodeSigns({ id, node, view }: SignsProps) {
   const state = {
-    down: t`dead`,
+    down: t`down`,
     failed: t`failed`,
     starting: t`starting`,
     stopping: t`stopping`,
@@ -144,25 +144,25 @@ function Ballot({ node, view }: Omit<SignsProps, 'id'>) {
   const needed = Math.floor(view.nodes.size / 2) + 1
   return (
     <p class="ballot">
-      <span class="badge warn">{t`asks for votes`}</span>
+      <span class="badge warn">{t`requesting votes`}</span>
       {[...view.nodes.keys()].map(Number).map((id) => {
         const [kind, sign, title] = votes.granted.includes(id)
-          ? ['good', '✓', t`node ${id} votes for it`]
+          ? ['good', '✓', t`node ${id} granted its vote`]
           : votes.refused.includes(id)
-            ? ['bad', '✕', t`node ${id} refuses`]
-            : ['', '?', t`node ${id} does not answer`]
+            ? ['bad', '✕', t`node ${id} rejected the vote request`]
+            : ['', '?', t`node ${id} has not responded`]
         return (
           <span key={id} class={`badge vote ${kind}`} title={title}>
             {id} {sign}
           </span>
         )
       })}
-      <span>{t`has ${votes.granted.length}, needs ${needed}`}</span>
+      <span>{t`${votes.granted.length} of ${needed} required votes`}</span>
       {failedVotes > 0 && (
         <b>
           {hasController
-            ? t`failed ${failedVotes}×: the others have a controller`
-            : t`failed ${failedVotes}×: no majority, so nothing can be committed`}
+            ? t`failed ${failedVotes}×: the other nodes have a controller`
+            : t`failed ${failedVotes}×: without a majority, no metadata can be committed`}
         </b>
       )}
     </p>

@@ -95,7 +95,7 @@ function Clusters({ player, course, glossary }: PageProps & { readonly glossary:
         {course.notice !== undefined && <p class="notice warn">{course.notice()}</p>}
         {failure !== undefined && <Failure course={course} why={failure} />}
         {!hasBegun && failure === undefined && (
-          <p class="waiting">{t`Three brokers start and elect a controller…`}</p>
+          <p class="waiting">{t`Starting three brokers and electing a controller…`}</p>
         )}
         {hasBegun && <ComparisonView player={player} />}
         <div class="stages">

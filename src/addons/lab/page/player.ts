@@ -4,6 +4,7 @@ import type { Act, Done } from '../acts.ts'
 import type { LabEvent, Setup } from '../events.ts'
 import { actOf } from '../instructions.ts'
 import type { Step } from '../lesson.ts'
+import { standardAction } from '../old-spellings.ts'
 import type { Message } from '../tables.ts'
 import { isQuiet } from './pace.ts'
 import { Run, type RunOptions } from './run.ts'
@@ -237,7 +238,7 @@ export class Player {
     const chosen = SPEEDS[this.speed]!
     const isNothing = shown.every(({ recording }) => isQuiet(recording.view))
     const isSkipping = this.skipsQuiet && chosen < QUIET_SPEED && isNothing
-    const most = this.#shows[0]?.startsWith('lose ') === true ? CATCHING_MS : Infinity
+    const most = standardAction(this.#shows[0] ?? '').startsWith('drop ') ? CATCHING_MS : Infinity
     const wanted = this.time + Math.min(most, realMs * (isSkipping ? QUIET_SPEED : chosen))
     const known = Math.min(...shown.map(({ recording }) => recording.end))
     const time = Math.min(wanted, Math.max(this.time, known))

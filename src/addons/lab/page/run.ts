@@ -132,7 +132,7 @@ export class Run {
     const hear = ({ data }: MessageEvent<Report>): void => this.#hear(data)
     // The event has no message where the file was not loaded.
     const fail = ({ message }: Partial<ErrorEvent>): void => {
-      const why = t`The browser did not get worker.js, or the web server did not send it as text/javascript.`
+      const why = t`Could not load worker.js. Check that the web server serves it as text/javascript.`
       this.#hear({ kind: 'failed', why: message ?? why })
     }
     worker.addEventListener('message', hear, { signal })

@@ -72,12 +72,12 @@ export function Stage({ player, run, selected, select }: StageProps) {
 function RunHead({ player, run }: { readonly player: Player; readonly run: Run }) {
   const { parent, forkedAt, ownActs } = run
   const [first] = ownActs
-  const since = t`otherwise since ${(forkedAt / 1000).toFixed(2)} s`
+  const since = t`branched at ${(forkedAt / 1000).toFixed(2)} s`
   const what = first === undefined ? since : `${since}: ${wordsOf(first.act)}`
   return (
     <header class="run-head">
       <b class="run-name">{run.name}</b>
-      <span>{parent === undefined ? t`as it was` : what}</span>
+      <span>{parent === undefined ? t`original run` : what}</span>
       <button
         type="button"
         class="button plain"
@@ -86,7 +86,7 @@ function RunHead({ player, run }: { readonly player: Player; readonly run: Run }
           player.compare(false)
         }}
       >
-        {t`Only this one`}
+        {t`Show only this run`}
       </button>
     </header>
   )
@@ -98,13 +98,13 @@ function Caption({ run, time }: { readonly run: Run; readonly time: number }) {
   if (run.isComing && run.hasPast) {
     return (
       <p class="caption" role="status">
-        {t`The cluster goes to this moment…`}
-        <progress value={run.progress} aria-label={t`Plays up to this moment`} />
+        {t`Replaying the run…`}
+        <progress value={run.progress} aria-label={t`Replay progress`} />
       </p>
     )
   }
   if (last === undefined)
-    return <p class="caption">{t`Three brokers, and nothing has happened yet.`}</p>
+    return <p class="caption">{t`Nothing has happened in this cluster yet.`}</p>
   const isNews = time - last.at < NEWS_MS
   return (
     <p class={`caption ${last.tone} ${isNews ? 'news' : ''}`} role="status">

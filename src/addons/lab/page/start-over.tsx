@@ -9,11 +9,11 @@ export function StartOver({ course }: { readonly course: Course }) {
       {(close) => (
         <div class="menu" onClick={close}>
           <MenuItem name="step again" does={() => course.startAt(course.step)}>
-            {t`This step again`}
+            {t`Restart this step`}
           </MenuItem>
           {course.step > 0 && (
             <MenuItem name="lesson again" does={() => course.startAt(0)}>
-              {t`The whole lesson again`}
+              {t`Restart the lesson`}
             </MenuItem>
           )}
           {!course.isDone && (
@@ -31,7 +31,7 @@ export function StartOver({ course }: { readonly course: Course }) {
 export function Failure({ course, why }: { readonly course: Course; readonly why: string }) {
   return (
     <div class="notice bad failure" role="alert">
-      <p>{t`This cluster cannot go on.`}</p>
+      <p>{t`The cluster stopped because of an error.`}</p>
       <pre>{why}</pre>
       <button
         type="button"

@@ -30,7 +30,7 @@ export function SteadyCard({ id, flow, topics, act }: SteadyProps) {
       </h2>
       <div class="options">
         <Choice
-          label={t`a record every`}
+          label={t`one record every`}
           name="every-ms"
           value={String(last.current)}
           choose={(ms) => change({ everyMs: Number(ms) })}

@@ -82,7 +82,7 @@ function Buttons({ player, change }: PartProps) {
         class="button icon"
         data-act="back"
         aria-label={t`Back`}
-        title={t`To the last thing that happened (←)`}
+        title={t`Go back to the previous event (←)`}
         onClick={() => player.back()}
       >
         ←
@@ -102,11 +102,11 @@ function Buttons({ player, change }: PartProps) {
         class="button"
         data-act="step"
         onClick={() => player.step()}
-        title={t`To the next thing that happens (→)`}
+        title={t`Advance to the next event (→)`}
       >
         {t`Step`}
       </button>
-      <span class="pace" title={t`Seconds of the cluster in one of yours`}>
+      <span class="pace" title={t`Simulated seconds per real second`}>
         <button
           type="button"
           class="button plain icon"
@@ -134,9 +134,9 @@ function Buttons({ player, change }: PartProps) {
 }
 
 const CHOICES = [
-  ['skipsQuiet', phrase('Hurry while nothing happens')],
-  ['showsQuorum', phrase('Show the log of the metadata and its messages')],
-  ['showsAll', phrase('Show heartbeats and empty answers')],
+  ['skipsQuiet', phrase('Fast-forward while the cluster is idle')],
+  ['showsQuorum', phrase('Show the metadata log and quorum messages')],
+  ['showsAll', phrase('Show heartbeats and empty responses')],
 ] as const
 
 function View({ player, change }: PartProps) {
@@ -170,7 +170,7 @@ function Runs({ player }: { readonly player: Player }) {
           title={
             one.parent === undefined
               ? t`The first run`
-              : t`Left ${one.parent.name} at ${(one.forkedAt / 1000).toFixed(2)} s`
+              : t`Branched from run ${one.parent.name} at ${(one.forkedAt / 1000).toFixed(2)} s`
           }
           onClick={() => player.choose(one)}
         >

@@ -17,7 +17,7 @@ interface BarProps {
 export function TopBar({ course, toggleGlossary }: BarProps) {
   const { lessons } = course.library
   const { finished } = course.bookmarks.now
-  const themes = { system: t`Theme: as this machine`, light: t`Theme: light`, dark: t`Theme: dark` }
+  const themes = { system: t`Theme: system`, light: t`Theme: light`, dark: t`Theme: dark` }
   return (
     <header class="top">
       <h1>
@@ -36,7 +36,7 @@ export function TopBar({ course, toggleGlossary }: BarProps) {
             {finished.includes(lesson.name) && ' ✓'}
           </option>
         ))}
-        <option value={-1}>{t`Without a lesson`}</option>
+        <option value={-1}>{t`Sandbox (no lesson)`}</option>
       </select>
       <span class="room" />
       <span class="if-wide">
@@ -103,16 +103,16 @@ function Menu({ course, close }: Pick<BarProps, 'course'> & { readonly close: ()
             href={`${handout}&lesson=${encodeURIComponent(name)}`}
             target="_blank"
           >
-            {t`Handout of this lesson`}
+            {t`Handout for this lesson`}
           </a>
         )}
         <a class="button plain" href={handout} target="_blank">
-          {t`Handout of all lessons`}
+          {t`Handout for all lessons`}
         </a>
       </div>
       <div onClick={isAsked ? close : undefined} class="menu">
         <MenuItem name="forget" does={() => (isAsked ? course.forget() : setIsAsked(true))}>
-          {isAsked ? t`Really? Click again` : t`Forget my progress`}
+          {isAsked ? t`Click again to confirm` : t`Reset my progress`}
         </MenuItem>
       </div>
       <div class="settings">
@@ -124,7 +124,7 @@ function Menu({ course, close }: Pick<BarProps, 'course'> & { readonly close: ()
         >
           {[...library.languages].map(([code, one]) => [code, one.name])}
         </Choice>
-        <p class="faint">{t`Space: pause. ← and →: through time. N and P: through the lesson.`}</p>
+        <p class="faint">{t`Space: play or pause. ← and →: previous or next event. N and P: next or previous lesson step.`}</p>
       </div>
     </>
   )
@@ -145,7 +145,7 @@ function Share({ course }: Pick<BarProps, 'course'>) {
   const share = (): void => {
     const { address } = course
     history.replaceState(null, '', address)
-    setShared(t`It is in the address bar`)
+    setShared(t`Link is in the address bar`)
     // Absent without https, and refused where the user says so.
     navigator.clipboard?.writeText(address).then(
       () => setShared(t`Copied`),

@@ -57,7 +57,7 @@ export function TopicBar({ view, act }: BarProps) {
         type="button"
         class="button plain"
         data-act="clean"
-        title={t`Retention and compaction look at all logs now`}
+        title={t`Run retention and compaction on all logs now`}
         onClick={() => act({ do: 'clean' })}
       >
         {t`Clean the logs`}
@@ -96,8 +96,8 @@ function Settings({ owner, view, act, close }: SettingsProps) {
   }
   return (
     <form class="settings" onSubmit={set}>
-      <h3>{owner === null ? t`Settings of all brokers` : t`Settings of ${owner}`}</h3>
-      {chosen.length === 0 && <p class="faint">{t`All are as Kafka has them by default.`}</p>}
+      <h3>{owner === null ? t`Settings for all brokers` : t`Settings for topic ${owner}`}</h3>
+      {chosen.length === 0 && <p class="faint">{t`No settings are overridden.`}</p>}
       <dl>
         {chosen.map(([key, now]) => (
           <div key={key}>
@@ -107,11 +107,11 @@ function Settings({ owner, view, act, close }: SettingsProps) {
         ))}
       </dl>
       <Choice label={t`Setting`} name="setting" value={name} choose={setName}>
-        {[...known.map((one) => [one, one]), ['', t`another one …`]]}
+        {[...known.map((one) => [one, one]), ['', t`other…`]]}
       </Choice>
       {name === '' && (
         <label>
-          {t`Its name`}
+          {t`Configuration key`}
           <input
             class="field mono"
             name="setting-name"
@@ -163,7 +163,7 @@ function Partitions({ topic, view, act, close }: PartitionsProps) {
         set={set}
       />
       <button type="submit" class="button" data-act="grow">
-        {t`Change`}
+        {t`Apply`}
       </button>
     </form>
   )
@@ -205,7 +205,7 @@ function NewTopic({ act, close }: NewTopicProps) {
         {...{ value: partitions, set: setPartitions }}
       />
       <Count
-        label={t`Replicas`}
+        label={t`Replication factor`}
         name="replicas"
         most={3}
         {...{ value: replicas, set: setReplicas }}

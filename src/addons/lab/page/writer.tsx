@@ -45,7 +45,7 @@ export function Writer({ view, act }: WriterProps) {
           name="value"
           {...AS_TYPED}
           maxLength={1000}
-          aria-label={t`Value of the record`}
+          aria-label={t`Record value`}
           placeholder={example}
           value={draft.value}
           disabled={draft.deletes && draft.key.trim() !== ''}
@@ -103,8 +103,8 @@ function Options({ draft, change, topics, transactions }: OptionsProps) {
       >
         {[
           ['all', 'all'],
-          ['1', t`1: the leader`],
-          ['0', t`0: nobody`],
+          ['1', t`1 (leader)`],
+          ['0', t`0 (none)`],
         ]}
       </Choice>
       {topics.length > 1 && (
@@ -156,7 +156,7 @@ function Writes({ view }: { readonly view: View }) {
   const writes = [...view.writes].slice(-MOST_WRITES)
   return (
     <ol class="writes">
-      {writes.length === 0 && <li>{t`Nothing is written yet.`}</li>}
+      {writes.length === 0 && <li>{t`No records written yet.`}</li>}
       {writes.map(([id, write]) => (
         <Written key={id} write={write} view={view} />
       ))}

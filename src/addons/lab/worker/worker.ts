@@ -39,7 +39,7 @@ function tell(report: Report): void {
 async function carryOut(order: Order): Promise<void> {
   reportedAt = performance.now()
   if (order.kind === 'open') return open(order)
-  if (run === undefined) throw new Error('there is no run yet')
+  if (run === undefined) throw new Error('The worker received a command before a run was opened')
   if (order.kind === 'play') return playTo(run, order.to)
   if (order.kind === 'step') {
     for (let steps = 0; steps < MOST_STEPS; steps++) {

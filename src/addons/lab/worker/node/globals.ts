@@ -42,6 +42,6 @@ export const process = {
   version: 'v20.19.0',
   memoryUsage: () => ({ rss: 0, heapUsed: 0, external: 0, arrayBuffers: 0 }),
   getBuiltinModule: (name: string): never => {
-    throw new Error(`a browser has no ${name}`)
+    throw new Error(`The module ${name} is not available in a browser`)
   },
 }

@@ -2,6 +2,6 @@
 
 export function createRequire(): () => never {
   return () => {
-    throw new Error('nothing to require in a browser')
+    throw new Error('require() is not available in a browser')
   }
 }
