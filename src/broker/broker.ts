@@ -218,7 +218,7 @@ function createBroker(
   })
   const maintenance = createLogMaintenance({ ...nodeEnv, partitions })
   const links = new BrokerLinks(toBrokers)
-  const made = { partitions, metadata, replicas, care: maintenance, links }
+  const made = { partitions, metadata, replicas, maintenance, links }
   const { node, shareCalls } = nodeWithCoordinators(nodeEnv, { claimed, coordinators, made })
   return { ...made, env, node, listeners, shareCalls, member, coordinators, directories }
 }
@@ -226,7 +226,7 @@ function createBroker(
 interface NodeContext {
   readonly claimed: ClaimedNode
   readonly coordinators: CoordinatorShards
-  readonly made: Pick<NodeParts, 'partitions' | 'metadata' | 'replicas' | 'care' | 'links'>
+  readonly made: Pick<NodeParts, 'partitions' | 'metadata' | 'replicas' | 'maintenance' | 'links'>
 }
 
 function nodeWithCoordinators(

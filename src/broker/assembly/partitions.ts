@@ -34,7 +34,7 @@ export function partitionsOf(
   return new ReplicaManager({
     ...env,
     ...hooks,
-    onError: around.unexpected,
+    onError: env.unexpected,
     tail: budgets.tail,
     shared: budgets.logs,
     producerIdExpirationMs: () => effectiveValue(env.layers(), 'producer.id.expiration.ms'),

@@ -69,7 +69,7 @@ export function scanMetadataLog(fs: FileSystem, directory: string): ScannedLog {
     endOffset: snapshot?.endOffset ?? 0,
     lastEpoch: snapshot?.epoch ?? 0,
     lastTimestampMs: -1,
-    bytesBehindSnapshot: 0,
+    bytesAfterSnapshot: 0,
   }
   scanSegments(fs, directory, found)
   const hasBootstrap = first !== undefined
