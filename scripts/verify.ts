@@ -248,7 +248,7 @@ const STAGES: readonly Stage[] = [
     covers: 'checks that Kafka Streams counts exactly once while brokers are killed',
     touchedBy: [
       'src/broker/coordinator/txn/',
-      'src/broker/coordinator/transactions.ts',
+      'src/broker/coordinator/transaction-coordinator.ts',
       'src/broker/handlers/admit-writes.ts',
       'storage/producers/',
     ],

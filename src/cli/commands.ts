@@ -135,7 +135,7 @@ const COMMANDS: readonly Command[] = [
     name: 'kafka',
     summary: "Takes the options of Apache Kafka's own tools",
     run: async (context, words) =>
-      (await import('./kafka-tools/tools.ts')).apacheTool(context, words),
+      (await import('./kafka-tools/tools.ts')).runKafkaTool(context, words),
   },
   {
     name: 'storage',

@@ -7,7 +7,7 @@ import type { GateOptions } from '../../net/gate.ts'
 import type { HostNames } from '../../net/host-names.ts'
 import { Listener } from '../../net/listener.ts'
 import type { Network } from '../../net/network.ts'
-import type { ConnectionRates } from '../quotas/connection-rates.ts'
+import type { ConnectionQuotas } from '../quotas/connection-quotas.ts'
 import type { ServerTls } from '../../net/tls-server.ts'
 import type { Listener as ListenerConfig } from '../../config/listeners.ts'
 import type { EndpointImage } from '../controller/image.ts'
@@ -21,7 +21,7 @@ export interface ListenerEnvironment {
   readonly securityByListener: ReadonlyMap<string, ListenerSecurity>
   readonly network: Network
   readonly count: ConnectionCount
-  readonly rates: ConnectionRates
+  readonly rates: ConnectionQuotas
   readonly context: ConnectionContext
   /** The timeout for a client's TLS handshake. */
   readonly handshakeMs: number

@@ -11,11 +11,11 @@ import { appendReplicated } from '../handlers/append-replicated.ts'
 import type { Node } from '../handlers/node.ts'
 import {
   type DeadLetterTopic,
-  letterBatch,
-  type LetterSource,
+  deadLetterBatch,
+  type DeadLetterSource,
   type Original,
   originalsAt,
-  topicFault,
+  validateDeadLetterTopic,
 } from '../share/dead-letters.ts'
 import type { SharePartitionKey } from '../share/persister.ts'
 import type { DeadLetterQueue } from '../share/share-leader.ts'
@@ -33,7 +33,7 @@ const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   errors.NOT_ENOUGH_REPLICAS,
 ])
 
-interface Delivery extends LetterSource {
+interface Delivery extends DeadLetterSource {
   readonly topicId: string
   /** The first offset that has not been written yet. */
   next: number
@@ -48,7 +48,7 @@ export class DeadLetterWriter implements DeadLetterQueue {
     this.#node = node
   }
 
-  bring(from: SharePartitionKey, letters: DeadLetters, done: () => void): void {
+  enqueue(from: SharePartitionKey, letters: DeadLetters, done: () => void): void {
     const { groupId, topicId, partition } = from
     const topic = this.#node.metadata.image().topicsById.get(topicId)?.name ?? topicId
     const source = { ...letters, groupId, topic, partition, topicId }
@@ -57,13 +57,13 @@ export class DeadLetterWriter implements DeadLetterQueue {
 
   #write(delivery: Delivery): void {
     const { node, topic } = { node: this.#node, topic: this.#topicOf(delivery.groupId) }
-    const fault = topicFault(delivery.groupId, topic)
+    const fault = validateDeadLetterTopic(delivery.groupId, topic)
     if (fault !== undefined) return this.#giveUp(delivery, fault)
     const image = node.metadata.image().topicsByName.get(topic.name)
     if (image === undefined) return this.#create(topic.name, delivery)
     const layers = node.configLayers()
     const config = topicConfig(layers, node.metadata.image().config(RESOURCE_TOPIC, topic.name))
-    const { bytes, next } = letterBatch(delivery, delivery.next, this.#originals(delivery), {
+    const { bytes, next } = deadLetterBatch(delivery, delivery.next, this.#originals(delivery), {
       maxBytes: config['max.message.bytes'],
       now: node.clock.now(),
     })

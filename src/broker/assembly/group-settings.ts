@@ -5,7 +5,7 @@ import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { topicConfig } from '../../config/topic.ts'
 import { type MetadataImage, RESOURCE_GROUP, RESOURCE_TOPIC } from '../controller/image.ts'
 import { knownAssignors } from '../coordinator/group/consumer/epoch.ts'
-import type { GroupSettings } from '../coordinator/group/settings.ts'
+import type { GroupCoordinatorConfig } from '../coordinator/group/settings.ts'
 import { GROUP_METADATA_TOPIC } from '../handlers/internal-topics.ts'
 
 type Image = Pick<MetadataImage, 'brokers' | 'config'>
@@ -17,8 +17,8 @@ type Image = Pick<MetadataImage, 'brokers' | 'config'>
 export function currentGroupSettings(source: {
   image(): Image
   layers(): ConfigLayers
-}): () => GroupSettings {
-  let known: { readonly image: Image; readonly settings: GroupSettings } | undefined
+}): () => GroupCoordinatorConfig {
+  let known: { readonly image: Image; readonly settings: GroupCoordinatorConfig } | undefined
   return () => {
     const image = source.image()
     if (known?.image !== image) known = { image, settings: groupSettings(source.layers(), image) }
@@ -26,7 +26,7 @@ export function currentGroupSettings(source: {
   }
 }
 
-export function groupSettings(layers: ConfigLayers, image: Image): GroupSettings {
+export function groupSettings(layers: ConfigLayers, image: Image): GroupCoordinatorConfig {
   const broker = brokerGroupConfig(layers)
   const topic = topicConfig(layers, image.config(RESOURCE_TOPIC, GROUP_METADATA_TOPIC))
   const eviction = broker['samsa.group.ghost.eviction']
@@ -47,7 +47,7 @@ export function groupSettings(layers: ConfigLayers, image: Image): GroupSettings
  * Caches the configuration of each group. Groups without overrides share one object, so the cache
  * cannot outgrow the image.
  */
-function groupConfigs(layers: ConfigLayers, image: Image): GroupSettings['of'] {
+function groupConfigs(layers: ConfigLayers, image: Image): GroupCoordinatorConfig['of'] {
   const common = groupConfig(layers, new Map())
   const own = new Map<string, GroupConfig>()
   return (groupId) => {

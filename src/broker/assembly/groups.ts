@@ -6,7 +6,7 @@ import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type { ConfigLayers } from '../../config/layers.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { MetadataImage } from '../controller/image.ts'
-import { GroupCoordinator } from '../coordinator/registry.ts'
+import { GroupCoordinatorService } from '../coordinator/group-coordinator-service.ts'
 import { GROUP_METADATA_TOPIC } from '../handlers/internal-topics.ts'
 import { currentGroupSettings } from './group-settings.ts'
 
@@ -29,9 +29,9 @@ export interface GroupParts {
  */
 const MAX_REQUESTS_PER_SHARD = 10_000
 
-export function groupCoordinator(parts: GroupParts): GroupCoordinator {
+export function groupCoordinator(parts: GroupParts): GroupCoordinatorService {
   const { clock, deadlines, random, codecs, config } = parts
-  return new GroupCoordinator({
+  return new GroupCoordinatorService({
     clock,
     deadlines,
     random,

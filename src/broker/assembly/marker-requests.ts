@@ -4,7 +4,7 @@
 import { WriteTxnMarkers } from '../../../protocol/api/27-write-txn-markers.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
-import type { MarkerOutcome, SentMarker } from '../coordinator/txn/marker-sender.ts'
+import type { MarkerOutcome, SentMarker } from '../coordinator/txn/marker-channel-manager.ts'
 import type { TopicPartitions } from '../coordinator/txn/transaction.ts'
 import type { BrokerCalls } from '../handlers/node.ts'
 

@@ -2,9 +2,9 @@
 import type { ConfigLayers } from '../../config/layers.ts'
 import { SUPPORTED_FEATURES } from '../controller/features.ts'
 import type { Metadata } from '../controller/metadata.ts'
-import type { GroupCoordinator } from '../coordinator/registry.ts'
-import type { ShareCoordinator } from '../coordinator/share-states.ts'
-import type { TransactionCoordinator } from '../coordinator/transactions.ts'
+import type { GroupCoordinatorService } from '../coordinator/group-coordinator-service.ts'
+import type { ShareCoordinatorService } from '../coordinator/share-coordinator-service.ts'
+import type { TransactionCoordinator } from '../coordinator/transaction-coordinator.ts'
 import { imageCache } from '../handlers/image-cache.ts'
 import { controllerHandlers, handlers, handlersWithMetrics } from '../handlers/index.ts'
 import type { Node, Parked } from '../handlers/node.ts'
@@ -26,10 +26,10 @@ import type { BrokerEnvironment } from './environment.ts'
 export interface NodeParts {
   readonly partitions: ReplicaManager
   readonly metadata: Metadata
-  readonly groups: GroupCoordinator
+  readonly groups: GroupCoordinatorService
   /** A getter, because the transaction coordinator needs the `Node` and is created after it. */
   readonly transactions: () => TransactionCoordinator
-  readonly shareStates: ShareCoordinator
+  readonly shareStates: ShareCoordinatorService
   /** A getter for the same reason as `transactions`. */
   readonly shareCalls: () => PersisterStateManager
   readonly replicas: ReplicationManager | undefined

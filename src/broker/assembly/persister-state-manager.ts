@@ -10,7 +10,11 @@ import { DeleteShareGroupState } from '../../../protocol/api/86-delete-share-gro
 import { ReadShareGroupStateSummary } from '../../../protocol/api/87-read-share-group-state-summary.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
-import { refusal, type ShareCallKind, type ShareExchange } from '../coordinator/share/messages.ts'
+import {
+  errorReply,
+  type ShareCallKind,
+  type ShareExchange,
+} from '../coordinator/share/messages.ts'
 import { coordinatorKey, type SharePartition } from '../coordinator/share/share-partition.ts'
 import { createInternalTopic } from '../handlers/auto-create.ts'
 import { SHARE_GROUP_STATE_TOPIC } from '../handlers/internal-topics.ts'
@@ -74,7 +78,7 @@ export class PersisterStateManager implements SharePersister, ShareStateQuestion
     const key = coordinatorKey(of)
     const queue = this.#queues.get(key)
     if (this.#isStopped || (queue !== undefined && queue.length >= MAX_WAITING)) {
-      return answer(call, refusal(kind, of.partition, UNAVAILABLE))
+      return answer(call, errorReply(kind, of.partition, UNAVAILABLE))
     }
     if (queue !== undefined) {
       queue.push(call)
@@ -159,7 +163,7 @@ export class PersisterStateManager implements SharePersister, ShareStateQuestion
   #ask(asked: Call, done: (reply: Reply<ShareCallKind>) => void): void {
     const { kind, of, request } = asked
     const node = this.#node
-    const unavailable = (): void => done(refusal(kind, of.partition, UNAVAILABLE))
+    const unavailable = (): void => done(errorReply(kind, of.partition, UNAVAILABLE))
     if (this.#isStopped) return unavailable()
     const topic = node.metadata.image().topicsByName.get(SHARE_GROUP_STATE_TOPIC)
     if (topic === undefined) {
@@ -170,19 +174,22 @@ export class PersisterStateManager implements SharePersister, ShareStateQuestion
       })
     }
     const leader = topic.partitions[node.shareStates.partitionOf(of)]?.leader ?? -1
-    if (leader === node.id) return node.shareStates.ask(kind, of, request, done)
+    if (leader === node.id) return node.shareStates.submit(kind, of, request, done)
     if (leader < 0) return unavailable()
     const { groupId, topicId } = of
     const topics = [{ topicId, partitions: [request] }]
     const api = APIS[kind] as (typeof APIS)['write']
     const draft = (): never => ({ groupId, topics }) as never
     node.brokers.call({ brokerId: leader, purpose: 'share-state' }, { api, draft }, (result) => {
-      if (!('reply' in result)) return done(refusal(kind, of.partition, UNREACHABLE))
+      if (!('reply' in result)) return done(errorReply(kind, of.partition, UNREACHABLE))
       const { results }: ResponseOf<typeof api> = result.reply
       const reply = results[0]?.partitions[0]
       done(
         reply ??
-          refusal(kind, of.partition, { ...UNAVAILABLE, errorCode: errors.UNKNOWN_SERVER_ERROR }),
+          errorReply(kind, of.partition, {
+            ...UNAVAILABLE,
+            errorCode: errors.UNKNOWN_SERVER_ERROR,
+          }),
       )
     })
   }

@@ -6,9 +6,9 @@ import type { ConfigLayers } from '../../config/layers.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { HostNames } from '../../net/host-names.ts'
-import { ClientQuotas } from '../quotas/client-quotas.ts'
-import { ConnectionRates } from '../quotas/connection-rates.ts'
-import { ReplicationThrottle } from '../quotas/replication-throttle.ts'
+import { ClientQuotaManager } from '../quotas/client-quotas.ts'
+import { ConnectionQuotas } from '../quotas/connection-quotas.ts'
+import { ReplicationQuotaManager } from '../quotas/replication-throttle.ts'
 import type { RateWindow } from '../quotas/windowed-rate.ts'
 
 interface QuotaEnvironment {
@@ -22,8 +22,8 @@ interface QuotaEnvironment {
 export function clientQuotas(
   { clock, config, metadata }: Pick<QuotaEnvironment, 'clock' | 'config' | 'metadata'>,
   isControllerListener: (name: string) => boolean,
-): ClientQuotas {
-  return new ClientQuotas({
+): ClientQuotaManager {
+  return new ClientQuotaManager({
     clock,
     windows: { clients: windowOf(config, 'clients'), controller: windowOf(config, 'controller') },
     quotas: () => metadata.image().quotas,
@@ -40,8 +40,8 @@ export function connectionRates(
   image: () => MetadataImage | undefined,
   layers: () => ConfigLayers,
   names: HostNames,
-): ConnectionRates {
-  return new ConnectionRates({
+): ConnectionQuotas {
+  return new ConnectionQuotas({
     clock,
     names,
     window: windowOf(config, 'clients'),
@@ -55,9 +55,9 @@ const NO_QUOTAS: MetadataImage['quotas'] = new Map()
 export function replicationThrottle(
   side: 'leader' | 'follower',
   { nodeId, clock, config, metadata, layers }: QuotaEnvironment,
-): ReplicationThrottle {
+): ReplicationQuotaManager {
   const window = windowOf(config, 'replication')
-  return new ReplicationThrottle(side, {
+  return new ReplicationQuotaManager(side, {
     nodeId,
     clock,
     window,

@@ -2,7 +2,7 @@
 import { effectiveValue } from '../../config/layers.ts'
 import { topicConfig } from '../../config/topic.ts'
 import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
-import { ShareCoordinator } from '../coordinator/share-states.ts'
+import { ShareCoordinatorService } from '../coordinator/share-coordinator-service.ts'
 import type { ShareImage } from '../coordinator/share/shard-state.ts'
 import { SHARE_GROUP_STATE_TOPIC } from '../handlers/internal-topics.ts'
 import type { ReplicaManager } from '../partition/replica-manager.ts'
@@ -17,11 +17,11 @@ export interface ShareParts extends GroupParts {
 /** The maximum number of pending requests per shard. */
 const MAX_REQUESTS_PER_SHARD = 10_000
 
-export function shareCoordinator(parts: ShareParts): ShareCoordinator {
+export function shareCoordinator(parts: ShareParts): ShareCoordinatorService {
   const { config, partitions, retention } = parts
   // Every request reads these values, so they are recomputed only when the metadata changes.
   let known: { readonly of: MetadataImage; readonly image: ShareImage } | undefined
-  return new ShareCoordinator({
+  return new ShareCoordinatorService({
     ...parts,
     decompressedMaxBytes: config.get('samsa.decompressed.max.bytes'),
     image: () => {

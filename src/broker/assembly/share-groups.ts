@@ -1,8 +1,8 @@
 // Creates the components that deliver records from this broker's partitions to share groups.
 import type { Node } from '../handlers/node.ts'
-import { SharePartitions } from '../share/share-partitions.ts'
+import { SharePartitionManager } from '../share/share-partition-manager.ts'
 import type { ShareRules } from '../share/share-partition.ts'
-import { ShareSessions } from '../share/share-sessions.ts'
+import { ShareSessionCache } from '../share/share-sessions.ts'
 import { DeadLetterWriter } from './dead-letter-queue.ts'
 
 /** The maximum total number of partitions in all share sessions. */
@@ -19,7 +19,7 @@ export function shareGroups(
   nodeNow: () => Node,
 ): Pick<Node, 'shares' | 'shareSessions'> {
   let letters: DeadLetterWriter | undefined
-  const shares = new SharePartitions({
+  const shares = new SharePartitionManager({
     clock,
     deadlines,
     persister: {
@@ -27,9 +27,9 @@ export function shareGroups(
       write: (request, done) => nodeNow().sharePersister.write(request, done),
     },
     deadLetters: {
-      bring(...record) {
+      enqueue(...record) {
         letters ??= new DeadLetterWriter(nodeNow())
-        letters.bring(...record)
+        letters.enqueue(...record)
       },
     },
     rulesOf: (groupId) => rulesOf(nodeNow(), groupId),
@@ -40,7 +40,7 @@ export function shareGroups(
     sessions: nodeNow().groups.settings().broker['group.share.max.share.sessions'],
     partitions: MAX_SESSION_PARTITIONS,
   })
-  const shareSessions = new ShareSessions(limits, {
+  const shareSessions = new ShareSessionCache(limits, {
     memberLeft: (groupId, memberId) => shares.release(groupId, memberId),
     groupLeft: (groupId) => shares.close(groupId),
   })

@@ -4,8 +4,8 @@ import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { topicConfig } from '../../config/topic.ts'
 import { TRANSACTION_VERSION } from '../controller/features.ts'
 import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
-import { TransactionCoordinator } from '../coordinator/transactions.ts'
-import { MarkerSender } from '../coordinator/txn/marker-sender.ts'
+import { TransactionCoordinator } from '../coordinator/transaction-coordinator.ts'
+import { TransactionMarkerChannelManager } from '../coordinator/txn/marker-channel-manager.ts'
 import type { TxnImage } from '../coordinator/txn/shard-state.ts'
 import { TRANSACTION_STATE_TOPIC } from '../handlers/internal-topics.ts'
 import type { Node } from '../handlers/node.ts'
@@ -70,10 +70,10 @@ function imageOf(node: Node, image: MetadataImage): TxnImage {
   }
 }
 
-function markerSender(node: Node): MarkerSender {
+function markerSender(node: Node): TransactionMarkerChannelManager {
   const { clock, deadlines, notices } = node
   const toOthers = new MarkerRequests(node.brokers)
-  return new MarkerSender({
+  return new TransactionMarkerChannelManager({
     clock,
     deadlines,
     leaderOf: (topic, index) =>

@@ -17,7 +17,7 @@ export interface ShardTypes extends StateMachineTypes {
 }
 
 /** The dependencies and limits that the group, transaction and share coordinators all need. */
-export interface ShardSurroundings {
+export interface ShardDependencies {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly random: Random
@@ -36,7 +36,7 @@ export interface ShardSurroundings {
   unexpected(error: unknown): void
 }
 
-export interface ShardsOptions<T extends ShardTypes> extends ShardSurroundings {
+export interface ShardsOptions<T extends ShardTypes> extends ShardDependencies {
   readonly machine: StateMachine<T>
   readonly codec: ShardCodec<T['record']>
   /** Called for every decision, so that configuration changes take effect immediately. */
@@ -53,15 +53,15 @@ export type Outcome<Reply> =
   | { readonly errorCode: typeof errors.NONE; readonly reply: Reply }
   | { readonly errorCode: number; readonly reply: null }
 
-type Settle<Reply> = (outcome: Outcome<Reply>) => void
+type OutcomeCallback<Reply> = (outcome: Outcome<Reply>) => void
 
 interface Shard<T extends ShardTypes> {
   readonly log: ShardLog
   readonly host: StateMachineHost<T>
-  readonly waiting: Map<number, Settle<T['reply']>>
+  readonly waiting: Map<number, OutcomeCallback<T['reply']>>
 }
 
-export class Shards<T extends ShardTypes> {
+export class CoordinatorShards<T extends ShardTypes> {
   readonly #options: ShardsOptions<T>
   readonly #shards = new Map<number, Shard<T>>()
   #nextToken = 1
@@ -120,11 +120,15 @@ export class Shards<T extends ShardTypes> {
   /**
    * Submits a request to a shard. The callback is called once, possibly before this method returns.
    */
-  ask(partition: number, input: (token: number) => T['input'], answered: Settle<T['reply']>): void {
+  submit(
+    partition: number,
+    input: (token: number) => T['input'],
+    onReply: OutcomeCallback<T['reply']>,
+  ): void {
     const shard = this.#shards.get(partition)
-    if (shard === undefined) return answered(nothing(errors.NOT_COORDINATOR))
+    if (shard === undefined) return onReply(failure(errors.NOT_COORDINATOR))
     const token = this.#nextToken++
-    shard.waiting.set(token, answered)
+    shard.waiting.set(token, onReply)
     shard.host.submit(input(token), token)
   }
 
@@ -132,22 +136,22 @@ export class Shards<T extends ShardTypes> {
    * Submits a request to every shard and concatenates the lists that they return. Fails if a shard
    * is unavailable, for example because it is still loading.
    */
-  list<Item>(input: (token: number) => T['input'], answered: Settle<Item[]>): void {
+  list<Item>(input: (token: number) => T['input'], onReply: OutcomeCallback<Item[]>): void {
     gather<Outcome<T['reply']>>(
-      this.partitions().map((partition) => (done) => this.ask(partition, input, done)),
+      this.partitions().map((partition) => (done) => this.submit(partition, input, done)),
       (outcomes) => {
         const failed = outcomes.find(
           ({ errorCode }) => errorCode !== errors.NONE && errorCode !== errors.NOT_COORDINATOR,
         )
-        if (failed !== undefined) return answered(nothing(failed.errorCode))
+        if (failed !== undefined) return onReply(failure(failed.errorCode))
         const reply = outcomes.flatMap((outcome) => (outcome.reply ?? []) as Item[])
-        answered({ errorCode: errors.NONE, reply })
+        onReply({ errorCode: errors.NONE, reply })
       },
     )
   }
 
   /** Submits an input that has no reply. */
-  tell(partition: number, input: T['input']): void {
+  notify(partition: number, input: T['input']): void {
     this.#shards.get(partition)?.host.submit(input)
   }
 
@@ -157,7 +161,7 @@ export class Shards<T extends ShardTypes> {
   }
 
   /** Submits an input that has no reply to every shard whose state passes the filter. */
-  tellAll(input: T['input'], concerns: (state: T['state']) => boolean = () => true): void {
+  notifyAll(input: T['input'], concerns: (state: T['state']) => boolean = () => true): void {
     for (const { host } of this.#shards.values()) if (concerns(host.state())) host.submit(input)
   }
 
@@ -169,7 +173,7 @@ export class Shards<T extends ShardTypes> {
   #create(partition: number, log: ShardLog): Shard<T> {
     const options = this.#options
     const { clock, deadlines, random, codec, codecs, decompressedMaxBytes } = options
-    const waiting = new Map<number, Settle<T['reply']>>()
+    const waiting = new Map<number, OutcomeCallback<T['reply']>>()
     function settle(token: number, outcome: Outcome<T['reply']>): void {
       const waiter = waiting.get(token)
       assert(waiter !== undefined, 'a request token must be settled only once')
@@ -192,7 +196,7 @@ export class Shards<T extends ShardTypes> {
       image: () => options.image(),
       answer: (token, reply) => settle(token, { errorCode: errors.NONE, reply }),
       send: (message) => options.send?.(message, { partition, leaderEpoch: log.leaderEpoch() }),
-      refuse: (token, why) => settle(token, nothing(REFUSALS[why])),
+      refuse: (token, why) => settle(token, failure(ERROR_CODES[why])),
       broken: failed,
       unexpected: (error) => options.unexpected(error),
       maxOpenRequests: options.maxOpenRequestsPerShard,
@@ -202,13 +206,13 @@ export class Shards<T extends ShardTypes> {
   }
 }
 
-const REFUSALS: { readonly [Why in RejectionReason]: number } = {
+const ERROR_CODES: { readonly [Why in RejectionReason]: number } = {
   loading: errors.COORDINATOR_LOAD_IN_PROGRESS,
   'not-leader': errors.NOT_COORDINATOR,
   full: errors.COORDINATOR_NOT_AVAILABLE,
   late: errors.COORDINATOR_NOT_AVAILABLE,
 }
 
-function nothing(errorCode: number): { readonly errorCode: number; readonly reply: null } {
+function failure(errorCode: number): { readonly errorCode: number; readonly reply: null } {
   return { errorCode, reply: null }
 }

@@ -11,7 +11,7 @@ import { fetchKey, type FetchContext, type FetchPartition } from '../partition/f
 import type { Isolation, Partition } from '../partition/partition.ts'
 import type { ReadWaiter } from '../partition/purgatory.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
-import type { ReplicationThrottle } from '../quotas/replication-throttle.ts'
+import type { ReplicationQuotaManager } from '../quotas/replication-throttle.ts'
 import { type Filling, handle, type Later, type RequestContext } from './handler.ts'
 import { selectsByRack } from '../../config/load.ts'
 import { nodeEndpoint } from './endpoints.ts'
@@ -107,7 +107,7 @@ class PendingFetch implements ReadWaiter {
   /** Bytes of records in the answer. */
   readonly #mostBytes: number
   /** Holds back followers that are not in sync; undefined for consumers and without a limit. */
-  readonly #throttle: ReplicationThrottle | undefined
+  readonly #throttle: ReplicationQuotaManager | undefined
   readonly #watched = new Set<Partition>()
   #later: Later<Reply> | null = null
   #lookScheduled = false
@@ -128,7 +128,7 @@ class PendingFetch implements ReadWaiter {
     this.#mostBytes = Math.min(
       request.maxBytes,
       context.node.limits.fetchMaxBytes,
-      context.meter?.mostFetched() ?? Infinity,
+      context.meter?.maxFetchBytes() ?? Infinity,
     )
     this.#isolation =
       this.#replicaId >= 0
@@ -514,7 +514,7 @@ function aborted(
   return found.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }))
 }
 
-function countThrottled(throttle: ReplicationThrottle, read: readonly ReadPartition[]): void {
+function countThrottled(throttle: ReplicationQuotaManager, read: readonly ReadPartition[]): void {
   for (const { asked, records } of read) {
     if (records === null || asked.topic === null) continue
     const replica = { topic: asked.topic, index: asked.partition }

@@ -18,7 +18,7 @@ export const offsetCommit = handle(OffsetCommit, '2-10', (context, request) => {
   if (sorted.valid.length === 0) return { topics: sorted.refused }
   const later = context.later()
   const question = { caller: callerOf(context), request: { ...request, topics: sorted.valid } }
-  node.groups.ask('offset-commit', request.groupId, question, ({ errorCode, reply }) => {
+  node.groups.submit('offset-commit', request.groupId, question, ({ errorCode, reply }) => {
     const answered = reply ?? sorted.valid.map((topic) => refuseTopic(topic, errorCode))
     later.answer({ topics: mergeTopics(sorted.refused, answered, version >= 10) })
   })

@@ -10,7 +10,7 @@ import type {
   OffsetFetchResponseGroup,
   OffsetFetchResponseTopic,
 } from '../coordinator/group/messages.ts'
-import type { GroupCoordinator } from '../coordinator/registry.ts'
+import type { GroupCoordinatorService } from '../coordinator/group-coordinator-service.ts'
 import { gather } from '../../../base/gather.ts'
 import { callerOf } from './group-caller.ts'
 import { handle } from './handler.ts'
@@ -40,7 +40,7 @@ export const offsetFetch = handle(OffsetFetch, '1-10', (context, request) => {
 })
 
 interface Asking {
-  readonly groups: GroupCoordinator
+  readonly groups: GroupCoordinatorService
   readonly image: MetadataImage
   readonly caller: Caller
   readonly requireStable: boolean
@@ -68,7 +68,7 @@ function fetchGroup(
   const asked = splitTopics(by, 'DESCRIBE', named?.filter(isKnown) ?? [], ({ name }) => name)
   const topics = named === null ? null : asked.allowed
   const question = { caller, request: { ...group, topics, requireStable } }
-  asking.groups.ask('offset-fetch', group.groupId, question, ({ errorCode, reply }) => {
+  asking.groups.submit('offset-fetch', group.groupId, question, ({ errorCode, reply }) => {
     if (reply === null) return found(groupError(group, errorCode, caller.apiVersion))
     const fetched = topics === null ? allOf(asking, reply.topics) : reply.topics
     const hidden = asked.refused.map((one) => noOffsets(one, errors.TOPIC_AUTHORIZATION_FAILED))

@@ -21,7 +21,7 @@ export const joinGroup = handle(JoinGroup, '0-9', (context, request) => {
   }
   const later = context.later()
   const question = { caller: callerOf(context), request }
-  node.groups.ask('join', groupId, question, ({ errorCode, reply }) => {
+  node.groups.submit('join', groupId, question, ({ errorCode, reply }) => {
     if (reply === null) return later.answer(failure(version, errorCode, ''))
     later.answer({ ...reply, protocolName: protocolName(version, reply.protocolName) })
   })

@@ -18,7 +18,7 @@ export const leaveGroup = handle(LeaveGroup, '0-5', (context, request) => {
   const members = version >= 3 ? request.members : [only]
   const later = context.later()
   const question = { caller: callerOf(context), request: { groupId, members } }
-  node.groups.ask('leave', groupId, question, ({ errorCode, reply }) => {
+  node.groups.submit('leave', groupId, question, ({ errorCode, reply }) => {
     later.answer(reply === null ? { errorCode, members: [] } : toReply(version, reply))
   })
   return later

@@ -17,7 +17,7 @@ export const syncGroup = handle(SyncGroup, '0-5', (context, request) => {
   if (groupId === '') return failure(errors.INVALID_GROUP_ID)
   const later = context.later()
   const question = { caller: callerOf(context), request }
-  context.node.groups.ask('sync', groupId, question, ({ errorCode, reply }) => {
+  context.node.groups.submit('sync', groupId, question, ({ errorCode, reply }) => {
     later.answer(reply ?? failure(errorCode))
   })
   return later

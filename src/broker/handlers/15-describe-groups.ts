@@ -24,7 +24,7 @@ export const describeGroups = handle(DescribeGroups, '0-6', (context, request) =
   gather<Described>(
     request.groups.filter(isAllowed).map((groupId) => (found) => {
       const question = { caller, request: { groups: [groupId] } }
-      node.groups.ask('describe', groupId, question, ({ errorCode, reply }) => {
+      node.groups.submit('describe', groupId, question, ({ errorCode, reply }) => {
         found(reply?.[0] ?? unavailable(groupId, errorCode))
       })
     }),

@@ -3,7 +3,7 @@
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { type ProducerReply, refused } from '../coordinator/txn/messages.ts'
+import { type ProducerReply, errorReply } from '../coordinator/txn/messages.ts'
 import { handle, type RequestContext } from './handler.ts'
 import { hasOnCluster, may, mayAny } from './rights.ts'
 
@@ -61,5 +61,5 @@ function toReply(reply: ProducerReply): Reply {
 }
 
 function refuse(errorCode: number): Reply {
-  return toReply(refused(errorCode))
+  return toReply(errorReply(errorCode))
 }

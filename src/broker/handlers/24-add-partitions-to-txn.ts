@@ -3,7 +3,7 @@
 import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-txn.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import type { MarkerOutcome } from '../coordinator/txn/marker-sender.ts'
+import type { MarkerOutcome } from '../coordinator/txn/marker-channel-manager.ts'
 import { gather } from '../../../base/gather.ts'
 import { handle, type RequestContext } from './handler.ts'
 import { isInternalTopic } from './internal-topics.ts'

@@ -3,7 +3,7 @@
 import { WriteTxnMarkers } from '../../../protocol/api/27-write-txn-markers.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import type { MarkerOutcome } from '../coordinator/txn/marker-sender.ts'
+import type { MarkerOutcome } from '../coordinator/txn/marker-channel-manager.ts'
 import { gather } from '../../../base/gather.ts'
 import { handle, type RequestContext } from './handler.ts'
 import { hasOnCluster, mayOnCluster } from './rights.ts'

@@ -87,7 +87,7 @@ function commit(
       return refuse(errors.INVALID_PRODUCER_EPOCH)
     }
     const question = { caller: callerOf(context), request }
-    node.groups.ask('txn-offset-commit', groupId, question, (outcome) => {
+    node.groups.submit('txn-offset-commit', groupId, question, (outcome) => {
       if (outcome.reply === null) refuse(outcome.errorCode)
       else answered(outcome.reply)
     })

@@ -27,7 +27,7 @@ export const deleteGroups = handle(DeleteGroups, '0-3', (context, request) => {
       forgetShareStates(node, caller, groupId, (errorCode) => {
         if (errorCode !== errors.NONE) return found({ groupId, errorCode })
         const question = { caller, request: { groups: [groupId] } }
-        node.groups.ask('delete', groupId, question, (outcome) => {
+        node.groups.submit('delete', groupId, question, (outcome) => {
           found(outcome.reply?.[0] ?? { groupId, errorCode: outcome.errorCode })
         })
       })
@@ -45,7 +45,7 @@ function forgetShareStates(
   done: (errorCode: number) => void,
 ): void {
   const question = { caller, request: { groupId } }
-  node.groups.ask('share-group-delete', groupId, question, ({ errorCode, reply }) => {
+  node.groups.submit('share-group-delete', groupId, question, ({ errorCode, reply }) => {
     if (reply === null || reply.errorCode !== errors.NONE)
       return done(reply?.errorCode ?? errorCode)
     deleteStates(node, { groupId, toDelete: reply.toDelete }, (results) => {

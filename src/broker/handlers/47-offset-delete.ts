@@ -22,7 +22,7 @@ export const offsetDelete = handle(OffsetDelete, '0', (context, request) => {
   if (groupId === '') return { errorCode: errors.INVALID_GROUP_ID, topics: [] }
   const later = context.later()
   const question = { caller: callerOf(context), request: { groupId, topics: valid } }
-  node.groups.ask('offset-delete', groupId, question, ({ errorCode, reply }) => {
+  node.groups.submit('offset-delete', groupId, question, ({ errorCode, reply }) => {
     if (reply === null) return later.answer({ errorCode, topics: [] })
     if (reply.errorCode !== errors.NONE) return later.answer(reply)
     later.answer({ ...reply, topics: merge([...refused, ...reply.topics]) })

@@ -86,7 +86,7 @@ class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
     this.rights = node.authorizer?.permissionsOf(client.principal, client.host) ?? null
     const { principal, clientId } = client
     const named = { user: principal.name, clientId: clientId ?? '' }
-    this.meter = node.quotas.meterPassedOn(named, handler.api.key)
+    this.meter = node.quotas.meterForwarded(named, handler.api.key)
     this.#handler = handler
     this.#correlationId = head.correlationId
     this.#outer = outer

@@ -26,7 +26,7 @@ export const consumerGroupHeartbeat = handle(ConsumerGroupHeartbeat, '0-1', (con
   const mayDescribe = (topic: string): boolean => has(context, 'DESCRIBE', 'TOPIC', topic)
   const question = { caller: callerOf(context), request: { ...request, mayDescribe } }
   const { groupId } = request
-  node.groups.ask('consumer-heartbeat', groupId, question, ({ errorCode, reply }) => {
+  node.groups.submit('consumer-heartbeat', groupId, question, ({ errorCode, reply }) => {
     later.answer(reply ?? refused({ errorCode }))
   })
   return later

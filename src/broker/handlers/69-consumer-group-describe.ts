@@ -15,7 +15,7 @@ export const consumerGroupDescribe = handle(ConsumerGroupDescribe, '0-1', (conte
     blank: blankDescription,
     ask: (groupId, found) => {
       const question = { caller, request: { groups: [groupId] } }
-      node.groups.ask('consumer-describe', groupId, question, ({ errorCode, reply }) => {
+      node.groups.submit('consumer-describe', groupId, question, ({ errorCode, reply }) => {
         found(errorCode, reply?.[0] ?? null)
       })
     },

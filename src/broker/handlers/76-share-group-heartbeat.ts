@@ -23,10 +23,10 @@ export const shareGroupHeartbeat = handle(ShareGroupHeartbeat, '1', (context, re
   if (fault !== undefined) return refused(fault)
   const later = context.later()
   const caller = callerOf(context)
-  node.groups.ask('share-heartbeat', groupId, { caller, request }, ({ errorCode, reply }) => {
+  node.groups.submit('share-heartbeat', groupId, { caller, request }, ({ errorCode, reply }) => {
     later.answer(reply?.response ?? refused({ errorCode }))
     // The member learns of new partitions with a later heartbeat.
-    if (reply !== null) makeStates(node, { caller, groupId, toMake: reply.toMake })
+    if (reply !== null) makeStates(node, { caller, groupId, toMake: reply.toInitialize })
   })
   return later
 })

@@ -15,7 +15,7 @@ export const shareGroupDescribe = handle(ShareGroupDescribe, '1', (context, requ
     blank: blankDescription,
     ask: (groupId, found) => {
       const question = { caller, request: { groupId } }
-      node.groups.ask('share-describe', groupId, question, ({ errorCode, reply }) => {
+      node.groups.submit('share-describe', groupId, question, ({ errorCode, reply }) => {
         found(errorCode, reply)
       })
     },

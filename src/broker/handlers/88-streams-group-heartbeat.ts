@@ -5,7 +5,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { invalidTopicName } from '../controller/topic-name.ts'
 import type { StreamsHeartbeatRequest } from '../coordinator/group/messages.ts'
-import { type Refusal, refuse } from '../coordinator/group/modern/refusal.ts'
+import { type GroupError, groupError } from '../coordinator/group/modern/group-error.ts'
 import { checkHeartbeat } from '../coordinator/group/streams/check-heartbeat.ts'
 import { invalidTopology, requiredTopics } from '../coordinator/group/streams/topology.ts'
 import { callerOf } from './group-caller.ts'
@@ -25,7 +25,7 @@ export const streamsGroupHeartbeat = handle(
     const later = context.later()
     const question = { caller: callerOf(context), request }
     const { groupId } = request
-    context.node.groups.ask('streams-heartbeat', groupId, question, ({ errorCode, reply }) => {
+    context.node.groups.submit('streams-heartbeat', groupId, question, ({ errorCode, reply }) => {
       if (reply === null) return later.answer({ ...NOTHING, errorCode })
       const { response, missingTopics } = reply
       const status = createStreamsTopics(context, missingTopics, response)
@@ -50,7 +50,7 @@ const NOTHING: Reply = {
 function faultOf(
   context: RequestContext<Reply>,
   request: StreamsHeartbeatRequest,
-): Partial<Refusal> | undefined {
+): Partial<GroupError> | undefined {
   if (!servesStreamsGroups(context.node)) return { errorCode: errors.UNSUPPORTED_VERSION }
   if (!may(context, 'READ', 'GROUP', request.groupId)) {
     return { errorCode: errors.GROUP_AUTHORIZATION_FAILED }
@@ -62,7 +62,7 @@ function faultOf(
 function checkTopics(
   context: RequestContext<Reply>,
   topology: NonNullable<StreamsHeartbeatRequest['topology']>,
-): Refusal | undefined {
+): GroupError | undefined {
   const sinks = topology.subtopologies.flatMap(({ repartitionSinkTopics }) => repartitionSinkTopics)
   const topics = [...new Set([...requiredTopics(topology), ...sinks])]
   const internal = topics.filter(isInternalTopic)
@@ -76,5 +76,5 @@ function checkTopics(
   const { refused } = splitTopics(context, 'DESCRIBE', topics, (name) => name)
   if (refused.length === 0) return undefined
   const message = 'The topology has topics that the client is not authorized to describe.'
-  return refuse(errors.TOPIC_AUTHORIZATION_FAILED, message)
+  return groupError(errors.TOPIC_AUTHORIZATION_FAILED, message)
 }

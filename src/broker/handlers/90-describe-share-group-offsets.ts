@@ -54,7 +54,7 @@ function describeGroup(
     return gather<Topic>(questions, (all) => done({ groupId, errorCode: errors.NONE, topics: all }))
   }
   const question = { caller: callerOf(context), request: { groupId } }
-  node.groups.ask('share-partitions', groupId, question, ({ errorCode, reply }) => {
+  node.groups.submit('share-partitions', groupId, question, ({ errorCode, reply }) => {
     if (reply === null) return refuse(errorCode)
     const { topicsById } = node.metadata.image()
     const known = reply.flatMap(({ topicId, partitions }) => {

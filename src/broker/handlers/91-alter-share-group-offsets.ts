@@ -25,9 +25,9 @@ export const alterShareGroupOffsets = handle(
     const later = context.later()
     const caller = callerOf(context)
     const question = { caller, request: { groupId, topics: [...topics.allowed] } }
-    node.groups.ask('share-offsets-alter', groupId, question, ({ errorCode, reply }) => {
+    node.groups.submit('share-offsets-alter', groupId, question, ({ errorCode, reply }) => {
       if (reply === null) return later.answer(refused(errorCode))
-      const { response, toMake } = reply
+      const { response, toInitialize: toMake } = reply
       if (response.errorCode !== errors.NONE) return later.answer(response)
       makeStates(node, { caller, groupId, toMake }, (results) => {
         const failures = new Map(

@@ -31,7 +31,7 @@ export const deleteShareGroupOffsets = handle(
     const later = context.later()
     const caller = callerOf(context)
     const question = { caller, request: { groupId, topics: [...topics.allowed] } }
-    node.groups.ask('share-offsets-delete', groupId, question, ({ errorCode, reply }) => {
+    node.groups.submit('share-offsets-delete', groupId, question, ({ errorCode, reply }) => {
       if (reply === null) return later.answer(refused(errorCode))
       const { response, toDelete } = reply
       if (response.errorCode !== errors.NONE) return later.answer(response)
@@ -46,7 +46,7 @@ export const deleteShareGroupOffsets = handle(
         const responses = [...hidden, ...deleted, ...response.responses]
         const gone = deleted.filter((one) => one.errorCode === errors.NONE)
         const told = { groupId, topicIds: gone.map(({ topicId }) => topicId) }
-        node.groups.ask('share-states-deleted', groupId, { caller, request: told }, () =>
+        node.groups.submit('share-states-deleted', groupId, { caller, request: told }, () =>
           later.answer({ ...response, responses }),
         )
       })

@@ -6,7 +6,7 @@ import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-t
 import { errors } from '../../../protocol/errors.ts'
 import { effectiveValue } from '../../config/layers.ts'
 import type { PartitionsRequest } from '../coordinator/txn/messages.ts'
-import type { MarkerOutcome } from '../coordinator/txn/marker-sender.ts'
+import type { MarkerOutcome } from '../coordinator/txn/marker-channel-manager.ts'
 import type { Partition } from '../partition/partition.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from './internal-topics.ts'
 import type { Node } from './node.ts'

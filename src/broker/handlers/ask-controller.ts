@@ -101,7 +101,7 @@ export function creatorOf(
   const version = CreateTopics.versions.max
   const named = { user: client.principal.name, clientId: client.clientId ?? '' }
   const isOwn = client.principal === HOST_PROGRAM
-  const meter = isOwn ? null : node.quotas.meterPassedOn(named, CreateTopics.key)
+  const meter = isOwn ? null : node.quotas.meterForwarded(named, CreateTopics.key)
   const mutations = meter?.mutations({ kind: 'createTopics', version })
   return { ...askerOf({ client, rights, version }), mutations }
 }

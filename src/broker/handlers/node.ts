@@ -14,11 +14,11 @@ import type {
 import type { EndpointImage, MetadataImage } from '../controller/image.ts'
 import type { Caller } from '../controller/active-controller.ts'
 import type { CallKind, ReplyTo, RequestTo } from '../controller/calls.ts'
-import type { GroupCoordinator } from '../coordinator/registry.ts'
+import type { GroupCoordinatorService } from '../coordinator/group-coordinator-service.ts'
 import type { ShareCallKind, ShareExchange } from '../coordinator/share/messages.ts'
 import type { SharePartition } from '../coordinator/share/share-partition.ts'
-import type { ShareCoordinator } from '../coordinator/share-states.ts'
-import type { TransactionCoordinator } from '../coordinator/transactions.ts'
+import type { ShareCoordinatorService } from '../coordinator/share-coordinator-service.ts'
+import type { TransactionCoordinator } from '../coordinator/transaction-coordinator.ts'
 import type { LinkCall } from '../../net/link.ts'
 import type { GateOptions } from '../../net/gate.ts'
 import type { Network } from '../../net/network.ts'
@@ -31,12 +31,12 @@ import type { ReplicaManager } from '../partition/replica-manager.ts'
 import type { RaftServer } from '../raft/server.ts'
 import type { Retention } from '../partition/retention.ts'
 import type { TickScheduler } from '../partition/tick-scheduler.ts'
-import type { SharePartitions } from '../share/share-partitions.ts'
-import type { ShareSessions } from '../share/share-sessions.ts'
+import type { SharePartitionManager } from '../share/share-partition-manager.ts'
+import type { ShareSessionCache } from '../share/share-sessions.ts'
 import type { RootLogger } from '../../telemetry/root-logger.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
-import type { ClientQuotas } from '../quotas/client-quotas.ts'
-import type { ReplicationThrottle } from '../quotas/replication-throttle.ts'
+import type { ClientQuotaManager } from '../quotas/client-quotas.ts'
+import type { ReplicationQuotaManager } from '../quotas/replication-throttle.ts'
 import type { SharePersister } from '../share/persister.ts'
 import type { ImageCache } from './image-cache.ts'
 import type { Notices } from './notices.ts'
@@ -104,27 +104,27 @@ export interface Node {
   readonly unexpected: (error: unknown) => void
   readonly partitions: ReplicaManager
   readonly retention: Retention
-  readonly groups: GroupCoordinator
+  readonly groups: GroupCoordinatorService
   readonly transactions: TransactionCoordinator
   /** The states of share partitions that this broker coordinates. */
-  readonly shareStates: ShareCoordinator
+  readonly shareStates: ShareCoordinatorService
   /** Those of all brokers. */
   readonly sharePersister: SharePersister & ShareStateQuestions
   /** What share groups do with the partitions that are led here. */
-  readonly shares: SharePartitions
-  readonly shareSessions: ShareSessions
+  readonly shares: SharePartitionManager
+  readonly shareSessions: ShareSessionCache
   readonly verifications: Verifications
   readonly brokers: BrokerCalls
   readonly producerIds: ProducerIds
   readonly fetchSessions: FetchSessionCache
-  readonly quotas: ClientQuotas
+  readonly quotas: ClientQuotaManager
   readonly hostNames: HostNames
   /** For a further port of this process, whose connections count with those of the listeners. */
   gateOptions(name: string): GateOptions
   /** Connects to the listener between brokers of other nodes, with this node's TLS and login. */
   readonly toBrokers: Network
   /** Of what followers fetch from this broker. */
-  readonly leaderThrottle: ReplicationThrottle
+  readonly leaderThrottle: ReplicationQuotaManager
   readonly metadata: {
     image(): MetadataImage
     /** Asks the active controller; `answer` is called once, when the outcome is committed. Without

@@ -5,7 +5,7 @@ import { gather } from '../../../base/gather.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { SHARE_VERSION } from '../controller/features.ts'
 import type { Caller } from '../coordinator/group/messages.ts'
-import type { PartitionsOfTopic, StatesToMake } from '../coordinator/group/share/messages.ts'
+import type { PartitionsOfTopic, StatesToInitialize } from '../coordinator/group/share/messages.ts'
 import type { Node } from './node.ts'
 
 export function servesShareGroups({ metadata }: Pick<Node, 'metadata'>): boolean {
@@ -29,7 +29,7 @@ export interface StateResult {
 /** `done` is called when the coordinator of the group knows of it, too. */
 export function makeStates(
   node: Node,
-  asked: { readonly caller: Caller; readonly groupId: string; readonly toMake: StatesToMake },
+  asked: { readonly caller: Caller; readonly groupId: string; readonly toMake: StatesToInitialize },
   done: (results: readonly StateResult[]) => void = () => undefined,
 ): void {
   const { caller, groupId, toMake } = asked
@@ -48,7 +48,7 @@ export function makeStates(
         made: byTopic(results.filter(isWell)),
         failed: byTopic(results.filter((result) => !isWell(result))),
       }
-      node.groups.ask('share-states-made', groupId, { caller, request }, () => done(results))
+      node.groups.submit('share-states-made', groupId, { caller, request }, () => done(results))
     },
   )
 }

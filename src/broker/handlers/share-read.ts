@@ -83,7 +83,7 @@ export class ShareRead implements ShareWaiter, Parked {
     this.#mostBytes = Math.min(
       request.maxBytes,
       node.limits.fetchMaxBytes,
-      meter?.mostFetched() ?? Infinity,
+      meter?.maxFetchBytes() ?? Infinity,
     )
     const level = node.groupConfig(request.groupId)['share.isolation.level']
     this.#isolation = level === 'read_committed' ? level : 'read_uncommitted'
@@ -292,7 +292,7 @@ export class ShareRead implements ShareWaiter, Parked {
       release: () => records.release(),
       takeBack() {
         records.release()
-        leader.takeBack(memberId, acquiredRecords)
+        leader.undoAcquire(memberId, acquiredRecords)
       },
     }
   }

@@ -3,7 +3,11 @@
 import { gather } from '../../../base/gather.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { refusal, type ShareCallKind, type ShareExchange } from '../coordinator/share/messages.ts'
+import {
+  errorReply,
+  type ShareCallKind,
+  type ShareExchange,
+} from '../coordinator/share/messages.ts'
 import type { Later, RequestContext } from './handler.ts'
 import { isNode } from './rights.ts'
 
@@ -37,7 +41,7 @@ export function askShareStates<Kind extends ShareCallKind>(kind: Kind) {
     if (!isNode(context)) {
       const results = topics.map(({ topicId, partitions }) => ({
         topicId,
-        partitions: partitions.map(({ partition }) => refusal(kind, partition, REFUSED)),
+        partitions: partitions.map(({ partition }) => errorReply(kind, partition, REFUSED)),
       }))
       return { results }
     }
@@ -51,7 +55,7 @@ export function askShareStates<Kind extends ShareCallKind>(kind: Kind) {
         gather<ShareExchange[Kind]['reply']>(
           partitions.map((request) => (answered) => {
             const of = { groupId, topicId, partition: request.partition }
-            shareStates.ask(kind, of, request, answered)
+            shareStates.submit(kind, of, request, answered)
           }),
           (replies) => done({ topicId, partitions: replies }),
         )

@@ -3,7 +3,7 @@
 // know.
 import { errors } from '../../../protocol/errors.ts'
 import { txnMarkerBatch } from '../../../storage/producers/txn-marker.ts'
-import type { MarkerOutcome, SentMarker } from '../coordinator/txn/marker-sender.ts'
+import type { MarkerOutcome, SentMarker } from '../coordinator/txn/marker-channel-manager.ts'
 import type { TopicPartitions } from '../coordinator/txn/transaction.ts'
 import { gather } from '../../../base/gather.ts'
 import { type AppendNode, appendReplicated } from './append-replicated.ts'
@@ -58,7 +58,7 @@ function endOffsets(
   written: (errorCode: number) => void,
 ): void {
   const question = { caller: OURSELVES, request: marker }
-  groups.askShard('end-transaction', partition, question, ({ errorCode }) =>
+  groups.submitToShard('end-transaction', partition, question, ({ errorCode }) =>
     written(errorCode === errors.NONE ? errorCode : errors.NOT_LEADER_OR_FOLLOWER),
   )
 }

@@ -14,7 +14,7 @@ import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Truncated } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { Link } from '../../net/link.ts'
-import type { ReplicationThrottle } from '../quotas/replication-throttle.ts'
+import type { ReplicationQuotaManager } from '../quotas/replication-throttle.ts'
 import type { Partition } from './partition.ts'
 
 type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
@@ -30,7 +30,7 @@ export interface FetcherOptions {
   readonly maxBytes: number
   readonly partitionMaxBytes: number
   readonly backoffMs: number
-  readonly throttle: ReplicationThrottle
+  readonly throttle: ReplicationQuotaManager
   /** Schedules the partition to be written and settled at the end of the tick. */
   settleSoon(partition: Partition): void
   /**

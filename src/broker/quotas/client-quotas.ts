@@ -21,7 +21,7 @@ import { type RateWindow, WindowedRate } from './windowed-rate.ts'
  * The maximum number of tracked usage entries. Beyond that, the oldest entry is dropped and its
  * usage starts again from zero.
  */
-const MOST_CLIENTS = 10_000
+const MAX_TRACKED_CLIENTS = 10_000
 
 export interface QuotaWindows {
   /** The window set by quota.window.num and quota.window.size.seconds. */
@@ -30,7 +30,7 @@ export interface QuotaWindows {
   readonly controller: RateWindow
 }
 
-export interface ClientQuotasOptions {
+export interface ClientQuotaManagerOptions {
   readonly clock: Clock
   readonly windows: QuotaWindows
   /** Returns the quotas in the latest metadata image. */
@@ -44,7 +44,7 @@ export interface ClientQuotasOptions {
 
 type Quotas = MetadataImage['quotas']
 
-interface Found {
+interface CachedLimits {
   readonly quotas: Quotas
   readonly user: string
   readonly clientId: string
@@ -57,15 +57,15 @@ export interface Client {
 }
 
 /** Whether usage is pooled per client id, per user, or per pair of both. */
-type Shared = 'client' | 'user' | 'both'
+type QuotaScope = 'client' | 'user' | 'both'
 
-export class ClientQuotas {
-  readonly #options: ClientQuotasOptions
-  readonly #found = new WeakMap<Connection, Found>()
+export class ClientQuotaManager {
+  readonly #options: ClientQuotaManagerOptions
+  readonly #found = new WeakMap<Connection, CachedLimits>()
   readonly #rates = new Map<string, WindowedRate>()
   readonly #buckets = new Map<string, TokenBucket>()
 
-  constructor(options: ClientQuotasOptions) {
+  constructor(options: ClientQuotaManagerOptions) {
     this.#options = options
   }
 
@@ -88,7 +88,7 @@ export class ClientQuotas {
    * Returns a meter for a request that a broker forwarded to the controller. Only the controller
    * mutation quota applies.
    */
-  meterPassedOn(client: Client, apiKey: number): RequestMeter | null {
+  meterForwarded(client: Client, apiKey: number): RequestMeter | null {
     if (this.#options.quotas().size === 0) return null
     const limits = this.limits(client)
     if (limits?.mutation == null) return null
@@ -132,18 +132,18 @@ export class ClientQuotas {
     const { windows } = this.#options
     const candidates = candidatesFor(this.#options.quotas(), client)
     const rate = (key: string): RateLimit | null => {
-      const found = strongest(candidates, key)
+      const found = mostSpecific(candidates, key)
       if (found === undefined) return null
       const name = nameOf(key, found.shared, client)
-      const used = remembered(this.#rates, name, () => new WindowedRate(windows.clients))
+      const used = getOrCreate(this.#rates, name, () => new WindowedRate(windows.clients))
       return { perSecond: found.value, used }
     }
     const mutation = (): MutationLimit | null => {
-      const found = strongest(candidates, 'controller_mutation_rate')
+      const found = mostSpecific(candidates, 'controller_mutation_rate')
       if (found === undefined) return null
       const name = nameOf('controller_mutation_rate', found.shared, client)
-      const made = (): TokenBucket => new TokenBucket(windows.controller)
-      return { perSecond: found.value, used: remembered(this.#buckets, name, made) }
+      const create = (): TokenBucket => new TokenBucket(windows.controller)
+      return { perSecond: found.value, used: getOrCreate(this.#buckets, name, create) }
     }
     const limits: ClientLimits = {
       produce: rate('producer_byte_rate'),
@@ -157,7 +157,7 @@ export class ClientQuotas {
 
 interface Candidate {
   readonly quota: ClientQuotaImage
-  readonly shared: Shared
+  readonly shared: QuotaScope
 }
 
 /**
@@ -166,7 +166,7 @@ interface Candidate {
  */
 function candidatesFor(quotas: Quotas, { user, clientId }: Client): Candidate[] {
   const found: Candidate[] = []
-  const look = (shared: Shared, ...parts: ClientQuotaImage['entity']): void => {
+  const look = (shared: QuotaScope, ...parts: ClientQuotaImage['entity']): void => {
     const quota = quotas.get(quotaKey(parts))
     if (quota !== undefined) found.push({ quota, shared })
   }
@@ -190,10 +190,10 @@ function candidatesFor(quotas: Quotas, { user, clientId }: Client): Candidate[] 
   return found
 }
 
-function strongest(
+function mostSpecific(
   candidates: readonly Candidate[],
   key: string,
-): { readonly value: number; readonly shared: Shared } | undefined {
+): { readonly value: number; readonly shared: QuotaScope } | undefined {
   for (const { quota, shared } of candidates) {
     const value = quota.values.get(key)
     if (value !== undefined) return { value, shared }
@@ -205,7 +205,7 @@ function strongest(
  * Returns the key under which usage is tracked. A default quota applies to each user or client id
  * separately, and is not shared among them.
  */
-function nameOf(key: string, shared: Shared, { user, clientId }: Client): string {
+function nameOf(key: string, shared: QuotaScope, { user, clientId }: Client): string {
   return JSON.stringify([
     key,
     shared === 'client' ? null : user,
@@ -213,11 +213,11 @@ function nameOf(key: string, shared: Shared, { user, clientId }: Client): string
   ])
 }
 
-function remembered<Used>(all: Map<string, Used>, name: string, made: () => Used): Used {
+function getOrCreate<Used>(all: Map<string, Used>, name: string, create: () => Used): Used {
   const known = all.get(name)
   if (known !== undefined) return known
-  if (all.size >= MOST_CLIENTS) all.delete(all.keys().next().value!)
-  const used = made()
+  if (all.size >= MAX_TRACKED_CLIENTS) all.delete(all.keys().next().value!)
+  const used = create()
   all.set(name, used)
   return used
 }

@@ -3,14 +3,14 @@
 // records usage and returns the throttle time in milliseconds.
 import type { Clock } from '../../../base/clock.ts'
 import { MutationMeter } from './mutation-meter.ts'
-import { type ClientLimits, exceeded, percentSeconds } from './request-meter.ts'
+import { type ClientLimits, recordAndGetThrottleMs, percentSeconds } from './request-meter.ts'
 import type { RateWindow } from './windowed-rate.ts'
 
 /**
  * Such a client cannot receive THROTTLING_QUOTA_EXCEEDED. It is treated like CreateTopics version
  * 0, so its topic is created and it is throttled afterwards.
  */
-const ONLY_WAITS = { kind: 'createTopics', version: 0 }
+const THROTTLE_ONLY = { kind: 'createTopics', version: 0 }
 
 export class MessageMeter {
   readonly #clock: Clock
@@ -27,13 +27,13 @@ export class MessageMeter {
   /** Records usage against producer_byte_rate. */
   produced(bytes: number): number {
     const limit = this.#limits()?.produce ?? null
-    return limit === null ? 0 : exceeded(limit, bytes, this.#clock.monotonic())
+    return limit === null ? 0 : recordAndGetThrottleMs(limit, bytes, this.#clock.monotonic())
   }
 
   /** Records usage against consumer_byte_rate. */
   fetched(bytes: number): number {
     const limit = this.#limits()?.fetch ?? null
-    return limit === null ? 0 : exceeded(limit, bytes, this.#clock.monotonic())
+    return limit === null ? 0 : recordAndGetThrottleMs(limit, bytes, this.#clock.monotonic())
   }
 
   /**
@@ -43,7 +43,7 @@ export class MessageMeter {
   served(elapsedMs: () => number): number {
     const limit = this.#limits()?.request ?? null
     if (limit === null) return 0
-    const ms = exceeded(limit, percentSeconds(elapsedMs()), this.#clock.monotonic())
+    const ms = recordAndGetThrottleMs(limit, percentSeconds(elapsedMs()), this.#clock.monotonic())
     return Math.min(ms, this.#window.sampleMs)
   }
 
@@ -51,7 +51,7 @@ export class MessageMeter {
   created(partitions: number): number {
     const limit = this.#limits()?.mutation ?? null
     if (limit === null) return 0
-    const meter = new MutationMeter(this.#clock, limit, ONLY_WAITS)
+    const meter = new MutationMeter(this.#clock, limit, THROTTLE_ONLY)
     meter.take(partitions)
     return meter.throttleMs()
   }

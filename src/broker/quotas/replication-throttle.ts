@@ -19,7 +19,7 @@ const KEYS = {
   },
 } as const
 
-export interface ReplicationThrottleOptions {
+export interface ReplicationQuotaManagerOptions {
   readonly clock: Clock
   readonly nodeId: number
   readonly window: RateWindow
@@ -36,20 +36,20 @@ interface Replica {
  * The partitions of a topic that are throttled on this broker, and the configuration value that
  * they were parsed from.
  */
-interface Named {
+interface ThrottledPartitions {
   readonly text: string
   readonly partitions: ReadonlySet<number> | 'all'
 }
 
 const NONE: ReadonlySet<number> = new Set()
 
-export class ReplicationThrottle {
+export class ReplicationQuotaManager {
   readonly #side: Side
-  readonly #options: ReplicationThrottleOptions
+  readonly #options: ReplicationQuotaManagerOptions
   readonly #used: WindowedRate
-  readonly #named = new Map<string, Named>()
+  readonly #named = new Map<string, ThrottledPartitions>()
 
-  constructor(side: Side, options: ReplicationThrottleOptions) {
+  constructor(side: Side, options: ReplicationQuotaManagerOptions) {
     this.#side = side
     this.#options = options
     this.#used = new WindowedRate(options.window, 'short')

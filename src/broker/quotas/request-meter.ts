@@ -76,7 +76,7 @@ export class RequestMeter {
    * Returns the maximum bytes of records in a fetch response. A larger response would always exceed
    * the quota.
    */
-  mostFetched(): number {
+  maxFetchBytes(): number {
     const { fetch } = this.#limits
     if (fetch === null || this.#isExempt) return Infinity
     const { samples, sampleMs } = this.#window
@@ -91,7 +91,7 @@ export class RequestMeter {
     const now = this.#clock.monotonic()
     const requestMs = this.#requestThrottle(now)
     const { fetch } = this.#limits
-    const bytesMs = fetch === null ? 0 : exceeded(fetch, bytes, now)
+    const bytesMs = fetch === null ? 0 : recordAndGetThrottleMs(fetch, bytes, now)
     this.#throttleMs = Math.max(requestMs, bytesMs)
     if (this.#throttleMs > 0) fetch?.used.record(-bytes, now)
     return this.#throttleMs
@@ -113,7 +113,8 @@ export class RequestMeter {
     const now = this.#clock.monotonic()
     const { produce } = this.#limits
     const isProduce = this.#request.apiKey === Produce.key
-    const bytesMs = isProduce && produce !== null ? exceeded(produce, this.#request.bytes, now) : 0
+    const bytesMs =
+      isProduce && produce !== null ? recordAndGetThrottleMs(produce, this.#request.bytes, now) : 0
     const requestMs = hasReply ? this.#requestThrottle(now) : 0
     this.#throttleMs = Math.max(bytesMs, requestMs, this.#mutations?.throttleMs() ?? 0)
     return this.#throttleMs
@@ -146,7 +147,7 @@ export class RequestMeter {
     if (request === null || this.#isExempt) return 0
     this.waits()
     this.#countedAt = now
-    const ms = exceeded(request, percentSeconds(this.#busyMs!), now)
+    const ms = recordAndGetThrottleMs(request, percentSeconds(this.#busyMs!), now)
     return Math.min(ms, this.#window.sampleMs)
   }
 }
@@ -160,7 +161,11 @@ export function percentSeconds(ms: number): number {
 }
 
 /** Records `value` and returns the throttle time in milliseconds. */
-export function exceeded({ perSecond, used }: RateLimit, value: number, now: number): number {
+export function recordAndGetThrottleMs(
+  { perSecond, used }: RateLimit,
+  value: number,
+  now: number,
+): number {
   used.record(value, now)
   return used.excessMs(perSecond, now)
 }

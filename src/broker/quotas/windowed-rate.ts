@@ -11,7 +11,7 @@ export interface RateWindow {
 }
 
 /** How the length of the window is computed until all its samples exist. */
-export type YoungWindow =
+export type PartialWindowMode =
   /** Missing samples count as empty, which allows an initial burst. */
   | 'whole'
   /**
@@ -28,7 +28,7 @@ interface Sample {
 
 export class WindowedRate {
   readonly #window: RateWindow
-  readonly #young: YoungWindow
+  readonly #partialWindow: PartialWindowMode
   /**
    * A ring buffer that grows to one more sample than the window has, because the oldest sample may
    * partly overlap the window.
@@ -36,9 +36,9 @@ export class WindowedRate {
   readonly #ring: Sample[] = []
   #newest = 0
 
-  constructor(window: RateWindow, young: YoungWindow = 'whole') {
+  constructor(window: RateWindow, partialWindow: PartialWindowMode = 'whole') {
     this.#window = window
-    this.#young = young
+    this.#partialWindow = partialWindow
   }
 
   /**
@@ -93,7 +93,7 @@ export class WindowedRate {
       startMs = Math.min(startMs, sample.startMs)
     }
     const elapsedMs = now - startMs
-    if (this.#young === 'short') return Math.max(elapsedMs, sampleMs)
+    if (this.#partialWindow === 'short') return Math.max(elapsedMs, sampleMs)
     const missing = Math.max(0, samples - 1 - Math.floor(elapsedMs / sampleMs))
     return Math.max(1, elapsedMs + missing * sampleMs)
   }

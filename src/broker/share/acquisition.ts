@@ -3,7 +3,7 @@
 // acknowledge them together, but it gets single records if it asks for an exact limit (KIP-1206).
 // Records that have failed many times are delivered in ever smaller groups, and alone on the last
 // attempt, so that one bad record does not use up the delivery attempts of its neighbours.
-import type { InFlight, Lot, Run } from './in-flight.ts'
+import type { InFlightRecords, DeliveryRange, Run } from './in-flight.ts'
 
 /** The offset range of a record batch in the log. */
 export interface LoggedBatch {
@@ -36,10 +36,10 @@ export interface AcquiredRecords {
   readonly deliveryCount: number
 }
 
-const FEWEST_BEFORE_THROTTLING = 2
+const MIN_DELIVERIES_BEFORE_THROTTLING = 2
 
 export function acquire(
-  records: InFlight,
+  records: InFlightRecords,
   request: AcquisitionRequest,
   limits: AcquisitionLimits,
 ): AcquiredRecords[] {
@@ -51,8 +51,8 @@ export function acquire(
   const room = roomFor(records, request, limits)
   if (room.records <= 0) return []
   skipGap(records, fetchOffset, first.baseOffset)
-  const taking = new Taking(records, request, limits)
-  taking.take(
+  const acquisition = new Acquisition(records, request, limits)
+  acquisition.take(
     {
       firstOffset: Math.max(first.baseOffset, records.startOffset),
       lastOffset: Math.min(last.lastOffset, room.lastOffset),
@@ -61,7 +61,7 @@ export function acquire(
   )
   return batches.reduce(
     (taken, batch) => (batch.isAborted ? withoutAborted(records, taken, batch) : taken),
-    taking.taken,
+    acquisition.taken,
   )
 }
 
@@ -70,7 +70,7 @@ export function acquire(
  * released records can still be acquired again.
  */
 function roomFor(
-  { endOffset, size }: InFlight,
+  { endOffset, size }: InFlightRecords,
   { maxRecords, fetchOffset }: AcquisitionRequest,
   { maxRecordLocks }: AcquisitionLimits,
 ): { readonly records: number; readonly lastOffset: number } {
@@ -83,65 +83,65 @@ function roomFor(
  * Archives the offsets between the fetch offset and the first batch, which compaction has removed
  * from the log.
  */
-function skipGap(records: InFlight, fetchOffset: number, baseOffset: number): void {
+function skipGap(records: InFlightRecords, fetchOffset: number, baseOffset: number): void {
   if (fetchOffset >= baseOffset) return
   records.change(fetchOffset, baseOffset - 1, (run) =>
     isFree(run) ? { ...run, state: 'archived' } : run,
   )
   if (records.endOffset < baseOffset) {
-    records.append(baseOffset - 1, { state: 'archived', deliveryCount: 0, ...HELD_BY_NOBODY })
+    records.append(baseOffset - 1, { state: 'archived', deliveryCount: 0, ...UNLOCKED })
   }
 }
 
-export const HELD_BY_NOBODY = { memberId: '', lockedUntil: Infinity, write: 0 } as const
+export const UNLOCKED = { memberId: '', lockedUntil: Infinity, write: 0 } as const
 
 export function isFree({ state, write }: Run): boolean {
   return state === 'available' && write === 0
 }
 
 /** The state of one acquisition while it collects records. */
-class Taking {
+class Acquisition {
   readonly taken: AcquiredRecords[] = []
-  readonly #records: InFlight
+  readonly #records: InFlightRecords
   readonly #request: AcquisitionRequest
   readonly #deliveryCountLimit: number
   /** The delivery count from which records are delivered in smaller groups. */
   readonly #throttledFrom: number
   #count = 0
 
-  constructor(records: InFlight, request: AcquisitionRequest, limits: AcquisitionLimits) {
+  constructor(records: InFlightRecords, request: AcquisitionRequest, limits: AcquisitionLimits) {
     this.#records = records
     this.#request = request
     this.#deliveryCountLimit = limits.deliveryCountLimit
     const half = Math.ceil(limits.deliveryCountLimit / 2)
-    this.#throttledFrom = Math.max(FEWEST_BEFORE_THROTTLING, half)
+    this.#throttledFrom = Math.max(MIN_DELIVERIES_BEFORE_THROTTLING, half)
   }
 
   /**
    * Acquires about `max` records. The last batch is acquired whole, unless the mode is
    * record_limit.
    */
-  take({ firstOffset, lastOffset }: Lot, most: number): void {
+  take({ firstOffset, lastOffset }: DeliveryRange, max: number): void {
     const { endOffset } = this.#records
     const known = this.#records.within(firstOffset, Math.min(lastOffset, endOffset - 1))
-    for (const runs of byLot(known.filter(isFree))) {
-      if (this.#count >= most) return
+    for (const runs of groupByDeliveryRange(known.filter(isFree))) {
+      if (this.#count >= max) return
       const isThrottled = runs.some(({ deliveryCount }) => deliveryCount >= this.#throttledFrom)
       if (isThrottled && this.#count > 0) return
-      for (const run of runs.filter(isNew)) this.#takeNew(run, most - this.#count)
-      this.#takeAgain(
+      for (const run of runs.filter(isNew)) this.#takeNew(run, max - this.#count)
+      this.#redeliver(
         runs.filter((run) => !isNew(run)),
-        most - this.#count,
+        max - this.#count,
       )
       if (isThrottled) return
     }
-    if (this.#count >= most || lastOffset < endOffset) return
-    this.#takeNew({ firstOffset: Math.max(firstOffset, endOffset), lastOffset }, most - this.#count)
+    if (this.#count >= max || lastOffset < endOffset) return
+    this.#takeNew({ firstOffset: Math.max(firstOffset, endOffset), lastOffset }, max - this.#count)
   }
 
-  #takeNew(span: Lot, most: number): void {
-    if (most <= 0) return
-    for (const lot of lotsOf(span, most, this.#request)) {
+  #takeNew(span: DeliveryRange, max: number): void {
+    if (max <= 0) return
+    for (const lot of deliveryRangesOf(span, max, this.#request)) {
       const { firstOffset, lastOffset } = lot
       if (firstOffset === this.#records.endOffset) {
         this.#records.append(lastOffset, this.#acquired(1))
@@ -159,25 +159,25 @@ class Taking {
       span.lastOffset,
     )
     if (rest < this.#records.endOffset) return
-    this.#records.append(rest, { state: 'available', deliveryCount: 0, ...HELD_BY_NOBODY })
+    this.#records.append(rest, { state: 'available', deliveryCount: 0, ...UNLOCKED })
   }
 
   /** Acquires records for redelivery. All runs must come from the same original delivery. */
-  #takeAgain(runs: readonly Run[], remaining: number): void {
-    let most = this.#request.mode === 'record_limit' ? remaining : Infinity
+  #redeliver(runs: readonly Run[], remaining: number): void {
+    let max = this.#request.mode === 'record_limit' ? remaining : Infinity
     let got = 0
     for (const { firstOffset, lastOffset, deliveryCount, lot } of runs) {
       const isLastChance =
-        this.#deliveryCountLimit > FEWEST_BEFORE_THROTTLING &&
+        this.#deliveryCountLimit > MIN_DELIVERIES_BEFORE_THROTTLING &&
         deliveryCount >= this.#deliveryCountLimit - 1
       if (isLastChance) {
         if (got > 0) return
-        most = Math.min(most, 1)
+        max = Math.min(max, 1)
       } else if (deliveryCount >= this.#throttledFrom) {
         const half = sizeOf(lot) >> (deliveryCount - this.#throttledFrom + 1)
-        most = Math.min(most, Math.max(1, half))
+        max = Math.min(max, Math.max(1, half))
       }
-      const until = Math.min(lastOffset, firstOffset + most - got - 1)
+      const until = Math.min(lastOffset, firstOffset + max - got - 1)
       if (until < firstOffset) return
       const state = this.#acquired(deliveryCount + 1)
       this.#records.change(firstOffset, until, (run) => ({ ...run, ...state }))
@@ -186,18 +186,18 @@ class Taking {
     }
   }
 
-  #add(next: AcquiredRecords, isSameLot: boolean): void {
+  #add(next: AcquiredRecords, isSameRange: boolean): void {
     this.#count += sizeOf(next)
     const last = this.taken.at(-1)
     const follows =
-      isSameLot &&
+      isSameRange &&
       last?.lastOffset === next.firstOffset - 1 &&
       last.deliveryCount === next.deliveryCount
     if (follows) this.taken[this.taken.length - 1] = { ...last, lastOffset: next.lastOffset }
     else this.taken.push(next)
   }
 
-  #acquired(deliveryCount: number): Omit<Run, keyof Lot | 'lot'> {
+  #acquired(deliveryCount: number): Omit<Run, keyof DeliveryRange | 'lot'> {
     const { memberId, lockedUntil } = this.#request
     return { state: 'acquired', deliveryCount, memberId, lockedUntil, write: 0 }
   }
@@ -207,11 +207,11 @@ function isNew({ deliveryCount }: Run): boolean {
   return deliveryCount === 0
 }
 
-function sizeOf({ firstOffset, lastOffset }: Lot): number {
+function sizeOf({ firstOffset, lastOffset }: DeliveryRange): number {
   return lastOffset - firstOffset + 1
 }
 
-function byLot(runs: readonly Run[]): Run[][] {
+function groupByDeliveryRange(runs: readonly Run[]): Run[][] {
   const lots: Run[][] = []
   for (const run of runs) {
     const last = lots.at(-1)
@@ -225,18 +225,22 @@ function byLot(runs: readonly Run[]): Run[][] {
  * Splits `span` into ranges that hold about `max` records in total. They end at log batch
  * boundaries, unless the mode is record_limit.
  */
-function lotsOf(span: Lot, most: number, { batches, mode, batchSize }: AcquisitionRequest): Lot[] {
-  const wanted = span.firstOffset + most - 1
+function deliveryRangesOf(
+  span: DeliveryRange,
+  max: number,
+  { batches, mode, batchSize }: AcquisitionRequest,
+): DeliveryRange[] {
+  const wanted = span.firstOffset + max - 1
   if (mode === 'record_limit') {
     return [{ ...span, lastOffset: Math.min(wanted, span.lastOffset) }]
   }
   const lastOffset = Math.min(batchEnd(batches, wanted), span.lastOffset)
-  const lots: Lot[] = []
-  const least = Math.max(1, batchSize)
+  const lots: DeliveryRange[] = []
+  const min = Math.max(1, batchSize)
   let { firstOffset } = span
   for (const { baseOffset } of batches) {
     if (baseOffset > lastOffset) break
-    if (baseOffset - firstOffset < least) continue
+    if (baseOffset - firstOffset < min) continue
     lots.push({ firstOffset, lastOffset: baseOffset - 1 })
     firstOffset = baseOffset
   }
@@ -253,7 +257,7 @@ function batchEnd(batches: readonly LoggedBatch[], offset: number): number {
 }
 
 function withoutAborted(
-  records: InFlight,
+  records: InFlightRecords,
   taken: readonly AcquiredRecords[],
   { baseOffset, lastOffset }: LoggedBatch,
 ): AcquiredRecords[] {
@@ -261,7 +265,7 @@ function withoutAborted(
     const from = Math.max(range.firstOffset, baseOffset)
     const to = Math.min(range.lastOffset, lastOffset)
     if (from > to) return [range]
-    records.change(from, to, (run) => ({ ...run, ...HELD_BY_NOBODY, state: 'archived' }))
+    records.change(from, to, (run) => ({ ...run, ...UNLOCKED, state: 'archived' }))
     return [
       { ...range, lastOffset: from - 1 },
       { ...range, firstOffset: to + 1 },

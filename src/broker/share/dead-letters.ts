@@ -6,9 +6,9 @@ import { BatchView, nextBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/r
 import { decodeRecords } from '../../../protocol/records/decode.ts'
 import type { Partition } from '../partition/partition.ts'
 import { copyRead } from '../partition/shard-log.ts'
-import type { DeadLetters, GivenUpFor } from './share-partition.ts'
+import type { DeadLetters, DeadLetterCause } from './share-partition.ts'
 
-export interface LetterSource extends DeadLetters {
+export interface DeadLetterSource extends DeadLetters {
   readonly groupId: string
   readonly topic: string
   readonly partition: number
@@ -30,7 +30,10 @@ export interface DeadLetterTopic {
 /**
  * Returns an error message if the topic cannot be used for dead letters, and undefined otherwise.
  */
-export function topicFault(groupId: string, topic: DeadLetterTopic): string | undefined {
+export function validateDeadLetterTopic(
+  groupId: string,
+  topic: DeadLetterTopic,
+): string | undefined {
   const { name, prefix } = topic
   const of = `the dead letter topic '${name}' of share group '${groupId}'`
   if (name === '') return `share group '${groupId}' no longer has a dead letter topic configured`
@@ -55,7 +58,7 @@ export function topicFault(groupId: string, topic: DeadLetterTopic): string | un
 
 export type Original = Pick<NewRecord, 'key' | 'value'>
 
-const CAUSES: { readonly [Cause in GivenUpFor]: string } = {
+const CAUSES: { readonly [Cause in DeadLetterCause]: string } = {
   rejected: 'Offset rejected by client.',
   'delivered too often': 'Offset delivery count exceeded the threshold.',
 }
@@ -67,8 +70,8 @@ const RECORD_FRAME_BYTES = 64
  * Builds one batch of at most `maxBytes`, starting at source offset `from`. `next` is the first
  * offset that is not included.
  */
-export function letterBatch(
-  source: LetterSource,
+export function deadLetterBatch(
+  source: DeadLetterSource,
   from: number,
   originals: ReadonlyMap<number, Original>,
   limits: { readonly maxBytes: number; readonly now: number },
@@ -95,7 +98,7 @@ export function letterBatch(
 const NOTHING: Original = { key: null, value: null }
 
 function headersOf(
-  { topic, partition, groupId, deliveryCount, cause }: LetterSource,
+  { topic, partition, groupId, deliveryCount, cause }: DeadLetterSource,
   offset: number,
 ): { readonly key: string; readonly value: Buffer; readonly bytes: number }[] {
   const headers = {

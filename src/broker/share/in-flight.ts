@@ -6,7 +6,7 @@ import { replaceRange } from '../../../base/arrays.ts'
 export type DeliveryState = 'available' | 'acquired' | 'acknowledged' | 'archiving' | 'archived'
 
 /** A range of records that were first delivered together. */
-export interface Lot {
+export interface DeliveryRange {
   readonly firstOffset: number
   readonly lastOffset: number
 }
@@ -29,11 +29,11 @@ export interface Run {
    * pending.
    */
   readonly write: number
-  readonly lot: Lot
+  readonly lot: DeliveryRange
 }
 
 /** The in-flight records, as a sequence of runs without gaps. */
-export class InFlight {
+export class InFlightRecords {
   #runs: Run[] = []
   #startOffset: number
   /** The end offset, which is exclusive. */
@@ -86,7 +86,7 @@ export class InFlight {
     for (let i = this.#indexOf(firstOffset); i < this.#runs.length; i++) {
       const run = this.#runs[i]!
       if (run.firstOffset > lastOffset) break
-      found.push(cut(run, firstOffset, lastOffset))
+      found.push(trimRun(run, firstOffset, lastOffset))
     }
     return found
   }
@@ -102,7 +102,7 @@ export class InFlight {
     for (; to < this.#runs.length && this.#runs[to]!.firstOffset <= lastOffset; to++) {
       const run = this.#runs[to]!
       if (run.firstOffset < firstOffset) join(next, { ...run, lastOffset: firstOffset - 1 })
-      const old = cut(run, firstOffset, lastOffset)
+      const old = trimRun(run, firstOffset, lastOffset)
       const fresh = changed(old)
       this.#deliveryCompleteCount += completeIn(fresh) - completeIn(old)
       join(next, fresh)
@@ -125,7 +125,7 @@ export class InFlight {
     }
     this.#runs.splice(0, this.#indexOf(offset))
     const first = this.#runs[0]
-    if (first !== undefined) this.#runs[0] = cut(first, offset, Infinity)
+    if (first !== undefined) this.#runs[0] = trimRun(first, offset, Infinity)
     this.#startOffset = offset
     this.#endOffset = Math.max(this.#endOffset, offset)
   }
@@ -165,7 +165,7 @@ function completeIn(run: Run): number {
   return run.deliveryCount > 0 && isSettled(run) ? run.lastOffset - run.firstOffset + 1 : 0
 }
 
-function cut(run: Run, firstOffset: number, lastOffset: number): Run {
+function trimRun(run: Run, firstOffset: number, lastOffset: number): Run {
   if (run.firstOffset >= firstOffset && run.lastOffset <= lastOffset) return run
   return {
     ...run,

@@ -17,10 +17,10 @@ import {
 /** Writes rejected or undeliverable records to the dead letter topic, on a best-effort basis. */
 export interface DeadLetterQueue {
   /** `done` is called once, possibly before this method returns. */
-  bring(from: SharePartitionKey, letters: DeadLetters, done: () => void): void
+  enqueue(from: SharePartitionKey, letters: DeadLetters, done: () => void): void
 }
 
-export interface ShareSurroundings {
+export interface ShareLeaderDependencies {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly persister: SharePersister
@@ -51,14 +51,14 @@ export interface ShareWaiter {
   readable(): void
 }
 
-export type Acknowledged = (refused: PersisterError | null) => void
+export type AcknowledgeCallback = (writeError: PersisterError | null) => void
 
 /** The delay before retrying a failed write of a change that cannot be rolled back. */
-const RESTATE_MS = 1000
+const REWRITE_DELAY_MS = 1000
 
 export class ShareLeader {
   readonly #partition: LedPartition
-  readonly #around: ShareSurroundings
+  readonly #dependencies: ShareLeaderDependencies
   /** Undefined until the stored state has been read. */
   #records: SharePartition | undefined
   #stateEpoch = 0
@@ -71,17 +71,17 @@ export class ShareLeader {
   #isStopped = false
   /** The error with which reading or writing the state failed, if any. */
   #failure: PersisterError | null = null
-  #alarm: Deadline | null = null
-  #alarmAt = Infinity
-  #restating: Deadline | null = null
+  #expiryTimer: Deadline | null = null
+  #expiryTimerAt = Infinity
+  #rewriteTimer: Deadline | null = null
   readonly #waiting = new Set<ShareWaiter>()
 
-  constructor(partition: LedPartition, around: ShareSurroundings) {
+  constructor(partition: LedPartition, dependencies: ShareLeaderDependencies) {
     this.#partition = partition
-    this.#around = around
+    this.#dependencies = dependencies
     const { groupId, topicId, partition: index, leaderEpoch } = partition
     const key = { groupId, topicId, partition: index, leaderEpoch }
-    around.persister.read(key, (result) => {
+    dependencies.persister.read(key, (result) => {
       if ('errorCode' in result) this.#fail(result)
       else if (result.startOffset >= 0) this.#begin(result)
       else this.#findStart(result)
@@ -115,7 +115,7 @@ export class ShareLeader {
     // Aborted records were skipped. No acknowledgement will follow to remove them from the lag, so
     // write the state now.
     const hasPassed = this.#records.doneCount > doneCount
-    if (hasPassed && acquired.length === 0) this.#write(this.#records.restate())
+    if (hasPassed && acquired.length === 0) this.#write(this.#records.rewriteState())
     this.#armLock()
     return acquired
   }
@@ -124,8 +124,8 @@ export class ShareLeader {
    * Undoes an acquisition whose records were never sent. They become available again, and the
    * delivery is not counted.
    */
-  takeBack(memberId: string, acquired: readonly AcquiredRecords[]): void {
-    this.#records?.takeBack(memberId, acquired)
+  undoAcquire(memberId: string, acquired: readonly AcquiredRecords[]): void {
+    this.#records?.undoAcquire(memberId, acquired)
     this.wake()
   }
 
@@ -133,11 +133,15 @@ export class ShareLeader {
    * Applies a member's acknowledgements. `done` is called once, after any resulting state write has
    * finished.
    */
-  acknowledge(memberId: string, asked: readonly Acknowledgement[], done: Acknowledged): void {
+  acknowledge(
+    memberId: string,
+    acknowledgements: readonly Acknowledgement[],
+    done: AcknowledgeCallback,
+  ): void {
     if (this.#records === undefined || this.#isStopped) {
       return done({ errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: null })
     }
-    const change = this.#records.acknowledge(memberId, asked, this.#now())
+    const change = this.#records.acknowledge(memberId, acknowledgements, this.#now())
     // The acknowledgements may have renewed locks.
     this.#armLock()
     if (change === null) done(null)
@@ -158,8 +162,8 @@ export class ShareLeader {
 
   /** Called when the log has grown, or has shrunk because it was cleared. */
   logChanged(): void {
-    this.#records?.logWasCut(this.#partition.endOffset())
-    this.#keepStart()
+    this.#records?.logTruncated(this.#partition.endOffset())
+    this.#persistStartOffset()
     this.wake()
   }
 
@@ -170,9 +174,9 @@ export class ShareLeader {
   stop(): void {
     if (this.#isStopped) return
     this.#isStopped = true
-    if (this.#alarm !== null) this.#around.deadlines.cancel(this.#alarm)
-    this.#alarm = null
-    if (this.#restating !== null) this.#around.deadlines.cancel(this.#restating)
+    if (this.#expiryTimer !== null) this.#dependencies.deadlines.cancel(this.#expiryTimer)
+    this.#expiryTimer = null
+    if (this.#rewriteTimer !== null) this.#dependencies.deadlines.cancel(this.#rewriteTimer)
     this.wake()
   }
 
@@ -188,48 +192,48 @@ export class ShareLeader {
    * Persists the start offset once there is a record to deliver. Until then, a change of
    * `share.auto.offset.reset` can still take effect, as in Apache Kafka.
    */
-  #keepStart(): void {
+  #persistStartOffset(): void {
     if (this.#start !== 'unwritten' || this.#records === undefined || this.#isStopped) return
     if (this.#partition.endOffset() <= this.#records.startOffset) return
     this.#start = 'on its way'
-    this.#write(this.#records.restate())
+    this.#write(this.#records.rewriteState())
   }
 
   #begin({ stateEpoch, startOffset, batches }: ShareState): void {
     if (this.#isStopped) return
     this.#stateEpoch = stateEpoch
-    const rules = (): ShareRules => this.#around.rulesOf(this.#partition.groupId)
+    const rules = (): ShareRules => this.#dependencies.rulesOf(this.#partition.groupId)
     this.#records = new SharePartition({ startOffset, batches }, rules)
     // An unclean leader election may have lost records that an earlier leader delivered.
-    this.#records.logWasCut(this.#partition.endOffset())
-    this.#bring(this.#records.unfinished())
-    this.#keepStart()
+    this.#records.logTruncated(this.#partition.endOffset())
+    this.#sendDeadLetters(this.#records.unfinished())
+    this.#persistStartOffset()
     this.wake()
   }
 
   #fail(error: PersisterError): void {
-    this.#failure = toldToClients(error)
+    this.#failure = toClientError(error)
     this.stop()
     this.#partition.lost()
   }
 
-  #write(change: StateChange, done?: Acknowledged): void {
+  #write(change: StateChange, done?: AcknowledgeCallback): void {
     const { groupId, topicId, partition, leaderEpoch } = this.#partition
     const { startOffset, deliveryCompleteCount, batches } = change
     const state = { stateEpoch: this.#stateEpoch, startOffset, deliveryCompleteCount, batches }
     const key = { groupId, topicId, partition, leaderEpoch }
-    this.#around.persister.write({ ...key, ...state }, (refused) => {
-      const letters = this.#records!.settled(change, refused === null)
-      const error = refused === null ? null : toldToClients(refused)
+    this.#dependencies.persister.write({ ...key, ...state }, (writeError) => {
+      const letters = this.#records!.settled(change, writeError === null)
+      const error = writeError === null ? null : toClientError(writeError)
       done?.(error)
-      if (error !== null && LOST.has(error.errorCode)) this.#fail(refused!)
+      if (error !== null && FATAL_ERRORS.has(error.errorCode)) this.#fail(writeError!)
       if (this.#isStopped) return
-      if (refused === null) this.#start = 'kept'
-      else if (change.isFinal) this.#restateLater()
+      if (writeError === null) this.#start = 'kept'
+      else if (change.isFinal) this.#rewriteLater()
       // The failed write restored the locks, and the expiry timer ignored them while the write was
       // pending.
       else this.#arm(this.#records!.nextExpiry())
-      this.#bring(letters)
+      this.#sendDeadLetters(letters)
       this.wake()
     })
   }
@@ -238,16 +242,16 @@ export class ShareLeader {
    * Schedules another state write, because on an idle partition no other write would bring the
    * coordinator up to date.
    */
-  #restateLater(): void {
-    this.#restating ??= this.#around.deadlines.set(this.#now() + RESTATE_MS, () => {
-      this.#restating = null
-      this.#write(this.#records!.restate())
+  #rewriteLater(): void {
+    this.#rewriteTimer ??= this.#dependencies.deadlines.set(this.#now() + REWRITE_DELAY_MS, () => {
+      this.#rewriteTimer = null
+      this.#write(this.#records!.rewriteState())
     })
   }
 
-  #bring(letters: readonly DeadLetters[]): void {
+  #sendDeadLetters(letters: readonly DeadLetters[]): void {
     for (const one of letters) {
-      this.#around.deadLetters.bring(this.#partition, one, () => {
+      this.#dependencies.deadLetters.enqueue(this.#partition, one, () => {
         const change = this.#isStopped ? null : this.#records!.archive(one)
         if (change !== null) this.#write(change)
       })
@@ -259,17 +263,17 @@ export class ShareLeader {
    * lock duration was changed.
    */
   #armLock(): void {
-    this.#arm(this.#now() + this.#around.rulesOf(this.#partition.groupId).lockDurationMs)
+    this.#arm(this.#now() + this.#dependencies.rulesOf(this.#partition.groupId).lockDurationMs)
   }
 
   #arm(next: number): void {
-    if (next >= this.#alarmAt || this.#isStopped) return
-    const { deadlines } = this.#around
-    if (this.#alarm !== null) deadlines.cancel(this.#alarm)
-    this.#alarmAt = next
-    this.#alarm = deadlines.set(next, () => {
-      this.#alarm = null
-      this.#alarmAt = Infinity
+    if (next >= this.#expiryTimerAt || this.#isStopped) return
+    const { deadlines } = this.#dependencies
+    if (this.#expiryTimer !== null) deadlines.cancel(this.#expiryTimer)
+    this.#expiryTimerAt = next
+    this.#expiryTimer = deadlines.set(next, () => {
+      this.#expiryTimer = null
+      this.#expiryTimerAt = Infinity
       const change = this.#records!.expire(this.#now())
       if (change !== null) this.#write(change)
       this.#arm(this.#records!.nextExpiry())
@@ -278,20 +282,20 @@ export class ShareLeader {
   }
 
   #now(): number {
-    return this.#around.clock.monotonic()
+    return this.#dependencies.clock.monotonic()
   }
 }
 
 const ENDED: PersisterError = { errorCode: errors.NOT_LEADER_OR_FOLLOWER, errorMessage: null }
 
 /** These errors mean that another leader owns the state, or that the state no longer exists. */
-const LOST: ReadonlySet<number> = new Set([
+const FATAL_ERRORS: ReadonlySet<number> = new Set([
   errors.NOT_LEADER_OR_FOLLOWER,
   errors.GROUP_ID_NOT_FOUND,
   errors.UNKNOWN_TOPIC_OR_PARTITION,
 ])
 
-const TOLD: Readonly<Record<number, number>> = {
+const CLIENT_ERROR_CODES: Readonly<Record<number, number>> = {
   [errors.NOT_COORDINATOR]: errors.COORDINATOR_NOT_AVAILABLE,
   [errors.COORDINATOR_NOT_AVAILABLE]: errors.COORDINATOR_NOT_AVAILABLE,
   [errors.COORDINATOR_LOAD_IN_PROGRESS]: errors.COORDINATOR_NOT_AVAILABLE,
@@ -306,6 +310,6 @@ const TOLD: Readonly<Record<number, number>> = {
  * Translates a coordinator error for the client, which talks to the partition's leader and knows
  * nothing about the share coordinator.
  */
-function toldToClients({ errorCode, errorMessage }: PersisterError): PersisterError {
-  return { errorCode: TOLD[errorCode] ?? errors.UNKNOWN_SERVER_ERROR, errorMessage }
+function toClientError({ errorCode, errorMessage }: PersisterError): PersisterError {
+  return { errorCode: CLIENT_ERROR_CODES[errorCode] ?? errors.UNKNOWN_SERVER_ERROR, errorMessage }
 }

@@ -9,10 +9,16 @@ import {
   type AcquiredRecords,
   type AcquisitionLimits,
   type AcquisitionRequest,
-  HELD_BY_NOBODY,
+  UNLOCKED,
   isFree,
 } from './acquisition.ts'
-import { type DeliveryState, InFlight, isSettled, type Lot, type Run } from './in-flight.ts'
+import {
+  type DeliveryState,
+  InFlightRecords,
+  isSettled,
+  type DeliveryRange,
+  type Run,
+} from './in-flight.ts'
 import type { PersisterError, ShareState, StateBatch } from './persister.ts'
 
 export interface ShareRules extends AcquisitionLimits {
@@ -37,7 +43,7 @@ export interface Acknowledgement {
 
 export const ACKNOWLEDGE = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const
 
-export type GivenUpFor = 'rejected' | 'delivered too often'
+export type DeadLetterCause = 'rejected' | 'delivered too often'
 
 /**
  * A range of rejected or undeliverable records that have not been written to the dead letter topic
@@ -47,7 +53,7 @@ export interface DeadLetters {
   readonly firstOffset: number
   readonly lastOffset: number
   readonly deliveryCount: number
-  readonly cause: GivenUpFor
+  readonly cause: DeadLetterCause
 }
 
 /** A change that the caller must persist, and then report by calling `settled`. */
@@ -72,7 +78,7 @@ interface Draft extends StateChange {
 const PERSISTED = { available: 0, acquired: 0, acknowledged: 2, archiving: 3, archived: 4 } as const
 
 export class SharePartition {
-  readonly #records: InFlight
+  readonly #records: InFlightRecords
   readonly #rules: () => ShareRules
   #changes = 0
 
@@ -82,8 +88,8 @@ export class SharePartition {
    */
   constructor(state: Pick<ShareState, 'startOffset' | 'batches'>, rules: () => ShareRules) {
     this.#rules = rules
-    this.#records = new InFlight(state.startOffset)
-    const free = { state: 'available', deliveryCount: 0, ...HELD_BY_NOBODY } as const
+    this.#records = new InFlightRecords(state.startOffset)
+    const free = { state: 'available', deliveryCount: 0, ...UNLOCKED } as const
     for (const batch of state.batches) {
       const { firstOffset, lastOffset, deliveryCount } = batch
       const { endOffset } = this.#records
@@ -144,12 +150,12 @@ export class SharePartition {
    * Undoes an acquisition from this tick whose records were never sent. The delivery is not
    * counted.
    */
-  takeBack(memberId: string, acquired: readonly AcquiredRecords[]): void {
+  undoAcquire(memberId: string, acquired: readonly AcquiredRecords[]): void {
     for (const { firstOffset, lastOffset } of acquired) {
       this.#records.change(firstOffset, lastOffset, (run) => {
         if (run.state !== 'acquired' || run.memberId !== memberId || run.write !== 0) return run
         const deliveryCount = run.deliveryCount - 1
-        return { ...run, ...HELD_BY_NOBODY, state: 'available', deliveryCount }
+        return { ...run, ...UNLOCKED, state: 'available', deliveryCount }
       })
     }
   }
@@ -163,18 +169,18 @@ export class SharePartition {
     acknowledgements: readonly Acknowledgement[],
     now: number,
   ): StateChange | PersisterError | null {
-    let behind = this.startOffset
-    for (const asked of acknowledgements) {
-      const refusal = this.#refusal(memberId, asked, behind)
+    let minOffset = this.startOffset
+    for (const acknowledgement of acknowledgements) {
+      const refusal = this.#validate(memberId, acknowledgement, minOffset)
       if (refusal !== undefined) return refusal
-      behind = Math.max(behind, asked.lastOffset + 1)
+      minOffset = Math.max(minOffset, acknowledgement.lastOffset + 1)
     }
     const change = this.#begin(false)
     for (const span of acknowledgements.flatMap(sameTypes)) {
       const { type } = span
       const cause = type === ACKNOWLEDGE.reject ? 'rejected' : 'delivered too often'
       if (type === ACKNOWLEDGE.renew) this.#renew(span, now)
-      else this.#move(span, change, (run) => this.#after(type, run), cause)
+      else this.#move(span, change, (run) => this.#nextState(type, run), cause)
     }
     return this.#finish(change)
   }
@@ -184,7 +190,7 @@ export class SharePartition {
     const change = this.#begin(false)
     for (const held of this.#heldRuns()) {
       if (held.memberId !== memberId) continue
-      this.#move(held, change, (run) => this.#after(ACKNOWLEDGE.release, run))
+      this.#move(held, change, (run) => this.#nextState(ACKNOWLEDGE.release, run))
     }
     return this.#finish(change)
   }
@@ -194,7 +200,7 @@ export class SharePartition {
     const change = this.#begin(true)
     for (const held of this.#heldRuns()) {
       if (held.lockedUntil > now) continue
-      this.#move(held, change, (run) => this.#after(ACKNOWLEDGE.release, run))
+      this.#move(held, change, (run) => this.#nextState(ACKNOWLEDGE.release, run))
     }
     return this.#finish(change)
   }
@@ -215,7 +221,7 @@ export class SharePartition {
       for (const { firstOffset, lastOffset } of batches) {
         this.#records.change(firstOffset, lastOffset, (run) => {
           if (run.write !== id) return run
-          return isWritten ? { ...run, ...HELD_BY_NOBODY } : { ...run, state: 'acquired', write: 0 }
+          return isWritten ? { ...run, ...UNLOCKED } : { ...run, state: 'acquired', write: 0 }
         })
       }
     }
@@ -227,7 +233,7 @@ export class SharePartition {
    * Returns a change that repeats the start offset and the archived or archiving records after it.
    * This covers everything that a failed write of a final change may have left unwritten.
    */
-  restate(): StateChange {
+  rewriteState(): StateChange {
     const batches = this.#records
       .runs()
       .filter(({ state, write }) => (state === 'archiving' || state === 'archived') && write === 0)
@@ -279,7 +285,7 @@ export class SharePartition {
    * Called when the log was truncated to `offset`. Records that are appended at those offsets later
    * count as new.
    */
-  logWasCut(offset: number): void {
+  logTruncated(offset: number): void {
     this.#records.dropFrom(offset)
   }
 
@@ -295,8 +301,12 @@ export class SharePartition {
    * Returns an error if the member may not make this acknowledgement. Offsets below `minOffset` are
    * already settled, or covered earlier in the same request.
    */
-  #refusal(memberId: string, asked: Acknowledgement, behind: number): PersisterError | undefined {
-    const { firstOffset, lastOffset } = asked
+  #validate(
+    memberId: string,
+    acknowledgement: Acknowledgement,
+    minOffset: number,
+  ): PersisterError | undefined {
+    const { firstOffset, lastOffset } = acknowledgement
     if (lastOffset < this.startOffset) return undefined
     if (this.#records.size === 0)
       return invalidState('The member has no acquired records to acknowledge.')
@@ -307,7 +317,7 @@ export class SharePartition {
       }
     }
     const from = Math.max(firstOffset, this.startOffset)
-    if (from < behind)
+    if (from < minOffset)
       return invalidState(`Offset ${from} is acknowledged more than once in the request.`)
     for (const run of this.#records.within(from, lastOffset)) {
       if (run.state !== 'acquired' || run.write !== 0) {
@@ -323,27 +333,27 @@ export class SharePartition {
         )
       }
     }
-    if (!asked.acknowledgeTypes.includes(ACKNOWLEDGE.renew)) return undefined
+    if (!acknowledgement.acknowledgeTypes.includes(ACKNOWLEDGE.renew)) return undefined
     if (this.#rules().isRenewEnabled) return undefined
     return invalidState('The group does not allow its members to renew locks.')
   }
 
-  #renew({ firstOffset, lastOffset }: Lot, now: number): void {
+  #renew({ firstOffset, lastOffset }: DeliveryRange, now: number): void {
     const lockedUntil = now + this.#rules().lockDurationMs
     this.#records.change(firstOffset, lastOffset, (run) => ({ ...run, lockedUntil }))
   }
 
   /** Returns the state of an acquired record after an acknowledgement of the given type. */
-  #after(type: number, { deliveryCount }: Run): DeliveryState {
+  #nextState(type: number, { deliveryCount }: Run): DeliveryState {
     const { deliveryCountLimit, hasDeadLetters } = this.#rules()
-    const givenUp = hasDeadLetters ? 'archiving' : 'archived'
+    const archivedState = hasDeadLetters ? 'archiving' : 'archived'
     switch (type) {
       case ACKNOWLEDGE.accept:
         return 'acknowledged'
       case ACKNOWLEDGE.release:
-        return deliveryCount >= deliveryCountLimit ? givenUp : 'available'
+        return deliveryCount >= deliveryCountLimit ? archivedState : 'available'
       case ACKNOWLEDGE.reject:
-        return givenUp
+        return archivedState
       default:
         // A gap: the client found no record at this offset.
         return 'archived'
@@ -363,10 +373,10 @@ export class SharePartition {
 
   /** Moves the records in the range to their next state, and adds the transition to `change`. */
   #move(
-    { firstOffset, lastOffset }: Lot,
+    { firstOffset, lastOffset }: DeliveryRange,
     change: Draft,
     next: (run: Run) => DeliveryState,
-    cause: GivenUpFor = 'delivered too often',
+    cause: DeadLetterCause = 'delivered too often',
   ): void {
     this.#records.change(firstOffset, lastOffset, (run) => {
       const state = next(run)
@@ -382,7 +392,7 @@ export class SharePartition {
       if (state === 'archiving') {
         add(change.deadLetters, { ...span, cause }, (last) => last.cause === cause)
       }
-      if (change.isFinal) return { ...run, ...HELD_BY_NOBODY, state }
+      if (change.isFinal) return { ...run, ...UNLOCKED, state }
       return { ...run, state, write: change.id }
     })
   }

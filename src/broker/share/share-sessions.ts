@@ -52,7 +52,7 @@ export interface SessionEvents {
   groupLeft(groupId: string): void
 }
 
-export class ShareSessions {
+export class ShareSessionCache {
   readonly #limits: () => ShareSessionLimits
   readonly #events: SessionEvents
   readonly #sessions = new Map<string, OpenSession>()

@@ -81,7 +81,7 @@ export function aclsOf(options: ToolOptions): AclsOf[] {
     const operations = isRole ? operationsOfRoles(options, resource) : namedOperations(options)
     return operations.length === 0 ? [] : [{ resource, entries: entriesOf(options, operations) }]
   })
-  for (const { resource, entries } of wanted) refuseUnsupported(resource, entries)
+  for (const { resource, entries } of wanted) checkOperations(resource, entries)
   return wanted
 }
 
@@ -125,7 +125,7 @@ function entriesOf(options: ToolOptions, operations: readonly Operation[]): Entr
   })
 }
 
-function refuseUnsupported({ type }: Resource, entries: readonly Entry[]): void {
+function checkOperations({ type }: Resource, entries: readonly Entry[]): void {
   const known: Partial<Record<ResourceType, readonly Operation[]>> = OPERATIONS_ON
   const supported: readonly Operation[] = [...(known[type] ?? []), 'ALL']
   if (entries.every(({ operation }) => supported.includes(operation))) return

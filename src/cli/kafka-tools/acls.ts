@@ -9,10 +9,10 @@ import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../..
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { aclsOf, type Entry, patternTypeOf, type Resource, resourcesOf } from './acl-options.ts'
-import { BrokerRefusal } from './java-error.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import { BrokerError } from './java-error.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { principalsOf, principalText } from './principals.ts'
-import { onlyAction, refuseBeside, withToolClient } from './tool-client.ts'
+import { onlyAction, rejectCombination, withToolClient } from './tool-client.ts'
 
 export const aclsTool = {
   name: 'kafka-acls',
@@ -86,24 +86,24 @@ export async function acls(context: CommandContext, options: ToolOptions): Promi
     ['list', 'add', 'remove'] as const,
     'Command must include exactly one action: --list, --add, --remove. ',
   )
-  refuseWrong(options)
+  checkOptions(options)
   return withToolClient(context, servers[0]!, async (client) => {
     try {
       await ACTIONS[action](client, options, context)
       return 0
     } catch (error) {
-      if (!(error instanceof BrokerRefusal) && !(error instanceof ToolRefusal)) throw error
+      if (!(error instanceof BrokerError) && !(error instanceof ToolError)) throw error
       context.out(`Error while executing ACL command: ${error.message}\n`)
       return 1
     }
   })
 }
 
-function refuseWrong(options: ToolOptions): void {
+function checkOptions(options: ToolOptions): void {
   const principals = ['allow-host', 'allow-principal', 'deny-host', 'deny-principal']
-  refuseBeside(options, 'list', ['producer', 'consumer', ...principals])
+  rejectCombination(options, 'list', ['producer', 'consumer', ...principals])
   for (const role of ['producer', 'consumer']) {
-    refuseBeside(options, role, ['operation', 'deny-principal', 'deny-host'])
+    rejectCombination(options, role, ['operation', 'deny-principal', 'deny-host'])
   }
   const has = (name: string): boolean => options.has(name)
   if (has('principal') && !has('list')) {
@@ -154,7 +154,7 @@ async function add(client: Client, options: ToolOptions, { out }: CommandContext
       ...numbersOf(entry),
     }))
     const { results } = await client.send(CreateAcls, { creations })
-    for (const { errorCode, errorMessage } of results) refuse(errorCode, errorMessage)
+    for (const { errorCode, errorMessage } of results) throwIfError(errorCode, errorMessage)
   }
 }
 
@@ -183,8 +183,8 @@ async function remove(
     }))
     const { filterResults } = await client.send(DeleteAcls, { filters })
     for (const { errorCode, errorMessage, matchingAcls } of filterResults) {
-      refuse(errorCode, errorMessage)
-      for (const acl of matchingAcls) refuse(acl.errorCode, acl.errorMessage)
+      throwIfError(errorCode, errorMessage)
+      for (const acl of matchingAcls) throwIfError(acl.errorCode, acl.errorMessage)
     }
   }
   await answers.return(undefined)
@@ -226,7 +226,7 @@ async function describedAcls(
 ): Promise<Map<string, Acls>> {
   const filter = { ...resourceFilter(resource), ...entryFilter(undefined) }
   const { errorCode, errorMessage, resources } = await client.send(DescribeAcls, filter)
-  refuse(errorCode, errorMessage)
+  throwIfError(errorCode, errorMessage)
   return new Map(
     resources.map((one) => [
       describedResource(one),
@@ -262,8 +262,8 @@ function numbersOf({ principal, host, operation, permission }: Entry) {
   }
 }
 
-function refuse(errorCode: number, message: string | null): void {
-  if (errorCode !== errors.NONE) throw new BrokerRefusal(errorCode, message)
+function throwIfError(errorCode: number, message: string | null): void {
+  if (errorCode !== errors.NONE) throw new BrokerError(errorCode, message)
 }
 
 function listed(entries: readonly Entry[]): string {

@@ -10,7 +10,7 @@ import { parseProperties } from '../../config/properties.ts'
 import type { VoterEndpoint } from '../../broker/raft/control-records.ts'
 import { type CommandContext, readText } from '../context.ts'
 import { javaError } from './java-error.ts'
-import { ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import { ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { withToolClient } from './tool-client.ts'
 
 const TIMEOUT_MS = 60_000
@@ -85,7 +85,7 @@ function checked(reply: {
   readonly errorMessage: string | null
 }): void {
   if (reply.errorCode === errors.NONE) return
-  throw new ToolRefusal(javaError(reply.errorCode, reply.errorMessage))
+  throw new ToolError(javaError(reply.errorCode, reply.errorMessage))
 }
 
 type Config = ReadonlyMap<string, string>

@@ -31,7 +31,7 @@ export async function deleteShareGroups(
   const deleted: string[] = []
   const failed: string[] = []
   for (const id of new Set(ids)) {
-    const why = refusedAlready(id, listed) ?? (await failureToDelete(client, id))
+    const why = deletePrecheckError(id, listed) ?? (await failureToDelete(client, id))
     if (why === undefined) deleted.push(id)
     else failed.push(`* Group '${id}' could not be deleted due to: ${why}`)
   }
@@ -43,7 +43,7 @@ export async function deleteShareGroups(
   if (deleted.length > 0) print(`\nThese share groups were deleted successfully: ${names}\n`)
 }
 
-function refusedAlready(id: string, listed: readonly ListedGroup[]): string | undefined {
+function deletePrecheckError(id: string, listed: readonly ListedGroup[]): string | undefined {
   const group = listed.find(({ groupId }) => groupId === id)
   if (group === undefined) {
     return `java.lang.IllegalArgumentException: Group '${id}' is not a share group.`
@@ -61,7 +61,7 @@ async function failureToDelete(client: Client, id: string): Promise<string | und
  * Group-level errors, for which Apache Kafka's tool prints only the message, without the exception
  * name.
  */
-const OF_GROUP: ReadonlySet<number> = new Set([
+const GROUP_ERRORS: ReadonlySet<number> = new Set([
   errors.INVALID_GROUP_ID,
   errors.GROUP_ID_NOT_FOUND,
   errors.GROUP_AUTHORIZATION_FAILED,
@@ -82,7 +82,7 @@ export async function deleteShareOffsets(
   })
   const { errorCode: code, errorMessage } = reply
   const message = errorMessage ?? defaultMessage(code)
-  if (OF_GROUP.has(code)) print(`\nError: ${message}\n`)
+  if (GROUP_ERRORS.has(code)) print(`\nError: ${message}\n`)
   else if (code !== errors.NONE) {
     print(`\nError: Encounter some unknown error: ${javaError(code, errorMessage)}\n`)
   }
@@ -119,7 +119,7 @@ export async function resetShareOffsets(
   const scope = options.has('topic')
     ? await partitionsOf(client, options.all('topic'))
     : partitionsIn(known)
-  const wanted = { target: targetIn(options), scope, places: known }
+  const wanted = { target: targetIn(options), scope, knownOffsets: known }
   const offsets = await newOffsets(context, client, options, wanted)
   if (options.has('execute')) await move(client, groupId, offsets)
   context.out(tableOf([groupId], rowsOf(groupId, offsets)))

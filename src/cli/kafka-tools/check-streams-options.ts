@@ -1,8 +1,8 @@
 // Validates the option combinations of kafka-streams-groups. The messages, and the order of the
 // checks, match Apache Kafka's tool.
 import { ToolFailure, type ToolOptions } from './options.ts'
-import { refuseTwoTargets } from './reset-targets.ts'
-import { refuseBeside } from './tool-client.ts'
+import { checkSingleTarget } from './reset-targets.ts'
+import { rejectCombination } from './tool-client.ts'
 
 const SCOPES = ['all-groups', 'group']
 const INPUTS = ['all-input-topics', 'input-topic']
@@ -12,7 +12,7 @@ const VIEWS = ['members', 'offsets', 'state']
  * Throws ToolFailure if an option is given without the action that it belongs to, or if --timeout
  * is not an integer.
  */
-export function refuseUnavailable(options: ToolOptions): void {
+export function checkDependentOptions(options: ToolOptions): void {
   const isShown = options.has('describe')
   const wrong = [...VIEWS, 'verbose'].filter((name) => {
     return options.has(name) && !isShown && !(name === 'state' && options.has('list'))
@@ -41,8 +41,8 @@ export function checkStreamsOptions(options: ToolOptions): void {
   if (!has('reset-offsets') && (has('execute') || has('dry-run'))) {
     throw new ToolFailure('Only Option [reset-offsets] accepts [execute] or [dry-run]')
   }
-  refuseBeside(options, 'group', ['all-groups', 'list'])
-  refuseBeside(options, 'input-topic', ['list', 'describe'])
+  rejectCombination(options, 'group', ['all-groups', 'list'])
+  rejectCombination(options, 'input-topic', ['list', 'describe'])
 }
 
 function fail(action: string, rest: string): never {
@@ -86,7 +86,7 @@ function checkReset(options: ToolOptions): void {
     fail('reset-offsets', 'takes the option: [execute] or [dry-run]')
   }
   needScope(options, 'reset-offsets')
-  refuseTwoTargets(options)
+  checkSingleTarget(options)
 }
 
 function checkInternalTopics(options: ToolOptions): void {

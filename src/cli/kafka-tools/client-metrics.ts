@@ -8,9 +8,9 @@ import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { alterSettings, RESOURCES, settingsOf } from './configs.ts'
-import { BrokerRefusal } from './java-error.ts'
+import { BrokerError } from './java-error.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
-import { onlyAction, refuseBeside, serversOf, withToolClient } from './tool-client.ts'
+import { onlyAction, rejectCombination, serversOf, withToolClient } from './tool-client.ts'
 
 export const clientMetricsTool = {
   name: 'kafka-client-metrics',
@@ -66,7 +66,7 @@ export async function clientMetrics(
       return 0
     })
   } catch (error) {
-    if (!(error instanceof BrokerRefusal)) throw error
+    if (!(error instanceof BrokerError)) throw error
     throw new ToolFailure(`Error while executing client metrics command : ${error.reason}`, true)
   }
 }
@@ -74,7 +74,7 @@ export async function clientMetrics(
 function checkOptions(action: Action, options: ToolOptions): void {
   const ofAlter = ['generate-name', ...Object.keys(SETTINGS)]
   if (action !== 'alter') {
-    refuseBeside(options, action, action === 'list' ? ['name', ...ofAlter] : ofAlter)
+    rejectCombination(options, action, action === 'list' ? ['name', ...ofAlter] : ofAlter)
   }
   if (action === 'alter' && options.has('name') === options.has('generate-name')) {
     throw new ToolFailure('One of --name or --generate-name must be specified with --alter.')
@@ -91,7 +91,7 @@ function checkOptions(action: Action, options: ToolOptions): void {
 async function subscriptions(client: Client): Promise<string[]> {
   const draft = { resourceTypes: [RESOURCES[TYPE][0]] }
   const { errorCode, configResources } = await client.send(ListConfigResources, draft)
-  if (errorCode !== errors.NONE) throw new BrokerRefusal(errorCode, null)
+  if (errorCode !== errors.NONE) throw new BrokerError(errorCode, null)
   return configResources.map(({ resourceName }) => resourceName)
 }
 

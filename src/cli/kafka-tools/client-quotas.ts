@@ -9,8 +9,8 @@ import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { MIN_ITERATIONS, saltedPassword, type ScramMechanism } from '../../security/scram.ts'
 import type { Changes, Entity, EntityType } from './config-entities.ts'
-import { BrokerRefusal, javaDouble } from './java-error.ts'
-import { ToolFailure, ToolRefusal } from './options.ts'
+import { BrokerError, javaDouble } from './java-error.ts'
+import { ToolFailure, ToolError } from './options.ts'
 
 /** The name of each entity type in requests, and in the printed output. */
 const KINDS: Readonly<Partial<Record<EntityType, readonly [string, string]>>> = {
@@ -21,7 +21,7 @@ const KINDS: Readonly<Partial<Record<EntityType, readonly [string, string]>>> = 
 const QUOTAS: Readonly<Partial<Record<EntityType, readonly string[]>>> = {
   ips: ['connection_creation_rate'],
 }
-const OF_CLIENTS = [
+const CLIENT_QUOTA_KEYS = [
   'producer_byte_rate',
   'consumer_byte_rate',
   'request_percentage',
@@ -78,7 +78,7 @@ async function quotasOf(client: Client, entities: readonly Entity[]) {
   })
   const reply = await client.send(DescribeClientQuotas, { components, strict: true })
   if (reply.errorCode !== errors.NONE) {
-    throw new BrokerRefusal(reply.errorCode, reply.errorMessage)
+    throw new BrokerError(reply.errorCode, reply.errorMessage)
   }
   const textOf = (entity: readonly { readonly entityName: string | null }[]): string =>
     entity.map(({ entityName }) => entityName ?? '').join('\0')
@@ -95,7 +95,7 @@ export async function alterQuotas(
   { added, deleted }: Changes,
 ): Promise<void> {
   const [{ type, name }] = entities as [Entity]
-  const quotas = QUOTAS[type] ?? OF_CLIENTS
+  const quotas = QUOTAS[type] ?? CLIENT_QUOTA_KEYS
   const hasCredentials = type === 'users' && entities.length === 1
   const isCredential = (key: string): key is ScramMechanism =>
     hasCredentials && Object.hasOwn(MECHANISMS, key)
@@ -130,7 +130,7 @@ export async function alterQuotas(
   const deletions = gone.map((key) => ({ name: name!, mechanism: MECHANISMS[key] }))
   const { results } = await client.send(AlterUserScramCredentials, { deletions, upsertions })
   const refused = results.find(({ errorCode }) => errorCode !== errors.NONE)
-  if (refused) throw new BrokerRefusal(refused.errorCode, refused.errorMessage)
+  if (refused) throw new BrokerError(refused.errorCode, refused.errorMessage)
 }
 
 async function alterRates(
@@ -141,7 +141,7 @@ async function alterRates(
   const before = await quotasOf(client, entities)
   const set = new Set(before.flatMap(({ values }) => values.map(({ key }) => key)))
   const missing = deleted.filter((key) => !set.has(key))
-  if (missing.length > 0) throw new ToolRefusal(`Invalid config(s): ${missing.join(',')}`)
+  if (missing.length > 0) throw new ToolError(`Invalid config(s): ${missing.join(',')}`)
   const entity = entities.map(({ type, name }) => {
     return { entityType: KINDS[type]![0], entityName: name === '' ? null : name! }
   })
@@ -158,7 +158,7 @@ async function alterRates(
     validateOnly: false,
   })
   const { errorCode, errorMessage } = reply.entries[0]!
-  if (errorCode !== errors.NONE) throw new BrokerRefusal(errorCode, errorMessage)
+  if (errorCode !== errors.NONE) throw new BrokerError(errorCode, errorMessage)
 }
 
 /**

@@ -6,7 +6,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
 
 export const clusterTool = {
@@ -69,6 +69,6 @@ async function listEndpoints(client: Client, options: ToolOptions): Promise<stri
 async function unregister(client: Client, options: ToolOptions): Promise<string> {
   const brokerId = options.number('id')!
   const { errorCode, errorMessage } = await client.send(UnregisterBroker, { brokerId })
-  if (errorCode !== errors.NONE) throw new ToolRefusal(javaError(errorCode, errorMessage))
+  if (errorCode !== errors.NONE) throw new ToolError(javaError(errorCode, errorMessage))
   return `Broker ${brokerId} is no longer registered.\n`
 }

@@ -12,9 +12,9 @@ import type { Client } from '../../client/index.ts'
 import { type CommandContext, readText } from '../context.ts'
 import { alterQuotas, describeQuotas } from './client-quotas.ts'
 import { type Changes, entitiesOf, type Entity, type EntityType } from './config-entities.ts'
-import { BrokerRefusal } from './java-error.ts'
+import { BrokerError } from './java-error.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { onlyAction, withToolClient } from './tool-client.ts'
 
 export const configsTool = {
@@ -71,9 +71,9 @@ export async function configs(context: CommandContext, options: ToolOptions): Pr
   try {
     return await withToolClient(context, servers, actionOf(context, options, action, entities))
   } catch (error) {
-    if (!(error instanceof BrokerRefusal)) throw error
+    if (!(error instanceof BrokerError)) throw error
     const words = options.typed.words.join(' ')
-    throw new ToolRefusal(
+    throw new ToolError(
       `Error while executing config command with args '${words}'\n${error.message}`,
     )
   }
@@ -176,7 +176,7 @@ const SOURCES: Readonly<Record<number, string>> = {
 async function describe(
   client: Client,
   entity: Entity,
-  isWhole: boolean,
+  includesDefaults: boolean,
   print: (text: string) => void,
 ): Promise<void> {
   const type = entity.type as ResourceType
@@ -194,12 +194,12 @@ async function describe(
     const source =
       type === 'brokers' && resourceName === '' ? CONFIG_SOURCE.clusterDefault : ownSource
     const shown = found
-      .filter(({ configSource }) => isWhole || configSource === source)
+      .filter(({ configSource }) => includesDefaults || configSource === source)
       .sort((one, other) => (one.name < other.name ? -1 : 1))
     print(
       resourceName === ''
         ? `Default configs for ${type} in the cluster are:\n`
-        : `${isWhole ? 'All' : 'Dynamic'} configs for ${type.slice(0, -1)} ${resourceName} are:\n`,
+        : `${includesDefaults ? 'All' : 'Dynamic'} configs for ${type.slice(0, -1)} ${resourceName} are:\n`,
     )
     for (const { name, value, isSensitive, synonyms } of shown) {
       const from = synonyms.map((one) => `${SOURCES[one.source]}:${one.name}=${one.value}`)
@@ -223,7 +223,7 @@ export async function settingsOf(
   const draft = { resources, includeSynonyms: true }
   const reply = await client.send(DescribeConfigs, draft, { to: nodeFor(type, resourceName) })
   const { errorCode, errorMessage, configs: found } = reply.results[0]!
-  if (errorCode !== errors.NONE) throw new BrokerRefusal(errorCode, errorMessage)
+  if (errorCode !== errors.NONE) throw new BrokerError(errorCode, errorMessage)
   return found
 }
 
@@ -292,5 +292,5 @@ export async function alterSettings(
     { to },
   )
   const { errorCode, errorMessage } = reply.responses[0]!
-  if (errorCode !== errors.NONE) throw new BrokerRefusal(errorCode, errorMessage)
+  if (errorCode !== errors.NONE) throw new BrokerError(errorCode, errorMessage)
 }

@@ -10,7 +10,7 @@ import {
   readInGroup,
   readPartition,
 } from './group-reading.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import type { RecordPrinter } from './record-text.ts'
 import { clientProperties, propertiesIn, serversOf, withToolClient } from './tool-client.ts'
 import { includeList } from './topics.ts'
@@ -83,13 +83,13 @@ export async function consoleConsumer(
   context: CommandContext,
   options: ToolOptions,
 ): Promise<number> {
-  checkPlaces(context, options)
+  checkTopicOptions(context, options)
   const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
   const properties = clientProperties(context, options, 'consumer')
   const named = namedGroup(context, options)
   const settings = settingsOf(context, options, { properties, isNamed: named !== undefined })
   const from = options.has('partition') ? offsetOf(options) : undefined
-  const printing = new Printing(context, options, printerOf(context, options))
+  const printing = new RecordOutput(context, options, printerOf(context, options))
   const clientId = properties.get('client.id') ?? 'console-consumer'
   // --timeout-ms and Ctrl-C end the wait for a broker through the signal.
   const connection = { servers, clientId, timeoutMs: Infinity, signal: printing.signal }
@@ -113,7 +113,7 @@ export async function consoleConsumer(
   })
 }
 
-function checkPlaces(context: CommandContext, options: ToolOptions): void {
+function checkTopicOptions(context: CommandContext, options: ToolOptions): void {
   const has = (name: string): boolean => options.has(name)
   if (has('topic') === has('include')) {
     throw new ToolFailure('Exactly one of the following arguments is required: [topic], [include]')
@@ -122,10 +122,10 @@ function checkPlaces(context: CommandContext, options: ToolOptions): void {
     throw new ToolFailure('The topic is required when partition is specified.')
   }
   if (has('offset') && !has('partition')) {
-    passOver(context, '--offset', 'without --partition')
+    warnIgnored(context, '--offset', 'without --partition')
   }
   if (has('offset') && has('partition') && has('from-beginning')) {
-    passOver(context, '--from-beginning', 'with --offset')
+    warnIgnored(context, '--from-beginning', 'with --offset')
   }
 }
 
@@ -133,7 +133,7 @@ function checkPlaces(context: CommandContext, options: ToolOptions): void {
  * Warns about an option that has no effect. Apache Kafka's tool rejects such a command line, but
  * released versions of Samsa accepted it, so existing scripts must keep working.
  */
-function passOver(context: CommandContext, what: string, why: string): void {
+function warnIgnored(context: CommandContext, what: string, why: string): void {
   context.error(
     `Warning: ${what} has no effect ${why}. Apache Kafka's tool rejects this combination of ` +
       'options.\n',
@@ -146,9 +146,9 @@ function namedGroup(context: CommandContext, options: ToolOptions): string | und
     clientProperties(context, options, 'consumer').get('group.id'),
   ]
   const [id, other] = new Set(given.filter((each) => each !== undefined))
-  if (other !== undefined) passOver(context, `group.id=${other}`, `with --group ${id}`)
+  if (other !== undefined) warnIgnored(context, `group.id=${other}`, `with --group ${id}`)
   if (id === undefined || !options.has('partition')) return id
-  passOver(context, `the group ${id}`, 'with --partition')
+  warnIgnored(context, `the group ${id}`, 'with --partition')
   return undefined
 }
 
@@ -163,7 +163,7 @@ function settingsOf(
   if (options.has('from-beginning')) {
     const reset = properties.get('auto.offset.reset') ?? 'earliest'
     if (reset !== 'earliest')
-      passOver(context, `auto.offset.reset=${reset}`, 'with --from-beginning')
+      warnIgnored(context, `auto.offset.reset=${reset}`, 'with --from-beginning')
     all.set('auto.offset.reset', 'earliest')
   }
   const level = options.one('isolation-level')
@@ -196,7 +196,7 @@ function printerOf(context: CommandContext, options: ToolOptions): RecordPrinter
   }
   return formatterOf(options.one('formatter'), {
     properties: new Map([...properties, ...options.pairs('property', 'formatter-property')]),
-    isForPerson: context.isInteractive === true,
+    isInteractive: context.isInteractive === true,
   })
 }
 
@@ -210,7 +210,7 @@ function topicTest(
 }
 
 /** Prints records and decides when to stop. */
-class Printing {
+class RecordOutput {
   readonly #context: CommandContext
   readonly #print: RecordPrinter
   readonly #max: number
@@ -220,7 +220,7 @@ class Printing {
   #count = 0
   #lastAt: number
   /** The error for the record that could not be printed, if any. */
-  #failure: ToolRefusal | undefined
+  #failure: ToolError | undefined
 
   constructor(context: CommandContext, options: ToolOptions, print: RecordPrinter) {
     this.#context = context
@@ -280,13 +280,13 @@ class Printing {
     try {
       return this.#print(record)
     } catch (error) {
-      if (!(error instanceof ToolRefusal)) throw error
+      if (!(error instanceof ToolError)) throw error
       const place = `partition ${record.partition}, offset ${record.offset}`
       if (this.#skipsErrors) {
         this.#context.error(`Skipping the record at ${place}: ${error.message}\n`)
       } else {
         const way = 'Use --skip-message-on-error to skip such records'
-        this.#failure = new ToolRefusal(
+        this.#failure = new ToolError(
           `${error.message}\nCould not print the record at ${place}. ${way}.`,
         )
         this.#end.abort()

@@ -147,8 +147,9 @@ function compressionOf(
   options: ToolOptions,
   settings: ReadonlyMap<string, string>,
 ): CompressionType {
-  const usual = options.has('compression-codec') ? 'gzip' : 'none'
-  const text = options.one('compression-codec') ?? settings.get('compression.type')?.trim() ?? usual
+  const fallback = options.has('compression-codec') ? 'gzip' : 'none'
+  const text =
+    options.one('compression-codec') ?? settings.get('compression.type')?.trim() ?? fallback
   const known: readonly string[] = COMPRESSION_TYPES
   if (known.includes(text)) return text as CompressionType
   throw new ToolFailure(`Unknown compression name: ${text}`)

@@ -6,13 +6,13 @@ import type { CommandContext } from '../context.ts'
 import { type Described, describeGroupsText } from './describe-consumer-groups.ts'
 import { deleteGroups, deleteOffsets } from './delete-consumer-groups.ts'
 import { failureOf } from './group-failure.ts'
-import { CONSUMER_TYPES, groupNames, listedText, wantedOnes } from './list-groups.ts'
+import { CONSUMER_TYPES, groupNames, listedText, filterValuesOf } from './list-groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { RESET_OPTIONS, resetOffsets } from './reset-offsets.ts'
 import {
   groupToolTimeoutMs,
   onlyAction,
-  refuseBeside,
+  rejectCombination,
   serversOf,
   withToolClient,
 } from './tool-client.ts'
@@ -138,8 +138,8 @@ function checkWords(options: ToolOptions): void {
     throw new ToolFailure('Option [reset-offsets] only accepts one of [execute] and [dry-run]')
   }
   scope('reset-offsets')
-  refuseBeside(options, 'group', ['all-groups', 'list'])
-  refuseBeside(options, 'topic', ['list', 'describe'])
+  rejectCombination(options, 'group', ['all-groups', 'list'])
+  rejectCombination(options, 'topic', ['list', 'describe'])
 }
 
 function shownOf(options: ToolOptions): { readonly what: Described; readonly isVerbose: boolean } {
@@ -157,8 +157,8 @@ async function list(
     print(names.map((name) => `${name}\n`).join(''))
     return
   }
-  const types = wantedOnes(options, 'type', ['Classic', 'Consumer'])
-  const states = wantedOnes(options, 'state', STATES)
+  const types = filterValuesOf(options, 'type', ['Classic', 'Consumer'])
+  const states = filterValuesOf(options, 'state', STATES)
   const columns = { withType: options.has('type'), withState: options.has('state') }
   print(await listedText(client, { types: types ?? CONSUMER_TYPES, states }, columns))
 }

@@ -8,9 +8,9 @@ import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
-import { type ToolDeclaration, type ToolOptions, ToolRefusal } from './options.ts'
+import { type ToolDeclaration, type ToolOptions, ToolError } from './options.ts'
 import { type NamedPrincipal, principalsOf, principalText } from './principals.ts'
-import { onlyAction, refuseBeside, requireOptions, withToolClient } from './tool-client.ts'
+import { onlyAction, rejectCombination, requireOptions, withToolClient } from './tool-client.ts'
 
 export const delegationTokensTool = {
   name: 'kafka-delegation-tokens',
@@ -61,7 +61,7 @@ const REQUIRED = {
   expire: ['hmac', 'expiry-time-period'],
   describe: [],
 }
-const OF_OTHERS = {
+const INCOMPATIBLE_OPTIONS = {
   create: ['hmac', 'renew-time-period', 'expiry-time-period'],
   renew: ['renewer-principal', 'max-life-time-period', 'expiry-time-period', 'owner-principal'],
   expire: ['renew', 'max-life-time-period', 'renew-time-period', 'owner-principal'],
@@ -80,7 +80,7 @@ export async function delegationTokens(
     'Command must include exactly one action: --create, --renew, --expire or --describe',
   )
   requireOptions(options, ['bootstrap-server', 'command-config', ...REQUIRED[action]])
-  refuseBeside(options, action, OF_OTHERS[action])
+  rejectCombination(options, action, INCOMPATIBLE_OPTIONS[action])
   return withToolClient(context, options.one('bootstrap-server')!, async (client) => {
     await ACTIONS[action](client, options, context.out)
     return 0
@@ -101,7 +101,7 @@ async function create(client: Client, options: ToolOptions, print: Print): Promi
     renewers,
     maxLifetimeMs,
   })
-  refuse(reply.errorCode)
+  throwIfError(reply.errorCode)
   print(`Created delegation token with tokenId : ${reply.tokenId}\n`)
   const requester = {
     principalType: reply.tokenRequesterPrincipalType,
@@ -116,8 +116,8 @@ async function renew(client: Client, options: ToolOptions, print: Print): Promis
   const renewPeriodMs = options.number('renew-time-period') ?? -1
   print(`Calling renew token operation with hmac :${hmac} , renew-time-period :${renewPeriodMs}\n`)
   const reply = await client.send(RenewDelegationToken, { hmac: decoded(hmac), renewPeriodMs })
-  refuse(reply.errorCode)
-  print(`Completed renew operation. New expiry date : ${minute(reply.expiryTimestampMs)}`)
+  throwIfError(reply.errorCode)
+  print(`Completed renew operation. New expiry date : ${formatMinute(reply.expiryTimestampMs)}`)
 }
 
 async function expire(client: Client, options: ToolOptions, print: Print): Promise<void> {
@@ -128,8 +128,8 @@ async function expire(client: Client, options: ToolOptions, print: Print): Promi
   )
   const draft = { hmac: decoded(hmac), expiryTimePeriodMs }
   const reply = await client.send(ExpireDelegationToken, draft)
-  refuse(reply.errorCode)
-  print(`Completed expire operation. New expiry date : ${minute(reply.expiryTimestampMs)}`)
+  throwIfError(reply.errorCode)
+  print(`Completed expire operation. New expiry date : ${formatMinute(reply.expiryTimestampMs)}`)
 }
 
 async function describe(client: Client, options: ToolOptions, print: Print): Promise<void> {
@@ -140,7 +140,7 @@ async function describe(client: Client, options: ToolOptions, print: Print): Pro
       : `Calling describe token operation for owners: ${listed(owners)}\n`,
   )
   const { errorCode, tokens } = await client.send(DescribeDelegationToken, { owners })
-  refuse(errorCode)
+  throwIfError(errorCode)
   const rows = tokens.map((token) => {
     const requester = {
       principalType: token.tokenRequesterPrincipalType,
@@ -153,8 +153,8 @@ async function describe(client: Client, options: ToolOptions, print: Print): Pro
 }
 
 /** Throws unless the error code is NONE. */
-function refuse(errorCode: number): void {
-  if (errorCode !== errors.NONE) throw new ToolRefusal(javaError(errorCode, null))
+function throwIfError(errorCode: number): void {
+  if (errorCode !== errors.NONE) throw new ToolError(javaError(errorCode, null))
 }
 
 /**
@@ -163,7 +163,7 @@ function refuse(errorCode: number): void {
  */
 function decoded(hmac: string): Buffer {
   if (/^[A-Za-z0-9+/]*={0,2}$/.test(hmac)) return Buffer.from(hmac, 'base64')
-  throw new ToolRefusal(
+  throw new ToolError(
     '--hmac is not valid base64. Copy the whole value from the HMAC column of --describe.',
   )
 }
@@ -203,7 +203,7 @@ function rowOf(
     principalText(token),
     principalText(requester),
     listed(renewers),
-    ...times.map(minute),
+    ...times.map(formatMinute),
   ]
 }
 
@@ -212,7 +212,7 @@ function listed(principals: readonly NamedPrincipal[]): string {
 }
 
 /** Formats a timestamp in local time, to the minute. */
-function minute(timestampMs: number): string {
+function formatMinute(timestampMs: number): string {
   const at = new Date(timestampMs)
   const two = (part: number): string => String(part).padStart(2, '0')
   const day = `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`

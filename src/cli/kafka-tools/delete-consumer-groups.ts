@@ -86,13 +86,13 @@ async function partitionsOf(client: Client, topic: string): Promise<readonly num
   }
 }
 
-const OF_GROUP: ReadonlySet<number> = new Set([
+const GROUP_ERRORS: ReadonlySet<number> = new Set([
   errors.INVALID_GROUP_ID,
   errors.GROUP_ID_NOT_FOUND,
   errors.GROUP_AUTHORIZATION_FAILED,
   errors.NON_EMPTY_GROUP,
 ])
-const OF_PARTITIONS: ReadonlySet<number> = new Set([
+const PARTITION_ERRORS: ReadonlySet<number> = new Set([
   errors.GROUP_SUBSCRIBED_TO_TOPIC,
   errors.TOPIC_AUTHORIZATION_FAILED,
   errors.UNKNOWN_TOPIC_OR_PARTITION,
@@ -102,8 +102,8 @@ function headline(groupId: string, errorCode: number | undefined): string {
   if (errorCode === undefined) {
     return `Request succeeded for deleting offsets from group ${groupId}.\n`
   }
-  if (OF_GROUP.has(errorCode)) return `\nError: ${defaultMessage(errorCode)}\n`
-  if (OF_PARTITIONS.has(errorCode)) {
+  if (GROUP_ERRORS.has(errorCode)) return `\nError: ${defaultMessage(errorCode)}\n`
+  if (PARTITION_ERRORS.has(errorCode)) {
     return '\nError: Encountered some partition-level error, see the follow-up details.\n'
   }
   return `\nError: Encountered some unknown error: ${errorName(errorCode)}\n`

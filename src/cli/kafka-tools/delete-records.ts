@@ -5,7 +5,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
 import { partitionsOf } from './json-file.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
 
 export const deleteRecordsTool = {
@@ -30,7 +30,7 @@ export async function deleteRecords(
   if (file === undefined) throw new ToolFailure('Missing required argument "[offset-json-file]"')
   const wanted = partitionsOf(context, file).map(({ topic, partition, offset }) => {
     if (typeof offset === 'number') return { topic, partition, offset }
-    throw new ToolRefusal(`${file}: the entry for ${topic}-${partition} needs a numeric "offset".`)
+    throw new ToolError(`${file}: the entry for ${topic}-${partition} needs a numeric "offset".`)
   })
   return withToolClient(context, servers, async (client) => {
     context.out('Executing records delete operation\n')

@@ -17,7 +17,7 @@ export async function deleteStreamsGroups(
   const failed: string[] = []
   const topics = new Map<string, readonly string[]>()
   for (const id of inHashMapOrder(ids, stringHash)) {
-    const refusal = await refusalOf(client, id)
+    const refusal = await deletePrecheckError(client, id)
     if (refusal !== undefined) {
       failed.push(`* Group '${id}' could not be deleted due to: ${refusal}`)
       continue
@@ -50,7 +50,7 @@ export async function deleteStreamsGroups(
  * Returns why the group cannot be deleted, if there is a reason. Apache Kafka's tool also checks
  * this before it sends the delete request.
  */
-async function refusalOf(client: Client, id: string): Promise<string | undefined> {
+async function deletePrecheckError(client: Client, id: string): Promise<string | undefined> {
   const group = await findGroup(client, id)
   if (group?.groupType.toLowerCase() !== 'streams') {
     const why = `Group '${id}' does not exist or is not a streams group.`

@@ -87,7 +87,7 @@ async function offsetsText(client: Client, group: Group, isVerbose: boolean): Pr
     })
     .filter(({ assigned }) => countOf(assigned) > 0)
     .toSorted((one, other) => countOf(other.assigned) - countOf(one.assigned))
-  const taken = new Set(readers.flatMap(({ assigned }) => placesIn(assigned).map(keyOf)))
+  const taken = new Set(readers.flatMap(({ assigned }) => sortedPartitions(assigned).map(keyOf)))
   const left = Array.from(committed, ([topic, partitions]) => ({
     topic,
     partitions: [...partitions]
@@ -99,7 +99,7 @@ async function offsetsText(client: Client, group: Group, isVerbose: boolean): Pr
   const { topics } = await client.metadata([...names])
   const ends = await topicOffsets(client, topics, LATEST)
   const rows = all.flatMap(({ assigned, owner }) =>
-    placesIn(assigned).map((place) => {
+    sortedPartitions(assigned).map((place) => {
       const { topic, partition } = place
       const at = committed.get(topic)?.get(partition)
       const end = ends.get(topic)?.get(partition)
@@ -131,13 +131,13 @@ function numbersOf(at: CommittedPlace | undefined, end: number | undefined): str
   return [offset, end, lag].map((number) => String(number ?? NOTHING))
 }
 
-interface Place {
+interface TopicAndPartition {
   readonly topic: string
   readonly partition: number
 }
 
 /** Lists the assigned partitions, sorted by topic and partition. */
-function placesIn(assigned: readonly TopicPartitions[]): Place[] {
+function sortedPartitions(assigned: readonly TopicPartitions[]): TopicAndPartition[] {
   return assigned
     .toSorted((one, other) => (one.topic < other.topic ? -1 : 1))
     .flatMap(({ topic, partitions }) =>
@@ -145,7 +145,7 @@ function placesIn(assigned: readonly TopicPartitions[]): Place[] {
     )
 }
 
-function keyOf({ topic, partition }: Place): string {
+function keyOf({ topic, partition }: TopicAndPartition): string {
   return `${topic}:${partition}`
 }
 

@@ -138,10 +138,10 @@ function membersText({ groupId, members }: DescribedGroup, isVerbose: boolean): 
  */
 function tableText(
   rows: readonly (readonly string[])[],
-  least: readonly number[],
+  minWidths: readonly number[],
   growing: number,
 ): string {
-  const widths = least.map((width, i) =>
+  const widths = minWidths.map((width, i) =>
     i < growing
       ? maxOf(
           rows.slice(1).map((row) => row[i]!.length),

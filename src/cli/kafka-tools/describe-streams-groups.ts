@@ -14,7 +14,7 @@ import {
   LATEST,
   topicOffsets,
 } from '../../client/index.ts'
-import { BrokerRefusal } from './java-error.ts'
+import { BrokerError } from './java-error.ts'
 
 export type DescribedStreams = ResponseOf<typeof StreamsGroupDescribe>['groups'][number]
 
@@ -25,8 +25,7 @@ export async function describeStreams(client: Client, groupId: string): Promise<
     send: async (to) => (await client.send(StreamsGroupDescribe, asked, { to })).groups,
     errorOf: ([one]) => one?.errorCode,
   })
-  if (group!.errorCode !== errors.NONE)
-    throw new BrokerRefusal(group!.errorCode, group!.errorMessage)
+  if (group!.errorCode !== errors.NONE) throw new BrokerError(group!.errorCode, group!.errorMessage)
   return group!
 }
 

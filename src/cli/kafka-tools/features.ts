@@ -26,7 +26,7 @@ import {
   commandLineError,
   type ToolDeclaration,
   type ToolOptions,
-  ToolRefusal,
+  ToolError,
 } from './options.ts'
 import { withToolClient } from './tool-client.ts'
 
@@ -96,7 +96,7 @@ function serversOf(options: ToolOptions): string {
 
 function levelOfOption(release: string): number {
   const level = levelOfRelease(release)
-  if (level === undefined) throw new ToolRefusal(unknownRelease(release, NEWEST_KNOWN_LEVEL))
+  if (level === undefined) throw new ToolError(unknownRelease(release, NEWEST_KNOWN_LEVEL))
   return level
 }
 
@@ -106,7 +106,7 @@ function printDependencies(context: CommandContext, options: ToolOptions): void 
   for (const text of texts) {
     const [feature, level] = nameAndLevel(text)
     const found = featureDependencies(feature, level)
-    if (found === undefined) throw new ToolRefusal(noSuchLevel(feature, level))
+    if (found === undefined) throw new ToolError(noSuchLevel(feature, level))
     context.out(found)
   }
 }
@@ -120,10 +120,10 @@ function noSuchLevel(feature: string, level: number): string {
 function nameAndLevel(text: string): readonly [feature: string, level: number] {
   const equals = text.indexOf('=')
   const wrong = `Can't parse feature=level string ${text}: `
-  if (equals < 0) throw new ToolRefusal(`${wrong}equals sign not found.`)
+  if (equals < 0) throw new ToolError(`${wrong}equals sign not found.`)
   const digits = text.slice(equals + 1).trim()
   const level = levelOf(digits)
-  if (level === undefined) throw new ToolRefusal(`${wrong}unable to parse ${digits} as a short.`)
+  if (level === undefined) throw new ToolError(`${wrong}unable to parse ${digits} as a short.`)
   return [text.slice(0, equals).trim(), level]
 }
 
@@ -132,7 +132,7 @@ async function describe(client: Client, options: ToolOptions): Promise<string> {
   if (nodeId !== undefined) {
     const { brokers } = await client.metadata([])
     const isKnown = brokers.some((broker) => broker.nodeId === nodeId)
-    if (!isKnown) throw new ToolRefusal(`Broker ${nodeId} is not in the cluster.`)
+    if (!isKnown) throw new ToolError(`Broker ${nodeId} is not in the cluster.`)
   }
   const reply = await client.send(
     ApiVersions,
@@ -165,7 +165,7 @@ function nodeIdOf(options: ToolOptions): number | undefined {
       `argument --node-id: could not convert '${text}' to Integer (For input string: "${text}")`,
     )
   }
-  if (nodeId < 0) throw new ToolRefusal(`Invalid node id ${nodeId}: must be non-negative.`)
+  if (nodeId < 0) throw new ToolError(`Invalid node id ${nodeId}: must be non-negative.`)
   return nodeId
 }
 
@@ -183,7 +183,7 @@ async function update(context: CommandContext, client: Client, asked: Update): P
   const { action, options } = asked
   const levels = levelsOf(context, asked)
   if (levels.size === 0) {
-    throw new ToolRefusal(`You must specify at least one feature to ${action}`)
+    throw new ToolError(`You must specify at least one feature to ${action}`)
   }
   const validateOnly = options.has('dry-run')
   const lower = options.has('unsafe') ? UNSAFE_DOWNGRADE : SAFE_DOWNGRADE
@@ -205,16 +205,16 @@ async function update(context: CommandContext, client: Client, asked: Update): P
     }
   }
   if (isDone) return
-  throw new ToolRefusal(`${levels.size} out of ${levels.size} operation(s) failed.`)
+  throw new ToolError(`${levels.size} out of ${levels.size} operation(s) failed.`)
 }
 
 /** Returns the requested level of each feature. */
 function levelsOf(context: CommandContext, { action, options }: Update): Map<string, number> {
   const levels = new Map<string, number>()
   const add = (feature: string, level: number): void => {
-    refuseLevel(action, level)
+    checkLevel(action, level)
     if (levels.has(feature)) {
-      throw new ToolRefusal(`Feature ${feature} was specified more than once.`)
+      throw new ToolError(`Feature ${feature} was specified more than once.`)
     }
     levels.set(feature, level)
   }
@@ -222,7 +222,7 @@ function levelsOf(context: CommandContext, { action, options }: Update): Map<str
   const metadata = options.all('metadata').at(-1)
   if (release !== undefined) {
     if (metadata !== undefined || options.has('feature')) {
-      throw new ToolRefusal('Can not specify `release-version` with other feature flags.')
+      throw new ToolError('Can not specify `release-version` with other feature flags.')
     }
     const metadataVersion = levelOfOption(release)
     add(METADATA_VERSION, metadataVersion)
@@ -243,10 +243,10 @@ function levelsOf(context: CommandContext, { action, options }: Update): Map<str
 }
 
 /** Rejects the levels that the Java admin client rejects before it contacts a broker. */
-function refuseLevel(action: Update['action'], level: number): void {
-  if (level < 0) throw new ToolRefusal('Cannot specify a negative version level.')
+function checkLevel(action: Update['action'], level: number): void {
+  if (level < 0) throw new ToolError('Cannot specify a negative version level.')
   if (level > 0 || action !== 'upgrade') return
-  throw new ToolRefusal(
+  throw new ToolError(
     'The upgradeType flag should be set to SAFE_DOWNGRADE or UNSAFE_DOWNGRADE when the provided ' +
       'maxVersionLevel:0 is < 1.',
   )

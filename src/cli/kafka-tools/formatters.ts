@@ -10,14 +10,14 @@ import { includesVersion } from '../../../protocol/schema/versions.ts'
 import type { CoordinatorRecords } from '../../../protocol/state/coordinator-record.ts'
 import { groupRecords, shareRecords, txnRecords } from '../../../protocol/state/index.ts'
 import { MalformedFrame, Reader } from '../../../protocol/wire/reader.ts'
-import { ToolFailure, ToolRefusal } from './options.ts'
+import { ToolFailure, ToolError } from './options.ts'
 import { type RecordPrinter, recordPrinter } from './record-text.ts'
 
 /**
  * For each formatter, the record schemas of its topic and a pattern for the record types that it
  * prints.
  */
-const OF_COORDINATORS: Readonly<Record<string, readonly [CoordinatorRecords, RegExp]>> = {
+const COORDINATOR_FORMATTERS: Readonly<Record<string, readonly [CoordinatorRecords, RegExp]>> = {
   OffsetsMessageFormatter: [groupRecords, /OffsetCommit$/],
   GroupMetadataMessageFormatter: [groupRecords, /^GroupMetadata$/],
   ConsumerGroupMessageFormatter: [groupRecords, /^ConsumerGroup/],
@@ -36,7 +36,7 @@ interface FormatterOptions {
    * Whether to end each JSON object with a line break. Apache Kafka's formatters print no
    * separator, which is unreadable in a terminal.
    */
-  readonly isForPerson: boolean
+  readonly isInteractive: boolean
 }
 
 /**
@@ -46,14 +46,14 @@ interface FormatterOptions {
  */
 export function formatterOf(
   className: string | undefined,
-  { properties, isForPerson }: FormatterOptions,
+  { properties, isInteractive }: FormatterOptions,
 ): RecordPrinter {
   const name = className?.split(/[.$]/).at(-1)
   if (name === undefined || PLAIN.includes(name)) return recordPrinter(properties)
   if (name === SILENT) return () => NOTHING
-  const found = ownValue(OF_COORDINATORS, name)
-  if (found !== undefined) return coordinatorPrinter(...found, isForPerson ? '\n' : '')
-  const known = [...PLAIN, SILENT, ...Object.keys(OF_COORDINATORS)]
+  const found = ownValue(COORDINATOR_FORMATTERS, name)
+  if (found !== undefined) return coordinatorPrinter(...found, isInteractive ? '\n' : '')
+  const known = [...PLAIN, SILENT, ...Object.keys(COORDINATOR_FORMATTERS)]
   throw new ToolFailure(`Unsupported formatter ${className}: expected one of ${known.join(', ')}`)
 }
 
@@ -70,7 +70,7 @@ function coordinatorPrinter(table: CoordinatorRecords, names: RegExp, end: strin
       return Buffer.from(`{"key":${keyJson},"value":${versionedJson(record.value, value)}}${end}`)
     } catch (error) {
       if (!(error instanceof MalformedFrame)) throw error
-      throw new ToolRefusal(`Could not read record at offset ${offset} due to: ${error.message}`)
+      throw new ToolError(`Could not read record at offset ${offset} due to: ${error.message}`)
     }
   }
 }

@@ -3,7 +3,7 @@
 import { ownValue } from '../../../base/own-value.ts'
 import { listOffsets, type TopicMetadata } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
 import { includeList } from './topics.ts'
 
@@ -52,7 +52,7 @@ export async function getOffsets(context: CommandContext, options: ToolOptions):
       }
     }
     if (!isAny) {
-      throw new ToolRefusal(
+      throw new ToolError(
         'Error occurred: Could not match any topic-partitions with the specified filters',
       )
     }
@@ -71,7 +71,7 @@ function partitionsOf({ partitions }: TopicMetadata): number[] {
 }
 
 /** The special timestamp values of ListOffsets. */
-const PLACES: Readonly<Record<string, number>> = {
+const SPECIAL_TIMESTAMPS: Readonly<Record<string, number>> = {
   latest: -1,
   earliest: -2,
   'max-timestamp': -3,
@@ -81,10 +81,11 @@ const PLACES: Readonly<Record<string, number>> = {
 }
 
 function timeOf(text: string): number {
-  const time = ownValue(PLACES, text) ?? (/^-?\d{1,16}$/.test(text) ? Number(text) : undefined)
+  const time =
+    ownValue(SPECIAL_TIMESTAMPS, text) ?? (/^-?\d{1,16}$/.test(text) ? Number(text) : undefined)
   if (time !== undefined) return time
-  const places = Object.entries(PLACES).map(([name, number]) => `${number} or ${name}`)
-  throw new ToolRefusal(
+  const places = Object.entries(SPECIAL_TIMESTAMPS).map(([name, number]) => `${number} or ${name}`)
+  throw new ToolError(
     `Error occurred: Malformed time argument ${text}. Please use ${places.join(' / ')}, or a ` +
       'specified long format timestamp',
   )
@@ -116,7 +117,7 @@ function ruleOf(text: string): Filter {
   if (match === null) throw new ToolFailure(`Invalid topic-partitions rule: ${text}`)
   const [, name, only, from, end] = match
   const matches = name === '' ? () => true : includeList(name!)
-  const least = Number(only ?? (from || 0))
-  const above = only === undefined ? (end ? Number(end) : Infinity) : least + 1
-  return (topic, partition) => matches(topic) && partition >= least && partition < above
+  const min = Number(only ?? (from || 0))
+  const above = only === undefined ? (end ? Number(end) : Infinity) : min + 1
+  return (topic, partition) => matches(topic) && partition >= min && partition < above
 }

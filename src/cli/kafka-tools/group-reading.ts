@@ -18,11 +18,11 @@ import {
 } from '../../client/index.ts'
 import { durationMs } from '../../config/duration.ts'
 import type { CommandContext } from '../context.ts'
-import { ToolFailure, ToolRefusal } from './options.ts'
+import { ToolFailure, ToolError } from './options.ts'
 
-const COMMIT_MS = 3000
+const AUTO_COMMIT_INTERVAL_MS = 3000
 /** The interval at which metadata is refreshed to find new topics and partitions. */
-const LOOK_MS = 15_000
+const METADATA_MAX_AGE_MS = 15_000
 
 export interface ConsumerSettings {
   /** Returns the starting point from auto.offset.reset, or undefined for `none`. */
@@ -43,7 +43,7 @@ export function consumerSettings(
   { clock }: CommandContext,
   properties: ReadonlyMap<string, string>,
 ): ConsumerSettings {
-  const get = (name: string, usual: string): string => properties.get(name)?.trim() ?? usual
+  const get = (name: string, fallback: string): string => properties.get(name)?.trim() ?? fallback
   const oneOf = (name: string, allowed: readonly string[], rule: string): string => {
     const text = get(name, allowed[0]!)
     if (allowed.includes(text.toLowerCase())) return text.toLowerCase()
@@ -99,14 +99,14 @@ export async function readInGroup(
   const { groupId, topics } = reading
   const { protocol, assignor, commits } = settings
   const options = optionsOf(context, client, settings)
-  const misled = new AbortController()
+  const unreachable = new AbortController()
   const consumer = new Consumer({
     ...options,
     trouble: (error) => {
       // An unreachable broker before the first assignment indicates a wrong advertised.listeners
       // rather than an outage, so stop instead of retrying.
       const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
-      if (isUnreachable && consumer.committer().generationId <= 0) misled.abort(error)
+      if (isUnreachable && consumer.committer().generationId <= 0) unreachable.abort(error)
       else options.trouble?.(error)
     },
     groupId,
@@ -115,13 +115,16 @@ export async function readInGroup(
         ? { name: protocol }
         : { name: protocol, memberId: randomUuid(context.random), assignor },
     createsTopics: true,
-    autoCommitIntervalMs: commits ? COMMIT_MS : undefined,
+    autoCommitIntervalMs: commits ? AUTO_COMMIT_INTERVAL_MS : undefined,
     uncommitted: ({ message }) =>
       context.error(`WARN The offsets of group ${groupId} were not committed: ${message}.\n`),
   })
   consumer.subscribe(typeof topics === 'string' ? [topics] : topics)
-  await read(consumer, { ...reading, signal: AbortSignal.any([reading.signal, misled.signal]) })
-  misled.signal.throwIfAborted()
+  await read(consumer, {
+    ...reading,
+    signal: AbortSignal.any([reading.signal, unreachable.signal]),
+  })
+  unreachable.signal.throwIfAborted()
 }
 
 /** Reads one partition without a group, until the signal is aborted. */
@@ -150,7 +153,7 @@ function optionsOf(
     codecs: new Codecs(),
     reset,
     onlyCommitted,
-    metadataMaxAgeMs: LOOK_MS,
+    metadataMaxAgeMs: METADATA_MAX_AGE_MS,
     trouble: ({ message }) => error(`WARN ${message}. Trying again.\n`),
   }
 }
@@ -168,7 +171,7 @@ async function read(consumer: Consumer, { signal, take }: Reading): Promise<void
     }
   } catch (failure) {
     if (!(failure instanceof NoOffset)) throw failure
-    throw new ToolRefusal(
+    throw new ToolError(
       'org.apache.kafka.clients.consumer.NoOffsetForPartitionException: Undefined offset with no ' +
         `reset policy for partitions: [${failure.partitions.join(', ')}]`,
     )

@@ -5,7 +5,7 @@ import type { ListedGroup } from '../../client/admin.ts'
 import type { CommandContext } from '../context.ts'
 import { listedGroups, typeOf } from './list-groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
-import { onlyAction, refuseBeside, serversOf, withToolClient } from './tool-client.ts'
+import { onlyAction, rejectCombination, serversOf, withToolClient } from './tool-client.ts'
 
 export const groupsTool = {
   name: 'kafka-groups',
@@ -28,7 +28,7 @@ export async function groups(context: CommandContext, options: ToolOptions): Pro
   const servers = serversOf(options, 'Missing required option(s) [bootstrap-server]')
   onlyAction(options, ['list'], 'Command must include exactly one action: --list.')
   for (const name of FILTERS.slice(0, 3)) {
-    refuseBeside(
+    rejectCombination(
       options,
       name,
       FILTERS.filter((other) => other !== name),

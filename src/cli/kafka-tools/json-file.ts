@@ -2,7 +2,7 @@
 import { isError } from '../../../base/built-in-types.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import { type CommandContext, readText } from '../context.ts'
-import { ToolRefusal } from './options.ts'
+import { ToolError } from './options.ts'
 
 export interface NamedPartition {
   readonly topic: string
@@ -22,14 +22,14 @@ export function entriesOf(
   try {
     content = JSON.parse(readText(context, file))
   } catch (error) {
-    if (error instanceof StartFailure) throw new ToolRefusal(`Unable to read file ${file}`)
+    if (error instanceof StartFailure) throw new ToolError(`Unable to read file ${file}`)
     if (isError(error, SyntaxError))
-      throw new ToolRefusal(`${file} is not valid JSON: ${error.message}`)
+      throw new ToolError(`${file} is not valid JSON: ${error.message}`)
     throw error
   }
   const entries = (content as Readonly<Record<string, unknown>> | null)?.[name]
   if (!Array.isArray(entries) || !entries.every((entry) => typeof entry?.topic === 'string')) {
-    throw new ToolRefusal(
+    throw new ToolError(
       `${file} must contain a "${name}" array in which every entry has a "topic".`,
     )
   }
@@ -44,7 +44,7 @@ export function partitionsOf(
   return entriesOf(context, file, 'partitions').map((entry) => {
     if (Number.isInteger(entry['partition']))
       return entry as unknown as NamedPartition & typeof entry
-    throw new ToolRefusal(
+    throw new ToolError(
       `${file}: an entry for topic ${String(entry['topic'])} needs an integer "partition".`,
     )
   })

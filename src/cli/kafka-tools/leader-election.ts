@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
 import { byTopic, type NamedPartition, partitionsOf } from './json-file.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { apiTimeoutMs, serversOf, withToolClient } from './tool-client.ts'
 
 export const leaderElectionTool = {
@@ -55,7 +55,7 @@ export async function leaderElection(
           }))
     const draft = { electionType: TYPES.indexOf(type), topicPartitions }
     const reply = await client.send(ElectLeaders, draft)
-    if (reply.errorCode !== errors.NONE) throw new ToolRefusal(javaError(reply.errorCode, null))
+    if (reply.errorCode !== errors.NONE) throw new ToolError(javaError(reply.errorCode, null))
     const results = reply.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
       partitionResult.map((one) => ({ ...one, name: `${topic}-${one.partitionId}` })),
     )
@@ -77,7 +77,7 @@ export async function leaderElection(
       context.out(`Error completing leader election (${kind}) for partition: ${name}: ${why}\n`)
     }
     if (failed.length === 0) return 0
-    throw new ToolRefusal(`${failed.length} replica(s) could not be elected`)
+    throw new ToolError(`${failed.length} replica(s) could not be elected`)
   })
 }
 

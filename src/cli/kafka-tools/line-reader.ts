@@ -3,7 +3,7 @@
 // and values are passed on as raw bytes.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
 import type { OutgoingRecord } from '../../client/index.ts'
-import { ToolRefusal } from './options.ts'
+import { ToolError } from './options.ts'
 
 /** Parses one line. `number` is the line number, starting at 1. Throws if the line is malformed. */
 export type LineReader = (line: Buffer, number: number) => OutgoingRecord
@@ -37,7 +37,7 @@ export function lineReader(properties: ReadonlyMap<string, string>): LineReader 
   const mark = <Name extends Mark>(name: Name): string | (typeof DEFAULTS)[Name] =>
     properties.get(name) ?? DEFAULTS[name]
   const same = DISTINCT.find(([one, other]) => mark(one) === mark(other))
-  if (same !== undefined) throw refusal(`${same.join(' and ')} may not be equal`)
+  if (same !== undefined) throw kafkaException(`${same.join(' and ')} may not be equal`)
   const [hasHeaders, hasKey] = [isOn('parse.headers'), isOn('parse.key')]
   const isLenient = isOn('ignore.error')
   const marker = mark('null.marker')
@@ -50,12 +50,14 @@ export function lineReader(properties: ReadonlyMap<string, string>): LineReader 
     const at = pair.indexOf(separator)
     if (at < 0 && isLenient) return { key: pair, value: null }
     if (at < 0) {
-      throw refusal(`No header key separator found in pair '${pair}' on line number ${number}`)
+      throw kafkaException(
+        `No header key separator found in pair '${pair}' on line number ${number}`,
+      )
     }
     const key = pair.slice(0, at)
     if (key !== marker)
       return { key, value: orNull(Buffer.from(pair.slice(at + separator.length))) }
-    throw refusal(
+    throw kafkaException(
       `Header keys should not be equal to the null marker '${marker}' as they can't be null`,
     )
   }
@@ -64,7 +66,8 @@ export function lineReader(properties: ReadonlyMap<string, string>): LineReader 
     const upTo = (separator: string, what: string): Buffer | null => {
       const at = line.indexOf(separator, from)
       if (at < 0 && isLenient) return null
-      if (at < 0) throw refusal(`No ${what} found on line number ${number}: '${line.toString()}'`)
+      if (at < 0)
+        throw kafkaException(`No ${what} found on line number ${number}: '${line.toString()}'`)
       const part = line.subarray(from, at)
       from = at + Buffer.byteLength(separator)
       return orNull(part)
@@ -80,8 +83,8 @@ export function lineReader(properties: ReadonlyMap<string, string>): LineReader 
   }
 }
 
-function refusal(sentence: string): ToolRefusal {
-  return new ToolRefusal(`org.apache.kafka.common.KafkaException: ${sentence}`)
+function kafkaException(message: string): ToolError {
+  return new ToolError(`org.apache.kafka.common.KafkaException: ${message}`)
 }
 
 /**
@@ -118,7 +121,7 @@ function partsBetween(text: string, pattern: JavaPattern): string[] {
     return pattern.split(text)
   } catch (error) {
     if (!(error instanceof MatchTooCostly)) throw error
-    throw refusal(`headers.separator cannot split the headers of a line: ${error.message}`)
+    throw kafkaException(`headers.separator cannot split the headers of a line: ${error.message}`)
   }
 }
 

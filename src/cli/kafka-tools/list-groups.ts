@@ -46,7 +46,7 @@ export async function groupNames(client: Client, types: readonly string[]): Prom
  * Returns the values of an option such as `--state stable,empty` in Kafka's spelling, or undefined
  * if it has no value. Throws ToolFailure for an unknown value.
  */
-export function wantedOnes(
+export function filterValuesOf(
   options: ToolOptions,
   name: 'state' | 'type',
   known: readonly string[],

@@ -8,7 +8,7 @@ import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
 import type { NamedPartition } from './json-file.ts'
-import { ToolRefusal } from './options.ts'
+import { ToolError } from './options.ts'
 
 export interface Replica extends NamedPartition {
   readonly broker: number
@@ -22,7 +22,7 @@ export interface DirectoryMove extends Replica {
  * Looks up a replica's log directories. `future` is the directory to which the replica is being
  * copied.
  */
-type Places = (replica: Replica) => { readonly current?: string; readonly future?: string }
+type LogDirLookup = (replica: Replica) => { readonly current?: string; readonly future?: string }
 
 const RETRY_MS = 100
 
@@ -30,8 +30,11 @@ const RETRY_MS = 100
  * Fetches the log directories of the replicas on these brokers. An unreachable broker is treated as
  * having no replicas, so that it does not block moves on other brokers.
  */
-export async function placesOn(client: Client, brokers: Iterable<number>): Promise<Places> {
-  const places = new Map<string, ReturnType<Places>>()
+export async function describeReplicaDirs(
+  client: Client,
+  brokers: Iterable<number>,
+): Promise<LogDirLookup> {
+  const places = new Map<string, ReturnType<LogDirLookup>>()
   for (const broker of new Set(brokers)) {
     const reply = await client
       .send(DescribeLogDirs, { topics: null }, { to: broker })
@@ -73,7 +76,7 @@ export async function beginMoves(
     if (clock.monotonic() >= until) {
       const what = `log directory move${absent.length === 1 ? '' : 's'}`
       const names = absent.map(nameOf).join(',')
-      throw new ToolRefusal(`Timed out before ${what} could be started for: ${names}`)
+      throw new ToolError(`Timed out before ${what} could be started for: ${names}`)
     }
     left = absent
     await new Promise<void>((resolve) => clock.at(clock.monotonic() + RETRY_MS, resolve))
@@ -88,7 +91,7 @@ async function begin(client: Client, move: DirectoryMove): Promise<boolean> {
   if (errorCode === errors.NONE) return true
   if (errorCode === errors.REPLICA_NOT_AVAILABLE) return false
   const why = javaError(errorCode, null)
-  throw new ToolRefusal(`Error: Failed to alter dir for ${nameOf(move)}: ${why}`)
+  throw new ToolError(`Error: Failed to alter dir for ${nameOf(move)}: ${why}`)
 }
 
 /**
@@ -102,7 +105,7 @@ export async function statesOf(
   readonly back: DirectoryMove[]
   readonly areOver: boolean
 }> {
-  const places = await placesOn(
+  const places = await describeReplicaDirs(
     client,
     moves.map(({ broker }) => broker),
   )

@@ -5,7 +5,7 @@ import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
 import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { withToolClient } from './tool-client.ts'
 
 export const logDirsTool = {
@@ -30,7 +30,7 @@ export async function logDirs(context: CommandContext, options: ToolOptions): Pr
     const wanted = listed(options.one('broker-list'))?.map(Number) ?? known
     const missing = wanted.filter((id) => !known.includes(id))
     if (missing.length > 0) {
-      throw new ToolRefusal(
+      throw new ToolError(
         `ERROR: The given brokers do not exist from --broker-list: ${missing.join(',')}. ` +
           `Current existent brokers: ${known.join(',')}`,
       )

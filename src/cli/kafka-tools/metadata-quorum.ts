@@ -8,7 +8,7 @@ import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { CommandContext } from '../context.ts'
 import { addController, removeController } from './change-controllers.ts'
 import { javaError } from './java-error.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
 
 export const metadataQuorumTool = {
@@ -75,7 +75,7 @@ export async function metadataQuorum(
     const reply = await client.send(DescribeQuorum, { topics })
     const state = reply.topics[0]?.partitions[0]
     const errorCode = reply.errorCode || (state?.errorCode ?? errors.UNKNOWN_SERVER_ERROR)
-    if (errorCode !== errors.NONE) throw new ToolRefusal(javaError(errorCode, null))
+    if (errorCode !== errors.NONE) throw new ToolError(javaError(errorCode, null))
     if (options.has('replication')) {
       const now = options.has('human-readable') ? context.clock.now() : undefined
       context.out(replicationText(state!, now))

@@ -36,11 +36,11 @@ const COMMON: ToolDeclaration['options'] = {
  * The option that names the client properties file. Every tool accepts it, even if its help does
  * not list it.
  */
-const LOGIN = 'command-config'
+const COMMAND_CONFIG = 'command-config'
 
 function kindOf({ options, ignored }: ToolDeclaration, name: string): OptionKind | undefined {
   const declared = options[name] ?? COMMON[name]
-  return declared?.[0] ?? ignored?.[name] ?? (name === LOGIN ? 'value' : undefined)
+  return declared?.[0] ?? ignored?.[name] ?? (name === COMMAND_CONFIG ? 'value' : undefined)
 }
 
 /** An error, usually in the command line. The tool prints the message and exits with code 1. */
@@ -61,13 +61,13 @@ export class ToolFailure extends Error {
  * An error that is printed on standard error without a pointer to --help, usually because a valid
  * command could not be carried out. The tool exits with code 1.
  */
-export class ToolRefusal extends Error {
+export class ToolError extends Error {
   override readonly name = 'ToolRefusal'
 }
 
 /** Builds a command line error in the format of the tools that have subcommands. */
-export function commandLineError(sentence: string): ToolRefusal {
-  return new ToolRefusal(`Command line error: ${sentence}. Type --help for help.`)
+export function commandLineError(message: string): ToolError {
+  return new ToolError(`Command line error: ${message}. Type --help for help.`)
 }
 
 /** One option as it appears on the command line. A flag has no value. */
@@ -193,7 +193,7 @@ export function actionOf<Tool extends ToolDeclaration & Required<Pick<ToolDeclar
   return action
 }
 
-function unrecognized(word: string): ToolRefusal {
+function unrecognized(word: string): ToolError {
   return commandLineError(`unrecognized arguments: '${word}'`)
 }
 

@@ -1,5 +1,5 @@
 // Parses and formats principals in the form that Apache Kafka's tools use, such as `User:alice`.
-import { type ToolOptions, ToolRefusal } from './options.ts'
+import { type ToolOptions, ToolError } from './options.ts'
 
 export interface NamedPrincipal {
   readonly principalType: string
@@ -17,7 +17,7 @@ export function principalsOf(options: ToolOptions, name: string): NamedPrincipal
     if (colon >= 0) {
       return { principalType: text.slice(0, colon), principalName: text.slice(colon + 1) }
     }
-    throw new ToolRefusal(`expected a string in format principalType:principalName but got ${text}`)
+    throw new ToolError(`expected a string in format principalType:principalName but got ${text}`)
   })
 }
 

@@ -4,7 +4,7 @@ import { ownValue } from '../../../base/own-value.ts'
 import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
 import { type Client, Producer } from '../../client/index.ts'
 import { type CommandContext, readText } from '../context.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { maxBlockMs, propertiesIn, withToolClient } from './tool-client.ts'
 
 export const producerPerformanceTool = {
@@ -51,8 +51,8 @@ export const producerPerformanceTool = {
 } as const satisfies ToolDeclaration
 
 /** The maximum number of unacknowledged bytes, equal to the Java client's default buffer.memory. */
-const WAITING_BYTES = 32 * 1024 * 1024
-const MOST_WAITING = 20_000
+const MAX_IN_FLIGHT_BYTES = 32 * 1024 * 1024
+const MAX_IN_FLIGHT_RECORDS = 20_000
 const PAUSE_MS = 1
 
 export async function producerPerformance(
@@ -145,7 +145,7 @@ function payloadOf(context: CommandContext, options: ToolOptions): Payload {
     const lines = readText(context, file)
       .split('\n')
       .filter((line) => line !== '')
-    if (lines.length === 0) throw new ToolRefusal(`Payload file ${file} is empty.`)
+    if (lines.length === 0) throw new ToolError(`Payload file ${file} is empty.`)
     const values = lines.map((line) => Buffer.from(line))
     return (index) => values[index % values.length]!
   }
@@ -182,8 +182,8 @@ async function sendAll(
   let sent = 0
   while ((sent < count || state.waiting > 0) && state.failure === undefined) {
     const due = rate < 1 ? count : Math.ceil(((clock.monotonic() - start) * rate) / 1000) + 1
-    const last = Math.min(count, due, sent + MOST_WAITING - state.waiting)
-    while (sent < last && state.bytes < WAITING_BYTES) {
+    const last = Math.min(count, due, sent + MAX_IN_FLIGHT_RECORDS - state.waiting)
+    while (sent < last && state.bytes < MAX_IN_FLIGHT_BYTES) {
       const value = payload(sent++)
       const at = clock.monotonic()
       state.waiting++
@@ -202,7 +202,7 @@ async function sendAll(
 }
 
 /** Latencies above this limit are counted as the limit in the percentiles. */
-const LONGEST_MS = 600_000
+const MAX_LATENCY_MS = 600_000
 
 class Latencies {
   readonly #context: CommandContext
@@ -222,7 +222,7 @@ class Latencies {
   }
 
   add(ms: number, bytes: number): void {
-    const whole = Math.min(Math.floor(ms), LONGEST_MS)
+    const whole = Math.min(Math.floor(ms), MAX_LATENCY_MS)
     this.#byMs.set(whole, (this.#byMs.get(whole) ?? 0) + 1)
     for (const span of [this.#all, this.#span]) {
       span.count++

@@ -9,8 +9,8 @@ import { placeReplicas } from '../../broker/controller/placement.ts'
 import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
 import { byTopic, entriesOf, type NamedPartition, partitionsOf } from './json-file.ts'
-import { beginMoves, type DirectoryMove, placesOn, statesOf } from './log-dir-moves.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import { beginMoves, type DirectoryMove, describeReplicaDirs, statesOf } from './log-dir-moves.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { onlyAction, serversOf, withToolClient } from './tool-client.ts'
 
 export const reassignPartitionsTool = {
@@ -110,7 +110,7 @@ function movesOf({ context, options }: Call): Move[] {
     if (Array.isArray(replicas) && replicas.length > 0 && replicas.every(Number.isInteger)) {
       return { topic, partition, replicas: replicas as number[] }
     }
-    throw new ToolRefusal(
+    throw new ToolError(
       `${file}: the entry for ${topic}-${partition} needs a non-empty "replicas" array of ` +
         'broker ids.',
     )
@@ -118,10 +118,10 @@ function movesOf({ context, options }: Call): Move[] {
   const names = moves.map(nameOf)
   const twice = names.find((name, i) => names.indexOf(name) < i)
   if (twice !== undefined) {
-    throw new ToolRefusal(`Partition reassignment contains duplicate topic partitions: ${twice}`)
+    throw new ToolError(`Partition reassignment contains duplicate topic partitions: ${twice}`)
   }
   if (moves.length > 0) return moves
-  throw new ToolRefusal('Partition reassignment list cannot be empty')
+  throw new ToolError('Partition reassignment list cannot be empty')
 }
 
 /**
@@ -134,7 +134,7 @@ function directoryMovesOf({ context, options }: Call, moves: readonly Move[]): D
     const paths: unknown = entries[i]!['log_dirs'] ?? replicas.map(() => 'any')
     if (!Array.isArray(paths) || paths.length !== replicas.length) {
       const name = `${topic}-${partition}`
-      throw new ToolRefusal(
+      throw new ToolError(
         `The "log_dirs" array for ${name} must contain one path or "any" for each replica.`,
       )
     }
@@ -156,7 +156,7 @@ async function replicasNow(client: Client, wanted: readonly string[]): Promise<M
   const { topics } = await client.metadata([...new Set(wanted)])
   const missing = topics.find(({ errorCode }) => errorCode !== errors.NONE)
   if (missing !== undefined) {
-    throw new ToolRefusal(
+    throw new ToolError(
       `Error: ${javaError(missing.errorCode, `Topic ${missing.name} not found.`)}`,
     )
   }
@@ -173,7 +173,7 @@ async function replicasNow(client: Client, wanted: readonly string[]): Promise<M
 
 /** Returns the current assignment as JSON, which can be used to roll the reassignment back. */
 async function assignmentText(client: Client, all: readonly Move[]): Promise<string> {
-  const places = await placesOn(
+  const places = await describeReplicaDirs(
     client,
     all.flatMap(({ replicas }) => replicas),
   )
@@ -197,7 +197,7 @@ async function generate({ client, context, options }: Call): Promise<void> {
   const known = new Map(brokers.map(({ nodeId, rack }) => [nodeId, rack]))
   const unknown = ids.find((id) => !known.has(id))
   if (unknown !== undefined) {
-    throw new ToolRefusal(`Error: broker ${unknown} in --broker-list is not in the cluster`)
+    throw new ToolError(`Error: broker ${unknown} in --broker-list is not in the cluster`)
   }
   const candidates = ids.map((id) => {
     return { id, rack: known.get(id) ?? null, fenced: false, inControlledShutdown: false }
@@ -206,7 +206,7 @@ async function generate({ client, context, options }: Call): Promise<void> {
   const proposed = [...byTopic(now).values()].flatMap((moves) => {
     const copies = moves[0]!.replicas.length
     const places = placeReplicas(candidates, moves.length, copies, context.random)
-    if ('refusal' in places) throw new ToolRefusal(`Error: ${places.refusal}`)
+    if ('refusal' in places) throw new ToolError(`Error: ${places.refusal}`)
     return moves.map((move, i) => ({ ...move, replicas: places.replicas[i]! }))
   })
   context.out(
@@ -267,7 +267,7 @@ async function alter(
   }))
   const reply = await client.send(AlterPartitionReassignments, { topics })
   if (reply.errorCode !== errors.NONE) {
-    throw new ToolRefusal(`Error: ${javaError(reply.errorCode, reply.errorMessage)}`)
+    throw new ToolError(`Error: ${javaError(reply.errorCode, reply.errorMessage)}`)
   }
   const refused = reply.responses.flatMap(({ name, partitions }) =>
     partitions
@@ -277,14 +277,14 @@ async function alter(
       }),
   )
   if (refused.length > 0) {
-    throw new ToolRefusal(`Error: Error reassigning partition(s):\n${refused.join('\n')}`)
+    throw new ToolError(`Error: Error reassigning partition(s):\n${refused.join('\n')}`)
   }
 }
 
 async function running(client: Client) {
   const reply = await client.send(ListPartitionReassignments, { topics: null })
   if (reply.errorCode !== errors.NONE) {
-    throw new ToolRefusal(`Error: ${javaError(reply.errorCode, reply.errorMessage)}`)
+    throw new ToolError(`Error: ${javaError(reply.errorCode, reply.errorMessage)}`)
   }
   return reply.topics
     .flatMap(({ name, partitions }) =>
@@ -418,7 +418,7 @@ async function alterConfigs(
   const { responses } = await client.send(IncrementalAlterConfigs, request, { to })
   const refused = responses.find(({ errorCode }) => errorCode !== errors.NONE)
   if (refused === undefined) return
-  throw new ToolRefusal(`Error: ${javaError(refused.errorCode, refused.errorMessage)}`)
+  throw new ToolError(`Error: ${javaError(refused.errorCode, refused.errorMessage)}`)
 }
 
 async function clearThrottles(call: Call, moves: readonly Move[]): Promise<void> {

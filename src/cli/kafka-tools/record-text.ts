@@ -3,7 +3,7 @@
 import { ownValue } from '../../../base/own-value.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
 import { javaDouble } from './java-error.ts'
-import { ToolFailure, ToolRefusal } from './options.ts'
+import { ToolFailure, ToolError } from './options.ts'
 
 /** Formats one record. Throws if the record cannot be deserialized. */
 export type RecordPrinter = (record: ConsumedRecord) => Buffer
@@ -29,7 +29,7 @@ const DESERIALIZERS: Readonly<Record<string, Deserializer>> = {
 function sized(type: string, size: number, read: Deserializer): Deserializer {
   return (bytes) => {
     if (bytes.length === size) return read(bytes)
-    throw new ToolRefusal(
+    throw new ToolError(
       'org.apache.kafka.common.errors.SerializationException: Size of data received by ' +
         `${type}Deserializer is not ${size}`,
     )
@@ -57,8 +57,8 @@ function shortest(float: number): number {
 
 /** Creates the default record printer. Throws ToolFailure for an unsupported deserializer class. */
 export function recordPrinter(properties: ReadonlyMap<string, string>): RecordPrinter {
-  const bytesOf = (name: string, usual: string): Buffer =>
-    Buffer.from(properties.get(name) ?? usual)
+  const bytesOf = (name: string, fallback: string): Buffer =>
+    Buffer.from(properties.get(name) ?? fallback)
   const literal = bytesOf('null.literal', 'null')
   const separator = bytesOf('key.separator', '\t')
   const lineEnd = bytesOf('line.separator', '\n')

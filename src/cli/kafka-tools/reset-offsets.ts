@@ -106,7 +106,7 @@ export async function resetGroups(
     }
     const committed = await committedOffsets(client, id)
     const scope = own === undefined ? await groups.scopeOf(id, committed) : partitionsIn(own)
-    const wanted = { target, scope, places: own ?? committed }
+    const wanted = { target, scope, knownOffsets: own ?? committed }
     const offsets = await newOffsets(context, client, options, wanted)
     if (options.has('execute')) {
       await commitOffsets(client, id, offsets)

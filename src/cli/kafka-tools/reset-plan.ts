@@ -20,14 +20,14 @@ export function planText(rows: readonly ResetRow[], isSingle: boolean): string {
   return `${lines.join('')}\n`
 }
 
-const LONGEST_BARE_CELL = 24
+const MAX_UNQUOTED_LENGTH = 24
 
 /**
  * Quotes a cell like Java's CSV writer, which quotes long values and values with any character up
  * to and including the comma in ASCII order.
  */
 function cellOf(text: string): string {
-  const isQuoted = text.length > LONGEST_BARE_CELL || /[^\--\uffff]/.test(text)
+  const isQuoted = text.length > MAX_UNQUOTED_LENGTH || /[^\--\uffff]/.test(text)
   return isQuoted ? `"${text.replaceAll('"', '""')}"` : text
 }
 

@@ -5,7 +5,7 @@ import { type Client, committedOffsets, type GroupOffsets } from '../../client/i
 import type { CommandContext } from '../context.ts'
 import { failuresToDelete, internalTopicsOf } from './delete-streams-groups.ts'
 import { describeStreams } from './describe-streams-groups.ts'
-import { BrokerRefusal } from './java-error.ts'
+import { BrokerError } from './java-error.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 import { partitionsIn, resetGroups } from './reset-offsets.ts'
 import { planText, type ResetRow } from './reset-plan.ts'
@@ -49,8 +49,7 @@ async function stateOf(client: Client, id: string): Promise<string> {
   try {
     return (await describeStreams(client, id)).groupState
   } catch (error) {
-    const isUnknown =
-      error instanceof BrokerRefusal && error.errorCode === errors.GROUP_ID_NOT_FOUND
+    const isUnknown = error instanceof BrokerError && error.errorCode === errors.GROUP_ID_NOT_FOUND
     if (isUnknown) return 'Dead'
     throw error
   }

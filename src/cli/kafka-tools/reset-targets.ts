@@ -14,7 +14,7 @@ import { durationMs } from '../../config/duration.ts'
 import type { CommandContext } from '../context.ts'
 import { defaultMessage, JavaFailure } from './java-error.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
-import { refuseBeside } from './tool-client.ts'
+import { rejectCombination } from './tool-client.ts'
 import { partitionsNamed } from './topic-partitions.ts'
 
 /** The reset options, in the order in which Apache Kafka's tools check them. */
@@ -35,13 +35,14 @@ export type TargetName = (typeof TARGETS)[number]
 export type Scope = ReadonlyMap<string, readonly number[]>
 
 /** Throws ToolFailure if more than one reset option is given. */
-export function refuseTwoTargets(options: ToolOptions): void {
-  for (const [i, target] of TARGETS.entries()) refuseBeside(options, target, TARGETS.slice(i + 1))
+export function checkSingleTarget(options: ToolOptions): void {
+  for (const [i, target] of TARGETS.entries())
+    rejectCombination(options, target, TARGETS.slice(i + 1))
 }
 
 /** Returns the reset option. Throws ToolFailure unless exactly one is given. */
 export function targetIn(options: ToolOptions): TargetName {
-  refuseTwoTargets(options)
+  checkSingleTarget(options)
   const target = TARGETS.find((name) => options.has(name))
   if (target !== undefined) return target
   const names = TARGETS.map((name) => `[${name}]`).join(', ')
@@ -92,11 +93,11 @@ async function checkPartitions(client: Client, scope: Scope): Promise<void> {
   if (offline.length > 0) throw new JavaFailure(`The partitions "${offline.join()}" have no leader`)
 }
 
-interface Wanted {
+interface ResetRequest {
   readonly target: TargetName
   readonly scope: Scope
   /** The group's current offsets, or the offsets from --from-file. */
-  readonly places: GroupOffsets
+  readonly knownOffsets: GroupOffsets
 }
 
 /**
@@ -107,10 +108,13 @@ export async function newOffsets(
   context: CommandContext,
   client: Client,
   options: ToolOptions,
-  { target, scope, places }: Wanted,
+  { target, scope, knownOffsets }: ResetRequest,
 ): Promise<GroupOffsets> {
   await checkPartitions(client, scope)
-  const inLog = { target: placeInLog(options, target, context.clock.now()), committed: new Map() }
+  const inLog = {
+    target: lookupTargetOf(options, target, context.clock.now()),
+    committed: new Map(),
+  }
   const found: (TargetOffset & { readonly topic: string })[] = []
   for (const [topic, partitions] of scope) {
     const ofTopic = await targetOffsets(client, topic, partitions, inLog)
@@ -122,7 +126,7 @@ export async function newOffsets(
   const offsets: GroupOffsets = new Map(Array.from(scope.keys(), (topic) => [topic, new Map()]))
   for (const one of inHashMapOrder(found, (each) => partitionHash(each.topic, each.partition))) {
     const { topic, partition } = one
-    const place = places.get(topic)?.get(partition)
+    const knownOffset = knownOffsets.get(topic)?.get(partition)
     // A record at or after that time would have an offset below the log end, so there is no such
     // record.
     if (inLog.target.to === 'time' && one.offset === one.end) {
@@ -132,9 +136,9 @@ export async function newOffsets(
       )
     }
     const name = `${topic}-${partition}`
-    const asked = askedOffset(options, target, { name, place })
+    const asked = askedOffset(options, target, { name, knownOffset })
     // --to-current keeps the current offset, even if it is below the log start offset.
-    const known = target === 'to-current' ? (place ?? one.offset) : one.offset
+    const known = target === 'to-current' ? (knownOffset ?? one.offset) : one.offset
     const offset = asked === undefined ? known : withinLog(context, name, asked, one)
     offsets.get(topic)!.set(partition, offset)
   }
@@ -145,7 +149,7 @@ export async function newOffsets(
  * Returns the position to look up in the log. Options that give a numeric offset look up the log
  * end.
  */
-function placeInLog(options: ToolOptions, name: TargetName, now: number): ResetTarget {
+function lookupTargetOf(options: ToolOptions, name: TargetName, now: number): ResetTarget {
   if (name === 'to-earliest') return { to: 'earliest' }
   if (name !== 'to-datetime' && name !== 'by-duration') return { to: 'latest' }
   const text = options.one(name)!
@@ -161,12 +165,12 @@ function placeInLog(options: ToolOptions, name: TargetName, now: number): ResetT
 function askedOffset(
   options: ToolOptions,
   target: TargetName,
-  { name, place }: { readonly name: string; readonly place: number | undefined },
+  { name, knownOffset }: { readonly name: string; readonly knownOffset: number | undefined },
 ): bigint | undefined {
   if (target === 'to-offset') return longOf(options, target)
-  if (target === 'from-file') return BigInt(place!)
+  if (target === 'from-file') return BigInt(knownOffset!)
   if (target !== 'shift-by') return undefined
-  if (place !== undefined) return BigInt(place) + longOf(options, target)
+  if (knownOffset !== undefined) return BigInt(knownOffset) + longOf(options, target)
   const why = 'since there is no current committed offset'
   throw new ToolFailure(`Cannot shift offset for partition ${name} ${why}`)
 }

@@ -6,9 +6,9 @@ import type { CommandContext } from '../context.ts'
 import { deleteShareGroups, deleteShareOffsets, resetShareOffsets } from './change-share-groups.ts'
 import { describeShareGroupsText } from './describe-share-groups.ts'
 import { failureOf } from './group-failure.ts'
-import { listedGroups, wantedOnes } from './list-groups.ts'
+import { listedGroups, filterValuesOf } from './list-groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
-import { refuseTwoTargets } from './reset-targets.ts'
+import { checkSingleTarget } from './reset-targets.ts'
 import { groupToolTimeoutMs, onlyAction, serversOf, withToolClient } from './tool-client.ts'
 
 export const shareGroupsTool = {
@@ -64,11 +64,11 @@ const SHARE = ['Share']
 export async function shareGroups(context: CommandContext, options: ToolOptions): Promise<number> {
   const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
   for (const name of ACTIONS) if (options.has(name)) checkOptions(name, options)
-  const sentence =
+  const message =
     'Command must include exactly one action: --list, --describe, --delete, --reset-offsets, ' +
     '--delete-offsets.'
-  const action = onlyAction(options, ACTIONS, sentence)
-  const states = wantedOnes(options, 'state', ['Dead', 'Empty', 'Stable'])
+  const action = onlyAction(options, ACTIONS, message)
+  const states = filterValuesOf(options, 'state', ['Dead', 'Empty', 'Stable'])
   const timeoutMs = groupToolTimeoutMs(options)
   return withToolClient(context, { servers, timeoutMs }, async (client) => {
     try {
@@ -125,7 +125,7 @@ function checkOptions(action: Action, options: ToolOptions): void {
     if (!TARGETS.some(has)) {
       fail(`takes one of these options: ${TARGETS.map((name) => `[${name}]`).join(', ')}`)
     }
-    refuseTwoTargets(options)
+    checkSingleTarget(options)
   }
 }
 

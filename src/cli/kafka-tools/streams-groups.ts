@@ -3,12 +3,12 @@
 import { maxOf } from '../../../base/arrays.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
-import { checkStreamsOptions, refuseUnavailable } from './check-streams-options.ts'
+import { checkStreamsOptions, checkDependentOptions } from './check-streams-options.ts'
 import { deleteOffsets } from './delete-consumer-groups.ts'
 import { deleteStreamsGroups } from './delete-streams-groups.ts'
 import { describeStreamsText } from './describe-streams-groups.ts'
 import { failureOf } from './group-failure.ts'
-import { groupNames, listedGroups, wantedOnes } from './list-groups.ts'
+import { groupNames, listedGroups, filterValuesOf } from './list-groups.ts'
 import type { ToolDeclaration, ToolOptions } from './options.ts'
 import { RESET_OPTIONS } from './reset-offsets.ts'
 import { inputOffsets, resetStreamsGroups } from './reset-streams-groups.ts'
@@ -57,7 +57,7 @@ export async function streamsGroups(
   context: CommandContext,
   options: ToolOptions,
 ): Promise<number> {
-  refuseUnavailable(options)
+  checkDependentOptions(options)
   const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
   checkStreamsOptions(options)
   const names = '--list, --describe, --delete, --reset-offsets, or --delete-offsets.'
@@ -91,7 +91,7 @@ async function listText(client: Client, options: ToolOptions): Promise<string> {
   if (!options.has('state')) {
     return (await groupNames(client, TYPES)).map((name) => `${name}\n`).join('')
   }
-  const states = wantedOnes(options, 'state', STATES)
+  const states = filterValuesOf(options, 'state', STATES)
   const groups = (await listedGroups(client, TYPES))
     .filter(({ groupState }) => states?.includes(groupState) ?? true)
     .map(({ groupId, groupState }) => [groupId, groupState] as const)

@@ -10,9 +10,9 @@ import { ToolFailure, type ToolOptions } from './options.ts'
  * Returns --bootstrap-server, or its old name --broker-list. Throws ToolFailure with `message` if
  * neither is given.
  */
-export function serversOf(options: ToolOptions, sentence: string): string {
+export function serversOf(options: ToolOptions, message: string): string {
   const servers = options.one('bootstrap-server') ?? options.one('broker-list')
-  if (servers === undefined) throw new ToolFailure(sentence)
+  if (servers === undefined) throw new ToolFailure(message)
   return servers
 }
 
@@ -23,10 +23,10 @@ export function serversOf(options: ToolOptions, sentence: string): string {
 export function onlyAction<Name extends string>(
   options: ToolOptions,
   names: readonly Name[],
-  sentence: string,
+  message: string,
 ): Name {
   const [name, ...others] = names.filter((each) => options.has(each))
-  if (name === undefined || others.length > 0) throw new ToolFailure(sentence)
+  if (name === undefined || others.length > 0) throw new ToolFailure(message)
   return name
 }
 
@@ -119,7 +119,11 @@ export function requireOptions(options: ToolOptions, names: readonly string[]): 
 }
 
 /** Throws ToolFailure if the option `used` is given together with any of the others. */
-export function refuseBeside(options: ToolOptions, used: string, others: readonly string[]): void {
+export function rejectCombination(
+  options: ToolOptions,
+  used: string,
+  others: readonly string[],
+): void {
   if (!options.has(used)) return
   const wrong = others.find((name) => options.has(name))
   if (wrong === undefined) return

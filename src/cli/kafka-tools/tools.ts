@@ -11,7 +11,7 @@ import {
   ToolFailure,
   toolHelp,
   type ToolOptions,
-  ToolRefusal,
+  ToolError,
 } from './options.ts'
 
 interface Tool {
@@ -132,7 +132,7 @@ const INSTEAD_OF_ZOOKEEPER =
   '--bootstrap-server localhost:9092.\n'
 
 /** Runs the named tool and resolves with its exit code. */
-export async function apacheTool(
+export async function runKafkaTool(
   context: CommandContext,
   [typed = '', ...words]: readonly string[],
 ): Promise<number> {
@@ -143,7 +143,8 @@ export async function apacheTool(
     const isAsked = typed === '' || typed === '--help'
     if (!isAsked) context.error(`samsa: Unknown Kafka tool '${typed}'.\n`)
     context.out(
-      "Usage: samsa kafka TOOL [OPTIONS]\n\nRun the equivalent of Apache Kafka's kafka-TOOL.sh script.\n\nTools:\n" +
+      'Usage: samsa kafka TOOL [OPTIONS]\n\n' +
+        "Run the equivalent of Apache Kafka's kafka-TOOL.sh script.\n\nTools:\n" +
         Object.keys(TOOLS)
           .map((tool) => `  ${tool}\n`)
           .join(''),
@@ -176,7 +177,7 @@ export async function apacheTool(
     const given = propertiesOf?.(options) ?? options.pairs(...PROPERTY_OPTIONS)
     return await run(withCommandConfig(context, config, given), options)
   } catch (error) {
-    if (error instanceof ToolRefusal) {
+    if (error instanceof ToolError) {
       context.error(`${error.message}\n`)
       return 1
     }

@@ -80,12 +80,12 @@ class TopicFailure extends Error {}
 type Print = (text: string) => void
 
 async function list(client: Client, options: ToolOptions, print: Print): Promise<void> {
-  const found = await wanted(client, options)
+  const found = await matchingTopics(client, options)
   if (found.length > 0) print(`${found.map(({ name }) => name).join('\n')}\n`)
 }
 
 /** Returns the topics that match --topic, sorted by name. */
-async function wanted(client: Client, options: ToolOptions): Promise<TopicMetadata[]> {
+async function matchingTopics(client: Client, options: ToolOptions): Promise<TopicMetadata[]> {
   const { topics: all } = await client.metadata(null)
   const pattern = options.one('topic')
   const matches = pattern === undefined ? () => true : includeList(pattern)
@@ -127,7 +127,7 @@ export function includeList(text: string): (name: string) => boolean {
 }
 
 async function existing(client: Client, options: ToolOptions): Promise<TopicMetadata[]> {
-  const found = await wanted(client, options)
+  const found = await matchingTopics(client, options)
   if (found.length > 0 || !options.has('topic') || options.has('if-exists')) return found
   throw new TopicFailure(`Topic '${options.one('topic')}' does not exist as expected`)
 }
@@ -152,7 +152,7 @@ async function create(client: Client, options: ToolOptions, print: Print): Promi
     await createTopics(client, [{ name, configs, ...shape }])
   )[0]!
   if (errorCode === errors.TOPIC_ALREADY_EXISTS && options.has('if-not-exists')) return
-  refuse(errorCode, errorMessage)
+  throwIfError(errorCode, errorMessage)
   print(`Created topic ${name}.\n`)
 }
 
@@ -180,17 +180,17 @@ async function alter(client: Client, options: ToolOptions): Promise<void> {
     found.map(({ name }) => name!),
     count,
   )
-  for (const { errorCode, errorMessage } of outcomes) refuse(errorCode, errorMessage)
+  for (const { errorCode, errorMessage } of outcomes) throwIfError(errorCode, errorMessage)
 }
 
 async function remove(client: Client, options: ToolOptions): Promise<void> {
   const names = (await existing(client, options)).map(({ name }) => name!)
   if (names.length === 0) return
   const outcomes = await deleteTopics(client, names)
-  for (const { errorCode, errorMessage } of outcomes) refuse(errorCode, errorMessage)
+  for (const { errorCode, errorMessage } of outcomes) throwIfError(errorCode, errorMessage)
 }
 
-function refuse(errorCode: number, message: string | null): void {
+function throwIfError(errorCode: number, message: string | null): void {
   if (errorCode !== errors.NONE) throw new TopicFailure(message ?? errorName(errorCode))
 }
 
@@ -215,12 +215,12 @@ async function describe(client: Client, options: ToolOptions, print: Print): Pro
     for (const partition of partitionsOf(topic)) {
       const { partitionIndex, leaderId, replicaNodes, isrNodes } = partition
       if (options.has('unavailable-partitions') && leaderId >= 0) continue
-      const isWhole = isrNodes.length === replicaNodes.length
-      if (options.has('under-replicated-partitions') && isWhole) continue
+      const isFullyReplicated = isrNodes.length === replicaNodes.length
+      if (options.has('under-replicated-partitions') && isFullyReplicated) continue
       print(
         `\tTopic: ${topic.name}\tPartition: ${partitionIndex}` +
           `\tLeader: ${leaderId < 0 ? 'none' : leaderId}\tReplicas: ${replicaNodes.join(',')}` +
-          `\tIsr: ${isrNodes.join(',')}${eligible.get(`${topic.name}-${partitionIndex}`) ?? UNTOLD}\n`,
+          `\tIsr: ${isrNodes.join(',')}${eligible.get(`${topic.name}-${partitionIndex}`) ?? ELR_UNAVAILABLE}\n`,
       )
     }
   }
@@ -233,7 +233,7 @@ function partitionsOf({ partitions }: TopicMetadata): TopicMetadata['partitions'
 }
 
 /** Printed for an older broker that does not report eligible leader replicas. */
-const UNTOLD = '\tElr: N/A\tLastKnownElr: N/A'
+const ELR_UNAVAILABLE = '\tElr: N/A\tLastKnownElr: N/A'
 
 /**
  * Returns the eligible leader replicas (KIP-966) of each partition, formatted as the end of its
@@ -256,8 +256,8 @@ async function eligibleLeaders(
     }
     for (const { name, partitions } of reply.topics) {
       for (const { partitionIndex, eligibleLeaderReplicas: elr, lastKnownElr } of partitions) {
-        const told = [elr, lastKnownElr].map((ids) => ids?.join(',') ?? 'N/A')
-        lines.set(`${name}-${partitionIndex}`, `\tElr: ${told[0]}\tLastKnownElr: ${told[1]}`)
+        const lists = [elr, lastKnownElr].map((ids) => ids?.join(',') ?? 'N/A')
+        lines.set(`${name}-${partitionIndex}`, `\tElr: ${lists[0]}\tLastKnownElr: ${lists[1]}`)
       }
     }
     cursor = reply.nextCursor

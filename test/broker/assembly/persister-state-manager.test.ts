@@ -3,8 +3,8 @@ import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { PersisterStateManager } from '../../../src/broker/assembly/persister-state-manager.ts'
-import type { ShareCoordinator } from '../../../src/broker/coordinator/share-states.ts'
-import { refusal } from '../../../src/broker/coordinator/share/messages.ts'
+import type { ShareCoordinatorService } from '../../../src/broker/coordinator/share-coordinator-service.ts'
+import { errorReply } from '../../../src/broker/coordinator/share/messages.ts'
 import type { Node } from '../../../src/broker/handlers/node.ts'
 
 const of = { groupId: 'g', topicId: 'lbeLeQJlTu6wH1f_lJbMNw', partition: 0 }
@@ -26,9 +26,9 @@ beforeEach(() => {
   clock = new VirtualClock()
   leader = 1
   asked = []
-  const ask: ShareCoordinator['ask'] = (kind, _of, request, answered) => {
+  const ask: ShareCoordinatorService['submit'] = (kind, _of, request, answered) => {
     const answer = (errorCode: number): void =>
-      answered(refusal(kind, 0, { errorCode, errorMessage: null }))
+      answered(errorReply(kind, 0, { errorCode, errorMessage: null }))
     asked.push({ isRemote: false, request, answer })
   }
   const call = (_to: unknown, _call: unknown, done: (result: object) => void): void => {

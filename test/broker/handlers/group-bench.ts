@@ -6,7 +6,7 @@ import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { decode, encode } from '../../../protocol/schema/codec.ts'
 import type { Api, RequestDraft, ResponseOf } from '../../../protocol/schema/message.ts'
 import type { MetadataImage, TopicImage } from '../../../src/broker/controller/image.ts'
-import { GroupCoordinator } from '../../../src/broker/coordinator/registry.ts'
+import { GroupCoordinatorService } from '../../../src/broker/coordinator/group-coordinator-service.ts'
 import type { Handler } from '../../../src/broker/handlers/handler.ts'
 import { handlers } from '../../../src/broker/handlers/index.ts'
 import { MemoryShardLog } from '../coordinator/group/memory-shard-log.ts'
@@ -19,13 +19,13 @@ const FEATURES = new Map([['group.version', 1]])
 
 export class GroupBench {
   readonly clock = new ManualClock()
-  readonly coordinator: GroupCoordinator
+  readonly coordinator: GroupCoordinatorService
   readonly #image: Pick<MetadataImage, 'topicsByName' | 'topicsById'>
 
   /** Knows one topic, orders, with two partitions. */
   constructor(changes: Changes = {}, elected = true) {
     const settings = settingsWith(changes)
-    this.coordinator = new GroupCoordinator({
+    this.coordinator = new GroupCoordinatorService({
       clock: this.clock,
       deadlines: new Deadlines(this.clock),
       random: seededRandom(1),

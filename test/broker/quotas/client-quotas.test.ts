@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { quotaKey } from '../../../src/broker/controller/access.ts'
-import { ClientQuotas } from '../../../src/broker/quotas/client-quotas.ts'
+import { ClientQuotaManager } from '../../../src/broker/quotas/client-quotas.ts'
 
 const window = { samples: 11, sampleMs: 1000 }
 
@@ -16,7 +16,7 @@ function quotasOf(...entries) {
       return [quotaKey(entity), { entity, values: new Map([['producer_byte_rate', value]]) }]
     }),
   )
-  return new ClientQuotas({
+  return new ClientQuotaManager({
     clock: new VirtualClock(),
     windows: { clients: window, controller: window },
     quotas: () => quotas,

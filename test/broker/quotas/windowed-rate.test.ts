@@ -2,7 +2,7 @@
 // same values at the same times.
 import { expect, test } from 'vitest'
 import { TokenBucket } from '../../../src/broker/quotas/token-bucket.ts'
-import { WindowedRate, type YoungWindow } from '../../../src/broker/quotas/windowed-rate.ts'
+import { WindowedRate, type PartialWindowMode } from '../../../src/broker/quotas/windowed-rate.ts'
 
 /** Milliseconds and bytes: a burst, a pause, another burst, a long pause. */
 const LOAD = [
@@ -21,7 +21,7 @@ const LOAD = [
 ]
 const BOUND = 1000
 
-test.each<[YoungWindow, number, number[]]>([
+test.each<[PartialWindowMode, number, number[]]>([
   ['whole', 11, [0, 0, 1980, 1600, 5000, 5600, 8100, 7500, 1400, 2000, 2000, 1000]],
   ['whole', 2, [4000, 8990, 10980, 10600, 14000, 0, 2000, 1400, 9800, 11000, 11000, 10000]],
   ['short', 11, [4000, 9000, 11000, 11500, 14000, 11600, 8100, 7500, 3400, 11000, 11001, 10000]],

@@ -1,6 +1,6 @@
 // Dead letters of share groups: which topic may have them, and what they hold.
 import { describe, expect, test } from 'vitest'
-import { letterBatch, topicFault } from '../../../src/broker/share/dead-letters.ts'
+import { deadLetterBatch, validateDeadLetterTopic } from '../../../src/broker/share/dead-letters.ts'
 import { recordsIn } from '../../support/batches.ts'
 
 const TOPIC = { name: 'dlq.t', prefix: 'dlq.', exists: true, isEnabled: true, isCreated: false }
@@ -15,7 +15,7 @@ describe('the topic', () => {
     [{ exists: false }, 'does not exist'],
     [{ name: 'other' }, "must start with 'dlq.'"],
   ])('%j', (changed, sentence) => {
-    const fault = topicFault('g', { ...TOPIC, ...changed })
+    const fault = validateDeadLetterTopic('g', { ...TOPIC, ...changed })
     if (sentence === undefined) expect(fault).toBe(undefined)
     else expect(fault).toContain(sentence)
   })
@@ -34,14 +34,14 @@ describe('the records', () => {
   )
 
   test('fill batches of the size that the topic allows', () => {
-    const first = letterBatch(letters, 10, values, { maxBytes: 1700, now: 5 })
+    const first = deadLetterBatch(letters, 10, values, { maxBytes: 1700, now: 5 })
     expect([first.next, recordsIn(first.bytes).length]).toEqual([12, 2])
     expect(first.bytes.length).toBeLessThanOrEqual(1700)
-    expect(letterBatch(letters, first.next, values, { maxBytes: 1700, now: 5 }).next).toBe(13)
+    expect(deadLetterBatch(letters, first.next, values, { maxBytes: 1700, now: 5 }).next).toBe(13)
   })
 
   test('go without their value where that would make them too large', () => {
-    const { bytes, next } = letterBatch(letters, 10, values, { maxBytes: 600, now: 5 })
+    const { bytes, next } = deadLetterBatch(letters, 10, values, { maxBytes: 600, now: 5 })
     expect(next).toBe(11)
     const [record] = recordsIn(bytes)
     expect([record.value, record.headers.length, record.timestamp]).toEqual([null, 6, 5])

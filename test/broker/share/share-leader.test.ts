@@ -5,7 +5,7 @@ import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Partition } from '../../../src/broker/partition/partition.ts'
 import { ACKNOWLEDGE } from '../../../src/broker/share/share-partition.ts'
-import { SharePartitions } from '../../../src/broker/share/share-partitions.ts'
+import { SharePartitionManager } from '../../../src/broker/share/share-partition-manager.ts'
 import { MemoryPersister } from './memory-persister.ts'
 
 const KEY = { groupId: 'g', topicId: 'aaaaaaaaaaaaaaaaaaaaaA', partition: 0 }
@@ -17,12 +17,12 @@ function setUp({ startOffset = 0, reset = 'earliest', rules = {} } = {}) {
   const persister = new MemoryPersister()
   persister.initialize(KEY, startOffset)
   const letters = []
-  const shares = new SharePartitions({
+  const shares = new SharePartitionManager({
     clock,
     deadlines: new Deadlines(clock),
     persister,
     deadLetters: {
-      bring(_from, { firstOffset, lastOffset }, done) {
+      enqueue(_from, { firstOffset, lastOffset }, done) {
         letters.push(`${firstOffset}-${lastOffset}`)
         done()
       },

@@ -228,7 +228,7 @@ class Run {
           read: (request, done) => this.#persister.read(request, done),
           write: (request, done) => this.#write(request, done),
         },
-        deadLetters: { bring: (_, letters, done) => this.#bring(letters, done) },
+        deadLetters: { enqueue: (_, letters, done) => this.#bring(letters, done) },
         rulesOf: () => rules,
       },
     )

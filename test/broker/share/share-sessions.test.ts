@@ -1,13 +1,13 @@
 // Sessions of share group members: their epochs, their limits, and what their end means for others.
 import { expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
-import { ShareSessions } from '../../../src/broker/share/share-sessions.ts'
+import { ShareSessionCache } from '../../../src/broker/share/share-sessions.ts'
 
 const TOPIC = 'aaaaaaaaaaaaaaaaaaaaaA'
 
 function setUp(limits = {}) {
   const events = []
-  const sessions = new ShareSessions(() => ({ sessions: 2, partitions: 5, ...limits }), {
+  const sessions = new ShareSessionCache(() => ({ sessions: 2, partitions: 5, ...limits }), {
     memberLeft: (groupId, memberId) => events.push(`${memberId} left ${groupId}`),
     groupLeft: (groupId) => events.push(`${groupId} is gone`),
   })

@@ -1,6 +1,6 @@
 // The texts here were printed by Apache Kafka's own tool; test/scripts compares many more with it.
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { apacheTool } from '../../../src/cli/kafka-tools/tools.ts'
+import { runKafkaTool } from '../../../src/cli/kafka-tools/tools.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
 import { fakeContext } from '../fake-context.ts'
 import { run } from './run-tool.ts'
@@ -97,10 +97,10 @@ test.each([
 
 test('the levels of a release need no broker', async () => {
   const context = fakeContext()
-  expect(await apacheTool(context, ['features', 'version-mapping'])).toBe(0)
+  expect(await runKafkaTool(context, ['features', 'version-mapping'])).toBe(0)
   expect(context.printed.out).toMatch(/^metadata\.version=33 \(4\.4-IV2\)\nkraft\.version=1\n/)
-  expect(await apacheTool(context, ['features', 'describe'])).toBe(1)
+  expect(await runKafkaTool(context, ['features', 'describe'])).toBe(1)
   expect(context.printed.error).toMatch(/You must specify either --bootstrap-controller or --boots/)
-  expect(await apacheTool(context, ['features', '--help'])).toBe(0)
+  expect(await runKafkaTool(context, ['features', '--help'])).toBe(0)
   expect(context.printed.out).toMatch(/--release-version VALUE/)
 })

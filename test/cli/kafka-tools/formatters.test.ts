@@ -17,7 +17,7 @@ const prefixed = (prefix: number, bytes: Buffer) => Buffer.concat([Buffer.of(0, 
 function printed(formatter: string, more: object, properties: Record<string, string> = {}) {
   const record = { partition: 0, offset: 7, timestamp: 5, sequence: -1, producerId: -1 }
   const empty = { key: null, value: null, headers: [], isTransactional: false }
-  const options = { properties: new Map(Object.entries(properties)), isForPerson: false }
+  const options = { properties: new Map(Object.entries(properties)), isInteractive: false }
   return formatterOf(formatter, options)({ ...record, ...empty, ...more }).toString()
 }
 

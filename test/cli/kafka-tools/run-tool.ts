@@ -32,7 +32,7 @@ import {
   type ToolDeclaration,
   ToolFailure,
   type ToolOptions,
-  ToolRefusal,
+  ToolError,
 } from '../../../src/cli/kafka-tools/options.ts'
 import {
   producerPerformance,
@@ -127,7 +127,7 @@ export function launch(
       const all = [...words, '--bootstrap-server', '127.0.0.1:9092']
       await tool(context, parseToolOptions(declaration, all))
     } catch (error) {
-      if (!(error instanceof ToolFailure || error instanceof ToolRefusal)) throw error
+      if (!(error instanceof ToolFailure || error instanceof ToolError)) throw error
       context.printed.out += error.message
     }
   }

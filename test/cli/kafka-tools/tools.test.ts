@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { consoleProducerTool } from '../../../src/cli/kafka-tools/console-producer.ts'
 import { parseToolOptions } from '../../../src/cli/kafka-tools/options.ts'
-import { apacheTool } from '../../../src/cli/kafka-tools/tools.ts'
+import { runKafkaTool } from '../../../src/cli/kafka-tools/tools.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
 import { fakeContext } from '../fake-context.ts'
 import { run } from './run-tool.ts'
@@ -87,7 +87,7 @@ test.each([
   [['console-consumer', '--topic'], 'Option topic requires an argument'],
 ])('%j is refused in Apache’s words, with exit code 1', async (words, sentence) => {
   const context = fakeContext()
-  expect(await apacheTool(context, words)).toBe(1)
+  expect(await runKafkaTool(context, words)).toBe(1)
   expect(context.printed.error.split('\n')[0]).toBe(sentence)
 })
 
@@ -106,7 +106,7 @@ test.each([
   ['producer-perf-test', '--num-records 1 --record-size 1 --throughput 1 --producer-props acks=1'],
 ])('%s takes how to log in from its command line too', async (tool, option) => {
   const words = `${tool} --bootstrap-server localhost:9092 --topic t ${option}`.split(' ')
-  await expect(apacheTool(fakeContext(), [...words, 'security.protocol=SASL'])).rejects.toThrow(
+  await expect(runKafkaTool(fakeContext(), [...words, 'security.protocol=SASL'])).rejects.toThrow(
     'security.protocol is SASL: allowed are',
   )
 })
@@ -124,7 +124,7 @@ test.each([
   ['toString', 2],
 ])('%s as the name of a tool ends with %i', async (name, exitCode) => {
   const context = fakeContext()
-  expect(await apacheTool(context, [name])).toBe(exitCode)
+  expect(await runKafkaTool(context, [name])).toBe(exitCode)
   const isUnknown = context.printed.error.includes(`Unknown Kafka tool '${name}'.`)
   expect(isUnknown).toBe(exitCode === 2)
 })

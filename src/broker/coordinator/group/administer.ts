@@ -3,7 +3,7 @@
 // all expired.
 import { NO_AUTHORIZED_OPERATIONS } from './modern/description.ts'
 import { errors } from '../../../../protocol/errors.ts'
-import { agingOf, commitTime, deleteAllOffsets, expireOffsets } from '../offsets/delete.ts'
+import { expiryRulesOf, commitTime, deleteAllOffsets, expireOffsets } from '../offsets/delete.ts'
 import { type ClassicGroup, EMPTY_ASSIGNMENT, metadataOf } from './classic/classic-group.ts'
 import type {
   Caller,
@@ -12,9 +12,9 @@ import type {
   ListGroupsRequest,
   ListedGroup,
 } from './messages.ts'
-import { otherProtocolOf, otherProtocols, protocolOfType } from './protocols.ts'
+import { modernProtocolOf, modernProtocols, protocolOfType } from './protocols.ts'
 import {
-  type Turn,
+  type GroupContext,
   allGroups,
   append,
   cancel,
@@ -29,12 +29,12 @@ import {
  * version 6 on.
  */
 export function describeGroups(
-  turn: Turn,
+  context: GroupContext,
   caller: Caller,
   groupIds: readonly string[],
 ): DescribedGroup[] {
   return groupIds.map((groupId) => {
-    const group = findGroup(turn, groupId)
+    const group = findGroup(context, groupId)
     if (group !== undefined) return describe(group)
     const isKnownError = caller.apiVersion >= 6
     return {
@@ -46,45 +46,48 @@ export function describeGroups(
   })
 }
 
-export function listGroups(turn: Turn, request: ListGroupsRequest): ListedGroup[] {
+export function listGroups(context: GroupContext, request: ListGroupsRequest): ListedGroup[] {
   const states = new Set(request.statesFilter.map((state) => state.toLowerCase().trim()))
   const types = request.typesFilter.map((type) => type.toLowerCase())
-  const classic = allGroups(turn).map((group) => ({
+  const classic = allGroups(context).map((group) => ({
     groupId: group.groupId,
     protocolType: group.protocolType ?? '',
     groupState: group.state,
     groupType: 'classic',
   }))
-  return [...classic, ...otherProtocols.flatMap((protocol) => protocol.list(turn))].filter(
+  return [...classic, ...modernProtocols.flatMap((protocol) => protocol.list(context))].filter(
     ({ groupState, groupType }) =>
       (types.length === 0 || types.includes(groupType)) &&
       (states.size === 0 || states.has(groupState.toLowerCase())),
   )
 }
 
-export function deleteGroups(turn: Turn, groupIds: readonly string[]): DeletableGroupResult[] {
+export function deleteGroups(
+  context: GroupContext,
+  groupIds: readonly string[],
+): DeletableGroupResult[] {
   return groupIds.map((groupId) => {
-    const group = findGroup(turn, groupId)
-    const other = otherProtocolOf(turn.state, groupId)
-    const errorCode = other?.admitDelete(turn, groupId) ?? admitDelete(group)
+    const group = findGroup(context, groupId)
+    const other = modernProtocolOf(context.state, groupId)
+    const errorCode = other?.validateDelete(context, groupId) ?? validateClassicDelete(group)
     if (errorCode !== errors.NONE) return { groupId, errorCode, errorMessage: null }
-    const { bytes, records } = turn
+    const { bytes, records } = context
     const before = records.length
-    deleteAllOffsets(turn, groupId)
-    if (!fits(turn, [])) {
+    deleteAllOffsets(context, groupId)
+    if (!fits(context, [])) {
       // The tombstones do not fit into one batch. Apache Kafka also fails the deletion in this
       // case.
       records.length = before
-      turn.bytes = bytes
+      context.bytes = bytes
       return { groupId, errorCode: errors.UNKNOWN_SERVER_ERROR, errorMessage: null }
     }
-    other?.delete(turn, groupId)
-    if (group !== undefined) deleteGroup(turn, group)
+    other?.delete(context, groupId)
+    if (group !== undefined) deleteGroup(context, group)
     return { groupId, errorCode: errors.NONE, errorMessage: null }
   })
 }
 
-function admitDelete(group: ClassicGroup | undefined): number {
+function validateClassicDelete(group: ClassicGroup | undefined): number {
   if (group === undefined) return errors.GROUP_ID_NOT_FOUND
   return group.state === 'Empty' ? errors.NONE : errors.NON_EMPTY_GROUP
 }
@@ -93,31 +96,33 @@ function admitDelete(group: ClassicGroup | undefined): number {
  * Expires offsets and deletes empty groups that have no offsets left. Returns false if the batch
  * filled up, so that another pass is needed.
  */
-export function cleanUp(turn: Turn): boolean {
-  for (const group of allGroups(turn)) {
-    if (isFull(turn)) return false
-    if (expireOffsets(turn, agingOf(group)) && group.state === 'Empty') deleteGroup(turn, group)
+export function cleanUp(context: GroupContext): boolean {
+  for (const group of allGroups(context)) {
+    if (isFull(context)) return false
+    if (expireOffsets(context, expiryRulesOf(group)) && group.state === 'Empty')
+      deleteGroup(context, group)
   }
-  for (const [groupId, { type }] of turn.state.hard.groups) {
+  for (const [groupId, { type }] of context.state.hard.groups) {
     if (type === 'classic') continue
-    if (isFull(turn)) return false
+    if (isFull(context)) return false
     const protocol = protocolOfType(type)
-    const isSubscribedTo = (topic: string): boolean => protocol.isSubscribedTo(turn, groupId, topic)
-    const aging = { groupId, isSubscribedTo, agesFrom: commitTime }
-    if (expireOffsets(turn, aging) && protocol.isEmpty(turn, groupId)) {
-      protocol.delete(turn, groupId)
+    const isSubscribedTo = (topic: string): boolean =>
+      protocol.isSubscribedTo(context, groupId, topic)
+    const aging = { groupId, isSubscribedTo, retentionStart: commitTime }
+    if (expireOffsets(context, aging) && protocol.isEmpty(context, groupId)) {
+      protocol.delete(context, groupId)
     }
   }
-  return !isFull(turn)
+  return !isFull(context)
 }
 
-function deleteGroup(turn: Turn, group: ClassicGroup): void {
+function deleteGroup(context: GroupContext, group: ClassicGroup): void {
   const { groupId } = group
   for (const memberId of group.pendingMembers.keys()) {
-    cancel(turn, timerKey('session', groupId, memberId))
+    cancel(context, timerKey('session', groupId, memberId))
   }
-  turn.state.soft.groups.delete(groupId)
-  append(turn, { kind: 'group', group: groupId, value: null })
+  context.state.soft.groups.delete(groupId)
+  append(context, { kind: 'group', group: groupId, value: null })
 }
 
 function describe(group: ClassicGroup): DescribedGroup {

@@ -80,7 +80,7 @@ export interface StreamsHeartbeatReply {
 export type DescribedStreamsGroup = ResponseOf<typeof StreamsGroupDescribe>['groups'][number]
 
 /** Maps each kind of request that a shard handles to its request and reply types. */
-export interface Exchange extends ShareGroupExchange {
+export interface GroupExchange extends ShareGroupExchange {
   join: { request: JoinGroupRequest; reply: JoinGroupResponse }
   sync: { request: SyncGroupRequest; reply: SyncGroupResponse }
   heartbeat: { request: HeartbeatRequest; reply: HeartbeatResponse }
@@ -121,12 +121,12 @@ export interface Caller {
 export type Token = number
 
 export type GroupRequest = {
-  [Kind in keyof Exchange]: {
+  [Kind in keyof GroupExchange]: {
     readonly kind: Kind
     readonly token: Token
     readonly caller: Caller
-    readonly request: Exchange[Kind]['request']
+    readonly request: GroupExchange[Kind]['request']
   }
-}[keyof Exchange]
+}[keyof GroupExchange]
 
-export type GroupReply = Exchange[keyof Exchange]['reply']
+export type GroupReply = GroupExchange[keyof GroupExchange]['reply']

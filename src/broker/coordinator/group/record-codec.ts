@@ -11,7 +11,7 @@ import {
 } from '../../../../protocol/state/coordinator-record.ts'
 import { groupRecords } from '../../../../protocol/state/index.ts'
 import { txnMarkerBatch } from '../../../../storage/producers/txn-marker.ts'
-import { ownBytes } from './classic/classic-group.ts'
+import { copyUnpooled } from './classic/classic-group.ts'
 import type { ShardCodec } from '../shard-log.ts'
 import type { CommittedOffset, GroupMetadata, GroupRecord } from './records.ts'
 
@@ -156,8 +156,8 @@ function metadataIn(value: NonNullable<GroupValue>): GroupMetadata {
       member.rebalanceTimeout === -1 ? member.sessionTimeout : member.rebalanceTimeout,
     sessionTimeoutMs: member.sessionTimeout,
     // Copy the bytes, because they point into a buffer that holds many batches.
-    subscription: ownBytes(member.subscription),
-    assignment: ownBytes(member.assignment),
+    subscription: copyUnpooled(member.subscription),
+    assignment: copyUnpooled(member.assignment),
   }))
   return { protocolType, generation, protocol, leader, currentStateTimestamp, members }
 }

@@ -3,7 +3,7 @@
 // Derived values have their own fields.
 import type { BrokerGroupConfig, GroupConfig } from '../../../config/group.ts'
 
-export interface GroupSettings {
+export interface GroupCoordinatorConfig {
   readonly broker: BrokerGroupConfig
   /** Returns a group's configuration, with the broker's values as defaults. */
   of(groupId: string): GroupConfig
@@ -26,7 +26,10 @@ export interface GroupSettings {
  * Returns whether the session timeout is in the allowed range. As in Apache Kafka, this is checked
  * before the shard is looked up.
  */
-export function allowsSessionTimeout({ broker }: GroupSettings, sessionTimeoutMs: number): boolean {
+export function allowsSessionTimeout(
+  { broker }: GroupCoordinatorConfig,
+  sessionTimeoutMs: number,
+): boolean {
   return (
     sessionTimeoutMs >= broker['group.min.session.timeout.ms'] &&
     sessionTimeoutMs <= broker['group.max.session.timeout.ms']
@@ -37,7 +40,10 @@ export function allowsSessionTimeout({ broker }: GroupSettings, sessionTimeoutMs
  * Returns whether group.consumer.migration.policy allows a non-empty group to change from classic
  * to consumer (UPGRADE) or back (DOWNGRADE).
  */
-export function mayMigrate({ broker }: GroupSettings, way: 'UPGRADE' | 'DOWNGRADE'): boolean {
+export function mayMigrate(
+  { broker }: GroupCoordinatorConfig,
+  direction: 'UPGRADE' | 'DOWNGRADE',
+): boolean {
   const policy = broker['group.consumer.migration.policy'].toUpperCase()
-  return policy === way || policy === 'BIDIRECTIONAL'
+  return policy === direction || policy === 'BIDIRECTIONAL'
 }

@@ -8,9 +8,9 @@ import { type ClassicGroup, createGroup, restoreGroup } from './classic/classic-
 import type { PatternSearch } from './consumer/patterns.ts'
 import type { GroupReply, Token } from './messages.ts'
 import { type GroupRecord, type ProtocolType, sizeBound } from './records.ts'
-import type { GroupSettings } from './settings.ts'
+import type { GroupCoordinatorConfig } from './settings.ts'
 import { type HardState, storedGroup } from './stored-groups.ts'
-import type { Activity } from './streams/activity.ts'
+import type { StreamsSoftState } from './streams/soft-state.ts'
 
 export interface ShardState {
   readonly hard: HardState
@@ -26,7 +26,7 @@ export interface ShardState {
     /** The regular expression searches in progress for consumer groups, by group id. */
     readonly patternSearches: Map<string, PatternSearch>
     /** The soft state of streams groups, by group id. */
-    readonly streams: Map<string, Activity>
+    readonly streams: Map<string, StreamsSoftState>
     /**
      * The topics of the last image that was checked, and the metadata offset at which new topics
      * were last found.
@@ -56,7 +56,7 @@ export interface MemberPresence {
 
 /** The configuration and cluster metadata that decisions can read. */
 export interface ShardImage {
-  readonly settings: GroupSettings
+  readonly settings: GroupCoordinatorConfig
   /** The most recently published topics, brokers and feature levels. */
   readonly cluster: ClusterView
 }
@@ -70,9 +70,9 @@ export type ClusterView = Pick<
  * The context of one decision. It holds the shard's state and collects the records and effects that
  * the decision produces.
  */
-export interface Turn {
+export interface GroupContext {
   readonly state: ShardState
-  readonly around: DecisionContext<ShardImage>
+  readonly environment: DecisionContext<ShardImage>
   readonly records: GroupRecord[]
   /** An upper bound on the size of `records` in the log. */
   bytes: number
@@ -95,13 +95,13 @@ export function createShardState(): ShardState {
 }
 
 /** Returns whether a group of any type has this id. */
-export function hasGroup({ state }: Turn, groupId: string): boolean {
+export function hasGroup({ state }: GroupContext, groupId: string): boolean {
   return state.hard.groups.has(groupId) || state.soft.groups.has(groupId)
 }
 
 /** Returns the classic group with this id, or undefined. */
-export function findGroup(turn: Turn, groupId: string): ClassicGroup | undefined {
-  const { hard, soft } = turn.state
+export function findGroup(context: GroupContext, groupId: string): ClassicGroup | undefined {
+  const { hard, soft } = context.state
   const live = soft.groups.get(groupId)
   if (live !== undefined) return live
   const stored = storedGroup(hard, 'classic', groupId)
@@ -111,53 +111,53 @@ export function findGroup(turn: Turn, groupId: string): ClassicGroup | undefined
   return restored
 }
 
-export function findOrCreateGroup(turn: Turn, groupId: string): ClassicGroup {
-  const found = findGroup(turn, groupId)
+export function findOrCreateGroup(context: GroupContext, groupId: string): ClassicGroup {
+  const found = findGroup(context, groupId)
   if (found !== undefined) return found
-  const created = createGroup(groupId, turn.around.now)
-  turn.state.soft.groups.set(groupId, created)
+  const created = createGroup(groupId, context.environment.now)
+  context.state.soft.groups.set(groupId, created)
   return created
 }
 
 /** Returns all classic groups, including those that exist only in memory. */
-export function allGroups(turn: Turn): ClassicGroup[] {
-  const { hard, soft } = turn.state
+export function allGroups(context: GroupContext): ClassicGroup[] {
+  const { hard, soft } = context.state
   const ids = new Set([...hard.groups.keys(), ...soft.groups.keys()])
   const groups: ClassicGroup[] = []
   for (const id of ids) {
-    const group = findGroup(turn, id)
+    const group = findGroup(context, id)
     if (group !== undefined) groups.push(group)
   }
   return groups
 }
 
-export function append(turn: Turn, record: GroupRecord): void {
-  turn.records.push(record)
-  turn.bytes += sizeBound(record)
+export function append(context: GroupContext, record: GroupRecord): void {
+  context.records.push(record)
+  context.bytes += sizeBound(record)
 }
 
 /**
  * Returns whether the records still fit into this decision's batch. If not, the log would reject
  * them, so they must not be written.
  */
-export function fits(turn: Turn, records: readonly GroupRecord[]): boolean {
-  let bytes = turn.bytes
+export function fits(context: GroupContext, records: readonly GroupRecord[]): boolean {
+  let bytes = context.bytes
   for (const record of records) bytes += sizeBound(record)
-  return bytes + BATCH_HEADER_BYTES <= turn.around.image.settings.maxBatchBytes
+  return bytes + BATCH_HEADER_BYTES <= context.environment.image.settings.maxBatchBytes
 }
 
 /**
  * Returns whether the batch is more than half full. Bulk work, such as offset expiry and cleanup
  * after topic deletion, then stops and resumes in a later decision.
  */
-export function isFull(turn: Turn): boolean {
-  return turn.bytes > turn.around.image.settings.maxBatchBytes / 2
+export function isFull(context: GroupContext): boolean {
+  return context.bytes > context.environment.image.settings.maxBatchBytes / 2
 }
 
 const BATCH_HEADER_BYTES = 61
 
-export function answer(turn: Turn, token: Token, reply: GroupReply): void {
-  turn.effects.push({ kind: 'answer', token, reply })
+export function respond(context: GroupContext, token: Token, reply: GroupReply): void {
+  context.effects.push({ kind: 'answer', token, reply })
 }
 
 export type TimerKind =
@@ -171,14 +171,14 @@ export type TimerKind =
   | `${ProtocolType}-${string}`
 
 /** Starts or restarts a timer, and returns the monotonic time at which it is due. */
-export function arm(turn: Turn, key: string, delayMs: number): number {
-  const at = turn.around.monotonic + delayMs
-  turn.effects.push({ kind: 'timer', key, at })
+export function arm(context: GroupContext, key: string, delayMs: number): number {
+  const at = context.environment.monotonic + delayMs
+  context.effects.push({ kind: 'timer', key, at })
   return at
 }
 
-export function cancel(turn: Turn, key: string): void {
-  turn.effects.push({ kind: 'cancel', key })
+export function cancel(context: GroupContext, key: string): void {
+  context.effects.push({ kind: 'cancel', key })
 }
 
 /**

@@ -5,7 +5,7 @@ import { errors } from '../../../../protocol/errors.ts'
 import type { HostInput, StateMachine } from '../../machine/machine.ts'
 import { applyMarker, applyOffset } from '../offsets/committed-offsets.ts'
 import { commitOffsets, commitTxnOffsets } from '../offsets/commit.ts'
-import { deleteOffsets, forgetTopics } from '../offsets/delete.ts'
+import { deleteOffsets, deleteOffsetsOfTopics } from '../offsets/delete.ts'
 import { fetchOffsets } from '../offsets/fetch.ts'
 import { cleanUp, deleteGroups, describeGroups, listGroups } from './administer.ts'
 import { connectionClosed, ghostTimerFired } from './classic/ghosts.ts'
@@ -29,17 +29,17 @@ import {
 import { describeConsumerGroups } from './consumer/describe.ts'
 import { isJustDowngraded } from './consumer/downgrade.ts'
 import { consumerHeartbeat } from './consumer/heartbeat.ts'
-import { answerShareRequest } from './share/protocol.ts'
+import { handleShareRequest } from './share/protocol.ts'
 import type { GroupReply, GroupRequest, Token } from './messages.ts'
-import { otherProtocolOf, otherProtocols, protocolOfRecord } from './protocols.ts'
+import { modernProtocolOf, modernProtocols, protocolOfRecord } from './protocols.ts'
 import type { GroupRecord } from './records.ts'
 import {
   type DeletedTopic,
   type ShardImage,
   type ShardState,
-  type Turn,
+  type GroupContext,
   allGroups,
-  answer,
+  respond,
   append,
   arm,
   createShardState,
@@ -70,33 +70,33 @@ export interface GroupTypes {
 export const groupMachine: StateMachine<GroupTypes> = {
   name: 'group coordinator',
   create: createShardState,
-  decide(state, input, around) {
-    const turn: Turn = { state, around, records: [], bytes: 0, effects: [] }
-    route(turn, input)
-    return turn
+  decide(state, input, environment) {
+    const context: GroupContext = { state, environment, records: [], bytes: 0, effects: [] }
+    route(context, input)
+    return context
   },
   apply,
 }
 
-function route(turn: Turn, input: GroupInput | HostInput): void {
+function route(context: GroupContext, input: GroupInput | HostInput): void {
   switch (input.kind) {
     case 'join':
-      return join(turn, input)
+      return join(context, input)
     case 'sync':
-      return sync(turn, input)
+      return sync(context, input)
     case 'connection-closed':
-      return connectionClosed(turn, input.connection)
+      return connectionClosed(context, input.connection)
     case 'topics-deleted':
-      for (const protocol of otherProtocols) protocol.topicsDeleted?.(turn, input.topics)
-      return forgetTopics(turn, input.topics)
+      for (const protocol of modernProtocols) protocol.topicsDeleted?.(context, input.topics)
+      return deleteOffsetsOfTopics(context, input.topics)
     case 'topics-cleared':
-      return forgetTopics(turn, input.topics)
+      return deleteOffsetsOfTopics(context, input.topics)
     case 'timer':
-      return timerFired(turn, input.key)
+      return timerFired(context, input.key)
     case 'loaded':
-      return loaded(turn)
+      return loaded(context)
     default:
-      return answer(turn, input.token, replyAtOnce(turn, input))
+      return respond(context, input.token, handleImmediateRequest(context, input))
   }
 }
 
@@ -106,115 +106,123 @@ type Input<Kind> = Extract<GroupInput, { readonly kind: Kind }>
  * Routes a JoinGroup request. An empty consumer or streams group is replaced by a classic group. A
  * non-empty consumer group accepts the classic member.
  */
-function join(turn: Turn, input: Input<'join'>): void {
+function join(context: GroupContext, input: Input<'join'>): void {
   const { caller, request, token } = input
   const { groupId, memberId } = request
-  const other = otherProtocolOf(turn.state, groupId)
-  if (other === undefined) return joinGroup(turn, input)
-  if (other.isEmpty(turn, groupId) && other.type !== 'share') {
-    if (memberId !== '') return answer(turn, token, joinFailure(errors.UNKNOWN_MEMBER_ID, memberId))
-    other.delete(turn, groupId)
-    return joinGroup(turn, input)
+  const other = modernProtocolOf(context.state, groupId)
+  if (other === undefined) return joinGroup(context, input)
+  if (other.isEmpty(context, groupId) && other.type !== 'share') {
+    if (memberId !== '')
+      return respond(context, token, joinFailure(errors.UNKNOWN_MEMBER_ID, memberId))
+    other.delete(context, groupId)
+    return joinGroup(context, input)
   }
   const reply =
     other.type === 'consumer'
-      ? joinConsumerGroup(turn, caller, request)
+      ? joinConsumerGroup(context, caller, request)
       : joinFailure(errors.INCONSISTENT_GROUP_PROTOCOL, '')
-  answer(turn, token, reply)
+  respond(context, token, reply)
 }
 
-function sync(turn: Turn, input: Input<'sync'>): void {
-  if (!isConsumerGroup(turn, input.request)) return syncGroup(turn, input)
-  answer(turn, input.token, syncWithConsumerGroup(turn, input.caller, input.request))
+function sync(context: GroupContext, input: Input<'sync'>): void {
+  if (!isConsumerGroup(context, input.request)) return syncGroup(context, input)
+  respond(context, input.token, syncWithConsumerGroup(context, input.caller, input.request))
 }
 
-function isConsumerGroup(turn: Turn, { groupId }: { readonly groupId: string }): boolean {
-  return turn.state.hard.groups.get(groupId)?.type === 'consumer'
+function isConsumerGroup(
+  context: GroupContext,
+  { groupId }: { readonly groupId: string },
+): boolean {
+  return context.state.hard.groups.get(groupId)?.type === 'consumer'
 }
 
 /** The requests that get their response in the same decision, without waiting for other members. */
-type PromptRequest = Exclude<GroupRequest, { kind: 'join' | 'sync' }>
+type ImmediateRequest = Exclude<GroupRequest, { kind: 'join' | 'sync' }>
 
-function replyAtOnce(turn: Turn, input: PromptRequest): GroupReply {
+function handleImmediateRequest(context: GroupContext, input: ImmediateRequest): GroupReply {
   switch (input.kind) {
     case 'heartbeat':
       return {
         throttleTimeMs: 0,
-        errorCode: isConsumerGroup(turn, input.request)
-          ? heartbeatToConsumerGroup(turn, input.caller, input.request)
-          : heartbeat(turn, input.caller, input.request),
+        errorCode: isConsumerGroup(context, input.request)
+          ? heartbeatToConsumerGroup(context, input.caller, input.request)
+          : heartbeat(context, input.caller, input.request),
       }
     case 'leave':
-      return isConsumerGroup(turn, input.request)
-        ? leaveConsumerGroup(turn, input.request)
-        : leaveGroup(turn, input.request)
+      return isConsumerGroup(context, input.request)
+        ? leaveConsumerGroup(context, input.request)
+        : leaveGroup(context, input.request)
     case 'describe':
-      return describeGroups(turn, input.caller, input.request.groups)
+      return describeGroups(context, input.caller, input.request.groups)
     case 'list':
-      return listGroups(turn, input.request)
+      return listGroups(context, input.request)
     case 'delete':
-      return deleteGroups(turn, input.request.groups)
+      return deleteGroups(context, input.request.groups)
     case 'offset-commit':
-      return commitOffsets(turn, input.caller, input.request)
+      return commitOffsets(context, input.caller, input.request)
     case 'txn-offset-commit':
-      return commitTxnOffsets(turn, input.caller, input.request)
+      return commitTxnOffsets(context, input.caller, input.request)
     case 'end-transaction':
-      append(turn, { kind: 'marker', marker: input.request })
+      append(context, { kind: 'marker', marker: input.request })
       return errors.NONE
     case 'offset-fetch':
-      return fetchOffsets(turn, input.caller, input.request)
+      return fetchOffsets(context, input.caller, input.request)
     case 'offset-delete':
-      return deleteOffsets(turn, input.request)
+      return deleteOffsets(context, input.request)
     case 'consumer-heartbeat':
-      return consumerHeartbeat(turn, input.caller, input.request)
+      return consumerHeartbeat(context, input.caller, input.request)
     case 'streams-heartbeat':
-      return streamsHeartbeat(turn, input.caller, input.request)
+      return streamsHeartbeat(context, input.caller, input.request)
     case 'streams-describe':
-      return describeStreamsGroups(turn, input.request.groups)
+      return describeStreamsGroups(context, input.request.groups)
     case 'consumer-describe':
-      return describeConsumerGroups(turn, input.request.groups)
+      return describeConsumerGroups(context, input.request.groups)
     default:
-      return answerShareRequest(turn, input)
+      return handleShareRequest(context, input)
   }
 }
 
-function timerFired(turn: Turn, key: string): void {
+function timerFired(context: GroupContext, key: string): void {
   const timer = parseTimerKey(key)
   const { kind, groupId, memberId } = timer
-  const other = otherProtocols.find(({ type }) => kind.startsWith(`${type}-`))
-  if (other !== undefined) return other.timerFired(turn, timer)
+  const other = modernProtocols.find(({ type }) => kind.startsWith(`${type}-`))
+  if (other !== undefined) return other.timerFired(context, timer)
   if (kind === 'expiry') {
-    const isDone = cleanUp(turn)
-    return armExpiry(turn, isDone ? undefined : 0)
+    const isDone = cleanUp(context)
+    return armExpiry(context, isDone ? undefined : 0)
   }
-  if (kind === 'topics') return forgetTopics(turn, turn.state.soft.deletedTopics.splice(0))
-  if (kind === 'ghost') return ghostTimerFired(turn, key)
-  const group = findGroup(turn, groupId)
+  if (kind === 'topics')
+    return deleteOffsetsOfTopics(context, context.state.soft.deletedTopics.splice(0))
+  if (kind === 'ghost') return ghostTimerFired(context, key)
+  const group = findGroup(context, groupId)
   if (group === undefined) return
-  if (kind === 'session') sessionTimerFired(turn, group, memberId)
-  else if (kind === 'join') joinTimerFired(turn, group)
-  else syncTimerFired(turn, group)
+  if (kind === 'session') sessionTimerFired(context, group, memberId)
+  else if (kind === 'join') joinTimerFired(context, group)
+  else syncTimerFired(context, group)
 }
 
 /**
  * Starts all session timeouts afresh, because members could not send heartbeats while the shard was
  * loading.
  */
-function loaded(turn: Turn): void {
-  for (const group of allGroups(turn)) {
-    for (const member of group.members.values()) renewSession(turn, group, member)
+function loaded(context: GroupContext): void {
+  for (const group of allGroups(context)) {
+    for (const member of group.members.values()) renewSession(context, group, member)
     // If group.max.size was lowered below the group's size, a rebalance keeps only the members that
     // rejoin first.
-    const isTooLarge = group.members.size > turn.around.image.settings.broker['group.max.size']
-    if (isTooLarge || isJustDowngraded(turn.state, group.groupId)) prepareRebalance(turn, group)
+    const isTooLarge =
+      group.members.size > context.environment.image.settings.broker['group.max.size']
+    if (isTooLarge || isJustDowngraded(context.state, group.groupId))
+      prepareRebalance(context, group)
   }
-  for (const protocol of otherProtocols) protocol.loaded(turn)
-  armExpiry(turn)
+  for (const protocol of modernProtocols) protocol.loaded(context)
+  armExpiry(context)
 }
 
-function armExpiry(turn: Turn, delayMs?: number): void {
-  const intervalMs = turn.around.image.settings.broker['offsets.retention.check.interval.ms']
-  arm(turn, timerKey('expiry'), delayMs ?? intervalMs)
+function armExpiry(context: GroupContext, delayMs?: number): void {
+  const intervalMs =
+    context.environment.image.settings.broker['offsets.retention.check.interval.ms']
+  arm(context, timerKey('expiry'), delayMs ?? intervalMs)
 }
 
 function apply({ hard }: ShardState, record: GroupRecord, offset: number): void {

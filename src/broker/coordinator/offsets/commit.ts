@@ -4,7 +4,7 @@
 // KIP-848 (errors in v9).
 import { errors } from '../../../../protocol/errors.ts'
 import { type ClassicGroup, memberOf } from '../group/classic/classic-group.ts'
-import { sighted } from '../group/classic/ghosts.ts'
+import { trackMemberConnection } from '../group/classic/ghosts.ts'
 import { renewSession } from '../group/classic/session.ts'
 import { validateMember } from '../group/classic/validate-member.ts'
 import type {
@@ -13,20 +13,20 @@ import type {
   OffsetCommitResponseTopic,
   TxnOffsetCommitRequest,
 } from '../group/messages.ts'
-import { otherProtocolOf } from '../group/protocols.ts'
+import { modernProtocolOf } from '../group/protocols.ts'
 import type { GroupRecord } from '../group/records.ts'
-import { type Turn, append, findGroup, fits } from '../group/shard-state.ts'
+import { type GroupContext, append, findGroup, fits } from '../group/shard-state.ts'
 
 export function commitOffsets(
-  turn: Turn,
+  context: GroupContext,
   caller: Caller,
   request: OffsetCommitRequest,
 ): OffsetCommitResponseTopic[] {
-  const refusal = admitCommit(turn, caller, request)
-  if (refusal !== errors.NONE) return answerAll(request, () => refusal)
+  const errorCode = admitCommit(context, caller, request)
+  if (errorCode !== errors.NONE) return respondToAll(request, () => errorCode)
   const { retentionTimeMs } = request
-  const expireTimestamp = retentionTimeMs === -1 ? -1 : turn.around.now + retentionTimeMs
-  return write(turn, request, { producerId: -1, expireTimestamp })
+  const expireTimestamp = retentionTimeMs === -1 ? -1 : context.environment.now + retentionTimeMs
+  return write(context, request, { producerId: -1, expireTimestamp })
 }
 
 /**
@@ -34,17 +34,17 @@ export function commitOffsets(
  * session.
  */
 export function commitTxnOffsets(
-  turn: Turn,
+  context: GroupContext,
   { apiVersion }: Caller,
   request: TxnOffsetCommitRequest,
 ): OffsetCommitResponseTopic[] {
-  const found = admitTxnCommit(turn, request)
+  const found = admitTxnCommit(context, request)
   // Clients only understand these two error codes from version 6 on.
   const isNewCode = found === errors.STALE_MEMBER_EPOCH || found === errors.GROUP_ID_NOT_FOUND
-  const refusal = isNewCode && apiVersion < 6 ? errors.ILLEGAL_GENERATION : found
-  if (refusal !== errors.NONE) return answerAll(request, () => refusal)
+  const errorCode = isNewCode && apiVersion < 6 ? errors.ILLEGAL_GENERATION : found
+  if (errorCode !== errors.NONE) return respondToAll(request, () => errorCode)
   const { producerId, producerEpoch } = request
-  return write(turn, request, { producerId, producerEpoch, expireTimestamp: -1 })
+  return write(context, request, { producerId, producerEpoch, expireTimestamp: -1 })
 }
 
 type Commit = OffsetCommitRequest | TxnOffsetCommitRequest
@@ -58,24 +58,28 @@ interface Common {
   readonly expireTimestamp: number
 }
 
-function write(turn: Turn, request: Commit, common: Common): OffsetCommitResponseTopic[] {
+function write(
+  context: GroupContext,
+  request: Commit,
+  common: Common,
+): OffsetCommitResponseTopic[] {
   // Despite the name of the key, Apache Kafka counts UTF-16 code units rather than bytes.
-  const maxLength = turn.around.image.settings.broker['offset.metadata.max.bytes']
+  const maxLength = context.environment.image.settings.broker['offset.metadata.max.bytes']
   const isTooLong = ({ committedMetadata }: Partition): boolean =>
     (committedMetadata ?? '').length > maxLength
   const records = request.topics.flatMap((topic) =>
     topic.partitions
       .filter((partition) => !isTooLong(partition))
-      .map((partition) => recordOf(turn, { group: request.groupId, topic, partition }, common)),
+      .map((partition) => recordOf(context, { group: request.groupId, topic, partition }, common)),
   )
-  if (!fits(turn, records)) return answerAll(request, () => errors.UNKNOWN_SERVER_ERROR)
-  for (const record of records) append(turn, record)
-  return answerAll(request, (partition) =>
+  if (!fits(context, records)) return respondToAll(request, () => errors.UNKNOWN_SERVER_ERROR)
+  for (const record of records) append(context, record)
+  return respondToAll(request, (partition) =>
     isTooLong(partition) ? errors.OFFSET_METADATA_TOO_LARGE : errors.NONE,
   )
 }
 
-function answerAll(
+function respondToAll(
   request: Commit,
   codeOf: (partition: Partition) => number,
 ): OffsetCommitResponseTopic[] {
@@ -90,7 +94,7 @@ function answerAll(
 }
 
 function recordOf(
-  turn: Turn,
+  context: GroupContext,
   { group, topic, partition }: { group: string; topic: Topic; partition: Partition },
   { expireTimestamp, ...producer }: Common,
 ): GroupRecord {
@@ -104,7 +108,7 @@ function recordOf(
       offset: partition.committedOffset,
       leaderEpoch: partition.committedLeaderEpoch,
       metadata: partition.committedMetadata ?? '',
-      commitTimestamp: turn.around.now,
+      commitTimestamp: context.environment.now,
       expireTimestamp,
       topicId: topic.topicId,
     },
@@ -115,11 +119,11 @@ function recordOf(
  * Validates a commit and renews the session of a classic member. A commit without a generation is
  * also accepted for an unknown group, and its offset records then create a simple group.
  */
-function admitCommit(turn: Turn, caller: Caller, request: OffsetCommitRequest): number {
-  sighted(turn, caller, request, request.memberId)
-  const other = otherProtocolOf(turn.state, request.groupId)
-  if (other !== undefined) return other.admitCommit(turn, caller, request)
-  const group = findGroup(turn, request.groupId)
+function admitCommit(context: GroupContext, caller: Caller, request: OffsetCommitRequest): number {
+  trackMemberConnection(context, caller, request, request.memberId)
+  const other = modernProtocolOf(context.state, request.groupId)
+  if (other !== undefined) return other.validateCommit(context, caller, request)
+  const group = findGroup(context, request.groupId)
   if (group === undefined) {
     if (request.generationIdOrMemberEpoch < 0) return errors.NONE
     return caller.apiVersion >= 9 ? errors.GROUP_ID_NOT_FOUND : errors.ILLEGAL_GENERATION
@@ -127,7 +131,7 @@ function admitCommit(turn: Turn, caller: Caller, request: OffsetCommitRequest): 
   const errorCode = validateCommit(group, request)
   if (errorCode !== errors.NONE) return errorCode
   if (group.state === 'Stable' || group.state === 'PreparingRebalance') {
-    renewSession(turn, group, memberOf(group, request.memberId))
+    renewSession(context, group, memberOf(group, request.memberId))
   }
   return errors.NONE
 }
@@ -147,11 +151,11 @@ function validateCommit(group: ClassicGroup, request: OffsetCommitRequest): numb
  * Validates a transactional commit. A producer that sends no group metadata may commit to any group
  * (KIP-447).
  */
-function admitTxnCommit(turn: Turn, request: TxnOffsetCommitRequest): number {
+function admitTxnCommit(context: GroupContext, request: TxnOffsetCommitRequest): number {
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: generationId } = request
-  const other = otherProtocolOf(turn.state, groupId)
-  if (other !== undefined) return other.admitTxnCommit(turn, request)
-  const group = findGroup(turn, groupId)
+  const other = modernProtocolOf(context.state, groupId)
+  if (other !== undefined) return other.validateTxnCommit(context, request)
+  const group = findGroup(context, groupId)
   if (group === undefined) return generationId < 0 ? errors.NONE : errors.GROUP_ID_NOT_FOUND
   if (generationId < 0 && memberId === '' && groupInstanceId === null) return errors.NONE
   if (generationId < 0 && group.state === 'Empty') return errors.NONE

@@ -27,32 +27,32 @@ export function createOffsets(): CommittedOffsets {
   return { byGroup: new Map(), pending: new Map() }
 }
 
-export interface Place {
+export interface OffsetKey {
   readonly group: string
   readonly topic: string
   readonly partition: number
 }
 
-export function putOffset(offsets: OffsetsByGroup, place: Place, value: StoredOffset): void {
-  let topics = offsets.get(place.group)
-  if (topics === undefined) offsets.set(place.group, (topics = new Map()))
-  let partitions = topics.get(place.topic)
-  if (partitions === undefined) topics.set(place.topic, (partitions = new Map()))
-  partitions.set(place.partition, value)
+export function putOffset(offsets: OffsetsByGroup, key: OffsetKey, value: StoredOffset): void {
+  let topics = offsets.get(key.group)
+  if (topics === undefined) offsets.set(key.group, (topics = new Map()))
+  let partitions = topics.get(key.topic)
+  if (partitions === undefined) topics.set(key.topic, (partitions = new Map()))
+  partitions.set(key.partition, value)
 }
 
-export function getOffset(offsets: OffsetsByGroup, place: Place): StoredOffset | undefined {
-  return offsets.get(place.group)?.get(place.topic)?.get(place.partition)
+export function getOffset(offsets: OffsetsByGroup, key: OffsetKey): StoredOffset | undefined {
+  return offsets.get(key.group)?.get(key.topic)?.get(key.partition)
 }
 
-export function removeOffset(offsets: OffsetsByGroup, place: Place): void {
-  const topics = offsets.get(place.group)
-  const partitions = topics?.get(place.topic)
+export function removeOffset(offsets: OffsetsByGroup, key: OffsetKey): void {
+  const topics = offsets.get(key.group)
+  const partitions = topics?.get(key.topic)
   if (topics === undefined || partitions === undefined) return
-  partitions.delete(place.partition)
+  partitions.delete(key.partition)
   if (partitions.size > 0) return
-  topics.delete(place.topic)
-  if (topics.size === 0) offsets.delete(place.group)
+  topics.delete(key.topic)
+  if (topics.size === 0) offsets.delete(key.group)
 }
 
 /**
@@ -61,22 +61,22 @@ export function removeOffset(offsets: OffsetsByGroup, place: Place): void {
  */
 export function applyOffset(
   offsets: CommittedOffsets,
-  place: Place,
+  key: OffsetKey,
   value: StoredOffset | null,
   producerId: number,
 ): void {
   if (value === null) {
-    removeOffset(offsets.byGroup, place)
+    removeOffset(offsets.byGroup, key)
     for (const [id, pending] of offsets.pending) {
-      removeOffset(pending, place)
+      removeOffset(pending, key)
       if (pending.size === 0) offsets.pending.delete(id)
     }
     return
   }
-  if (producerId === -1) return putOffset(offsets.byGroup, place, value)
+  if (producerId === -1) return putOffset(offsets.byGroup, key, value)
   let pending = offsets.pending.get(producerId)
   if (pending === undefined) offsets.pending.set(producerId, (pending = new Map()))
-  putOffset(pending, place, value)
+  putOffset(pending, key, value)
 }
 
 /**
@@ -88,17 +88,17 @@ export function applyMarker(offsets: CommittedOffsets, producerId: number, commi
   if (pending === undefined) return
   offsets.pending.delete(producerId)
   if (!commit) return
-  forEachOffset(pending, (place, value) => {
-    const present = getOffset(offsets.byGroup, place)
+  forEachOffset(pending, (key, value) => {
+    const present = getOffset(offsets.byGroup, key)
     if (present === undefined || value.recordOffset > present.recordOffset) {
-      putOffset(offsets.byGroup, place, value)
+      putOffset(offsets.byGroup, key, value)
     }
   })
 }
 
 export function forEachOffset(
   offsets: OffsetsByGroup,
-  visit: (place: Place, value: StoredOffset) => void,
+  visit: (key: OffsetKey, value: StoredOffset) => void,
 ): void {
   for (const group of offsets.keys()) forEachGroupOffset(offsets, group, visit)
 }
@@ -106,7 +106,7 @@ export function forEachOffset(
 export function forEachGroupOffset(
   offsets: OffsetsByGroup,
   group: string,
-  visit: (place: Place, value: StoredOffset) => void,
+  visit: (key: OffsetKey, value: StoredOffset) => void,
 ): void {
   for (const [topic, partitions] of offsets.get(group) ?? []) {
     for (const [partition, value] of partitions) visit({ group, topic, partition }, value)
@@ -114,9 +114,9 @@ export function forEachGroupOffset(
 }
 
 /** Returns whether an open transaction has a pending offset for the group and partition. */
-export function isPending(offsets: CommittedOffsets, place: Place): boolean {
+export function isPending(offsets: CommittedOffsets, key: OffsetKey): boolean {
   for (const pending of offsets.pending.values()) {
-    if (getOffset(pending, place) !== undefined) return true
+    if (getOffset(pending, key) !== undefined) return true
   }
   return false
 }

@@ -6,10 +6,10 @@ import { ZERO_UUID } from '../../../../base/uuid.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { type ClassicGroup, isSubscribedTo } from '../group/classic/classic-group.ts'
 import type { OffsetDeleteRequest, OffsetDeleteResponse } from '../group/messages.ts'
-import { otherProtocolOf } from '../group/protocols.ts'
+import { modernProtocolOf } from '../group/protocols.ts'
 import {
   type DeletedTopic,
-  type Turn,
+  type GroupContext,
   append,
   arm,
   findGroup,
@@ -17,7 +17,7 @@ import {
   timerKey,
 } from '../group/shard-state.ts'
 import {
-  type Place,
+  type OffsetKey,
   type StoredOffset,
   forEachGroupOffset,
   forEachOffset,
@@ -26,20 +26,23 @@ import {
   isPending,
 } from './committed-offsets.ts'
 
-export function deleteOffsets(turn: Turn, request: OffsetDeleteRequest): OffsetDeleteResponse {
+export function deleteOffsets(
+  context: GroupContext,
+  request: OffsetDeleteRequest,
+): OffsetDeleteResponse {
   const { groupId } = request
-  const group = findGroup(turn, groupId)
-  const other = otherProtocolOf(turn.state, groupId)
-  const errorCode = other?.admitOffsetDelete(turn, groupId) ?? validateDelete(group)
+  const group = findGroup(context, groupId)
+  const other = modernProtocolOf(context.state, groupId)
+  const errorCode = other?.validateOffsetDelete(context, groupId) ?? validateDelete(group)
   if (errorCode !== errors.NONE) return { errorCode, throttleTimeMs: 0, topics: [] }
   const topics = request.topics.map((topic) => {
     const isSubscribed =
-      other?.isSubscribedTo(turn, groupId, topic.name) ??
+      other?.isSubscribedTo(context, groupId, topic.name) ??
       (group !== undefined && isSubscribedTo(group, topic.name))
     const code = isSubscribed ? errors.GROUP_SUBSCRIBED_TO_TOPIC : errors.NONE
     const partitions = topic.partitions.map(({ partitionIndex }) => {
-      const place = { group: request.groupId, topic: topic.name, partition: partitionIndex }
-      if (code === errors.NONE && isStored(turn, place)) pushTombstone(turn, place)
+      const key = { group: request.groupId, topic: topic.name, partition: partitionIndex }
+      if (code === errors.NONE && isStored(context, key)) pushTombstone(context, key)
       return { partitionIndex, errorCode: code }
     })
     return { name: topic.name, partitions }
@@ -48,12 +51,12 @@ export function deleteOffsets(turn: Turn, request: OffsetDeleteRequest): OffsetD
 }
 
 /** Writes tombstones for all offsets of the group, including those in open transactions. */
-export function deleteAllOffsets(turn: Turn, groupId: string): void {
-  const { offsets } = turn.state.hard
-  forEachGroupOffset(offsets.byGroup, groupId, (place) => pushTombstone(turn, place))
+export function deleteAllOffsets(context: GroupContext, groupId: string): void {
+  const { offsets } = context.state.hard
+  forEachGroupOffset(offsets.byGroup, groupId, (key) => pushTombstone(context, key))
   for (const pending of offsets.pending.values()) {
-    forEachGroupOffset(pending, groupId, (place) => {
-      if (getOffset(offsets.byGroup, place) === undefined) pushTombstone(turn, place)
+    forEachGroupOffset(pending, groupId, (key) => {
+      if (getOffset(offsets.byGroup, key) === undefined) pushTombstone(context, key)
     })
   }
 }
@@ -61,41 +64,44 @@ export function deleteAllOffsets(turn: Turn, groupId: string): void {
 /**
  * Deletes the offsets of deleted topics immediately, so that a recreated topic starts without them.
  */
-export function forgetTopics(turn: Turn, deleted: readonly DeletedTopic[]): void {
+export function deleteOffsetsOfTopics(
+  context: GroupContext,
+  deleted: readonly DeletedTopic[],
+): void {
   const ids = new Map(deleted.map(({ name, id }) => [name, id]))
-  const { byGroup, pending } = turn.state.hard.offsets
+  const { byGroup, pending } = context.state.hard.offsets
   let left = 0
   for (const offsets of [byGroup, ...pending.values()]) {
-    forEachOffset(offsets, (place, { topicId }) => {
-      const id = ids.get(place.topic)
+    forEachOffset(offsets, (key, { topicId }) => {
+      const id = ids.get(key.topic)
       if (id === undefined || (topicId !== ZERO_UUID && topicId !== id)) return
-      if (isFull(turn)) left++
-      else pushTombstone(turn, place)
+      if (isFull(context)) left++
+      else pushTombstone(context, key)
     })
   }
   if (left === 0) return
-  pushAll(turn.state.soft.deletedTopics, deleted)
-  arm(turn, timerKey('topics'), 0)
+  pushAll(context.state.soft.deletedTopics, deleted)
+  arm(context, timerKey('topics'), 0)
 }
 
 const MINUTE_MS = 60_000
 
 /** The rules for when a group's offsets expire. */
-export interface Aging {
+export interface ExpiryRules {
   readonly groupId: string
   isSubscribedTo(topic: string): boolean
   /**
    * Returns the time from which an offset's retention is counted. Null if the group's offsets do
    * not expire.
    */
-  readonly agesFrom: ((stored: StoredOffset) => number) | null
+  readonly retentionStart: ((stored: StoredOffset) => number) | null
 }
 
-export function agingOf(group: ClassicGroup): Aging {
+export function expiryRulesOf(group: ClassicGroup): ExpiryRules {
   return {
     groupId: group.groupId,
     isSubscribedTo: (topic) => isSubscribedTo(group, topic),
-    agesFrom: expiryBase(group),
+    retentionStart: expiryBase(group),
   }
 }
 
@@ -107,20 +113,20 @@ export function commitTime(stored: StoredOffset): number {
  * Writes tombstones for the group's expired offsets until the batch is full. Returns true if the
  * group has no offsets left afterwards.
  */
-export function expireOffsets(turn: Turn, group: Aging): boolean {
-  const { offsets } = turn.state.hard
-  const { groupId, agesFrom } = group
+export function expireOffsets(context: GroupContext, group: ExpiryRules): boolean {
+  const { offsets } = context.state.hard
+  const { groupId, retentionStart } = group
   if (!offsets.byGroup.has(groupId)) return !hasPending(offsets, groupId)
-  if (agesFrom === null) return false
-  const { now, image } = turn.around
+  if (retentionStart === null) return false
+  const { now, image } = context.environment
   const retentionMs = image.settings.broker['offsets.retention.minutes'] * MINUTE_MS
   let allExpired = true
-  forEachGroupOffset(offsets.byGroup, groupId, (place, stored) => {
+  forEachGroupOffset(offsets.byGroup, groupId, (key, stored) => {
     const expiresAt =
-      stored.expireTimestamp === -1 ? agesFrom(stored) + retentionMs : stored.expireTimestamp
-    const isKept = group.isSubscribedTo(place.topic) || now < expiresAt || isPending(offsets, place)
-    if (isKept || isFull(turn)) allExpired = false
-    else pushTombstone(turn, place)
+      stored.expireTimestamp === -1 ? retentionStart(stored) + retentionMs : stored.expireTimestamp
+    const isKept = group.isSubscribedTo(key.topic) || now < expiresAt || isPending(offsets, key)
+    if (isKept || isFull(context)) allExpired = false
+    else pushTombstone(context, key)
   })
   return allExpired && !hasPending(offsets, groupId)
 }
@@ -149,11 +155,11 @@ function validateDelete(group: ClassicGroup | undefined): number {
     : errors.NON_EMPTY_GROUP
 }
 
-function isStored(turn: Turn, place: Place): boolean {
-  const { offsets } = turn.state.hard
-  return getOffset(offsets.byGroup, place) !== undefined || isPending(offsets, place)
+function isStored(context: GroupContext, key: OffsetKey): boolean {
+  const { offsets } = context.state.hard
+  return getOffset(offsets.byGroup, key) !== undefined || isPending(offsets, key)
 }
 
-function pushTombstone(turn: Turn, place: Place): void {
-  append(turn, { kind: 'offset', ...place, value: null, producerId: -1 })
+function pushTombstone(context: GroupContext, key: OffsetKey): void {
+  append(context, { kind: 'offset', ...key, value: null, producerId: -1 })
 }

@@ -3,65 +3,66 @@
 // (requireStable, v7), KIP-709 (multiple groups, v8) and KIP-848 (member epoch, v9).
 import { ZERO_UUID } from '../../../../base/uuid.ts'
 import { errors } from '../../../../protocol/errors.ts'
-import { sighted } from '../group/classic/ghosts.ts'
+import { trackMemberConnection } from '../group/classic/ghosts.ts'
 import type {
   Caller,
   OffsetFetchGroup,
   OffsetFetchResponseGroup,
   OffsetFetchResponseTopic,
 } from '../group/messages.ts'
-import { otherProtocolOf } from '../group/protocols.ts'
-import type { Turn } from '../group/shard-state.ts'
-import { type Place, type StoredOffset, getOffset, isPending } from './committed-offsets.ts'
+import { modernProtocolOf } from '../group/protocols.ts'
+import type { GroupContext } from '../group/shard-state.ts'
+import { type OffsetKey, type StoredOffset, getOffset, isPending } from './committed-offsets.ts'
 
 export function fetchOffsets(
-  turn: Turn,
+  context: GroupContext,
   caller: Caller,
   request: OffsetFetchGroup,
 ): OffsetFetchResponseGroup {
   const { groupId, memberId } = request
-  if (memberId !== null) sighted(turn, caller, request, memberId)
-  const other = otherProtocolOf(turn.state, groupId)
-  const errorCode = other?.admitFetch(turn, request) ?? errors.NONE
+  if (memberId !== null) trackMemberConnection(context, caller, request, memberId)
+  const other = modernProtocolOf(context.state, groupId)
+  const errorCode = other?.validateFetch(context, request) ?? errors.NONE
   if (errorCode !== errors.NONE) return { groupId, topics: [], errorCode }
-  const topics = request.topics === null ? fetchAll(turn, request) : fetchNamed(turn, request)
+  const topics = request.topics === null ? fetchAll(context, request) : fetchNamed(context, request)
   return { groupId, topics, errorCode: errors.NONE }
 }
 
 type ResponsePartition = OffsetFetchResponseTopic['partitions'][number]
 
-function fetchNamed(turn: Turn, request: OffsetFetchGroup): OffsetFetchResponseTopic[] {
-  const { offsets } = turn.state.hard
+function fetchNamed(context: GroupContext, request: OffsetFetchGroup): OffsetFetchResponseTopic[] {
+  const { offsets } = context.state.hard
   return (request.topics ?? []).map(({ name, topicId, partitionIndexes }) => ({
     name,
     topicId,
     partitions: partitionIndexes.map((partition): ResponsePartition => {
-      const place = { group: request.groupId, topic: name, partition }
-      if (isUnstable(turn, request, place)) return nothing(partition, errors.UNSTABLE_OFFSET_COMMIT)
-      const stored = getOffset(offsets.byGroup, place)
+      const key = { group: request.groupId, topic: name, partition }
+      if (isUnstable(context, request, key))
+        return noOffset(partition, errors.UNSTABLE_OFFSET_COMMIT)
+      const stored = getOffset(offsets.byGroup, key)
       if (stored === undefined || isOfAnotherTopic(stored, topicId))
-        return nothing(partition, errors.NONE)
+        return noOffset(partition, errors.NONE)
       return committed(partition, stored)
     }),
   }))
 }
 
-function fetchAll(turn: Turn, request: OffsetFetchGroup): OffsetFetchResponseTopic[] {
+function fetchAll(context: GroupContext, request: OffsetFetchGroup): OffsetFetchResponseTopic[] {
   const { groupId: group } = request
-  const byTopic = turn.state.hard.offsets.byGroup.get(group) ?? new Map<string, never>()
+  const byTopic = context.state.hard.offsets.byGroup.get(group) ?? new Map<string, never>()
   return Array.from(byTopic, ([topic, partitions]) => ({
     name: topic,
     topicId: ZERO_UUID,
     partitions: Array.from(partitions, ([partition, stored]): ResponsePartition =>
-      isUnstable(turn, request, { group, topic, partition })
-        ? nothing(partition, errors.UNSTABLE_OFFSET_COMMIT)
+      isUnstable(context, request, { group, topic, partition })
+        ? noOffset(partition, errors.UNSTABLE_OFFSET_COMMIT)
         : committed(partition, stored),
     ),
   }))
 }
 
-function isUnstable(turn: Turn, request: OffsetFetchGroup, place: Place): boolean {
-  return request.requireStable && isPending(turn.state.hard.offsets, place)
+function isUnstable(context: GroupContext, request: OffsetFetchGroup, key: OffsetKey): boolean {
+  return request.requireStable && isPending(context.state.hard.offsets, key)
 }
 
 /** Returns whether the topic was deleted and recreated after the commit. */
@@ -79,7 +80,7 @@ function committed(partitionIndex: number, stored: StoredOffset): ResponsePartit
   }
 }
 
-function nothing(partitionIndex: number, errorCode: number): ResponsePartition {
+function noOffset(partitionIndex: number, errorCode: number): ResponsePartition {
   return {
     partitionIndex,
     committedOffset: -1,

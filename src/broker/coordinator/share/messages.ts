@@ -45,7 +45,7 @@ export type ShareRequest = {
 export type ShareReply = ShareExchange[ShareCallKind]['reply']
 
 /** Builds an error reply for the given kind of request. */
-export function refusal<Kind extends ShareCallKind>(
+export function errorReply<Kind extends ShareCallKind>(
   kind: Kind,
   partition: number,
   why: { readonly errorCode: number; readonly errorMessage: string | null },

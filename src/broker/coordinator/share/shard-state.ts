@@ -57,9 +57,9 @@ export interface Prune {
   readonly beforeOffset: number
 }
 
-export interface ShareTurn {
+export interface ShareContext {
   readonly state: ShareState
-  readonly around: DecisionContext<ShareImage>
+  readonly environment: DecisionContext<ShareImage>
   readonly records: ShareRecord[]
   /** An upper bound on the size of `records` in the log. */
   bytes: number
@@ -77,17 +77,17 @@ export function createShareState(): ShareState {
  * Returns whether another record with this many state batches fits into the decision's record
  * batch.
  */
-export function fits(turn: ShareTurn, of: SharePartition, batches: number): boolean {
-  return turn.bytes + sizeBound(of, batches) <= turn.around.image.maxBatchBytes
+export function fits(context: ShareContext, of: SharePartition, batches: number): boolean {
+  return context.bytes + sizeBound(of, batches) <= context.environment.image.maxBatchBytes
 }
 
-export function append(turn: ShareTurn, record: ShareRecord): void {
-  turn.records.push(record)
-  turn.bytes += sizeBound(record.of, record.value?.stateBatches.length ?? 0)
+export function append(context: ShareContext, record: ShareRecord): void {
+  context.records.push(record)
+  context.bytes += sizeBound(record.of, record.value?.stateBatches.length ?? 0)
 }
 
-export function arm(turn: ShareTurn, key: string, delayMs: number): void {
-  turn.effects.push({ kind: 'timer', key, at: turn.around.monotonic + delayMs })
+export function arm(context: ShareContext, key: string, delayMs: number): void {
+  context.effects.push({ kind: 'timer', key, at: context.environment.monotonic + delayMs })
 }
 
 export function afterSnapshot(

@@ -3,7 +3,7 @@
 // deleted topics.
 import type { Uuid } from '../../../../base/uuid.ts'
 import type { HostInput, StateMachine } from '../../machine/machine.ts'
-import { replyTo } from './answers.ts'
+import { replyTo } from './requests.ts'
 import type { ShareReply, ShareRequest } from './messages.ts'
 import type { ShareRecord } from './record-codec.ts'
 import { coordinatorKey } from './share-partition.ts'
@@ -17,7 +17,7 @@ import {
   type Prune,
   type ShareImage,
   type ShareState,
-  type ShareTurn,
+  type ShareContext,
 } from './shard-state.ts'
 
 export type ShareInput =
@@ -37,10 +37,10 @@ export interface ShareTypes {
 export const shareMachine: StateMachine<ShareTypes> = {
   name: 'share coordinator',
   create: createShareState,
-  decide(state, input, around) {
-    const turn: ShareTurn = { state, around, records: [], bytes: 0, effects: [] }
-    route(turn, input)
-    return turn
+  decide(state, input, environment) {
+    const context: ShareContext = { state, environment, records: [], bytes: 0, effects: [] }
+    route(context, input)
+    return context
   },
   apply({ hard: state }, record, offset) {
     const { partitions } = state
@@ -56,25 +56,25 @@ export const shareMachine: StateMachine<ShareTypes> = {
   },
 }
 
-function route(turn: ShareTurn, input: ShareInput | HostInput): void {
-  const { pruneIntervalMs, coldSnapshotIntervalMs } = turn.around.image
+function route(context: ShareContext, input: ShareInput | HostInput): void {
+  const { pruneIntervalMs, coldSnapshotIntervalMs } = context.environment.image
   switch (input.kind) {
     case 'loaded':
-      arm(turn, 'prune', pruneIntervalMs)
-      return arm(turn, 'snapshots', coldSnapshotIntervalMs)
+      arm(context, 'prune', pruneIntervalMs)
+      return arm(context, 'snapshots', coldSnapshotIntervalMs)
     case 'topics-deleted':
-      for (const id of input.topicIds) turn.state.soft.deletedTopics.add(id)
-      return forgetTopics(turn)
+      for (const id of input.topicIds) context.state.soft.deletedTopics.add(id)
+      return removeDeletedTopics(context)
     case 'topics-cleared':
-      for (const id of input.topicIds) turn.state.soft.clearedTopics.add(id)
-      return beginAnew(turn)
+      for (const id of input.topicIds) context.state.soft.clearedTopics.add(id)
+      return resetClearedTopics(context)
     case 'timer':
-      if (input.key === 'topics') return forgetTopics(turn)
-      if (input.key === 'cleared') return beginAnew(turn)
-      return input.key === 'prune' ? prune(turn) : writeColdSnapshots(turn)
+      if (input.key === 'topics') return removeDeletedTopics(context)
+      if (input.key === 'cleared') return resetClearedTopics(context)
+      return input.key === 'prune' ? prune(context) : writeColdSnapshots(context)
     default: {
       const { token } = input
-      turn.effects.push({ kind: 'answer', token, reply: replyTo(turn, input) })
+      context.effects.push({ kind: 'answer', token, reply: replyTo(context, input) })
     }
   }
 }
@@ -83,56 +83,56 @@ function route(turn: ShareTurn, input: ShareInput | HostInput): void {
  * Prunes the log up to the oldest snapshot that is still in use. All earlier records are
  * superseded.
  */
-function prune(turn: ShareTurn): void {
-  const { hard, soft } = turn.state
+function prune(context: ShareContext): void {
+  const { hard, soft } = context.state
   let beforeOffset = hard.lastSnapshot
   for (const { snapshotOffset } of hard.partitions.values()) {
     beforeOffset = Math.min(beforeOffset, snapshotOffset)
   }
   if (beforeOffset > soft.prunedTo) {
     soft.prunedTo = beforeOffset
-    turn.effects.push({ kind: 'send', message: { beforeOffset } })
+    context.effects.push({ kind: 'send', message: { beforeOffset } })
   }
-  arm(turn, 'prune', turn.around.image.pruneIntervalMs)
+  arm(context, 'prune', context.environment.image.pruneIntervalMs)
 }
 
 /**
  * Rewrites the snapshots of idle share partitions, which would otherwise prevent pruning. This is
  * skipped if all partitions are idle, because the log is then not growing.
  */
-function writeColdSnapshots(turn: ShareTurn): void {
-  const { around, state } = turn
-  const { coldSnapshotIntervalMs } = around.image
+function writeColdSnapshots(context: ShareContext): void {
+  const { environment, state } = context
+  const { coldSnapshotIntervalMs } = environment.image
   const old: ShareRecord[] = []
   let areAllCold = true
   for (const { groupId, topicId, partition, snapshot } of state.hard.partitions.values()) {
     if (snapshot.createTimestamp === snapshot.writeTimestamp) areAllCold = false
-    if (around.now - snapshot.writeTimestamp < coldSnapshotIntervalMs) continue
+    if (environment.now - snapshot.writeTimestamp < coldSnapshotIntervalMs) continue
     const snapshotEpoch = snapshot.snapshotEpoch + 1
-    const value = { ...snapshot, snapshotEpoch, writeTimestamp: around.now }
+    const value = { ...snapshot, snapshotEpoch, writeTimestamp: environment.now }
     old.push({ kind: 'snapshot', of: { groupId, topicId, partition }, value })
   }
-  const isDone = areAllCold || appendAll(turn, old)
-  arm(turn, 'snapshots', isDone ? coldSnapshotIntervalMs : 0)
+  const isDone = areAllCold || appendAll(context, old)
+  arm(context, 'snapshots', isDone ? coldSnapshotIntervalMs : 0)
 }
 
-function forgetTopics(turn: ShareTurn): void {
-  const { hard, soft } = turn.state
+function removeDeletedTopics(context: ShareContext): void {
+  const { hard, soft } = context.state
   const tombstones: ShareRecord[] = []
   for (const { groupId, topicId, partition } of hard.partitions.values()) {
     if (!soft.deletedTopics.has(topicId)) continue
     tombstones.push({ kind: 'snapshot', of: { groupId, topicId, partition }, value: null })
   }
-  if (appendAll(turn, tombstones)) soft.deletedTopics.clear()
-  else arm(turn, 'topics', 0)
+  if (appendAll(context, tombstones)) soft.deletedTopics.clear()
+  else arm(context, 'topics', 0)
 }
 
 /**
  * Resets the share partitions of cleared topics to offset 0. The epochs stay the same, so their
  * leaders can continue.
  */
-function beginAnew(turn: ShareTurn): void {
-  const { around, state } = turn
+function resetClearedTopics(context: ShareContext): void {
+  const { environment, state } = context
   const { clearedTopics } = state.soft
   const fresh: ShareRecord[] = []
   for (const { groupId, topicId, partition, snapshot } of state.hard.partitions.values()) {
@@ -144,24 +144,24 @@ function beginAnew(turn: ShareTurn): void {
       snapshotEpoch: snapshot.snapshotEpoch + 1,
       startOffset: 0,
       deliveryCompleteCount: 0,
-      createTimestamp: around.now,
-      writeTimestamp: around.now,
+      createTimestamp: environment.now,
+      writeTimestamp: environment.now,
       stateBatches: [],
     }
     fresh.push({ kind: 'snapshot', of: { groupId, topicId, partition }, value })
   }
-  if (appendAll(turn, fresh)) clearedTopics.clear()
-  else arm(turn, 'cleared', 0)
+  if (appendAll(context, fresh)) clearedTopics.clear()
+  else arm(context, 'cleared', 0)
 }
 
 /**
  * Appends as many records as fit. Returns false if the batch is full, so that the next decision
  * must continue. A record that is too large for any batch is skipped.
  */
-function appendAll(turn: ShareTurn, records: readonly ShareRecord[]): boolean {
+function appendAll(context: ShareContext, records: readonly ShareRecord[]): boolean {
   for (const record of records) {
-    if (fits(turn, record.of, record.value?.stateBatches.length ?? 0)) append(turn, record)
-    else if (turn.records.length > 0) return false
+    if (fits(context, record.of, record.value?.stateBatches.length ?? 0)) append(context, record)
+    else if (context.records.length > 0) return false
   }
   return true
 }

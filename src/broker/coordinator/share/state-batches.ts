@@ -20,7 +20,7 @@ export function combineBatches(
   startOffset: number,
 ): readonly StateBatch[] {
   const combined = [...batches]
-  for (const batch of added) if (batch.firstOffset <= batch.lastOffset) layOver(combined, batch)
+  for (const batch of added) if (batch.firstOffset <= batch.lastOffset) mergeBatch(combined, batch)
   const first = combined.findIndex(({ lastOffset }) => lastOffset >= startOffset)
   if (first < 0) return []
   const rest = first === 0 ? combined : combined.slice(first)
@@ -28,7 +28,7 @@ export function combineBatches(
   return rest
 }
 
-function layOver(batches: StateBatch[], added: StateBatch): void {
+function mergeBatch(batches: StateBatch[], added: StateBatch): void {
   // Include batches that are only adjacent to the added one, because they may be joined with it.
   const from = firstWith(batches, ({ lastOffset }) => lastOffset >= added.firstOffset - 1)
   const to = firstWith(batches, ({ firstOffset }) => firstOffset > added.lastOffset + 1)

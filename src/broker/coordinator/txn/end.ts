@@ -7,9 +7,9 @@ import {
   type EndRequest,
   type OrProducerId,
   type ProducerReply,
-  refused,
+  errorReply,
 } from './messages.ts'
-import { change, producerBefore, sendMarkers, type TxnTurn } from './shard-state.ts'
+import { change, previousProducer, sendMarkers, type TxnContext } from './shard-state.ts'
 import {
   isEnding,
   isExhausted,
@@ -27,18 +27,24 @@ type Request = EndRequest & { readonly freshProducerId: number | undefined }
  */
 type Verdict = 'ends' | 'is repeated' | number
 
-export function endTransaction(turn: TxnTurn, request: Request): OrProducerId<ProducerReply> {
-  const known = turn.state.hard.transactions.get(request.transactionalId)
-  if (known === undefined) return refused(errors.INVALID_PRODUCER_ID_MAPPING)
-  const verdict = request.clientVersion >= 2 ? judge2(turn, known, request) : judge(known, request)
-  if (typeof verdict === 'number') return refused(verdict)
+export function endTransaction(context: TxnContext, request: Request): OrProducerId<ProducerReply> {
+  const known = context.state.hard.transactions.get(request.transactionalId)
+  if (known === undefined) return errorReply(errors.INVALID_PRODUCER_ID_MAPPING)
+  const verdict =
+    request.clientVersion >= 2
+      ? validateEndV2(context, known, request)
+      : validateEndV1(known, request)
+  if (typeof verdict === 'number') return errorReply(verdict)
   const { producerId, producerEpoch } = known
   if (verdict === 'is repeated') return { errorCode: errors.NONE, producerId, producerEpoch }
-  const end = request.clientVersion >= 2 ? prepare2 : prepare
-  return end(turn, known, request)
+  const end = request.clientVersion >= 2 ? prepareEndV2 : prepareEndV1
+  return end(context, known, request)
 }
 
-function judge(known: Transaction, { producerId, producerEpoch, isCommit }: Request): Verdict {
+function validateEndV1(
+  known: Transaction,
+  { producerId, producerEpoch, isCommit }: Request,
+): Verdict {
   if (known.producerId !== producerId) return errors.INVALID_PRODUCER_ID_MAPPING
   if (known.producerEpoch !== producerEpoch) return errors.PRODUCER_FENCED
   if (isEnding(known)) return errors.CONCURRENT_TRANSACTIONS
@@ -51,11 +57,11 @@ function judge(known: Transaction, { producerId, producerEpoch, isCommit }: Requ
  * Validates an EndTxn request under transaction version 2, in which the epoch distinguishes a retry
  * from the next transaction.
  */
-function judge2(turn: TxnTurn, known: Transaction, request: Request): Verdict {
+function validateEndV2(context: TxnContext, known: Transaction, request: Request): Verdict {
   const { transactionalId, producerId, producerEpoch, isCommit } = request
   if (isEnding(known)) return errors.CONCURRENT_TRANSACTIONS
   const gotNextId =
-    producerBefore(turn, transactionalId).producerId === producerId &&
+    previousProducer(context, transactionalId).producerId === producerId &&
     producerEpoch === LAST_EPOCH - 1 &&
     known.producerEpoch === 0
   const gotNextEpoch = known.producerEpoch === producerEpoch + 1
@@ -80,16 +86,16 @@ function judge2(turn: TxnTurn, known: Transaction, request: Request): Verdict {
   }
 }
 
-function prepare(turn: TxnTurn, known: Transaction, request: Request): ProducerReply {
+function prepareEndV1(context: TxnContext, known: Transaction, request: Request): ProducerReply {
   const { transactionalId, isCommit, producerId, producerEpoch } = request
   const state = isCommit ? 'PrepareCommit' : 'PrepareAbort'
   const to = { state, nextProducerId: NO_PRODUCER_ID, clientVersion: 0 } as const
-  sendMarkers(turn, transactionalId, change(turn, transactionalId, { from: known, to }))
+  sendMarkers(context, transactionalId, change(context, transactionalId, { from: known, to }))
   return { errorCode: errors.NONE, producerId, producerEpoch }
 }
 
-function prepare2(
-  turn: TxnTurn,
+function prepareEndV2(
+  context: TxnContext,
   known: Transaction,
   request: Request,
 ): OrProducerId<ProducerReply> {
@@ -98,18 +104,18 @@ function prepare2(
   const endsId = isExhausted(producerEpoch)
   if (endsId && freshProducerId === undefined) return 'needs a producer id'
   const nextProducerId = endsId ? freshProducerId! : NO_PRODUCER_ID
-  const prepared = change(turn, transactionalId, {
+  const prepared = change(context, transactionalId, {
     from: known,
     to: {
       state: isCommit ? 'PrepareCommit' : 'PrepareAbort',
       producerEpoch: epochAfter(producerEpoch),
       nextProducerId,
       clientVersion,
-      ...(known.state !== 'Ongoing' && { startTimestamp: turn.around.now }),
+      ...(known.state !== 'Ongoing' && { startTimestamp: context.environment.now }),
     },
     epochBefore: producerEpoch,
   })
-  sendMarkers(turn, transactionalId, prepared)
+  sendMarkers(context, transactionalId, prepared)
   if (endsId) return { errorCode: errors.NONE, producerId: nextProducerId, producerEpoch: 0 }
   return { errorCode: errors.NONE, producerId, producerEpoch: prepared.producerEpoch }
 }
@@ -122,10 +128,14 @@ function epochAfter(producerEpoch: number): number {
  * Aborts an open transaction on behalf of its producer, and fences that producer with an epoch that
  * is never handed out.
  */
-export function abortAndFence(turn: TxnTurn, transactionalId: string, known: Transaction): void {
-  const { transactionVersion } = turn.around.image
+export function abortAndFence(
+  context: TxnContext,
+  transactionalId: string,
+  known: Transaction,
+): void {
+  const { transactionVersion } = context.environment.image
   const raisesEpochs = transactionVersion >= 2
-  const prepared = change(turn, transactionalId, {
+  const prepared = change(context, transactionalId, {
     from: known,
     to: {
       state: 'PrepareAbort',
@@ -135,18 +145,18 @@ export function abortAndFence(turn: TxnTurn, transactionalId: string, known: Tra
     },
     epochBefore: raisesEpochs ? known.producerEpoch : NO_EPOCH,
   })
-  sendMarkers(turn, transactionalId, prepared)
+  sendMarkers(context, transactionalId, prepared)
 }
 
 /** Completes a transaction after its marker has been written to every partition. */
-export function complete(turn: TxnTurn, ended: EndedTransaction): void {
+export function complete(context: TxnContext, ended: EndedTransaction): void {
   const { transactionalId, producerId, producerEpoch } = ended
-  const known = turn.state.hard.transactions.get(transactionalId)
+  const known = context.state.hard.transactions.get(transactionalId)
   if (known === undefined || !isEnding(known)) return
   if (known.producerId !== producerId || known.producerEpoch !== producerEpoch) return
   const { nextProducerId } = known
   const changesId = nextProducerId !== NO_PRODUCER_ID
-  change(turn, transactionalId, {
+  change(context, transactionalId, {
     from: known,
     to: {
       state: known.state === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort',

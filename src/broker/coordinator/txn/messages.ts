@@ -37,7 +37,7 @@ export interface ProducerReply extends ProducerIdAndEpoch {
   readonly errorCode: number
 }
 
-export function refused(errorCode: number): ProducerReply {
+export function errorReply(errorCode: number): ProducerReply {
   return { errorCode, producerId: NO_PRODUCER_ID, producerEpoch: NO_EPOCH }
 }
 

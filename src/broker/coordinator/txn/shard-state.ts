@@ -21,7 +21,7 @@ export interface TxnState {
      */
     readonly before: Map<string, { readonly producerId: number; readonly epoch: number }>
     /** Whether the next check for timed-out transactions is scheduled. */
-    searches: boolean
+    isTimeoutCheckScheduled: boolean
   }
 }
 
@@ -37,9 +37,9 @@ export interface TxnImage {
   readonly maxBatchBytes: number
 }
 
-export interface TxnTurn {
+export interface TxnContext {
   readonly state: TxnState
-  readonly around: DecisionContext<TxnImage>
+  readonly environment: DecisionContext<TxnImage>
   readonly records: TxnRecord[]
   /** An upper bound on the size of `records` in the log. */
   bytes: number
@@ -49,7 +49,7 @@ export interface TxnTurn {
 export function createTxnState(): TxnState {
   return {
     hard: { transactions: new Map() },
-    soft: { before: new Map(), searches: false },
+    soft: { before: new Map(), isTimeoutCheckScheduled: false },
   }
 }
 
@@ -58,19 +58,19 @@ export function createTxnState(): TxnState {
  * their values. `epochBefore` is the epoch of the producer that is being replaced.
  */
 export function change(
-  turn: TxnTurn,
+  context: TxnContext,
   transactionalId: string,
   { from, to, epochBefore }: Change,
 ): Transaction {
-  const { now, image } = turn.around
-  const { before } = turn.state.soft
+  const { now, image } = context.environment
+  const { before } = context.state.soft
   const epoch = epochBefore ?? before.get(transactionalId)?.epoch ?? NO_EPOCH
   before.set(transactionalId, { producerId: from.producerId, epoch })
   const changed = { ...from, previousProducerId: from.producerId, lastUpdateTimestamp: now, ...to }
   const version = image.transactionVersion >= 1 ? 1 : 0
   const value = version === 1 ? changed : { ...changed, ...ONLY_IN_VERSION_1 }
-  turn.records.push({ transactionalId, value, version })
-  turn.bytes += sizeBound(transactionalId, value.partitions)
+  context.records.push({ transactionalId, value, version })
+  context.bytes += sizeBound(transactionalId, value.partitions)
   return value
 }
 
@@ -79,11 +79,11 @@ export function change(
  * too large.
  */
 export function fits(
-  { bytes, around }: TxnTurn,
+  { bytes, environment }: TxnContext,
   transactionalId: string,
   partitions: readonly TopicPartitions[],
 ): boolean {
-  return bytes + sizeBound(transactionalId, partitions) <= around.image.maxBatchBytes
+  return bytes + sizeBound(transactionalId, partitions) <= environment.image.maxBatchBytes
 }
 
 /** Returns an upper bound on the record's size in a batch, in bytes. */
@@ -106,8 +106,8 @@ const ONLY_IN_VERSION_1 = {
 }
 
 /** Returns the producer id and epoch that the transactional id had before its last change. */
-export function producerBefore(
-  { state }: TxnTurn,
+export function previousProducer(
+  { state }: TxnContext,
   transactionalId: string,
 ): { readonly producerId: number; readonly epoch: number } {
   const known = state.soft.before.get(transactionalId)
@@ -117,7 +117,11 @@ export function producerBefore(
 }
 
 /** Requests the transaction's markers. They are sent after the decision's records are committed. */
-export function sendMarkers(turn: TxnTurn, transactionalId: string, ending: Transaction): void {
+export function sendMarkers(
+  context: TxnContext,
+  transactionalId: string,
+  ending: Transaction,
+): void {
   if (!isEnding(ending)) return
   const { producerId, producerEpoch, partitions, clientVersion, state } = ending
   const isCommit = state === 'PrepareCommit'
@@ -129,9 +133,9 @@ export function sendMarkers(turn: TxnTurn, transactionalId: string, ending: Tran
     clientVersion,
     partitions,
   }
-  turn.effects.push({ kind: 'send', message })
+  context.effects.push({ kind: 'send', message })
 }
 
-export function arm(turn: TxnTurn, key: string, delayMs: number): void {
-  turn.effects.push({ kind: 'timer', key, at: turn.around.monotonic + delayMs })
+export function arm(context: TxnContext, key: string, delayMs: number): void {
+  context.effects.push({ kind: 'timer', key, at: context.environment.monotonic + delayMs })
 }

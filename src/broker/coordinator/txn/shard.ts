@@ -5,7 +5,7 @@ import type { HostInput, StateMachine } from '../../machine/machine.ts'
 import { abortAndFence, complete, endTransaction } from './end.ts'
 import { initProducerId } from './init-producer-id.ts'
 import type { EndedTransaction, ListedTransaction, TxnReply, TxnRequest } from './messages.ts'
-import { addPartitions, searchLater, verifyPartitions } from './partitions.ts'
+import { addPartitions, scheduleTimeoutCheck, verifyPartitions } from './partitions.ts'
 import type { TxnRecord } from './record-codec.ts'
 import {
   arm,
@@ -15,7 +15,7 @@ import {
   sizeBound,
   type TxnImage,
   type TxnState,
-  type TxnTurn,
+  type TxnContext,
 } from './shard-state.ts'
 import { isEnding } from './transaction.ts'
 
@@ -37,10 +37,10 @@ export interface TxnTypes {
 export const txnMachine: StateMachine<TxnTypes> = {
   name: 'transaction coordinator',
   create: createTxnState,
-  decide(state, input, around) {
-    const turn: TxnTurn = { state, around, records: [], bytes: 0, effects: [] }
-    route(turn, input)
-    return turn
+  decide(state, input, environment) {
+    const context: TxnContext = { state, environment, records: [], bytes: 0, effects: [] }
+    route(context, input)
+    return context
   },
   apply({ hard }, { transactionalId, value }) {
     if (value === null) hard.transactions.delete(transactionalId)
@@ -48,35 +48,35 @@ export const txnMachine: StateMachine<TxnTypes> = {
   },
 }
 
-function route(turn: TxnTurn, input: TxnInput | HostInput): void {
+function route(context: TxnContext, input: TxnInput | HostInput): void {
   switch (input.kind) {
     case 'marked':
-      return complete(turn, input.ended)
+      return complete(context, input.ended)
     case 'timer':
-      return input.key === 'expiry' ? forgetUnused(turn) : abortLate(turn)
+      return input.key === 'expiry' ? expireTransactionalIds(context) : abortTimedOut(context)
     case 'loaded':
-      return loaded(turn)
+      return loaded(context)
     default: {
       const { token } = input
-      turn.effects.push({ kind: 'answer', token, reply: replyTo(turn, input) })
+      context.effects.push({ kind: 'answer', token, reply: replyTo(context, input) })
     }
   }
 }
 
-function replyTo(turn: TxnTurn, { kind, request }: TxnRequest): TxnReply {
+function replyTo(context: TxnContext, { kind, request }: TxnRequest): TxnReply {
   switch (kind) {
     case 'init':
-      return initProducerId(turn, request)
+      return initProducerId(context, request)
     case 'add':
-      return addPartitions(turn, request)
+      return addPartitions(context, request)
     case 'verify':
-      return verifyPartitions(turn, request)
+      return verifyPartitions(context, request)
     case 'end':
-      return endTransaction(turn, request)
+      return endTransaction(context, request)
     case 'describe':
-      return turn.state.hard.transactions.get(request.transactionalId) ?? null
+      return context.state.hard.transactions.get(request.transactionalId) ?? null
     case 'list':
-      return list(turn, request)
+      return list(context, request)
   }
 }
 
@@ -84,53 +84,54 @@ function replyTo(turn: TxnTurn, { kind, request }: TxnRequest): TxnReply {
  * Resends the markers of all prepared transactions, because the previous coordinator may not have
  * written them.
  */
-function loaded(turn: TxnTurn): void {
-  for (const [transactionalId, transaction] of turn.state.hard.transactions) {
-    if (isEnding(transaction)) sendMarkers(turn, transactionalId, transaction)
-    else if (transaction.state === 'Ongoing') searchLater(turn)
+function loaded(context: TxnContext): void {
+  for (const [transactionalId, transaction] of context.state.hard.transactions) {
+    if (isEnding(transaction)) sendMarkers(context, transactionalId, transaction)
+    else if (transaction.state === 'Ongoing') scheduleTimeoutCheck(context)
   }
-  arm(turn, 'expiry', turn.around.image.expirationCheckIntervalMs)
+  arm(context, 'expiry', context.environment.image.expirationCheckIntervalMs)
 }
 
 /**
  * Aborts the transactions that have timed out. Those that do not fit into this batch are left to
  * another decision, which follows immediately.
  */
-function abortLate(turn: TxnTurn): void {
-  const { around, state } = turn
-  state.soft.searches = false
+function abortTimedOut(context: TxnContext): void {
+  const { environment, state } = context
+  state.soft.isTimeoutCheckScheduled = false
   for (const [transactionalId, transaction] of state.hard.transactions) {
     if (transaction.state !== 'Ongoing') continue
-    if (transaction.startTimestamp + transaction.timeoutMs >= around.now) searchLater(turn)
-    else if (fits(turn, transactionalId, transaction.partitions)) {
-      abortAndFence(turn, transactionalId, transaction)
-    } else if (turn.records.length > 0) {
-      state.soft.searches = true
-      return arm(turn, 'timeouts', 0)
+    if (transaction.startTimestamp + transaction.timeoutMs >= environment.now)
+      scheduleTimeoutCheck(context)
+    else if (fits(context, transactionalId, transaction.partitions)) {
+      abortAndFence(context, transactionalId, transaction)
+    } else if (context.records.length > 0) {
+      state.soft.isTimeoutCheckScheduled = true
+      return arm(context, 'timeouts', 0)
     } else {
       // The record is too large even for an empty batch, because max.message.bytes was lowered. Try
       // again at the next check.
-      searchLater(turn)
+      scheduleTimeoutCheck(context)
     }
   }
 }
 
-function forgetUnused(turn: TxnTurn): void {
-  const { around, state } = turn
-  const { expirationMs, expirationCheckIntervalMs } = around.image
+function expireTransactionalIds(context: TxnContext): void {
+  const { environment, state } = context
+  const { expirationMs, expirationCheckIntervalMs } = environment.image
   for (const [transactionalId, transaction] of state.hard.transactions) {
     if (isEnding(transaction) || transaction.state === 'Ongoing') continue
-    if (transaction.lastUpdateTimestamp > around.now - expirationMs) continue
-    if (!fits(turn, transactionalId, [])) return arm(turn, 'expiry', 0)
+    if (transaction.lastUpdateTimestamp > environment.now - expirationMs) continue
+    if (!fits(context, transactionalId, [])) return arm(context, 'expiry', 0)
     state.soft.before.delete(transactionalId)
-    turn.records.push({ transactionalId, value: null, version: 0 })
-    turn.bytes += sizeBound(transactionalId, [])
+    context.records.push({ transactionalId, value: null, version: 0 })
+    context.bytes += sizeBound(transactionalId, [])
   }
-  arm(turn, 'expiry', expirationCheckIntervalMs)
+  arm(context, 'expiry', expirationCheckIntervalMs)
 }
 
 function list(
-  { state, around }: TxnTurn,
+  { state, environment }: TxnContext,
   request: Extract<TxnRequest, { kind: 'list' }>['request'],
 ): ListedTransaction[] {
   const states = new Set(request.stateFilters)
@@ -140,7 +141,7 @@ function list(
     const { producerId, startTimestamp } = transaction
     if (producers.size > 0 && !producers.has(producerId)) continue
     if (states.size > 0 && !states.has(transaction.state)) continue
-    if (request.durationFilter >= 0 && around.now - startTimestamp <= request.durationFilter) {
+    if (request.durationFilter >= 0 && environment.now - startTimestamp <= request.durationFilter) {
       continue
     }
     found.push({ transactionalId, producerId, transactionState: transaction.state })

@@ -8,12 +8,12 @@ import { loadConfig } from '../../../../src/config/load.ts'
 import { groupSettings } from '../../../../src/broker/assembly/group-settings.ts'
 import type {
   Caller,
-  Exchange,
+  GroupExchange,
   GroupReply,
   GroupRequest,
 } from '../../../../src/broker/coordinator/group/messages.ts'
 import type { GroupRecord } from '../../../../src/broker/coordinator/group/records.ts'
-import type { GroupSettings } from '../../../../src/broker/coordinator/group/settings.ts'
+import type { GroupCoordinatorConfig } from '../../../../src/broker/coordinator/group/settings.ts'
 import type {
   ClusterView,
   ShardState,
@@ -45,11 +45,11 @@ const DEFAULTS = groupSettings(
 
 /** Keys of the broker, keys of every group, and what is worked out from others. */
 export type Changes = Partial<
-  BrokerGroupConfig & GroupConfig & Pick<GroupSettings, 'ghostEviction' | 'maxBatchBytes'>
+  BrokerGroupConfig & GroupConfig & Pick<GroupCoordinatorConfig, 'ghostEviction' | 'maxBatchBytes'>
 >
 
 /** Apache Kafka's defaults, but that a first rebalance waits for nobody. */
-export function settingsWith(changes: Changes = {}, before = DEFAULTS): GroupSettings {
+export function settingsWith(changes: Changes = {}, before = DEFAULTS): GroupCoordinatorConfig {
   const ofGroups = { ...before.of(''), ...changes }
   return { ...before, ...changes, broker: { ...before.broker, ...changes }, of: () => ofGroups }
 }
@@ -67,7 +67,7 @@ export class ShardBench {
   readonly clock = new ManualClock()
   readonly records: GroupRecord[] = []
   cluster: ClusterView = NO_TOPICS
-  #settings: GroupSettings
+  #settings: GroupCoordinatorConfig
   readonly #host: StateMachineHost<GroupTypes>
   readonly #waiting = new Map<number, (outcome: Outcome) => void>()
   #nextToken = 1
@@ -126,12 +126,12 @@ export class ShardBench {
   }
 
   /** Asks; `answered` is called when the shard answers, possibly before this returns. */
-  ask<Kind extends keyof Exchange>(
+  ask<Kind extends keyof GroupExchange>(
     kind: Kind,
-    request: Exchange[Kind]['request'],
+    request: GroupExchange[Kind]['request'],
     options: {
       caller?: Partial<Caller>
-      answered?: (reply: Exchange[Kind]['reply']) => void
+      answered?: (reply: GroupExchange[Kind]['reply']) => void
       refused?: (why: RejectionReason) => void
     } = {},
   ): void {
@@ -145,12 +145,12 @@ export class ShardBench {
   }
 
   /** The answer of a request that is answered at once. */
-  now<Kind extends keyof Exchange>(
+  now<Kind extends keyof GroupExchange>(
     kind: Kind,
-    request: Exchange[Kind]['request'],
+    request: GroupExchange[Kind]['request'],
     caller: Partial<Caller> = {},
-  ): Exchange[Kind]['reply'] {
-    let reply: Exchange[Kind]['reply'] | undefined
+  ): GroupExchange[Kind]['reply'] {
+    let reply: GroupExchange[Kind]['reply'] | undefined
     this.ask(kind, request, { caller, answered: (given) => (reply = given) })
     if (reply === undefined) throw new Error(`${kind} was not answered at once`)
     return reply

@@ -2,7 +2,7 @@
 // that begins with "> " is a command, one that begins with "#" a remark; everything else in the
 // file is what the last command caused. Member ids appear as m1, m2 ... in order of appearance.
 import { ZERO_UUID } from '../../../../base/uuid.ts'
-import type { Caller, Exchange } from '../../../../src/broker/coordinator/group/messages.ts'
+import type { Caller, GroupExchange } from '../../../../src/broker/coordinator/group/messages.ts'
 import { protocolRecord } from '../../../../src/broker/coordinator/group/protocol-record.ts'
 import type { GroupRecord } from '../../../../src/broker/coordinator/group/records.ts'
 import { createMember } from '../../../../src/broker/coordinator/group/streams/streams-group.ts'
@@ -11,7 +11,7 @@ import { ShardBench } from './shard-bench.ts'
 
 type Arguments = ReadonlyMap<string, string>
 /** Share and streams groups have tests of their own. */
-type PlayedKind = Exclude<keyof Exchange, `${'share' | 'streams'}-${string}`>
+type PlayedKind = Exclude<keyof GroupExchange, `${'share' | 'streams'}-${string}`>
 
 export function playScript(text: string): string {
   const player = new Player()
@@ -97,110 +97,111 @@ class Player {
     })
   }
 
-  readonly #bodies: { [Kind in PlayedKind]: (given: Arguments) => Exchange[Kind]['request'] } = {
-    join: (given) => ({
-      groupId: group(given),
-      sessionTimeoutMs: Number(given.get('session') ?? 10_000),
-      rebalanceTimeoutMs: Number(given.get('rebalance') ?? 60_000),
-      memberId: this.#id(given.get('member')),
-      groupInstanceId: given.get('instance') ?? null,
-      protocolType: given.get('type') ?? 'consumer',
-      protocols: list(given.get('protocols') ?? 'range').map((name) => ({
-        name,
-        metadata: subscription(list(given.get('topics') ?? 'orders')),
-      })),
-      reason: null,
-    }),
-    sync: (given) => ({
-      groupId: group(given),
-      generationId: Number(given.get('generation') ?? 1),
-      memberId: this.#id(given.get('member')),
-      groupInstanceId: given.get('instance') ?? null,
-      protocolType: given.get('type') ?? null,
-      protocolName: given.get('protocol') ?? null,
-      assignments: list(given.get('assign') ?? '').map((pair) => {
-        const [label = '', text = ''] = pair.split(':')
-        return { memberId: this.#id(label), assignment: Buffer.from(text) }
+  readonly #bodies: { [Kind in PlayedKind]: (given: Arguments) => GroupExchange[Kind]['request'] } =
+    {
+      join: (given) => ({
+        groupId: group(given),
+        sessionTimeoutMs: Number(given.get('session') ?? 10_000),
+        rebalanceTimeoutMs: Number(given.get('rebalance') ?? 60_000),
+        memberId: this.#id(given.get('member')),
+        groupInstanceId: given.get('instance') ?? null,
+        protocolType: given.get('type') ?? 'consumer',
+        protocols: list(given.get('protocols') ?? 'range').map((name) => ({
+          name,
+          metadata: subscription(list(given.get('topics') ?? 'orders')),
+        })),
+        reason: null,
       }),
-    }),
-    heartbeat: (given) => ({
-      groupId: group(given),
-      generationId: Number(given.get('generation') ?? 1),
-      memberId: this.#id(given.get('member')),
-      groupInstanceId: given.get('instance') ?? null,
-    }),
-    leave: (given) => ({
-      groupId: group(given),
-      members: list(given.get('members') ?? '').map((text) => {
-        const [label, instance] = text.split('/')
-        return { memberId: this.#id(label), groupInstanceId: instance ?? null, reason: null }
+      sync: (given) => ({
+        groupId: group(given),
+        generationId: Number(given.get('generation') ?? 1),
+        memberId: this.#id(given.get('member')),
+        groupInstanceId: given.get('instance') ?? null,
+        protocolType: given.get('type') ?? null,
+        protocolName: given.get('protocol') ?? null,
+        assignments: list(given.get('assign') ?? '').map((pair) => {
+          const [label = '', text = ''] = pair.split(':')
+          return { memberId: this.#id(label), assignment: Buffer.from(text) }
+        }),
       }),
-    }),
-    describe: (given) => ({ groups: list(given.get('groups') ?? 'g') }),
-    list: (given) => ({
-      statesFilter: list(given.get('states') ?? ''),
-      typesFilter: list(given.get('types') ?? ''),
-    }),
-    delete: (given) => ({ groups: list(given.get('groups') ?? 'g') }),
-    'offset-commit': (given) => ({
-      groupId: group(given),
-      generationIdOrMemberEpoch: Number(given.get('generation') ?? -1),
-      memberId: this.#id(given.get('member')),
-      groupInstanceId: given.get('instance') ?? null,
-      retentionTimeMs: Number(given.get('retention') ?? -1),
-      topics: committedTopics(given),
-    }),
-    'txn-offset-commit': (given) => ({
-      transactionalId: 'txn',
-      groupId: group(given),
-      producerId: Number(given.get('producer') ?? 7),
-      producerEpoch: 0,
-      generationIdOrMemberEpoch: Number(given.get('generation') ?? -1),
-      memberId: this.#id(given.get('member')),
-      groupInstanceId: given.get('instance') ?? null,
-      topics: committedTopics(given),
-    }),
-    'end-transaction': (given) => ({
-      producerId: Number(given.get('producer') ?? 7),
-      producerEpoch: 0,
-      coordinatorEpoch: 0,
-      isCommit: given.get('commit') !== 'false',
-    }),
-    'offset-fetch': (given) => ({
-      groupId: group(given),
-      memberId: null,
-      memberEpoch: -1,
-      requireStable: given.get('stable') === 'true',
-      topics: given.has('partitions')
-        ? list(given.get('partitions')!).map((text) => {
-            const [name = '', partition] = text.split(':')
-            const topicId = given.get('id') ?? ZERO_UUID
-            return { name, topicId, partitionIndexes: [Number(partition)] }
-          })
-        : null,
-    }),
-    'consumer-heartbeat': (given) => ({
-      groupId: group(given),
-      memberId: given.get('who') ?? '',
-      memberEpoch: Number(given.get('epoch') ?? 0),
-      instanceId: given.get('instance') ?? null,
-      rackId: null,
-      rebalanceTimeoutMs: 60_000,
-      subscribedTopicNames: list(given.get('topics') ?? 'orders'),
-      subscribedTopicRegex: null,
-      serverAssignor: null,
-      topicPartitions: [],
-      mayDescribe: () => true,
-    }),
-    'consumer-describe': (given) => ({ groups: list(given.get('groups') ?? 'g') }),
-    'offset-delete': (given) => ({
-      groupId: group(given),
-      topics: list(given.get('partitions')!).map((text) => {
-        const [name = '', partition] = text.split(':')
-        return { name, partitions: [{ partitionIndex: Number(partition) }] }
+      heartbeat: (given) => ({
+        groupId: group(given),
+        generationId: Number(given.get('generation') ?? 1),
+        memberId: this.#id(given.get('member')),
+        groupInstanceId: given.get('instance') ?? null,
       }),
-    }),
-  }
+      leave: (given) => ({
+        groupId: group(given),
+        members: list(given.get('members') ?? '').map((text) => {
+          const [label, instance] = text.split('/')
+          return { memberId: this.#id(label), groupInstanceId: instance ?? null, reason: null }
+        }),
+      }),
+      describe: (given) => ({ groups: list(given.get('groups') ?? 'g') }),
+      list: (given) => ({
+        statesFilter: list(given.get('states') ?? ''),
+        typesFilter: list(given.get('types') ?? ''),
+      }),
+      delete: (given) => ({ groups: list(given.get('groups') ?? 'g') }),
+      'offset-commit': (given) => ({
+        groupId: group(given),
+        generationIdOrMemberEpoch: Number(given.get('generation') ?? -1),
+        memberId: this.#id(given.get('member')),
+        groupInstanceId: given.get('instance') ?? null,
+        retentionTimeMs: Number(given.get('retention') ?? -1),
+        topics: committedTopics(given),
+      }),
+      'txn-offset-commit': (given) => ({
+        transactionalId: 'txn',
+        groupId: group(given),
+        producerId: Number(given.get('producer') ?? 7),
+        producerEpoch: 0,
+        generationIdOrMemberEpoch: Number(given.get('generation') ?? -1),
+        memberId: this.#id(given.get('member')),
+        groupInstanceId: given.get('instance') ?? null,
+        topics: committedTopics(given),
+      }),
+      'end-transaction': (given) => ({
+        producerId: Number(given.get('producer') ?? 7),
+        producerEpoch: 0,
+        coordinatorEpoch: 0,
+        isCommit: given.get('commit') !== 'false',
+      }),
+      'offset-fetch': (given) => ({
+        groupId: group(given),
+        memberId: null,
+        memberEpoch: -1,
+        requireStable: given.get('stable') === 'true',
+        topics: given.has('partitions')
+          ? list(given.get('partitions')!).map((text) => {
+              const [name = '', partition] = text.split(':')
+              const topicId = given.get('id') ?? ZERO_UUID
+              return { name, topicId, partitionIndexes: [Number(partition)] }
+            })
+          : null,
+      }),
+      'consumer-heartbeat': (given) => ({
+        groupId: group(given),
+        memberId: given.get('who') ?? '',
+        memberEpoch: Number(given.get('epoch') ?? 0),
+        instanceId: given.get('instance') ?? null,
+        rackId: null,
+        rebalanceTimeoutMs: 60_000,
+        subscribedTopicNames: list(given.get('topics') ?? 'orders'),
+        subscribedTopicRegex: null,
+        serverAssignor: null,
+        topicPartitions: [],
+        mayDescribe: () => true,
+      }),
+      'consumer-describe': (given) => ({ groups: list(given.get('groups') ?? 'g') }),
+      'offset-delete': (given) => ({
+        groupId: group(given),
+        topics: list(given.get('partitions')!).map((text) => {
+          const [name = '', partition] = text.split(':')
+          return { name, partitions: [{ partitionIndex: Number(partition) }] }
+        }),
+      }),
+    }
 
   #id(label: string | undefined): string {
     for (const [id, known] of this.#ids) if (known === label) return id

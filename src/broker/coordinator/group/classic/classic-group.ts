@@ -235,7 +235,7 @@ export function metadataOf(member: Member, protocolName: string | null): Buffer 
  * Copies the bytes into an unpooled buffer. Request bytes are only borrowed, and a pooled buffer
  * would keep its whole slab in memory.
  */
-export function ownBytes(bytes: Uint8Array): Buffer {
+export function copyUnpooled(bytes: Uint8Array): Buffer {
   const copy = Buffer.allocUnsafeSlow(bytes.length)
   copy.set(bytes)
   return copy

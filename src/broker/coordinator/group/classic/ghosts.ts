@@ -10,12 +10,12 @@
 // member is not tracked until it sends a request, so only its session timeout applies.
 import type { ConsumerMember } from '../consumer/consumer-group.ts'
 import { consumerGroupOf } from '../consumer/consumer-records.ts'
-import { expelMember } from '../consumer/leave.ts'
+import { fenceMember } from '../consumer/leave.ts'
 import { GHOST_GRACE_MS } from '../limits.ts'
 import type { Caller } from '../messages.ts'
 import {
   type MemberPresence,
-  type Turn,
+  type GroupContext,
   arm,
   cancel,
   findGroup,
@@ -30,39 +30,45 @@ import { endSession } from './session.ts'
  * Records that the caller's connection carried a request for the member, and cancels a pending
  * eviction.
  */
-export function sighted(
-  turn: Turn,
+export function trackMemberConnection(
+  context: GroupContext,
   caller: Caller,
   { groupId }: { readonly groupId: string },
   memberId: string,
 ): void {
-  if (!turn.around.image.settings.ghostEviction || !isEvictable(turn, groupId, memberId)) return
-  watch(turn, caller, groupId, memberId)
+  if (!context.environment.image.settings.ghostEviction || !isEvictable(context, groupId, memberId))
+    return
+  watch(context, caller, groupId, memberId)
 }
 
 /**
  * Starts tracking the connection of a member that joins a consumer group. The member may not be in
  * the stored group yet, because the records of this decision have not been applied.
  */
-export function admitted(
-  turn: Turn,
+export function trackNewMemberConnection(
+  context: GroupContext,
   caller: Caller,
   groupId: string,
   { memberId, instanceId }: Pick<ConsumerMember, 'memberId' | 'instanceId'>,
 ): void {
-  if (!turn.around.image.settings.ghostEviction || instanceId !== null) return
-  watch(turn, caller, groupId, memberId)
+  if (!context.environment.image.settings.ghostEviction || instanceId !== null) return
+  watch(context, caller, groupId, memberId)
 }
 
-function watch(turn: Turn, { connection }: Caller, groupId: string, memberId: string): void {
-  const { members, byConnection } = turn.state.soft.presence
+function watch(
+  context: GroupContext,
+  { connection }: Caller,
+  groupId: string,
+  memberId: string,
+): void {
+  const { members, byConnection } = context.state.soft.presence
   const key = timerKey('ghost', groupId, memberId)
   let present = members.get(key)
   if (present === undefined) {
     present = { groupId, memberId, connections: new Set() }
     members.set(key, present)
   }
-  if (present.connections.size === 0) cancel(turn, key)
+  if (present.connections.size === 0) cancel(context, key)
   present.connections.add(connection)
   const keys = byConnection.get(connection)
   if (keys === undefined) byConnection.set(connection, new Set([key]))
@@ -70,18 +76,19 @@ function watch(turn: Turn, { connection }: Caller, groupId: string, memberId: st
     // Many members can join and leave over one long-lived connection. Prune the departed members
     // whenever the set doubles in size.
     const size = keys.size + 1
-    if (size >= FORGET_FROM && Number.isInteger(Math.log2(size))) forgetGone(turn, connection, keys)
+    if (size >= MIN_SIZE_TO_PRUNE && Number.isInteger(Math.log2(size)))
+      pruneDepartedMembers(context, connection, keys)
     keys.add(key)
   }
 }
 
-const FORGET_FROM = 64
+const MIN_SIZE_TO_PRUNE = 64
 
-function forgetGone(turn: Turn, connection: number, keys: Set<string>): void {
-  const { members } = turn.state.soft.presence
+function pruneDepartedMembers(context: GroupContext, connection: number, keys: Set<string>): void {
+  const { members } = context.state.soft.presence
   for (const key of keys) {
     const present = members.get(key)
-    if (present !== undefined && isEvictable(turn, present.groupId, present.memberId)) continue
+    if (present !== undefined && isEvictable(context, present.groupId, present.memberId)) continue
     keys.delete(key)
     present?.connections.delete(connection)
     if (present?.connections.size === 0) members.delete(key)
@@ -89,8 +96,8 @@ function forgetGone(turn: Turn, connection: number, keys: Set<string>): void {
 }
 
 /** Starts the eviction timer of every member for which this was the last open connection. */
-export function connectionClosed(turn: Turn, connection: number): void {
-  const { members, byConnection } = turn.state.soft.presence
+export function connectionClosed(context: GroupContext, connection: number): void {
+  const { members, byConnection } = context.state.soft.presence
   const keys = byConnection.get(connection)
   if (keys === undefined) return
   byConnection.delete(connection)
@@ -99,53 +106,55 @@ export function connectionClosed(turn: Turn, connection: number): void {
     if (present === undefined) continue
     present.connections.delete(connection)
     if (present.connections.size > 0) continue
-    if (isGhost(turn, present)) arm(turn, key, GHOST_GRACE_MS)
+    if (isGhost(context, present)) arm(context, key, GHOST_GRACE_MS)
     else members.delete(key)
   }
 }
 
-export function ghostTimerFired(turn: Turn, key: string): void {
-  const present = turn.state.soft.presence.members.get(key)
-  if (present !== undefined && isGhost(turn, present)) evict(turn, key, present)
+export function ghostTimerFired(context: GroupContext, key: string): void {
+  const present = context.state.soft.presence.members.get(key)
+  if (present !== undefined && isGhost(context, present)) evict(context, key, present)
 }
 
 /**
  * Evicts the ghosts that have the caller's client id and host, on the assumption that the caller is
  * the same application after a restart.
  */
-export function evictGhostsOf(turn: Turn, group: ClassicGroup, caller: Caller): void {
-  const { members } = turn.state.soft.presence
+export function evictGhostsOf(context: GroupContext, group: ClassicGroup, caller: Caller): void {
+  const { members } = context.state.soft.presence
   const memberIds = [...group.members.keys(), ...group.pendingMembers.keys()]
   for (const memberId of memberIds) {
     const key = timerKey('ghost', group.groupId, memberId)
     const present = members.get(key)
-    if (present === undefined || !isGhost(turn, present)) continue
-    const { clientId, clientHost } = identityOf(turn, group.groupId, memberId)!
-    if (clientId === caller.clientId && clientHost === caller.clientHost) evict(turn, key, present)
+    if (present === undefined || !isGhost(context, present)) continue
+    const { clientId, clientHost } = identityOf(context, group.groupId, memberId)!
+    if (clientId === caller.clientId && clientHost === caller.clientHost)
+      evict(context, key, present)
   }
 }
 
-function evict(turn: Turn, key: string, present: MemberPresence): void {
+function evict(context: GroupContext, key: string, present: MemberPresence): void {
   const { groupId, memberId } = parseTimerKey(key)
-  turn.state.soft.presence.members.delete(key)
-  cancel(turn, key)
-  const modern = consumerGroupOf(turn.state, groupId)
-  if (modern !== undefined) return expelMember(turn, modern, memberId)
-  const group = findGroup(turn, groupId)
+  context.state.soft.presence.members.delete(key)
+  cancel(context, key)
+  const modern = consumerGroupOf(context.state, groupId)
+  if (modern !== undefined) return fenceMember(context, modern, memberId)
+  const group = findGroup(context, groupId)
   const member = group?.members.get(present.memberId)
   if (group === undefined) return
-  endSession(turn, group, memberId)
-  if (member !== undefined) dropMember(turn, group, member)
-  else dropPendingMember(turn, group, memberId)
+  endSession(context, group, memberId)
+  if (member !== undefined) dropMember(context, group, member)
+  else dropPendingMember(context, group, memberId)
 }
 
-function isGhost(turn: Turn, present: MemberPresence): boolean {
-  if (!turn.around.image.settings.ghostEviction || present.connections.size > 0) return false
-  return isEvictable(turn, present.groupId, present.memberId)
+function isGhost(context: GroupContext, present: MemberPresence): boolean {
+  if (!context.environment.image.settings.ghostEviction || present.connections.size > 0)
+    return false
+  return isEvictable(context, present.groupId, present.memberId)
 }
 
-function isEvictable(turn: Turn, groupId: string, memberId: string): boolean {
-  const identity = identityOf(turn, groupId, memberId)
+function isEvictable(context: GroupContext, groupId: string, memberId: string): boolean {
+  const identity = identityOf(context, groupId, memberId)
   return identity !== undefined && identity.groupInstanceId === null
 }
 
@@ -155,10 +164,14 @@ interface Identity {
   readonly groupInstanceId: string | null
 }
 
-function identityOf(turn: Turn, groupId: string, memberId: string): Identity | undefined {
-  const modern = consumerGroupOf(turn.state, groupId)?.members.get(memberId)
+function identityOf(
+  context: GroupContext,
+  groupId: string,
+  memberId: string,
+): Identity | undefined {
+  const modern = consumerGroupOf(context.state, groupId)?.members.get(memberId)
   if (modern !== undefined) return { ...modern, groupInstanceId: modern.instanceId }
-  const group = findGroup(turn, groupId)
+  const group = findGroup(context, groupId)
   if (group === undefined) return undefined
   const member = group.members.get(memberId)
   if (member !== undefined) return member

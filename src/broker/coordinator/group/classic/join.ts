@@ -8,8 +8,8 @@ import { NEW_MEMBER_JOIN_TIMEOUT_MS } from '../limits.ts'
 import type { Caller, JoinGroupRequest, Token } from '../messages.ts'
 import type { GroupRecord } from '../records.ts'
 import {
-  type Turn,
-  answer,
+  type GroupContext,
+  respond,
   append,
   arm,
   findGroup,
@@ -26,17 +26,17 @@ import {
   awaitingJoins,
   createGroup,
   memberOf,
-  ownBytes,
+  copyUnpooled,
   removeMember,
   sameProtocols,
   selectProtocol,
   supportsProtocols,
   toMetadata,
 } from './classic-group.ts'
-import { evictGhostsOf, sighted } from './ghosts.ts'
+import { evictGhostsOf, trackMemberConnection } from './ghosts.ts'
 import {
-  answerJoin,
-  answerSync,
+  respondToJoin,
+  respondToSync,
   completeJoinIfReady,
   joinFailure,
   joinReply,
@@ -54,32 +54,32 @@ interface Join {
   readonly request: JoinGroupRequest
 }
 
-export function joinGroup(turn: Turn, join: Join): void {
+export function joinGroup(context: GroupContext, join: Join): void {
   const { request, caller } = join
   const { groupId, memberId } = request
-  const before = turn.records.length
-  const found = findGroup(turn, groupId)
+  const before = context.records.length
+  const found = findGroup(context, groupId)
   if (found === undefined && memberId !== '')
-    return refuse(turn, join, errors.UNKNOWN_MEMBER_ID, memberId)
-  const group = found ?? findOrCreateGroup(turn, groupId)
-  if (found !== undefined && memberId === '') evictGhostsOf(turn, group, caller)
-  if (!acceptsJoin(group, memberId, turn.around.image.settings.broker['group.max.size'])) {
+    return rejectJoin(context, join, errors.UNKNOWN_MEMBER_ID, memberId)
+  const group = found ?? findOrCreateGroup(context, groupId)
+  if (found !== undefined && memberId === '') evictGhostsOf(context, group, caller)
+  if (!acceptsJoin(group, memberId, context.environment.image.settings.broker['group.max.size'])) {
     removeMember(group, memberId)
-    refuse(turn, join, errors.GROUP_MAX_SIZE_REACHED, '')
+    rejectJoin(context, join, errors.GROUP_MAX_SIZE_REACHED, '')
   } else if (memberId === '') {
-    joinAsNewMember(turn, group, join)
+    joinAsNewMember(context, group, join)
   } else {
-    joinAsKnownMember(turn, group, join)
+    joinAsKnownMember(context, group, join)
   }
   // The first join writes the group to the log, even though no generation is complete yet.
-  if (found === undefined && turn.records.length === before) {
-    const value = toMetadata(createGroup(groupId, turn.around.now))
-    append(turn, { kind: 'group', group: groupId, value })
+  if (found === undefined && context.records.length === before) {
+    const value = toMetadata(createGroup(groupId, context.environment.now))
+    append(context, { kind: 'group', group: groupId, value })
   }
 }
 
-function refuse(turn: Turn, join: Join, errorCode: number, memberId: string): void {
-  answer(turn, join.token, joinFailure(errorCode, memberId))
+function rejectJoin(context: GroupContext, join: Join, errorCode: number, memberId: string): void {
+  respond(context, join.token, joinFailure(errorCode, memberId))
 }
 
 function acceptsJoin(group: ClassicGroup, memberId: string, maxSize: number): boolean {
@@ -96,66 +96,71 @@ function acceptsJoin(group: ClassicGroup, memberId: string, maxSize: number): bo
   }
 }
 
-function joinAsNewMember(turn: Turn, group: ClassicGroup, join: Join): void {
+function joinAsNewMember(context: GroupContext, group: ClassicGroup, join: Join): void {
   const { request, caller } = join
   const { groupInstanceId } = request
   if (!supportsProtocols(group, request.protocolType, request.protocols)) {
-    return refuse(turn, join, errors.INCONSISTENT_GROUP_PROTOCOL, '')
+    return rejectJoin(context, join, errors.INCONSISTENT_GROUP_PROTOCOL, '')
   }
-  const memberId = `${groupInstanceId ?? caller.clientId}-${randomUUID(turn.around.random)}`
+  const memberId = `${groupInstanceId ?? caller.clientId}-${randomUUID(context.environment.random)}`
   if (groupInstanceId !== null) {
     const present = group.staticMembers.get(groupInstanceId)
-    if (present === undefined) return admit(turn, group, join, memberId)
-    return replaceStaticMember(turn, group, join, memberId)
+    if (present === undefined) return addNewMember(context, group, join, memberId)
+    return replaceStaticMember(context, group, join, memberId)
   }
-  if (caller.apiVersion < 4) return admit(turn, group, join, memberId)
+  if (caller.apiVersion < 4) return addNewMember(context, group, join, memberId)
   const key = timerKey('session', group.groupId, memberId)
   const { sessionTimeoutMs } = request
   group.pendingMembers.set(memberId, {
     clientId: caller.clientId,
     clientHost: caller.clientHost,
     sessionTimeoutMs,
-    sessionDeadline: arm(turn, key, sessionTimeoutMs),
+    sessionDeadline: arm(context, key, sessionTimeoutMs),
   })
-  sighted(turn, caller, group, memberId)
-  refuse(turn, join, errors.MEMBER_ID_REQUIRED, memberId)
+  trackMemberConnection(context, caller, group, memberId)
+  rejectJoin(context, join, errors.MEMBER_ID_REQUIRED, memberId)
 }
 
-function joinAsKnownMember(turn: Turn, group: ClassicGroup, join: Join): void {
+function joinAsKnownMember(context: GroupContext, group: ClassicGroup, join: Join): void {
   const { request, caller } = join
   const { memberId, groupInstanceId } = request
-  sighted(turn, caller, group, memberId)
+  trackMemberConnection(context, caller, group, memberId)
   if (!supportsProtocols(group, request.protocolType, request.protocols)) {
-    return refuse(turn, join, errors.INCONSISTENT_GROUP_PROTOCOL, memberId)
+    return rejectJoin(context, join, errors.INCONSISTENT_GROUP_PROTOCOL, memberId)
   }
   if (group.pendingMembers.has(memberId)) {
     // Only dynamic members can be pending. Apache Kafka also treats this case as an unexpected
     // error.
-    if (groupInstanceId !== null) return refuse(turn, join, errors.UNKNOWN_SERVER_ERROR, '')
-    return admit(turn, group, join, memberId)
+    if (groupInstanceId !== null) return rejectJoin(context, join, errors.UNKNOWN_SERVER_ERROR, '')
+    return addNewMember(context, group, join, memberId)
   }
   const errorCode = validateMember(group, memberId, groupInstanceId)
-  if (errorCode !== errors.NONE) return refuse(turn, join, errorCode, memberId)
+  if (errorCode !== errors.NONE) return rejectJoin(context, join, errorCode, memberId)
   const member = memberOf(group, memberId)
   const changes = !sameProtocols(member.protocols, request.protocols)
   switch (group.state) {
     case 'PreparingRebalance':
-      return rejoin(turn, group, member, join)
+      return rejoin(context, group, member, join)
     case 'CompletingRebalance':
       // A member whose protocols are unchanged may have missed its last JoinGroup response. Sending
       // the response again needs no rebalance.
-      if (changes) return rejoin(turn, group, member, join)
-      return answer(turn, join.token, joinReply(group, memberId))
+      if (changes) return rejoin(context, group, member, join)
+      return respond(context, join.token, joinReply(group, memberId))
     case 'Stable':
-      if (changes || group.leaderId === memberId) return rejoin(turn, group, member, join)
-      return answer(turn, join.token, joinReply(group, memberId))
+      if (changes || group.leaderId === memberId) return rejoin(context, group, member, join)
+      return respond(context, join.token, joinReply(group, memberId))
     case 'Empty':
     case 'Dead':
-      return refuse(turn, join, errors.UNKNOWN_MEMBER_ID, memberId)
+      return rejectJoin(context, join, errors.UNKNOWN_MEMBER_ID, memberId)
   }
 }
 
-function admit(turn: Turn, group: ClassicGroup, join: Join, memberId: string): void {
+function addNewMember(
+  context: GroupContext,
+  group: ClassicGroup,
+  join: Join,
+  memberId: string,
+): void {
   const { request, caller } = join
   if (group.state === 'PreparingRebalance' && group.previousState === 'Empty') {
     group.newMemberAdded = true
@@ -168,7 +173,7 @@ function admit(turn: Turn, group: ClassicGroup, join: Join, memberId: string): v
     protocolType: request.protocolType,
     rebalanceTimeoutMs: rebalanceTimeoutIn(join),
     sessionTimeoutMs: request.sessionTimeoutMs,
-    protocols: keepProtocols(request),
+    protocols: copyProtocols(request),
     assignment: EMPTY_ASSIGNMENT,
     join: join.token,
     sync: null,
@@ -176,21 +181,21 @@ function admit(turn: Turn, group: ClassicGroup, join: Join, memberId: string): v
     sessionDeadline: 0,
   }
   addMember(group, member)
-  sighted(turn, caller, group, memberId)
-  renewSession(turn, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS)
-  rebalanceOrCompleteJoin(turn, group)
+  trackMemberConnection(context, caller, group, memberId)
+  renewSession(context, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS)
+  rebalanceOrCompleteJoin(context, group)
 }
 
-function rejoin(turn: Turn, group: ClassicGroup, member: Member, join: Join): void {
-  updateMember(turn, member, join)
-  rebalanceOrCompleteJoin(turn, group)
+function rejoin(context: GroupContext, group: ClassicGroup, member: Member, join: Join): void {
+  updateMember(context, member, join)
+  rebalanceOrCompleteJoin(context, group)
 }
 
-function updateMember(turn: Turn, member: Member, join: Join): void {
+function updateMember(context: GroupContext, member: Member, join: Join): void {
   // A JoinGroup request that is still waiting came over another connection. This error makes its
   // sender retry, if it is still there.
-  answerJoin(turn, member, joinFailure(errors.REBALANCE_IN_PROGRESS, member.memberId))
-  member.protocols = keepProtocols(join.request)
+  respondToJoin(context, member, joinFailure(errors.REBALANCE_IN_PROGRESS, member.memberId))
+  member.protocols = copyProtocols(join.request)
   member.rebalanceTimeoutMs = rebalanceTimeoutIn(join)
   member.sessionTimeoutMs = join.request.sessionTimeoutMs
   member.join = join.token
@@ -200,37 +205,42 @@ function updateMember(turn: Turn, member: Member, join: Join): void {
  * Handles a static member that rejoins without its member id. It gets a new member id, and the old
  * id is fenced.
  */
-function replaceStaticMember(turn: Turn, group: ClassicGroup, join: Join, memberId: string): void {
+function replaceStaticMember(
+  context: GroupContext,
+  group: ClassicGroup,
+  join: Join,
+  memberId: string,
+): void {
   const groupInstanceId = join.request.groupInstanceId!
   const old = memberOf(group, group.staticMembers.get(groupInstanceId)!)
   const leaderBefore = group.leaderId
-  answerJoin(turn, old, joinFailure(errors.FENCED_INSTANCE_ID, old.memberId))
-  answerSync(turn, group, old, errors.FENCED_INSTANCE_ID)
+  respondToJoin(context, old, joinFailure(errors.FENCED_INSTANCE_ID, old.memberId))
+  respondToSync(context, group, old, errors.FENCED_INSTANCE_ID)
   const member: Member = { ...old, memberId, join: null, sync: null, isNew: false }
   group.members.delete(old.memberId)
   group.members.set(memberId, member)
   group.staticMembers.set(groupInstanceId, memberId)
   if (leaderBefore === old.memberId) group.leaderId = memberId
-  renewSession(turn, group, member)
-  updateMember(turn, member, join)
-  sighted(turn, join.caller, group, memberId)
-  if (group.state === 'CompletingRebalance') return prepareRebalance(turn, group)
-  if (group.state !== 'Stable') return completeJoinIfReady(turn, group)
-  if (selectProtocol(group) !== group.protocolName) return rebalanceOrCompleteJoin(turn, group)
-  if (hasUnassignedPartitions(turn.around.image.cluster, group))
-    return prepareRebalance(turn, group)
+  renewSession(context, group, member)
+  updateMember(context, member, join)
+  trackMemberConnection(context, join.caller, group, memberId)
+  if (group.state === 'CompletingRebalance') return prepareRebalance(context, group)
+  if (group.state !== 'Stable') return completeJoinIfReady(context, group)
+  if (selectProtocol(group) !== group.protocolName) return rebalanceOrCompleteJoin(context, group)
+  if (hasUnassignedPartitions(context.environment.image.cluster, group))
+    return prepareRebalance(context, group)
   const record: GroupRecord = { kind: 'group', group: group.groupId, value: toMetadata(group) }
   // The record is too large to write. After a rebalance, the leader may produce a smaller
   // assignment.
-  if (!fits(turn, [record])) return rebalanceOrCompleteJoin(turn, group)
-  append(turn, record)
+  if (!fits(context, [record])) return rebalanceOrCompleteJoin(context, group)
+  append(context, record)
   const reply = joinReply(group, memberId)
   const special =
     join.caller.apiVersion >= 9
       ? { skipAssignment: group.leaderId === memberId }
       : // Name the old leader, so that a returning leader does not compute a new assignment.
         { leader: leaderBefore ?? '', members: [] }
-  answerJoin(turn, member, { ...reply, ...special })
+  respondToJoin(context, member, { ...reply, ...special })
 }
 
 /**
@@ -241,9 +251,9 @@ export function rebalanceTimeoutIn({ request, caller }: Omit<Join, 'token'>): nu
   return caller.apiVersion === 0 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs
 }
 
-function keepProtocols(request: JoinGroupRequest): Protocol[] {
+function copyProtocols(request: JoinGroupRequest): Protocol[] {
   return request.protocols.map(({ name, metadata }) => ({
     name,
-    metadata: ownBytes(metadata),
+    metadata: copyUnpooled(metadata),
   }))
 }

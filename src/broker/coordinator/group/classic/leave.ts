@@ -3,11 +3,11 @@
 // only informational).
 import { errors } from '../../../../../protocol/errors.ts'
 import type { LeaveGroupRequest, LeaveGroupResponse } from '../messages.ts'
-import { type Turn, findGroup } from '../shard-state.ts'
+import { type GroupContext, findGroup } from '../shard-state.ts'
 import { type ClassicGroup, memberOf, removeMember } from './classic-group.ts'
 import {
-  answerJoin,
-  answerSync,
+  respondToJoin,
+  respondToSync,
   completeJoinIfReady,
   joinFailure,
   prepareRebalance,
@@ -15,28 +15,28 @@ import {
 import { endSession } from './session.ts'
 import { validateMember } from './validate-member.ts'
 
-export function leaveGroup(turn: Turn, request: LeaveGroupRequest): LeaveGroupResponse {
-  const group = findGroup(turn, request.groupId)
+export function leaveGroup(context: GroupContext, request: LeaveGroupRequest): LeaveGroupResponse {
+  const group = findGroup(context, request.groupId)
   const members = request.members.map(({ memberId, groupInstanceId }) => ({
     memberId,
     groupInstanceId,
     errorCode:
       group === undefined
         ? errors.UNKNOWN_MEMBER_ID
-        : leave(turn, group, memberId, groupInstanceId),
+        : leave(context, group, memberId, groupInstanceId),
   }))
   if (group !== undefined && members.some(({ errorCode }) => errorCode === errors.NONE)) {
     if (group.state === 'Stable' || group.state === 'CompletingRebalance') {
-      prepareRebalance(turn, group)
+      prepareRebalance(context, group)
     } else {
-      completeJoinIfReady(turn, group)
+      completeJoinIfReady(context, group)
     }
   }
   return { throttleTimeMs: 0, errorCode: errors.NONE, members }
 }
 
 function leave(
-  turn: Turn,
+  context: GroupContext,
   group: ClassicGroup,
   memberId: string,
   groupInstanceId: string | null,
@@ -45,23 +45,23 @@ function leave(
     // An admin client removes a static member by its group instance id alone.
     const known = groupInstanceId === null ? undefined : group.staticMembers.get(groupInstanceId)
     if (known === undefined) return errors.UNKNOWN_MEMBER_ID
-    removeLeaving(turn, group, known)
+    removeLeaving(context, group, known)
     return errors.NONE
   }
   if (group.pendingMembers.has(memberId)) {
     removeMember(group, memberId)
-    endSession(turn, group, memberId)
+    endSession(context, group, memberId)
     return errors.NONE
   }
   const errorCode = validateMember(group, memberId, groupInstanceId)
-  if (errorCode === errors.NONE) removeLeaving(turn, group, memberId)
+  if (errorCode === errors.NONE) removeLeaving(context, group, memberId)
   return errorCode
 }
 
-function removeLeaving(turn: Turn, group: ClassicGroup, memberId: string): void {
+function removeLeaving(context: GroupContext, group: ClassicGroup, memberId: string): void {
   const member = memberOf(group, memberId)
-  endSession(turn, group, memberId)
-  answerJoin(turn, member, joinFailure(errors.UNKNOWN_MEMBER_ID, ''))
-  answerSync(turn, group, member, errors.UNKNOWN_MEMBER_ID)
+  endSession(context, group, memberId)
+  respondToJoin(context, member, joinFailure(errors.UNKNOWN_MEMBER_ID, ''))
+  respondToSync(context, group, member, errors.UNKNOWN_MEMBER_ID)
   removeMember(group, memberId)
 }

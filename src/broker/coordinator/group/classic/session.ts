@@ -2,29 +2,32 @@
 // the member shows that it is alive. A timer that fires far too late means that this process was
 // suspended, not that the member died.
 import { SUSPENSION_MS } from '../limits.ts'
-import { type Turn, arm, cancel, timerKey } from '../shard-state.ts'
+import { type GroupContext, arm, cancel, timerKey } from '../shard-state.ts'
 import type { ClassicGroup, Member } from './classic-group.ts'
 
 export function renewSession(
-  turn: Turn,
+  context: GroupContext,
   group: ClassicGroup,
   member: Member,
   timeoutMs = member.sessionTimeoutMs,
 ): void {
   const key = timerKey('session', group.groupId, member.memberId)
-  member.sessionDeadline = arm(turn, key, timeoutMs)
+  member.sessionDeadline = arm(context, key, timeoutMs)
 }
 
-export function endSession(turn: Turn, group: ClassicGroup, memberId: string): void {
-  cancel(turn, timerKey('session', group.groupId, memberId))
+export function endSession(context: GroupContext, group: ClassicGroup, memberId: string): void {
+  cancel(context, timerKey('session', group.groupId, memberId))
 }
 
 /**
  * Classifies a fired timer: before its deadline, due, or so late that the process must have been
  * suspended.
  */
-export function judgeTimer(turn: Turn, deadline: number): 'early' | 'due' | 'suspended' {
-  const lateMs = turn.around.monotonic - deadline
+export function classifyTimer(
+  context: GroupContext,
+  deadline: number,
+): 'early' | 'due' | 'suspended' {
+  const lateMs = context.environment.monotonic - deadline
   if (lateMs < 0) return 'early'
   return lateMs > SUSPENSION_MS ? 'suspended' : 'due'
 }

@@ -5,17 +5,25 @@ import { assert } from '../../../../../base/assert.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import type { Caller, SyncGroupRequest, SyncGroupResponse, Token } from '../messages.ts'
 import type { GroupRecord } from '../records.ts'
-import { type Turn, answer, append, cancel, findGroup, fits, timerKey } from '../shard-state.ts'
+import {
+  type GroupContext,
+  respond,
+  append,
+  cancel,
+  findGroup,
+  fits,
+  timerKey,
+} from '../shard-state.ts'
 import {
   type ClassicGroup,
   EMPTY_ASSIGNMENT,
   memberOf,
-  ownBytes,
+  copyUnpooled,
   toMetadata,
   transition,
 } from './classic-group.ts'
-import { sighted } from './ghosts.ts'
-import { answerSync, failSyncs, prepareRebalance } from './rebalance.ts'
+import { trackMemberConnection } from './ghosts.ts'
+import { respondToSync, failSyncs, prepareRebalance } from './rebalance.ts'
 import { renewSession } from './session.ts'
 import { validateMember } from './validate-member.ts'
 
@@ -25,30 +33,30 @@ interface Sync {
   readonly request: SyncGroupRequest
 }
 
-export function syncGroup(turn: Turn, sync: Sync): void {
+export function syncGroup(context: GroupContext, sync: Sync): void {
   const { request, token } = sync
-  const group = findGroup(turn, request.groupId)
+  const group = findGroup(context, request.groupId)
   if (group === undefined || group.state === 'Empty') {
-    return answer(turn, token, syncFailure(errors.UNKNOWN_MEMBER_ID))
+    return respond(context, token, syncFailure(errors.UNKNOWN_MEMBER_ID))
   }
-  sighted(turn, sync.caller, group, request.memberId)
+  trackMemberConnection(context, sync.caller, group, request.memberId)
   const errorCode = validateSync(group, request)
-  if (errorCode !== errors.NONE) return answer(turn, token, syncFailure(errorCode))
+  if (errorCode !== errors.NONE) return respond(context, token, syncFailure(errorCode))
   const member = memberOf(group, request.memberId)
   switch (group.state) {
     case 'PreparingRebalance':
-      return answer(turn, token, syncFailure(errors.REBALANCE_IN_PROGRESS))
+      return respond(context, token, syncFailure(errors.REBALANCE_IN_PROGRESS))
     case 'CompletingRebalance':
-      answerSync(turn, group, member, errors.REBALANCE_IN_PROGRESS)
+      respondToSync(context, group, member, errors.REBALANCE_IN_PROGRESS)
       member.sync = token
-      syncReceived(turn, group, member.memberId)
-      if (group.leaderId === member.memberId) completeGeneration(turn, group, request)
+      syncReceived(context, group, member.memberId)
+      if (group.leaderId === member.memberId) completeGeneration(context, group, request)
       return
     case 'Stable':
-      syncReceived(turn, group, member.memberId)
+      syncReceived(context, group, member.memberId)
       member.sync = token
-      answerSync(turn, group, member, errors.NONE)
-      renewSession(turn, group, member)
+      respondToSync(context, group, member, errors.NONE)
+      renewSession(context, group, member)
       return
     case 'Dead':
       assert(false, `findGroup returned group ${group.groupId}, which is Dead`)
@@ -79,32 +87,36 @@ function agrees(requested: string | null, present: string | null): boolean {
   return requested === null || present === null || requested === present
 }
 
-function syncReceived(turn: Turn, group: ClassicGroup, memberId: string): void {
+function syncReceived(context: GroupContext, group: ClassicGroup, memberId: string): void {
   group.pendingSyncs.delete(memberId)
-  if (group.pendingSyncs.size === 0) cancel(turn, timerKey('sync', group.groupId))
+  if (group.pendingSyncs.size === 0) cancel(context, timerKey('sync', group.groupId))
 }
 
 /**
  * Stores the leader's assignment and responds to the waiting members. A member that the leader left
  * out gets an empty assignment.
  */
-function completeGeneration(turn: Turn, group: ClassicGroup, request: SyncGroupRequest): void {
+function completeGeneration(
+  context: GroupContext,
+  group: ClassicGroup,
+  request: SyncGroupRequest,
+): void {
   const assignments = new Map<string, Buffer>()
   for (const { memberId, assignment } of request.assignments) {
-    assignments.set(memberId, ownBytes(assignment))
+    assignments.set(memberId, copyUnpooled(assignment))
   }
   for (const member of group.members.values()) {
     member.assignment = assignments.get(member.memberId) ?? EMPTY_ASSIGNMENT
   }
   // As in Apache Kafka, the record has the timestamp of the state before Stable.
   const record: GroupRecord = { kind: 'group', group: group.groupId, value: toMetadata(group) }
-  if (!fits(turn, [record])) {
-    failSyncs(turn, group, errors.UNKNOWN_SERVER_ERROR)
-    return prepareRebalance(turn, group)
+  if (!fits(context, [record])) {
+    failSyncs(context, group, errors.UNKNOWN_SERVER_ERROR)
+    return prepareRebalance(context, group)
   }
-  append(turn, record)
+  append(context, record)
   for (const member of group.members.values()) {
-    if (answerSync(turn, group, member, errors.NONE)) renewSession(turn, group, member)
+    if (respondToSync(context, group, member, errors.NONE)) renewSession(context, group, member)
   }
-  transition(group, 'Stable', turn.around.now)
+  transition(group, 'Stable', context.environment.now)
 }

@@ -2,7 +2,7 @@
 // protocol.
 import { errors } from '../../../../../protocol/errors.ts'
 import { topicPartitionsOf } from '../modern/assignment.ts'
-import { type Refusal, refuse } from '../modern/refusal.ts'
+import { type GroupError, groupError } from '../modern/group-error.ts'
 import { targetOf } from '../modern/target.ts'
 import { type ConsumerMember, staticMember } from './consumer-group.ts'
 import {
@@ -18,15 +18,16 @@ import {
  * does not count as new.
  */
 export function checkSize(
-  { group, turn }: Draft,
+  { group, context }: Draft,
   memberId: string,
   instanceId: string | null,
-): Refusal | undefined {
-  const maxSize = turn.around.image.settings.broker['group.consumer.max.size']
-  const hasPlace = group.members.has(memberId) || staticMember(group, instanceId) !== undefined
-  if (hasPlace || group.members.size < maxSize) return undefined
+): GroupError | undefined {
+  const maxSize = context.environment.image.settings.broker['group.consumer.max.size']
+  const isExistingMember =
+    group.members.has(memberId) || staticMember(group, instanceId) !== undefined
+  if (isExistingMember || group.members.size < maxSize) return undefined
   const message = `The consumer group has reached its maximum capacity of ${maxSize} members.`
-  return refuse(errors.GROUP_MAX_SIZE_REACHED, message)
+  return groupError(errors.GROUP_MAX_SIZE_REACHED, message)
 }
 
 /** Moves the metadata and assignments of a returning static member to its new member id. */

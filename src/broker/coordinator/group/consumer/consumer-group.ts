@@ -67,7 +67,7 @@ export interface ConsumerGroup extends ModernGroup<Assignment> {
      */
     seenTopics: ClusterView['topicsByName'] | null
     /** The cached summary of the members' subscriptions. It is reset to null when they change. */
-    demand: Demand | null
+    subscriptionSummary: SubscriptionSummary | null
   }
 }
 
@@ -82,7 +82,7 @@ export function createConsumerGroup(groupId: string): ConsumerGroup {
     owners: new Map(),
     patterns: new Map(),
     hasPartitionMetadata: false,
-    soft: { seenTopics: null, demand: null },
+    soft: { seenTopics: null, subscriptionSummary: null },
   }
 }
 
@@ -165,7 +165,7 @@ export function topicsOf(group: ConsumerGroup, member: ConsumerMember): readonly
 }
 
 /** A summary of the subscriptions of all members, computed on first use. */
-export interface Demand {
+export interface SubscriptionSummary {
   /** The topics subscribed to by name or by regular expression. */
   readonly topics: ReadonlySet<string>
   readonly patterns: ReadonlySet<string>
@@ -173,12 +173,15 @@ export interface Demand {
   readonly assignors: ReadonlyMap<string, number>
 }
 
-export function demandOf(group: ConsumerGroup): Demand {
-  group.soft.demand ??= countDemand(group)
-  return group.soft.demand
+export function subscriptionSummaryOf(group: ConsumerGroup): SubscriptionSummary {
+  group.soft.subscriptionSummary ??= summarizeSubscriptions(group)
+  return group.soft.subscriptionSummary
 }
 
-function countDemand({ members, patterns: resolved }: ConsumerGroup): Demand {
+function summarizeSubscriptions({
+  members,
+  patterns: resolved,
+}: ConsumerGroup): SubscriptionSummary {
   const topics = new Set<string>()
   const patterns = new Set<string>()
   const assignors = new Map<string, number>()

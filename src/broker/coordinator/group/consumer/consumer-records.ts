@@ -1,6 +1,6 @@
 // Writes the records of a consumer group, and applies them to the group's state.
 import type { Uuid } from '../../../../../base/uuid.ts'
-import { ownBytes } from '../classic/classic-group.ts'
+import { copyUnpooled } from '../classic/classic-group.ts'
 import { assignmentOf, topicPartitionsOf } from '../modern/assignment.ts'
 import { type Draft as ModernDraft, draftOfNew, writeRecord } from '../modern/draft.ts'
 import {
@@ -10,7 +10,7 @@ import {
   protocolRecord,
   type ValueOf,
 } from '../protocol-record.ts'
-import type { ShardState, Turn } from '../shard-state.ts'
+import type { ShardState, GroupContext } from '../shard-state.ts'
 import { applyProtocolRecord, type HardState, type Replay, storedGroup } from '../stored-groups.ts'
 import {
   blankMember,
@@ -26,8 +26,8 @@ export type ConsumerRecordName = Extract<ProtocolRecordName, `Consumer${string}`
 
 export type Draft = ModernDraft<ConsumerGroup>
 
-export function newDraft(turn: Turn, groupId: string): Draft {
-  return draftOfNew(turn, createConsumerGroup(groupId))
+export function newDraft(context: GroupContext, groupId: string): Draft {
+  return draftOfNew(context, createConsumerGroup(groupId))
 }
 
 export function write<Name extends ConsumerRecordName>(
@@ -74,13 +74,13 @@ function changeGroup(group: ConsumerGroup, record: ProtocolRecord): void {
       return
     }
     case 'ConsumerGroupMemberMetadata':
-      group.soft.demand = null
+      group.soft.subscriptionSummary = null
       return changeMetadata(group, record.key.memberId, ownMetadata(record))
     case 'ConsumerGroupCurrentMemberAssignment':
       return changeAssignment(group, record.key.memberId, record.value)
     case 'ConsumerGroupRegularExpression': {
       const { key, value } = record
-      group.soft.demand = null
+      group.soft.subscriptionSummary = null
       if (value === null) group.patterns.delete(key.regularExpression)
       else group.patterns.set(key.regularExpression, { ...value, topics: new Set(value.topics) })
     }
@@ -188,7 +188,7 @@ function ownMetadata(
   const classic = value.classicMemberMetadata
   const supportedProtocols = classic.supportedProtocols.map(({ name, metadata }) => ({
     name,
-    metadata: ownBytes(metadata),
+    metadata: copyUnpooled(metadata),
   }))
   return { ...value, classicMemberMetadata: { ...classic, supportedProtocols } }
 }

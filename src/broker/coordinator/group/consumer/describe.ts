@@ -5,7 +5,7 @@ import type { Assignment } from '../modern/assignment.ts'
 import { blankDescription, namedAssignment } from '../modern/description.ts'
 import { targetOf } from '../modern/target.ts'
 import type { DescribedConsumerGroup } from '../messages.ts'
-import { hasGroup, type Turn } from '../shard-state.ts'
+import { hasGroup, type GroupContext } from '../shard-state.ts'
 import {
   type ConsumerGroup,
   type ConsumerMember,
@@ -16,27 +16,27 @@ import { consumerGroupOf } from './consumer-records.ts'
 import { assignorOf } from './epoch.ts'
 
 export function describeConsumerGroups(
-  turn: Turn,
+  context: GroupContext,
   groupIds: readonly string[],
 ): DescribedConsumerGroup[] {
   return groupIds.map((groupId) => {
-    const group = consumerGroupOf(turn.state, groupId)
-    return group === undefined ? missing(turn, groupId) : describe(turn, group)
+    const group = consumerGroupOf(context.state, groupId)
+    return group === undefined ? missing(context, groupId) : describe(context, group)
   })
 }
 
-function missing(turn: Turn, groupId: string): DescribedConsumerGroup {
+function missing(context: GroupContext, groupId: string): DescribedConsumerGroup {
   return {
     ...blankDescription(groupId),
     errorCode: errors.GROUP_ID_NOT_FOUND,
-    errorMessage: hasGroup(turn, groupId)
+    errorMessage: hasGroup(context, groupId)
       ? `Group ${groupId} is not a consumer group.`
       : `Group ${groupId} not found.`,
   }
 }
 
-function describe(turn: Turn, group: ConsumerGroup): DescribedConsumerGroup {
-  const { settings, cluster } = turn.around.image
+function describe(context: GroupContext, group: ConsumerGroup): DescribedConsumerGroup {
+  const { settings, cluster } = context.environment.image
   return {
     ...blankDescription(group.groupId),
     groupState: stateOf(group),

@@ -11,7 +11,7 @@ import { renewSession } from '../classic/session.ts'
 import type { Assignment } from '../modern/assignment.ts'
 import { attempt } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
-import { isRefusal } from '../modern/refusal.ts'
+import { isGroupError } from '../modern/group-error.ts'
 import type { GroupMetadata, PersistedMember } from '../records.ts'
 import { mayMigrate } from '../settings.ts'
 import { append, type ShardState } from '../shard-state.ts'
@@ -28,8 +28,8 @@ import { stopTimers } from './sessions.ts'
  */
 export function downgradeGroup(draft: Draft, staying: readonly ConsumerMember[]): boolean {
   if (!isDowngradeDue(draft, staying)) return false
-  const { turn, groupId, group } = draft
-  const { now } = turn.around
+  const { context, groupId, group } = draft
+  const { now } = context.environment
   const chosen = createGroup(groupId, now)
   for (const member of staying) addMember(chosen, classicMember(member))
   const protocol = selectProtocol(chosen)
@@ -41,20 +41,20 @@ export function downgradeGroup(draft: Draft, staying: readonly ConsumerMember[])
     currentStateTimestamp: now,
     members: staying.map((member) => persisted(draft, member, protocol)),
   }
-  const written = attempt(turn, () => {
-    writeDeletion(draftOf(turn, group))
-    append(turn, { kind: 'group', group: groupId, value })
+  const written = attempt(context, () => {
+    writeDeletion(draftOf(context, group))
+    append(context, { kind: 'group', group: groupId, value })
     return value
   })
-  if (isRefusal(written)) return false
-  for (const memberId of group.members.keys()) stopTimers(turn, groupId, memberId)
+  if (isGroupError(written)) return false
+  for (const memberId of group.members.keys()) stopTimers(context, groupId, memberId)
   const classic = restoreGroup(groupId, value)
-  turn.state.soft.groups.set(groupId, classic)
+  context.state.soft.groups.set(groupId, classic)
   for (const member of classic.members.values()) {
     member.protocols = chosen.members.get(member.memberId)!.protocols
-    renewSession(turn, classic, member)
+    renewSession(context, classic, member)
   }
-  prepareRebalance(turn, classic)
+  prepareRebalance(context, classic)
   return true
 }
 
@@ -67,8 +67,8 @@ export function isJustDowngraded({ hard }: ShardState, groupId: string): boolean
   return metadata?.leader === null && metadata.members.length > 0
 }
 
-function isDowngradeDue({ turn }: Draft, staying: readonly ConsumerMember[]): boolean {
-  const { settings } = turn.around.image
+function isDowngradeDue({ context }: Draft, staying: readonly ConsumerMember[]): boolean {
+  const { settings } = context.environment.image
   return (
     mayMigrate(settings, 'DOWNGRADE') &&
     staying.length > 0 &&
@@ -101,10 +101,10 @@ function classicMember(member: ConsumerMember): Classic {
   }
 }
 
-function persisted({ turn }: Draft, member: ConsumerMember, protocol: string): PersistedMember {
+function persisted({ context }: Draft, member: ConsumerMember, protocol: string): PersistedMember {
   const { protocols, sessionTimeoutMs } = classicMember(member)
   const subscription = protocols.find(({ name }) => name === protocol)!.metadata
-  const { cluster } = turn.around.image
+  const { cluster } = context.environment.image
   return {
     memberId: member.memberId,
     groupInstanceId: member.instanceId,

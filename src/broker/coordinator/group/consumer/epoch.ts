@@ -1,10 +1,15 @@
 // Bumps the epoch of a consumer group when its members, subscriptions or subscribed topics change.
 // Then computes a new target assignment with the assignor that most members request.
-import type { Assignor, Candidate } from '../modern/assignor.ts'
+import type { Assignor, MemberSpec } from '../modern/assignor.ts'
 import { mayAssign } from '../modern/modern-group.ts'
 import { changedTargets, targetOf, topicIdsOf } from '../modern/target.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
-import { type ConsumerGroup, type ConsumerMember, demandOf, topicsOf } from './consumer-group.ts'
+import {
+  type ConsumerGroup,
+  type ConsumerMember,
+  subscriptionSummaryOf,
+  topicsOf,
+} from './consumer-group.ts'
 import { type Draft, write } from './consumer-records.ts'
 import { assignRanges } from './range-assignor.ts'
 import { assignUniformly } from './uniform-assignor.ts'
@@ -27,24 +32,24 @@ export function knownAssignors(names: readonly string[]): readonly string[] {
  * Bumps the group epoch if `hasChanged` (members or subscriptions changed) or if the subscribed
  * topics changed. The topics are checked once per metadata image.
  */
-export function renewEpoch(draft: Draft, hasChanged: boolean): void {
-  const { cluster } = draft.turn.around.image
+export function maybeBumpEpoch(draft: Draft, hasChanged: boolean): void {
+  const { cluster } = draft.context.environment.image
   const { soft, epoch, metadataHash: before } = draft.group
   if (!hasChanged && soft.seenTopics === cluster.topicsByName) return
-  const metadataHash = topicsHash(cluster, demandOf(draft.group).topics)
+  const metadataHash = topicsHash(cluster, subscriptionSummaryOf(draft.group).topics)
   soft.seenTopics = cluster.topicsByName
   if (!hasChanged && metadataHash === before) return
   write(draft, 'ConsumerGroupMetadata', {}, { epoch: epoch + 1, metadataHash })
   if (draft.group.hasPartitionMetadata) write(draft, 'ConsumerGroupPartitionMetadata', {}, null)
 }
 
-export function renewTarget(draft: Draft): void {
-  const { group, turn, groupId } = draft
-  const { image, now } = turn.around
+export function maybeUpdateTarget(draft: Draft): void {
+  const { group, context, groupId } = draft
+  const { image, now } = context.environment
   if (group.assignmentEpoch >= group.epoch) return
   const intervalMs = image.settings.of(groupId)['consumer.assignment.interval.ms']
   if (!mayAssign(group, intervalMs, now)) return
-  const members = Array.from(group.members.values(), (member) => candidateOf(draft, member))
+  const members = Array.from(group.members.values(), (member) => memberSpecOf(draft, member))
   const assign = ASSIGNORS.get(preferredAssignor(draft))!
   const partitionCount = (topicId: string): number =>
     image.cluster.topicsById.get(topicId)!.partitions.length
@@ -56,8 +61,8 @@ export function renewTarget(draft: Draft): void {
   write(draft, 'ConsumerGroupTargetAssignmentMetadata', {}, value)
 }
 
-export function preferredAssignor({ group, turn }: Draft): string {
-  return assignorOf(group, turn.around.image.settings.consumerAssignors)
+export function preferredAssignor({ group, context }: Draft): string {
+  return assignorOf(group, context.environment.image.settings.consumerAssignors)
 }
 
 /**
@@ -65,13 +70,13 @@ export function preferredAssignor({ group, turn }: Draft): string {
  * any.
  */
 export function assignorOf(group: ConsumerGroup, configured: readonly string[]): string {
-  const { assignors } = demandOf(group)
+  const { assignors } = subscriptionSummaryOf(group)
   const votes = (name: string): number => assignors.get(name) ?? 0
   return configured.reduce((best, next) => (votes(next) > votes(best) ? next : best))
 }
 
-function candidateOf({ group, turn }: Draft, member: ConsumerMember): Candidate {
+function memberSpecOf({ group, context }: Draft, member: ConsumerMember): MemberSpec {
   const { memberId, instanceId } = member
-  const topicIds = topicIdsOf(turn.around.image.cluster, topicsOf(group, member))
+  const topicIds = topicIdsOf(context.environment.image.cluster, topicsOf(group, member))
   return { memberId, instanceId, topicIds, assignment: targetOf(group, memberId) }
 }

@@ -10,14 +10,14 @@ import {
   isWithin,
   topicPartitionsOf,
 } from '../modern/assignment.ts'
-import { admitted, sighted } from '../classic/ghosts.ts'
+import { trackNewMemberConnection, trackMemberConnection } from '../classic/ghosts.ts'
 import { attempt } from '../modern/attempt.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
-import { namedMember, STATIC_LEAVE_EPOCH, unknownMember } from '../modern/named-member.ts'
-import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
+import { validateMemberId, STATIC_LEAVE_EPOCH, unknownMember } from '../modern/named-member.ts'
+import { isGroupError, type GroupError, groupError } from '../modern/group-error.ts'
 import type { Caller, ConsumerHeartbeatRequest, ConsumerHeartbeatResponse } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
-import { type Turn, findGroup, hasGroup } from '../shard-state.ts'
+import { type GroupContext, findGroup, hasGroup } from '../shard-state.ts'
 import { checkSize, replaceStaticMember } from './admission.ts'
 import {
   blankMember,
@@ -27,7 +27,7 @@ import {
   usesClassicProtocol,
 } from './consumer-group.ts'
 import { consumerGroupOf, type Draft, newDraft, writeMetadata } from './consumer-records.ts'
-import { preferredAssignor, renewEpoch, renewTarget } from './epoch.ts'
+import { preferredAssignor, maybeBumpEpoch, maybeUpdateTarget } from './epoch.ts'
 import { leaveGroup } from './leave.ts'
 import { changePattern, refreshPatterns } from './patterns.ts'
 import { reconcileMember } from './reconcile-member.ts'
@@ -35,22 +35,22 @@ import { renewSession } from './sessions.ts'
 import { retireClassicGroup, upgradeGroup } from './upgrade.ts'
 
 export function consumerHeartbeat(
-  turn: Turn,
+  context: GroupContext,
   caller: Caller,
   request: ConsumerHeartbeatRequest,
 ): ConsumerHeartbeatResponse {
-  sighted(turn, caller, request, request.memberId)
+  trackMemberConnection(context, caller, request, request.memberId)
   const isLeaving = request.memberEpoch < 0
-  const reply = attempt(turn, () =>
-    isLeaving ? leaveGroup(turn, request) : heartbeat(turn, caller, request),
+  const reply = attempt(context, () =>
+    isLeaving ? leaveGroup(context, request) : heartbeat(context, caller, request),
   )
   // If a classic group exists after a member has left, a downgrade has just created it, so it must
   // stay.
-  if (!isLeaving && !isRefusal(reply)) retireClassicGroup(turn, request.groupId)
-  return { ...NO_NEWS, ...reply }
+  if (!isLeaving && !isGroupError(reply)) retireClassicGroup(context, request.groupId)
+  return { ...DEFAULT_RESPONSE, ...reply }
 }
 
-const NO_NEWS: ConsumerHeartbeatResponse = {
+const DEFAULT_RESPONSE: ConsumerHeartbeatResponse = {
   throttleTimeMs: 0,
   errorCode: errors.NONE,
   errorMessage: null,
@@ -62,44 +62,52 @@ const NO_NEWS: ConsumerHeartbeatResponse = {
 
 type Reply = Partial<ConsumerHeartbeatResponse>
 
-function heartbeat(turn: Turn, caller: Caller, request: ConsumerHeartbeatRequest): Reply | Refusal {
+function heartbeat(
+  context: GroupContext,
+  caller: Caller,
+  request: ConsumerHeartbeatRequest,
+): Reply | GroupError {
   const { groupId } = request
-  const draft = openGroup(turn, request)
-  if (isRefusal(draft)) return draft
-  const memberId = request.memberId === '' ? randomUuid(turn.around.random) : request.memberId
+  const draft = openGroup(context, request)
+  if (isGroupError(draft)) return draft
+  const memberId =
+    request.memberId === '' ? randomUuid(context.environment.random) : request.memberId
   const full = checkSize(draft, memberId, request.instanceId)
   if (full !== undefined) return full
   const reported = request.topicPartitions === null ? null : assignmentOf(request.topicPartitions)
   const before = admit(draft, { ...request, memberId }, reported)
-  if (isRefusal(before)) return before
+  if (isGroupError(before)) return before
 
   const assignor = preferredAssignor(draft)
-  const said = metadataOf(before, caller, request)
-  if (!isSameMetadata(before, said)) writeMetadata(draft, { ...before, ...said })
-  const pattern = changePattern(draft, before, said)
+  const metadata = metadataOf(before, caller, request)
+  if (!isSameMetadata(before, metadata)) writeMetadata(draft, { ...before, ...metadata })
+  const pattern = changePattern(draft, before, metadata)
   if (typeof pattern === 'object') return pattern
   refreshPatterns(draft, request.mayDescribe)
-  const hasNewNames = !isSameList(before.subscribedTopicNames, said.subscribedTopicNames)
+  const hasNewNames = !isSameList(before.subscribedTopicNames, metadata.subscribedTopicNames)
   const hasNewAssignor = preferredAssignor(draft) !== assignor
-  renewEpoch(draft, hasNewNames || hasNewAssignor || pattern === 'resolved')
-  renewTarget(draft)
+  maybeBumpEpoch(draft, hasNewNames || hasNewAssignor || pattern === 'resolved')
+  maybeUpdateTarget(draft)
   const hasNewSubscription = hasNewNames || pattern !== 'same'
   const member = reconcileMember(draft, memberId, { hasNewSubscription, reported })
-  if (isRefusal(member)) return member
-  renewSession(turn, groupId, member)
-  if (request.memberEpoch === 0) admitted(turn, caller, groupId, member)
+  if (isGroupError(member)) return member
+  renewSession(context, groupId, member)
+  if (request.memberEpoch === 0) trackNewMemberConnection(context, caller, groupId, member)
 
-  const isWhole =
+  const isFullRequest =
     request.rebalanceTimeoutMs !== -1 &&
     (request.subscribedTopicNames ?? request.subscribedTopicRegex) !== null &&
     reported !== null
-  const isTold =
-    request.memberEpoch === 0 || isWhole || !isSameAssignment(before.assigned, member.assigned)
+  const sendsAssignment =
+    request.memberEpoch === 0 ||
+    isFullRequest ||
+    !isSameAssignment(before.assigned, member.assigned)
   return {
     memberId,
     memberEpoch: member.epoch,
-    heartbeatIntervalMs: turn.around.image.settings.of(groupId)['consumer.heartbeat.interval.ms'],
-    assignment: isTold ? { topicPartitions: topicPartitionsOf(member.assigned) } : null,
+    heartbeatIntervalMs:
+      context.environment.image.settings.of(groupId)['consumer.heartbeat.interval.ms'],
+    assignment: sendsAssignment ? { topicPartitions: topicPartitionsOf(member.assigned) } : null,
   }
 }
 
@@ -107,17 +115,17 @@ function heartbeat(turn: Turn, caller: Caller, request: ConsumerHeartbeatRequest
  * Returns a draft of the group. Only a joining member (epoch 0) can create a group or upgrade a
  * classic one.
  */
-function openGroup(turn: Turn, request: ConsumerHeartbeatRequest): Draft | Refusal {
+function openGroup(context: GroupContext, request: ConsumerHeartbeatRequest): Draft | GroupError {
   const { groupId } = request
-  const group = consumerGroupOf(turn.state, groupId)
-  if (group !== undefined) return draftOf(turn, group)
-  const classic = findGroup(turn, groupId)
-  if (classic !== undefined && request.memberEpoch === 0) return upgradeGroup(turn, classic)
-  if (hasGroup(turn, groupId)) {
-    return refuse(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a consumer group.`)
+  const group = consumerGroupOf(context.state, groupId)
+  if (group !== undefined) return draftOf(context, group)
+  const classic = findGroup(context, groupId)
+  if (classic !== undefined && request.memberEpoch === 0) return upgradeGroup(context, classic)
+  if (hasGroup(context, groupId)) {
+    return groupError(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a consumer group.`)
   }
-  if (request.memberEpoch === 0) return newDraft(turn, groupId)
-  return refuse(errors.GROUP_ID_NOT_FOUND, `Consumer group ${groupId} not found.`)
+  if (request.memberEpoch === 0) return newDraft(context, groupId)
+  return groupError(errors.GROUP_ID_NOT_FOUND, `Consumer group ${groupId} not found.`)
 }
 
 /** Validates the sender and returns its member state from before this heartbeat. */
@@ -125,7 +133,7 @@ function admit(
   draft: Draft,
   request: Pick<ConsumerHeartbeatRequest, 'memberId' | 'memberEpoch' | 'instanceId'>,
   reported: Assignment | null,
-): ConsumerMember | Refusal {
+): ConsumerMember | GroupError {
   const { memberId, memberEpoch, instanceId } = request
   const isJoining = memberEpoch === 0
   const known =
@@ -135,16 +143,16 @@ function admit(
   if (known === undefined) {
     return isJoining ? blankMember(memberId) : unknownMember(draft.groupId, memberId)
   }
-  if (isRefusal(known)) return known
+  if (isGroupError(known)) return known
   const mayHaveMissedReply = reported !== null && isWithin(reported, known.assigned)
   return checkMemberEpoch(known, memberEpoch, mayHaveMissedReply) ?? known
 }
 
 function admitStatic(
   draft: Draft,
-  asks: { readonly memberId: string; readonly instanceId: string; readonly isJoining: boolean },
-): ConsumerMember | Refusal | undefined {
-  const { memberId, instanceId, isJoining } = asks
+  sender: { readonly memberId: string; readonly instanceId: string; readonly isJoining: boolean },
+): ConsumerMember | GroupError | undefined {
+  const { memberId, instanceId, isJoining } = sender
   const known = staticMember(draft.group, instanceId)
   if (isJoining) {
     if (known === undefined) return draft.group.members.get(memberId)
@@ -154,14 +162,14 @@ function admitStatic(
       const message =
         `Static member ${memberId} with instance id ${instanceId} cannot join the group ` +
         `because the instance id is owned by member ${known.memberId}.`
-      return refuse(errors.UNRELEASED_INSTANCE_ID, message)
+      return groupError(errors.UNRELEASED_INSTANCE_ID, message)
     }
     return replaceStaticMember(draft, known, memberId)
   }
   if (known === undefined) {
-    return refuse(errors.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`)
+    return groupError(errors.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`)
   }
-  return namedMember(known, { groupId: draft.groupId, memberId, instanceId })
+  return validateMemberId(known, { groupId: draft.groupId, memberId, instanceId })
 }
 
 /**

@@ -4,12 +4,12 @@
 import { errors } from '../../../../../protocol/errors.ts'
 import { attempt } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
-import { type Refusal, refuse } from '../modern/refusal.ts'
-import { type Turn, arm, timerKey } from '../shard-state.ts'
-import { demandOf, type MemberMetadata, patternOf } from './consumer-group.ts'
+import { type GroupError, groupError } from '../modern/group-error.ts'
+import { type GroupContext, arm, timerKey } from '../shard-state.ts'
+import { subscriptionSummaryOf, type MemberMetadata, patternOf } from './consumer-group.ts'
 import { consumerGroupOf, type Draft, write } from './consumer-records.ts'
-import { renewEpoch } from './epoch.ts'
-import { forgetPattern } from './leave.ts'
+import { maybeBumpEpoch } from './epoch.ts'
+import { deleteUnusedPattern } from './leave.ts'
 import { InvalidPattern, type TopicPattern, topicPattern } from './topic-pattern.ts'
 
 /**
@@ -26,17 +26,17 @@ export function changePattern(
   draft: Draft,
   before: MemberMetadata,
   after: MemberMetadata,
-): PatternChange | Refusal {
+): PatternChange | GroupError {
   const [old, pattern] = [patternOf(before), patternOf(after)]
   if (old === pattern) return 'same'
-  forgetPattern(draft, old)
+  deleteUnusedPattern(draft, old)
   if (pattern === undefined || draft.group.patterns.has(pattern)) return 'resolved'
   try {
     topicPattern(pattern)
     return 'unresolved'
   } catch (error) {
     if (!(error instanceof InvalidPattern)) throw error
-    return refuse(
+    return groupError(
       errors.INVALID_REGULAR_EXPRESSION,
       `SubscribedTopicRegex \`${pattern}\` is not a valid regular expression: ${error.message}.`,
     )
@@ -63,16 +63,16 @@ const MIN_INTERVAL_MS = 10_000
  * The work limit for one decision, counted as regex instructions times characters. It amounts to a
  * few milliseconds at worst.
  */
-const STEPS_OF_A_SLICE = 200_000
+const MAX_STEPS_PER_SLICE = 200_000
 
 export function refreshPatterns(draft: Draft, mayDescribe: (topic: string) => boolean): void {
-  const { turn, groupId, group } = draft
-  const { now, image } = turn.around
-  const searches = turn.state.soft.patternSearches
+  const { context, groupId, group } = draft
+  const { now, image } = context.environment
+  const searches = context.state.soft.patternSearches
   if (searches.has(groupId)) return
   const [last] = group.patterns.values()
   if (last !== undefined && now <= last.timestamp + MIN_INTERVAL_MS) return
-  const patterns = demandOf(group).patterns
+  const patterns = subscriptionSummaryOf(group).patterns
   if (patterns.size === 0 || !isDue(draft, patterns)) return
   const compiled = Array.from(patterns, (text) => topicPattern(text))
   searches.set(groupId, {
@@ -84,24 +84,24 @@ export function refreshPatterns(draft: Draft, mayDescribe: (topic: string) => bo
     startedAt: now,
     mayDescribe,
   })
-  arm(turn, timerKey('consumer-patterns', groupId), 0)
+  arm(context, timerKey('consumer-patterns', groupId), 0)
 }
 
-function isDue({ group, turn }: Draft, patterns: ReadonlySet<string>): boolean {
-  const { now, image } = turn.around
+function isDue({ group, context }: Draft, patterns: ReadonlySet<string>): boolean {
+  const { now, image } = context.environment
   const [last] = group.patterns.values()
   if (last === undefined || patterns.size !== group.patterns.size) return true
   const intervalMs = image.settings.broker['group.consumer.regex.refresh.interval.ms']
   if (now > last.timestamp + intervalMs) return true
-  return hasNewTopics(turn, last.version)
+  return hasNewTopics(context, last.version)
 }
 
 /**
  * Returns whether topics were created after the given metadata offset. Deleted topics need no
  * refresh, because they drop out of the assignment automatically.
  */
-function hasNewTopics({ around, state }: Turn, since: number): boolean {
-  const { topicsByName } = around.image.cluster
+function hasNewTopics({ environment, state }: GroupContext, since: number): boolean {
+  const { topicsByName } = environment.image.cluster
   const { soft } = state
   if (soft.topics.image !== topicsByName) {
     const before = soft.topics.image
@@ -109,33 +109,34 @@ function hasNewTopics({ around, state }: Turn, since: number): boolean {
     const hasGrown = before === null || [...topicsByName.keys()].some(isNew)
     soft.topics = {
       image: topicsByName,
-      grownAt: hasGrown ? around.image.cluster.offset : soft.topics.grownAt,
+      grownAt: hasGrown ? environment.image.cluster.offset : soft.topics.grownAt,
     }
   }
   return since < soft.topics.grownAt
 }
 
 /** Matches the next slice of topics. After the last slice, writes the results. */
-export function searchTopics(turn: Turn, groupId: string): void {
-  const search = turn.state.soft.patternSearches.get(groupId)
+export function searchTopics(context: GroupContext, groupId: string): void {
+  const search = context.state.soft.patternSearches.get(groupId)
   if (search === undefined) return
   const { patterns, matches, topics } = search
   let steps = 0
-  for (; search.next < topics.length && steps < STEPS_OF_A_SLICE; search.next++) {
+  for (; search.next < topics.length && steps < MAX_STEPS_PER_SLICE; search.next++) {
     const topic = topics[search.next]!
     for (const [i, pattern] of patterns.entries()) {
       steps += pattern.size * topic.length
       if (pattern.matches(topic) && search.mayDescribe(topic)) matches[i]!.add(topic)
     }
   }
-  if (search.next < topics.length) return void arm(turn, timerKey('consumer-patterns', groupId), 0)
-  turn.state.soft.patternSearches.delete(groupId)
-  const group = consumerGroupOf(turn.state, groupId)
-  if (group !== undefined) attempt(turn, () => writeMatches(draftOf(turn, group), search))
+  if (search.next < topics.length)
+    return void arm(context, timerKey('consumer-patterns', groupId), 0)
+  context.state.soft.patternSearches.delete(groupId)
+  const group = consumerGroupOf(context.state, groupId)
+  if (group !== undefined) attempt(context, () => writeMatches(draftOf(context, group), search))
 }
 
 function writeMatches(draft: Draft, search: PatternSearch): Draft {
-  const subscribed = demandOf(draft.group).patterns
+  const subscribed = subscriptionSummaryOf(draft.group).patterns
   let hasChanged = false
   for (const [i, { text }] of search.patterns.entries()) {
     if (!subscribed.has(text)) continue
@@ -145,6 +146,6 @@ function writeMatches(draft: Draft, search: PatternSearch): Draft {
     const value = { topics, version: search.version, timestamp: search.startedAt }
     write(draft, 'ConsumerGroupRegularExpression', { regularExpression: text }, value)
   }
-  renewEpoch(draft, hasChanged)
+  maybeBumpEpoch(draft, hasChanged)
   return draft
 }

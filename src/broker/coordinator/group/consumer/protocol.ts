@@ -2,27 +2,28 @@
 import { draftOf } from '../modern/draft.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { memberTimerFired, restartSessions, type Sessions } from '../modern/sessions.ts'
-import type { OtherProtocol } from '../other-protocol.ts'
-import type { ShardState, TimerName, Turn } from '../shard-state.ts'
+import type { ModernProtocol } from '../modern-protocol.ts'
+import type { ShardState, TimerName, GroupContext } from '../shard-state.ts'
 import { storedGroups } from '../stored-groups.ts'
-import { admissions } from '../modern/commits.ts'
+import { offsetValidators } from '../modern/commits.ts'
 import { committersOf } from './commits.ts'
 import {
   type ConsumerGroup,
   type ConsumerMember,
-  demandOf,
+  subscriptionSummaryOf,
   stateOf,
   UNREVOKED_PARTITIONS,
 } from './consumer-group.ts'
 import { applyConsumerRecord, consumerGroupOf, writeDeletion } from './consumer-records.ts'
-import { expelMember } from './leave.ts'
+import { fenceMember } from './leave.ts'
 import { searchTopics } from './patterns.ts'
 import { renewSession, watchRevocation } from './sessions.ts'
 
-export const consumerProtocol: OtherProtocol = {
+export const consumerProtocol: ModernProtocol = {
   type: 'consumer',
   apply: applyConsumerRecord,
-  loaded: (turn) => restartSessions(turn, storedGroups(turn.state.hard, 'consumer'), SESSIONS),
+  loaded: (context) =>
+    restartSessions(context, storedGroups(context.state.hard, 'consumer'), SESSIONS),
   timerFired,
   list: ({ state }) =>
     Array.from(storedGroups(state.hard, 'consumer'), (group) => ({
@@ -31,15 +32,15 @@ export const consumerProtocol: OtherProtocol = {
       groupState: stateOf(group),
       groupType: 'consumer',
     })),
-  admitDelete: ({ state }, groupId) =>
+  validateDelete: ({ state }, groupId) =>
     isEmpty(state, groupId) ? errors.NONE : errors.NON_EMPTY_GROUP,
-  delete(turn, groupId) {
-    writeDeletion(draftOf(turn, consumerGroupOf(turn.state, groupId)!))
+  delete(context, groupId) {
+    writeDeletion(draftOf(context, consumerGroupOf(context.state, groupId)!))
   },
-  ...admissions(committersOf),
-  admitOffsetDelete: () => errors.NONE,
+  ...offsetValidators(committersOf),
+  validateOffsetDelete: () => errors.NONE,
   isSubscribedTo: ({ state }, groupId, topic) =>
-    demandOf(consumerGroupOf(state, groupId)!).topics.has(topic),
+    subscriptionSummaryOf(consumerGroupOf(state, groupId)!).topics.has(topic),
   isEmpty: ({ state }, groupId) => isEmpty(state, groupId),
 }
 
@@ -47,18 +48,18 @@ function isEmpty(state: ShardState, groupId: string): boolean {
   return consumerGroupOf(state, groupId)!.members.size === 0
 }
 
-function timerFired(turn: Turn, timer: TimerName): void {
+function timerFired(context: GroupContext, timer: TimerName): void {
   const { kind, groupId } = timer
-  if (kind === 'consumer-patterns') searchTopics(turn, groupId)
-  else memberTimerFired(turn, timer, consumerGroupOf(turn.state, groupId), SESSIONS)
+  if (kind === 'consumer-patterns') searchTopics(context, groupId)
+  else memberTimerFired(context, timer, consumerGroupOf(context.state, groupId), SESSIONS)
 }
 
 const SESSIONS: Sessions<ConsumerGroup, ConsumerMember> = {
-  restart(turn, groupId, member) {
-    renewSession(turn, groupId, member)
-    watchRevocation(turn, groupId, member)
+  restart(context, groupId, member) {
+    renewSession(context, groupId, member)
+    watchRevocation(context, groupId, member)
   },
   isOutdated: ({ kind }, { state }) =>
     kind === 'consumer-rebalance' && state !== UNREVOKED_PARTITIONS,
-  expel: expelMember,
+  expel: fenceMember,
 }

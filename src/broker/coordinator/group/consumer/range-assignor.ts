@@ -3,7 +3,7 @@
 // partition numbers from all of them.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type { Assignment } from '../modern/assignment.ts'
-import type { AssignorInput, Candidate } from '../modern/assignor.ts'
+import type { AssignorInput, MemberSpec } from '../modern/assignor.ts'
 
 export function assignRanges({
   members,
@@ -39,7 +39,7 @@ export function assignRanges({
  * Sorts static members first, by instance id, so that they get the same range after a restart.
  * Dynamic members are sorted by member id.
  */
-function byName(left: Candidate, right: Candidate): number {
+function byName(left: MemberSpec, right: MemberSpec): number {
   if ((left.instanceId === null) !== (right.instanceId === null)) {
     return left.instanceId === null ? 1 : -1
   }

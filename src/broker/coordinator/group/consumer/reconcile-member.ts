@@ -1,7 +1,7 @@
 // Moves one member a step towards its target assignment and writes its new state.
 import type { Assignment } from '../modern/assignment.ts'
 import { isSameAssignment } from '../modern/assignment.ts'
-import { isRefusal, type Refusal } from '../modern/refusal.ts'
+import { isGroupError, type GroupError } from '../modern/group-error.ts'
 import { targetOf, topicIdsOf } from '../modern/target.ts'
 import { type ConsumerMember, topicsOf } from './consumer-group.ts'
 import { type Draft, writeAssignment } from './consumer-records.ts'
@@ -11,25 +11,27 @@ import { watchRevocation } from './sessions.ts'
 export function reconcileMember(
   draft: Draft,
   memberId: string,
-  said: { readonly hasNewSubscription: boolean; readonly reported: Assignment | null },
-): ConsumerMember | Refusal {
-  const { group, groupId, turn } = draft
+  heartbeat: { readonly hasNewSubscription: boolean; readonly reported: Assignment | null },
+): ConsumerMember | GroupError {
+  const { group, groupId, context } = draft
   const before = group.members.get(memberId)!
   let topicIds: ReadonlySet<string> | undefined
   const member = reconcile(before, {
-    ...said,
+    ...heartbeat,
     targetEpoch: group.assignmentEpoch,
     target: targetOf(group, memberId),
     isSubscribedTo: (topicId) =>
-      (topicIds ??= topicIdsOf(turn.around.image.cluster, topicsOf(group, before))).has(topicId),
+      (topicIds ??= topicIdsOf(context.environment.image.cluster, topicsOf(group, before))).has(
+        topicId,
+      ),
     isTaken(topicId, partition) {
       const owner = group.owners.get(topicId)?.get(partition)
       return owner !== undefined && owner !== memberId
     },
   })
-  if (isRefusal(member) || isSameStep(before, member)) return member
+  if (isGroupError(member) || isSameStep(before, member)) return member
   writeAssignment(draft, member)
-  watchRevocation(turn, groupId, member)
+  watchRevocation(context, groupId, member)
   return member
 }
 

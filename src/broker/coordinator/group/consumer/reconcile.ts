@@ -4,7 +4,7 @@
 import type { Uuid } from '../../../../../base/uuid.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { type Assignment, overlaps } from '../modern/assignment.ts'
-import { type Refusal, refuse } from '../modern/refusal.ts'
+import { type GroupError, groupError } from '../modern/group-error.ts'
 import {
   type ConsumerMember,
   isReconciled,
@@ -15,7 +15,7 @@ import {
 } from './consumer-group.ts'
 
 /** The inputs of a reconciliation step, apart from the member itself. */
-export interface Surroundings {
+export interface ReconciliationInput {
   readonly targetEpoch: number
   readonly target: Assignment
   /**
@@ -31,53 +31,59 @@ export interface Surroundings {
 }
 
 /** Returns the member's next state, or the same object if there is nothing to do. */
-export function reconcile(member: ConsumerMember, around: Surroundings): ConsumerMember | Refusal {
-  const { hasNewSubscription, targetEpoch } = around
+export function reconcile(
+  member: ConsumerMember,
+  input: ReconciliationInput,
+): ConsumerMember | GroupError {
+  const { hasNewSubscription, targetEpoch } = input
   if (!hasNewSubscription && isReconciled(member, targetEpoch)) return member
   switch (member.state) {
     case STABLE:
       return member.epoch === targetEpoch
-        ? leaveUnsubscribed(member, around)
-        : advance(member, around)
+        ? revokeUnsubscribed(member, input)
+        : advance(member, input)
     case UNREVOKED_PARTITIONS:
-      if (!mayOwn(around, member.revoking)) return advance(member, around)
-      return hasNewSubscription ? leaveUnsubscribed(member, around) : member
+      if (!mayOwn(input, member.revoking)) return advance(member, input)
+      return hasNewSubscription ? revokeUnsubscribed(member, input) : member
     case UNRELEASED_PARTITIONS:
-      return advance(member, around)
+      return advance(member, input)
     default:
-      return startOver(member, around)
+      return resetUnknownState(member, input)
   }
 }
 
 /**
  * Handles a member state that a newer release wrote. The member must rejoin without any partitions.
  */
-function startOver(member: ConsumerMember, around: Surroundings): ConsumerMember | Refusal {
-  if (around.reported?.size === 0) return advance({ ...member, epoch: around.targetEpoch }, around)
-  return refuse(
+function resetUnknownState(
+  member: ConsumerMember,
+  input: ReconciliationInput,
+): ConsumerMember | GroupError {
+  if (input.reported?.size === 0) return advance({ ...member, epoch: input.targetEpoch }, input)
+  return groupError(
     errors.FENCED_MEMBER_EPOCH,
     `Member ${member.memberId} is in a state that this broker version does not recognize. ` +
       'The member must abandon all its partitions and rejoin.',
   )
 }
 
-function advance(member: ConsumerMember, around: Surroundings): ConsumerMember {
-  const { target, targetEpoch } = around
+function advance(member: ConsumerMember, input: ReconciliationInput): ConsumerMember {
+  const { target, targetEpoch } = input
   const kept = new Map<Uuid, Map<number, number>>()
   const dropped = new Map<Uuid, Map<number, number>>()
   for (const [topicId, partitions] of member.assigned) {
-    const wanted = around.isSubscribedTo(topicId) ? target.get(topicId) : undefined
+    const wanted = input.isSubscribedTo(topicId) ? target.get(topicId) : undefined
     for (const [partition, epoch] of partitions) {
       put(wanted?.has(partition) === true ? kept : dropped, { topicId, partition, epoch })
     }
   }
-  if (dropped.size > 0 && mayOwn(around, dropped)) return giveUp(member, kept, dropped)
+  if (dropped.size > 0 && mayOwn(input, dropped)) return startRevocation(member, kept, dropped)
   let isWaiting = false
   for (const [topicId, partitions] of target) {
-    if (!around.isSubscribedTo(topicId)) continue
+    if (!input.isSubscribedTo(topicId)) continue
     for (const partition of partitions.keys()) {
       if (kept.get(topicId)?.has(partition) === true) continue
-      if (around.isTaken(topicId, partition)) isWaiting = true
+      if (input.isTaken(topicId, partition)) isWaiting = true
       else put(kept, { topicId, partition, epoch: targetEpoch })
     }
   }
@@ -95,7 +101,7 @@ function advance(member: ConsumerMember, around: Surroundings): ConsumerMember {
  * Asks the member to revoke partitions. It stays in its epoch until it reports that it no longer
  * owns them.
  */
-function giveUp(
+function startRevocation(
   member: ConsumerMember,
   assigned: OwnedPartitions,
   revoking: OwnedPartitions,
@@ -104,8 +110,8 @@ function giveUp(
   return { ...member, previousEpoch, state: UNREVOKED_PARTITIONS, assigned, revoking }
 }
 
-function leaveUnsubscribed(member: ConsumerMember, around: Surroundings): ConsumerMember {
-  const gone = [...member.assigned.keys()].filter((topicId) => !around.isSubscribedTo(topicId))
+function revokeUnsubscribed(member: ConsumerMember, input: ReconciliationInput): ConsumerMember {
+  const gone = [...member.assigned.keys()].filter((topicId) => !input.isSubscribedTo(topicId))
   if (gone.length === 0) return member
   const assigned = new Map(member.assigned)
   const revoking = new Map(member.revoking)
@@ -113,7 +119,7 @@ function leaveUnsubscribed(member: ConsumerMember, around: Surroundings): Consum
     revoking.set(topicId, new Map([...(revoking.get(topicId) ?? []), ...assigned.get(topicId)!]))
     assigned.delete(topicId)
   }
-  if (mayOwn(around, revoking)) return giveUp(member, assigned, revoking)
+  if (mayOwn(input, revoking)) return startRevocation(member, assigned, revoking)
   return { ...member, previousEpoch: member.epoch, assigned }
 }
 
@@ -121,7 +127,7 @@ function leaveUnsubscribed(member: ConsumerMember, around: Surroundings): Consum
  * Returns whether the member may still own any of the partitions. This is assumed if the heartbeat
  * does not report its owned partitions.
  */
-function mayOwn({ reported }: Surroundings, partitions: OwnedPartitions): boolean {
+function mayOwn({ reported }: ReconciliationInput, partitions: OwnedPartitions): boolean {
   return reported === null || overlaps(reported, partitions)
 }
 

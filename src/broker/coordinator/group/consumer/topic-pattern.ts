@@ -24,32 +24,32 @@ export class InvalidPattern extends Error {
  * These limits are far above what topic patterns need. Within them, a pattern takes a fraction of a
  * second at worst. The library's own limits would allow several seconds.
  */
-const MOST_LETTERS = 4_096
-const MOST_INSTRUCTIONS = 2_000
+const MAX_PATTERN_LENGTH = 4_096
+const MAX_INSTRUCTIONS = 2_000
 /**
  * The limit on the pattern length times its largest repeat count. The library expands counted
  * repeats before the program size can be checked.
  */
-const MOST_REPEATED = 20_000
+const MAX_EXPANDED_LENGTH = 20_000
 /** The limit on classes such as \p{L}, each of which can expand to thousands of ranges. */
-const MOST_UNICODE_CLASSES = 50
+const MAX_UNICODE_CLASSES = 50
 
 /** Compiles a pattern. Throws InvalidPattern if it is invalid or too large. */
 export function topicPattern(text: string): TopicPattern {
-  const repeats = Array.from(text.matchAll(/\{(\d*),?(\d*)\}/g), ([, least, most]) =>
-    Math.max(Number(least), Number(most)),
+  const repeats = Array.from(text.matchAll(/\{(\d*),?(\d*)\}/g), ([, min, max]) =>
+    Math.max(Number(min), Number(max)),
   )
   const classes = text.match(/\\p/gi)?.length ?? 0
   const isLarge =
-    text.length > MOST_LETTERS ||
-    text.length * maxOf(repeats, 1) > MOST_REPEATED ||
-    classes > MOST_UNICODE_CLASSES
+    text.length > MAX_PATTERN_LENGTH ||
+    text.length * maxOf(repeats, 1) > MAX_EXPANDED_LENGTH ||
+    classes > MAX_UNICODE_CLASSES
   if (isLarge) throw tooLarge()
   const { RE2JS, RE2JSException } = library()
   try {
     const compiled = RE2JS.compile(text)
     const size = compiled.programSize()
-    if (size > MOST_INSTRUCTIONS) throw tooLarge()
+    if (size > MAX_INSTRUCTIONS) throw tooLarge()
     return { text, size, matches: (topic) => compiled.matches(topic) }
   } catch (error) {
     if (!(error instanceof RE2JSException)) throw error

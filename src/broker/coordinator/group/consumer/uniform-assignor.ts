@@ -2,7 +2,7 @@
 // subscriptions allow, and moves as few partitions as possible.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type { Assignment } from '../modern/assignment.ts'
-import type { AssignorInput, Candidate } from '../modern/assignor.ts'
+import type { AssignorInput, MemberSpec } from '../modern/assignor.ts'
 
 export function assignUniformly(input: AssignorInput): ReadonlyMap<string, Assignment> {
   const loads = input.members.map(loadOf)
@@ -11,9 +11,9 @@ export function assignUniformly(input: AssignorInput): ReadonlyMap<string, Assig
   if (isHomogeneous(input.members)) trim(topics, loads)
   for (const topic of topics) fill(topic)
   const shared = topics.filter(({ subscribers }) => subscribers.length > 1)
-  for (let round = 0; round < MOST_ROUNDS; round++) {
+  for (let round = 0; round < MAX_ROUNDS; round++) {
     // A move in one topic can make room for one in another.
-    if (shared.filter(level).length === 0) break
+    if (shared.filter(balanceTopic).length === 0) break
   }
   return new Map(loads.map(({ member, assignment }) => [member.memberId, assignment]))
 }
@@ -22,11 +22,11 @@ export function assignUniformly(input: AssignorInput): ReadonlyMap<string, Assig
  * With overlapping but unequal subscriptions, each round only gets closer to a balance. This many
  * rounds get close enough.
  */
-const MOST_ROUNDS = 16
+const MAX_ROUNDS = 16
 
 /** A member and the partitions assigned to it so far. */
 interface Load {
-  readonly member: Candidate
+  readonly member: MemberSpec
   readonly assignment: Map<Uuid, Set<number>>
   size: number
 }
@@ -38,7 +38,7 @@ interface Topic {
   readonly subscribers: Load[]
 }
 
-function loadOf(member: Candidate): Load {
+function loadOf(member: MemberSpec): Load {
   return { member, assignment: new Map(), size: 0 }
 }
 
@@ -67,7 +67,7 @@ function topicsOf({ partitionCount }: AssignorInput, loads: readonly Load[]): To
   )
 }
 
-function isHomogeneous(members: readonly Candidate[]): boolean {
+function isHomogeneous(members: readonly MemberSpec[]): boolean {
   const [first, ...others] = members
   return others.every(
     ({ topicIds }) =>
@@ -134,7 +134,7 @@ function fill(topic: Topic): void {
  * Moves partitions from the most loaded subscribers to the least loaded. Returns whether it moved
  * any.
  */
-function level(topic: Topic): boolean {
+function balanceTopic(topic: Topic): boolean {
   const { owners, subscribers } = topic
   const owned = new Map<Load, number[]>()
   for (const [partition, owner] of owners.entries()) {

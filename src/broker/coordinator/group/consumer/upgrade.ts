@@ -5,37 +5,39 @@ import type { Uuid } from '../../../../../base/uuid.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { MalformedFrame } from '../../../../../protocol/wire/reader.ts'
 import { type ClassicGroup, type Member, selectProtocol } from '../classic/classic-group.ts'
-import { answerJoin, answerSync, joinFailure } from '../classic/rebalance.ts'
+import { respondToJoin, respondToSync, joinFailure } from '../classic/rebalance.ts'
 import { hasUnassignedPartitions } from '../classic/unassigned.ts'
 import { type Assignment, topicPartitionsOf } from '../modern/assignment.ts'
-import { type Refusal, refuse } from '../modern/refusal.ts'
+import { type GroupError, groupError } from '../modern/group-error.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
 import { mayMigrate } from '../settings.ts'
-import { type Turn, append, cancel, timerKey } from '../shard-state.ts'
+import { type GroupContext, append, cancel, timerKey } from '../shard-state.ts'
 import {
   blankMember,
   type ConsumerMember,
-  demandOf,
+  subscriptionSummaryOf,
   type OwnedPartitions,
   STABLE,
   UNREVOKED_PARTITIONS,
 } from './consumer-group.ts'
 import { type Draft, newDraft, write, writeAssignment, writeMetadata } from './consumer-records.ts'
 import { assignmentIn, subscriptionIn } from './embedded-protocol.ts'
-import { renewEpoch } from './epoch.ts'
+import { maybeBumpEpoch } from './epoch.ts'
 import { renewSession } from './sessions.ts'
 
-export function upgradeGroup(turn: Turn, classic: ClassicGroup): Draft | Refusal {
+export function upgradeGroup(context: GroupContext, classic: ClassicGroup): Draft | GroupError {
   const { groupId } = classic
-  const fault = classic.state === 'Empty' ? undefined : faultOf(turn, classic)
-  if (fault !== undefined) return refuseUpgrade(groupId, fault)
-  append(turn, { kind: 'group', group: groupId, value: null })
-  const draft = newDraft(turn, groupId)
+  const problem = classic.state === 'Empty' ? undefined : validationErrorOf(context, classic)
+  if (problem !== undefined) return rejectUpgrade(groupId, problem)
+  append(context, { kind: 'group', group: groupId, value: null })
+  const draft = newDraft(context, groupId)
   if (classic.state === 'Empty') return draft
   try {
-    const members = Array.from(classic.members.values(), (member) => move(turn, classic, member))
+    const members = Array.from(classic.members.values(), (member) =>
+      convertMember(context, classic, member),
+    )
     if (!members.every((member) => member !== undefined)) {
-      return refuseUpgrade(
+      return rejectUpgrade(
         groupId,
         'it uses a custom assignor that stores user data in the assignment',
       )
@@ -44,22 +46,26 @@ export function upgradeGroup(turn: Turn, classic: ClassicGroup): Draft | Refusal
     // Replacing a static member does not bump the epoch, so bump it here. Otherwise the unfinished
     // rebalance would be lost.
     const isUnfinished =
-      classic.state !== 'Stable' || hasUnassignedPartitions(turn.around.image.cluster, classic)
-    if (isUnfinished) renewEpoch(draft, true)
+      classic.state !== 'Stable' ||
+      hasUnassignedPartitions(context.environment.image.cluster, classic)
+    if (isUnfinished) maybeBumpEpoch(draft, true)
     return draft
   } catch (error) {
     if (!(error instanceof MalformedFrame)) throw error
-    return refuseUpgrade(groupId, "a member's subscription or assignment is malformed")
+    return rejectUpgrade(groupId, "a member's subscription or assignment is malformed")
   }
 }
 
-function refuseUpgrade(groupId: string, why: string): Refusal {
+function rejectUpgrade(groupId: string, why: string): GroupError {
   const message = `Cannot upgrade classic group ${groupId} to a consumer group because ${why}.`
-  return refuse(errors.GROUP_ID_NOT_FOUND, message)
+  return groupError(errors.GROUP_ID_NOT_FOUND, message)
 }
 
-function faultOf(turn: Turn, { protocolType, members }: ClassicGroup): string | undefined {
-  const { settings } = turn.around.image
+function validationErrorOf(
+  context: GroupContext,
+  { protocolType, members }: ClassicGroup,
+): string | undefined {
+  const { settings } = context.environment.image
   const maxSize = settings.broker['group.consumer.max.size']
   if (!mayMigrate(settings, 'UPGRADE')) return 'group.consumer.migration.policy does not allow it'
   if (protocolType !== 'consumer') return "its protocol type is not 'consumer'"
@@ -68,8 +74,12 @@ function faultOf(turn: Turn, { protocolType, members }: ClassicGroup): string | 
     : undefined
 }
 
-function move(turn: Turn, classic: ClassicGroup, member: Member): Moved | undefined {
-  const { cluster } = turn.around.image
+function convertMember(
+  context: GroupContext,
+  classic: ClassicGroup,
+  member: Member,
+): ConvertedMember | undefined {
+  const { cluster } = context.environment.image
   const target = assignmentIn(cluster, member.assignment)
   if (target === undefined) return undefined
   const name = classic.protocolName ?? selectProtocol(classic)
@@ -94,7 +104,7 @@ function move(turn: Turn, classic: ClassicGroup, member: Member): Moved | undefi
   return { member: moved, target, owned }
 }
 
-interface Moved {
+interface ConvertedMember {
   readonly member: ConsumerMember
   readonly target: Assignment
   /** The partitions that the member reported as owned when it last joined. */
@@ -104,12 +114,13 @@ interface Moved {
 function ownedSince(
   epoch: number,
   assignment: Assignment,
-  isMeant: (topicId: Uuid, partition: number) => boolean,
+  isSelected: (topicId: Uuid, partition: number) => boolean,
 ): OwnedPartitions {
   const owned = new Map<Uuid, ReadonlyMap<number, number>>()
   for (const [topicId, partitions] of assignment) {
-    const meant = [...partitions.keys()].filter((partition) => isMeant(topicId, partition))
-    if (meant.length > 0) owned.set(topicId, new Map(meant.map((partition) => [partition, epoch])))
+    const selected = [...partitions.keys()].filter((partition) => isSelected(topicId, partition))
+    if (selected.length > 0)
+      owned.set(topicId, new Map(selected.map((partition) => [partition, epoch])))
   }
   return owned
 }
@@ -119,7 +130,7 @@ function ownedSince(
  * happens during a cooperative rebalance (KIP-429). Other members receive them after the member has
  * revoked them.
  */
-function writeUnrevoked(draft: Draft, { member, owned }: Moved): void {
+function writeUnrevoked(draft: Draft, { member, owned }: ConvertedMember): void {
   const { owners } = draft.group
   const isFree = (topicId: Uuid, partition: number): boolean =>
     owners.get(topicId)?.has(partition) !== true
@@ -128,10 +139,13 @@ function writeUnrevoked(draft: Draft, { member, owned }: Moved): void {
   writeAssignment(draft, { ...member, state: UNREVOKED_PARTITIONS, revoking })
 }
 
-function writeMembers(draft: Draft, epoch: number, members: readonly Moved[]): void {
-  const { turn, groupId } = draft
+function writeMembers(draft: Draft, epoch: number, members: readonly ConvertedMember[]): void {
+  const { context, groupId } = draft
   for (const { member } of members) writeMetadata(draft, member)
-  const metadataHash = topicsHash(turn.around.image.cluster, demandOf(draft.group).topics)
+  const metadataHash = topicsHash(
+    context.environment.image.cluster,
+    subscriptionSummaryOf(draft.group).topics,
+  )
   write(draft, 'ConsumerGroupMetadata', {}, { epoch, metadataHash })
   for (const { member, target } of members) {
     const { memberId } = member
@@ -142,7 +156,7 @@ function writeMembers(draft: Draft, epoch: number, members: readonly Moved[]): v
   write(draft, 'ConsumerGroupTargetAssignmentMetadata', {}, value)
   for (const { member } of members) {
     writeAssignment(draft, member)
-    renewSession(turn, groupId, member)
+    renewSession(context, groupId, member)
   }
   for (const moved of members) writeUnrevoked(draft, moved)
 }
@@ -151,17 +165,17 @@ function writeMembers(draft: Draft, epoch: number, members: readonly Moved[]): v
  * Discards the classic group after its upgrade has been written. Waiting JoinGroup and SyncGroup
  * requests are told to rejoin.
  */
-export function retireClassicGroup(turn: Turn, groupId: string): void {
-  const classic = turn.state.soft.groups.get(groupId)
+export function retireClassicGroup(context: GroupContext, groupId: string): void {
+  const classic = context.state.soft.groups.get(groupId)
   if (classic === undefined) return
-  turn.state.soft.groups.delete(groupId)
+  context.state.soft.groups.delete(groupId)
   for (const member of classic.members.values()) {
-    answerJoin(turn, member, joinFailure(errors.REBALANCE_IN_PROGRESS, member.memberId))
-    answerSync(turn, classic, member, errors.REBALANCE_IN_PROGRESS)
+    respondToJoin(context, member, joinFailure(errors.REBALANCE_IN_PROGRESS, member.memberId))
+    respondToSync(context, classic, member, errors.REBALANCE_IN_PROGRESS)
   }
   for (const memberId of [...classic.members.keys(), ...classic.pendingMembers.keys()]) {
-    cancel(turn, timerKey('session', groupId, memberId))
+    cancel(context, timerKey('session', groupId, memberId))
   }
-  cancel(turn, timerKey('join', groupId))
-  cancel(turn, timerKey('sync', groupId))
+  cancel(context, timerKey('join', groupId))
+  cancel(context, timerKey('sync', groupId))
 }

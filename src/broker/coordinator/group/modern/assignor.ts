@@ -3,7 +3,7 @@ import type { Uuid } from '../../../../../base/uuid.ts'
 import type { Assignment } from './assignment.ts'
 
 /** A member as assignors see it. */
-export interface Candidate {
+export interface MemberSpec {
   readonly memberId: string
   readonly instanceId: string | null
   /** The ids of the subscribed topics that exist. */
@@ -13,7 +13,7 @@ export interface Candidate {
 }
 
 export interface AssignorInput {
-  readonly members: readonly Candidate[]
+  readonly members: readonly MemberSpec[]
   readonly partitionCount: (topicId: Uuid) => number
 }
 

@@ -1,26 +1,26 @@
 // Runs part of a decision so that it can be rolled back. If it returns an error, or writes more
 // than fits into one batch, its records and effects are discarded.
 import { errors } from '../../../../../protocol/errors.ts'
-import { type Turn, fits } from '../shard-state.ts'
-import { isRefusal, type Refusal, refuse } from './refusal.ts'
+import { type GroupContext, fits } from '../shard-state.ts'
+import { isGroupError, type GroupError, groupError } from './group-error.ts'
 
 export function attempt<Result extends object>(
-  turn: Turn,
-  act: () => Result | Refusal,
-): Result | Refusal {
-  const { records, effects, bytes } = turn
+  context: GroupContext,
+  act: () => Result | GroupError,
+): Result | GroupError {
+  const { records, effects, bytes } = context
   const before = { records: records.length, effects: effects.length }
   let result = act()
-  if (!isRefusal(result) && !fits(turn, [])) {
+  if (!isGroupError(result) && !fits(context, [])) {
     const message =
       'The group has too many members or partitions: its records exceed max.message.bytes of ' +
       '__consumer_offsets.'
-    result = refuse(errors.UNKNOWN_SERVER_ERROR, message)
+    result = groupError(errors.UNKNOWN_SERVER_ERROR, message)
   }
-  if (isRefusal(result)) {
+  if (isGroupError(result)) {
     records.length = before.records
     effects.length = before.effects
-    turn.bytes = bytes
+    context.bytes = bytes
   }
   return result
 }

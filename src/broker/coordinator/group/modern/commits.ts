@@ -3,8 +3,8 @@
 // sent just before an epoch bump is not lost (KIP-1251).
 import { errors } from '../../../../../protocol/errors.ts'
 import type { OffsetCommitRequest, TxnOffsetCommitRequest } from '../messages.ts'
-import type { OtherProtocol } from '../other-protocol.ts'
-import type { Turn } from '../shard-state.ts'
+import type { ModernProtocol } from '../modern-protocol.ts'
+import type { GroupContext } from '../shard-state.ts'
 
 export interface Committer {
   readonly epoch: number
@@ -17,7 +17,7 @@ export interface Committer {
    * Returns the epoch in which the member received the partition, or undefined if it does not own
    * the partition.
    */
-  since(topic: string, partition: number): number | undefined
+  assignmentEpochOf(topic: string, partition: number): number | undefined
 }
 
 export interface Committers {
@@ -31,48 +31,48 @@ type Commit = OffsetCommitRequest | TxnOffsetCommitRequest
  * Builds a protocol's commit and fetch checks. `committersOf` is only called for groups of that
  * protocol.
  */
-export function admissions(
-  committersOf: (turn: Turn, groupId: string) => Committers,
-): Pick<OtherProtocol, 'admitCommit' | 'admitTxnCommit' | 'admitFetch'> {
+export function offsetValidators(
+  committersOf: (context: GroupContext, groupId: string) => Committers,
+): Pick<ModernProtocol, 'validateCommit' | 'validateTxnCommit' | 'validateFetch'> {
   return {
-    admitCommit(turn, caller, request) {
+    validateCommit(context, caller, request) {
       const { groupId, memberId, generationIdOrMemberEpoch: epoch } = request
-      const members = committersOf(turn, groupId)
+      const members = committersOf(context, groupId)
       // Admin clients and consumers with manually assigned partitions commit without an epoch.
       if (epoch < 0 && members.isEmpty) return errors.NONE
       const member = members.find(memberId)
       if (member === undefined) return errors.UNKNOWN_MEMBER_ID
       if (!member.isClassic && caller.apiVersion < 9) return errors.UNSUPPORTED_VERSION
-      return checkEpoch(turn, member, request)
+      return checkEpoch(context, member, request)
     },
     /** A transactional producer does not have to name the member for which it commits. */
-    admitTxnCommit(turn, request) {
+    validateTxnCommit(context, request) {
       const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: epoch } = request
-      const members = committersOf(turn, groupId)
+      const members = committersOf(context, groupId)
       if (epoch < 0 && members.isEmpty) return errors.NONE
       if (epoch === -1 && memberId === '' && groupInstanceId === null) return errors.NONE
       const member = members.find(memberId)
-      return member === undefined ? errors.UNKNOWN_MEMBER_ID : checkEpoch(turn, member, request)
+      return member === undefined ? errors.UNKNOWN_MEMBER_ID : checkEpoch(context, member, request)
     },
-    admitFetch(turn, { groupId, memberId, memberEpoch }) {
+    validateFetch(context, { groupId, memberId, memberEpoch }) {
       if (memberId === null && memberEpoch < 0) return errors.NONE
-      const member = committersOf(turn, groupId).find(memberId ?? '')
+      const member = committersOf(context, groupId).find(memberId ?? '')
       if (member === undefined) return errors.UNKNOWN_MEMBER_ID
       return memberEpoch === member.epoch ? errors.NONE : staleFor(member)
     },
   }
 }
 
-function checkEpoch(turn: Turn, member: Committer, request: Commit): number {
+function checkEpoch(context: GroupContext, member: Committer, request: Commit): number {
   const epoch = request.generationIdOrMemberEpoch
   if (epoch === member.epoch) return errors.NONE
   if (epoch > member.epoch) return staleFor(member)
-  const maxLength = turn.around.image.settings.broker['offset.metadata.max.bytes']
+  const maxLength = context.environment.image.settings.broker['offset.metadata.max.bytes']
   for (const { name, partitions } of request.topics) {
     for (const { partitionIndex, committedMetadata } of partitions) {
       // This partition is rejected separately, because its metadata is too large.
       if ((committedMetadata ?? '').length > maxLength) continue
-      const since = member.since(name, partitionIndex)
+      const since = member.assignmentEpochOf(name, partitionIndex)
       if (since === undefined || epoch < since) return staleFor(member)
     }
   }

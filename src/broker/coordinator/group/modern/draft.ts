@@ -2,26 +2,32 @@
 // visible for the rest of the decision, while the stored group stays unchanged until the records
 // are in the log.
 import type { ProtocolRecord } from '../protocol-record.ts'
-import { append, type Turn } from '../shard-state.ts'
+import { append, type GroupContext } from '../shard-state.ts'
 import type { ModernGroup } from './modern-group.ts'
 
 export interface Draft<Group extends ModernGroup> {
-  readonly turn: Turn
+  readonly context: GroupContext
   readonly groupId: string
   /** The stored group until the first record is written, and a copy after that. */
   group: Group
   isCopy: boolean
 }
 
-export function draftOf<Group extends ModernGroup>(turn: Turn, group: Group): Draft<Group> {
-  return { turn, groupId: group.groupId, group, isCopy: false }
+export function draftOf<Group extends ModernGroup>(
+  context: GroupContext,
+  group: Group,
+): Draft<Group> {
+  return { context, groupId: group.groupId, group, isCopy: false }
 }
 
 /**
  * Returns a draft of a newly created group, which needs no copy because nothing else refers to it.
  */
-export function draftOfNew<Group extends ModernGroup>(turn: Turn, group: Group): Draft<Group> {
-  return { turn, groupId: group.groupId, group, isCopy: true }
+export function draftOfNew<Group extends ModernGroup>(
+  context: GroupContext,
+  group: Group,
+): Draft<Group> {
+  return { context, groupId: group.groupId, group, isCopy: true }
 }
 
 export function writeRecord<Group extends ModernGroup>(
@@ -37,5 +43,5 @@ export function writeRecord<Group extends ModernGroup>(
     draft.isCopy = true
   }
   by.change(draft.group, record)
-  append(draft.turn, record)
+  append(draft.context, record)
 }

@@ -2,7 +2,7 @@
 // absence, is fenced. It must abandon its partitions and rejoin.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { ModernMember } from './modern-group.ts'
-import { type Refusal, refuse } from './refusal.ts'
+import { type GroupError, groupError } from './group-error.ts'
 
 /**
  * Returns an error if the epoch is invalid. The previous epoch is accepted if `mayHaveMissedReply`
@@ -13,12 +13,12 @@ export function checkMemberEpoch(
   member: ModernMember,
   received: number,
   mayHaveMissedReply: boolean,
-): Refusal | undefined {
+): GroupError | undefined {
   // Epoch 0 means that the member is joining or rejoining.
   if (received === 0 || received === member.epoch) return undefined
   const isPrevious = received < member.epoch && received === member.previousEpoch
   if (isPrevious && mayHaveMissedReply) return undefined
-  return refuse(
+  return groupError(
     errors.FENCED_MEMBER_EPOCH,
     `Member ${member.memberId} sent epoch ${received}, but the group coordinator expects ` +
       `epoch ${member.epoch}. The member must abandon all its partitions and rejoin.`,

@@ -1,36 +1,39 @@
 // Timers for the members of consumer, share and streams groups, in monotonic time. A timer that
 // fires far too late means that this process was suspended, not that the member died.
 import { SUSPENSION_MS } from '../limits.ts'
-import { type TimerName, type Turn, arm, cancel, timerKey } from '../shard-state.ts'
+import { type TimerName, type GroupContext, arm, cancel, timerKey } from '../shard-state.ts'
 
-export function startTimer(turn: Turn, timer: TimerName, delayMs: number): void {
+export function startTimer(context: GroupContext, timer: TimerName, delayMs: number): void {
   const key = keyOf(timer)
-  turn.state.soft.deadlines.set(key, arm(turn, key, delayMs))
+  context.state.soft.deadlines.set(key, arm(context, key, delayMs))
 }
 
-export function isRunning(turn: Turn, timer: TimerName): boolean {
-  return turn.state.soft.deadlines.has(keyOf(timer))
+export function isRunning(context: GroupContext, timer: TimerName): boolean {
+  return context.state.soft.deadlines.has(keyOf(timer))
 }
 
-export function stopTimer(turn: Turn, timer: TimerName): void {
+export function stopTimer(context: GroupContext, timer: TimerName): void {
   const key = keyOf(timer)
-  if (turn.state.soft.deadlines.delete(key)) cancel(turn, key)
+  if (context.state.soft.deadlines.delete(key)) cancel(context, key)
 }
 
 /**
  * Classifies a fired timer: before its deadline, due, or so late that the process must have been
  * suspended. In the last case the caller should restart the timer.
  */
-export function judgeMemberTimer(turn: Turn, timer: TimerName): 'early' | 'due' | 'suspended' {
+export function classifyMemberTimer(
+  context: GroupContext,
+  timer: TimerName,
+): 'early' | 'due' | 'suspended' {
   const key = keyOf(timer)
-  const deadline = turn.state.soft.deadlines.get(key)
+  const deadline = context.state.soft.deadlines.get(key)
   if (deadline === undefined) return 'early'
-  const lateMs = turn.around.monotonic - deadline
+  const lateMs = context.environment.monotonic - deadline
   if (lateMs < 0) {
-    arm(turn, key, -lateMs)
+    arm(context, key, -lateMs)
     return 'early'
   }
-  turn.state.soft.deadlines.delete(key)
+  context.state.soft.deadlines.delete(key)
   return lateMs > SUSPENSION_MS ? 'suspended' : 'due'
 }
 

@@ -2,7 +2,7 @@
 // which it keeps across restarts. Only the newest member id of an instance is valid (KIP-345).
 import { errors } from '../../../../../protocol/errors.ts'
 import type { ModernMember } from './modern-group.ts'
-import { type Refusal, refuse } from './refusal.ts'
+import { type GroupError, groupError } from './group-error.ts'
 
 /**
  * The epoch that a static member sends to leave temporarily. It keeps its assignment until its
@@ -20,28 +20,28 @@ interface Names {
  * Returns `found`, or an error if it is missing or has a different member id. The caller looks up
  * `found` by instance id if the request has one, and by member id otherwise.
  */
-export function namedMember<Member extends ModernMember>(
+export function validateMemberId<Member extends ModernMember>(
   found: Member | undefined,
   { groupId, memberId, instanceId }: Names,
-): Member | Refusal {
+): Member | GroupError {
   if (found === undefined) {
     if (instanceId === null) return unknownMember(groupId, memberId)
     const message = `Instance ${instanceId} is not a member of group ${groupId}.`
-    return refuse(errors.UNKNOWN_MEMBER_ID, message)
+    return groupError(errors.UNKNOWN_MEMBER_ID, message)
   }
   if (found.memberId === memberId) return found
   const message =
     `Static member ${memberId} with instance id ${instanceId} was fenced by member ` +
     `${found.memberId}.`
-  return refuse(errors.FENCED_INSTANCE_ID, message)
+  return groupError(errors.FENCED_INSTANCE_ID, message)
 }
 
-export function unknownMember(groupId: string, memberId: string): Refusal {
+export function unknownMember(groupId: string, memberId: string): GroupError {
   const message = `Member ${memberId} is not a member of group ${groupId}.`
-  return refuse(errors.UNKNOWN_MEMBER_ID, message)
+  return groupError(errors.UNKNOWN_MEMBER_ID, message)
 }
 
 /** Returns whether a static member is leaving temporarily, and so keeps its place in the group. */
-export function isPausing(request: Names & { readonly memberEpoch: number }): boolean {
+export function isLeavingTemporarily(request: Names & { readonly memberEpoch: number }): boolean {
   return request.instanceId !== null && request.memberEpoch === STATIC_LEAVE_EPOCH
 }

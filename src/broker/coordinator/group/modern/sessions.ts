@@ -1,8 +1,8 @@
 // Timeouts for the members of consumer and streams groups. Each member has a session timeout, and
 // also a rebalance timeout while it has partitions or tasks to revoke. A member that misses either
 // one is removed from the group.
-import type { TimerName, Turn } from '../shard-state.ts'
-import { judgeMemberTimer } from './member-timers.ts'
+import type { TimerName, GroupContext } from '../shard-state.ts'
+import { classifyMemberTimer } from './member-timers.ts'
 import type { ModernGroup } from './modern-group.ts'
 
 type GroupOf<Member> = ModernGroup & { readonly members: ReadonlyMap<string, Member> }
@@ -12,13 +12,13 @@ export interface Sessions<Group, Member> {
    * Restarts the session timeout, and also the rebalance timeout if the member has something to
    * revoke.
    */
-  restart(turn: Turn, groupId: string, member: Member): void
+  restart(context: GroupContext, groupId: string, member: Member): void
   /**
    * Returns whether the timer is a rebalance timeout for a revocation that the member has already
    * completed.
    */
   isOutdated(timer: TimerName, member: Member): boolean
-  expel(turn: Turn, group: Group, memberId: string): void
+  expel(context: GroupContext, group: Group, memberId: string): void
 }
 
 /**
@@ -26,24 +26,24 @@ export interface Sessions<Group, Member> {
  * during the load.
  */
 export function restartSessions<Group extends GroupOf<Member>, Member>(
-  turn: Turn,
+  context: GroupContext,
   groups: Iterable<Group>,
   sessions: Sessions<Group, Member>,
 ): void {
   for (const { groupId, members } of groups) {
-    for (const member of members.values()) sessions.restart(turn, groupId, member)
+    for (const member of members.values()) sessions.restart(context, groupId, member)
   }
 }
 
 export function memberTimerFired<Group extends GroupOf<Member>, Member>(
-  turn: Turn,
+  context: GroupContext,
   timer: TimerName,
   group: Group | undefined,
   sessions: Sessions<Group, Member>,
 ): void {
-  const verdict = judgeMemberTimer(turn, timer)
+  const verdict = classifyMemberTimer(context, timer)
   const member = group?.members.get(timer.memberId)
   if (verdict === 'early' || group === undefined || member === undefined) return
-  if (verdict === 'suspended') sessions.restart(turn, group.groupId, member)
-  else if (!sessions.isOutdated(timer, member)) sessions.expel(turn, group, timer.memberId)
+  if (verdict === 'suspended') sessions.restart(context, group.groupId, member)
+  else if (!sessions.isOutdated(timer, member)) sessions.expel(context, group, timer.memberId)
 }

@@ -9,7 +9,7 @@ import {
   type TopicPartitions,
   topicPartitionsOf,
 } from './assignment.ts'
-import type { Candidate } from './assignor.ts'
+import type { MemberSpec } from './assignor.ts'
 import type { ModernGroup } from './modern-group.ts'
 
 export function targetOf({ target }: ModernGroup<Assignment>, memberId: string): Assignment {
@@ -40,7 +40,7 @@ export interface ChangedTarget {
  */
 export function changedTargets(
   { target }: ModernGroup<Assignment>,
-  members: readonly Candidate[],
+  members: readonly MemberSpec[],
   assigned: ReadonlyMap<string, Assignment>,
 ): ChangedTarget[] {
   const changed: ChangedTarget[] = []

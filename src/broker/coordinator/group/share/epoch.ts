@@ -4,17 +4,17 @@ import { mayAssign } from '../modern/modern-group.ts'
 import { changedTargets, targetOf, topicIdsOf } from '../modern/target.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
 import { type Draft, subscribedTopics, write } from './share-group.ts'
-import { assignSimply } from './simple-assignor.ts'
+import { assignSimple } from './simple-assignor.ts'
 import { partitionsOf } from './states.ts'
 
 /**
  * Bumps the group epoch if necessary, and returns whether it did. `hasChanged` means that members
  * or subscriptions changed.
  */
-export function renewEpoch(draft: Draft, hasChanged: boolean): boolean {
-  const { group, turn } = draft
-  const metadataHash = topicsHash(turn.around.image.cluster, subscribedTopics(group))
-  const isNew = hasChanged || metadataHash !== group.metadataHash || lacksPartitions(draft)
+export function maybeBumpEpoch(draft: Draft, hasChanged: boolean): boolean {
+  const { group, context } = draft
+  const metadataHash = topicsHash(context.environment.image.cluster, subscribedTopics(group))
+  const isNew = hasChanged || metadataHash !== group.metadataHash || hasUnassignedPartitions(draft)
   if (isNew) write(draft, 'ShareGroupMetadata', {}, { epoch: group.epoch + 1, metadataHash })
   return isNew
 }
@@ -22,9 +22,9 @@ export function renewEpoch(draft: Draft, hasChanged: boolean): boolean {
 /**
  * Returns whether partitions were initialized after the last assignment and are still unassigned.
  */
-function lacksPartitions({ group, turn }: Draft): boolean {
+function hasUnassignedPartitions({ group, context }: Draft): boolean {
   if (group.members.size === 0 || group.assignmentEpoch < group.epoch) return false
-  const { topicsById } = turn.around.image.cluster
+  const { topicsById } = context.environment.image.cluster
   const names = subscribedTopics(group)
   return group.states.initializedTopics.some(({ topicId, topicName, partitions }) => {
     if (!names.has(topicName) || !topicsById.has(topicId)) return false
@@ -37,9 +37,9 @@ function lacksPartitions({ group, turn }: Draft): boolean {
   })
 }
 
-export function renewTarget(draft: Draft): void {
-  const { group, turn, groupId } = draft
-  const { image, now } = turn.around
+export function maybeUpdateTarget(draft: Draft): void {
+  const { group, context, groupId } = draft
+  const { image, now } = context.environment
   if (group.assignmentEpoch >= group.epoch) return
   if (!mayAssign(group, image.settings.of(groupId)['share.assignment.interval.ms'], now)) return
   const members = Array.from(group.members.values(), (member) => ({
@@ -49,7 +49,7 @@ export function renewTarget(draft: Draft): void {
     assignment: targetOf(group, member.memberId),
   }))
   const { initializedTopics } = group.states
-  const assigned = assignSimply(members, (topicId) => partitionsOf(initializedTopics, topicId))
+  const assigned = assignSimple(members, (topicId) => partitionsOf(initializedTopics, topicId))
   for (const { memberId, topicPartitions } of changedTargets(group, members, assigned)) {
     write(draft, 'ShareGroupTargetAssignmentMember', { memberId }, { topicPartitions })
   }

@@ -7,17 +7,17 @@ import { attempt } from '../modern/attempt.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
 import { unknownMember } from '../modern/named-member.ts'
 import { startTimer, stopTimer } from '../modern/member-timers.ts'
-import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
+import { isGroupError, type GroupError, groupError } from '../modern/group-error.ts'
 import { targetOf, topicIdsOf } from '../modern/target.ts'
 import type { Caller } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
-import { hasGroup, type Turn } from '../shard-state.ts'
-import { renewEpoch, renewTarget } from './epoch.ts'
+import { hasGroup, type GroupContext } from '../shard-state.ts'
+import { maybeBumpEpoch, maybeUpdateTarget } from './epoch.ts'
 import type {
   ShareGroupExchange,
   ShareHeartbeatRequest,
   ShareHeartbeatResponse,
-  StatesToMake,
+  StatesToInitialize,
 } from './messages.ts'
 import {
   blankMember,
@@ -31,30 +31,36 @@ import {
   writeMember,
   writeRemoval,
 } from './share-group.ts'
-import { missingStates, watchAttempts } from './states.ts'
+import { missingStates, startInitializeTimers } from './states.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
 
-interface Beat {
+interface HeartbeatResult {
   readonly response: Partial<ShareHeartbeatResponse>
-  readonly toMake: StatesToMake
+  readonly toInitialize: StatesToInitialize
 }
 
-const LEAVES = -1
+const LEAVE_EPOCH = -1
 
 export function shareHeartbeat(
-  turn: Turn,
+  context: GroupContext,
   caller: Caller,
   request: ShareHeartbeatRequest,
 ): ShareGroupExchange['share-heartbeat']['reply'] {
-  const beat = attempt<Beat>(turn, () =>
-    request.memberEpoch === LEAVES ? leave(turn, request) : heartbeat(turn, caller, request),
+  const result = attempt<HeartbeatResult>(context, () =>
+    request.memberEpoch === LEAVE_EPOCH
+      ? leave(context, request)
+      : heartbeat(context, caller, request),
   )
-  if (isRefusal(beat)) return { response: { ...NO_NEWS, ...beat }, toMake: [] }
-  watchAttempts(turn, request.groupId, beat.toMake)
-  return { response: { ...NO_NEWS, ...beat.response }, toMake: beat.toMake }
+  if (isGroupError(result))
+    return { response: { ...DEFAULT_RESPONSE, ...result }, toInitialize: [] }
+  startInitializeTimers(context, request.groupId, result.toInitialize)
+  return {
+    response: { ...DEFAULT_RESPONSE, ...result.response },
+    toInitialize: result.toInitialize,
+  }
 }
 
-const NO_NEWS: ShareHeartbeatResponse = {
+const DEFAULT_RESPONSE: ShareHeartbeatResponse = {
   throttleTimeMs: 0,
   errorCode: errors.NONE,
   errorMessage: null,
@@ -64,13 +70,17 @@ const NO_NEWS: ShareHeartbeatResponse = {
   assignment: null,
 }
 
-function heartbeat(turn: Turn, caller: Caller, request: ShareHeartbeatRequest): Beat | Refusal {
+function heartbeat(
+  context: GroupContext,
+  caller: Caller,
+  request: ShareHeartbeatRequest,
+): HeartbeatResult | GroupError {
   const { groupId, memberId, memberEpoch, subscribedTopicNames } = request
-  const draft = openGroup(turn, request)
-  if (isRefusal(draft)) return draft
+  const draft = openGroup(context, request)
+  if (isGroupError(draft)) return draft
   const before = admit(draft, request)
-  if (isRefusal(before)) return before
-  const said = {
+  if (isGroupError(before)) return before
+  const metadata = {
     rackId: request.rackId ?? before.rackId,
     clientId: caller.clientId,
     clientHost: caller.clientHost,
@@ -79,49 +89,53 @@ function heartbeat(turn: Turn, caller: Caller, request: ShareHeartbeatRequest): 
         ? before.subscribedTopicNames
         : [...new Set(subscribedTopicNames)].sort(),
   }
-  const changed = { ...before, ...said }
+  const changed = { ...before, ...metadata }
   const isNew = !draft.group.members.has(memberId)
   if (isNew || JSON.stringify(changed) !== JSON.stringify(before)) writeMember(draft, changed)
-  const hasNewNames = String(before.subscribedTopicNames) !== String(said.subscribedTopicNames)
-  const isNewEpoch = renewEpoch(draft, hasNewNames)
-  renewTarget(draft)
+  const hasNewNames = String(before.subscribedTopicNames) !== String(metadata.subscribedTopicNames)
+  const isNewEpoch = maybeBumpEpoch(draft, hasNewNames)
+  maybeUpdateTarget(draft)
   const member = reconcile(draft, memberId, isNewEpoch)
-  const toMake = missingStates(draft)
-  renewSession(turn, groupId, memberId)
-  const isTold =
+  const toInitialize = missingStates(draft)
+  renewSession(context, groupId, memberId)
+  const sendsAssignment =
     memberEpoch === 0 ||
     subscribedTopicNames !== null ||
     !isSameAssignment(before.assigned, member.assigned)
   const response = {
     memberId,
     memberEpoch: member.epoch,
-    heartbeatIntervalMs: turn.around.image.settings.of(groupId)['share.heartbeat.interval.ms'],
-    assignment: isTold ? { topicPartitions: topicPartitionsOf(member.assigned) } : null,
+    heartbeatIntervalMs:
+      context.environment.image.settings.of(groupId)['share.heartbeat.interval.ms'],
+    assignment: sendsAssignment ? { topicPartitions: topicPartitionsOf(member.assigned) } : null,
   }
-  return { response, toMake }
+  return { response, toInitialize }
 }
 
 /** Returns a draft of the group. Only a joining member (epoch 0) can create a group. */
-function openGroup(turn: Turn, { groupId, memberEpoch }: ShareHeartbeatRequest): Draft | Refusal {
-  const group = shareGroupOf(turn.state, groupId)
-  if (group !== undefined) return draftOf(turn, group)
-  if (hasGroup(turn, groupId)) {
-    return refuse(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`)
+function openGroup(
+  context: GroupContext,
+  { groupId, memberEpoch }: ShareHeartbeatRequest,
+): Draft | GroupError {
+  const group = shareGroupOf(context.state, groupId)
+  if (group !== undefined) return draftOf(context, group)
+  if (hasGroup(context, groupId)) {
+    return groupError(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`)
   }
-  if (memberEpoch === 0) return newDraft(turn, groupId)
-  return refuse(errors.GROUP_ID_NOT_FOUND, `Share group ${groupId} not found.`)
+  if (memberEpoch === 0) return newDraft(context, groupId)
+  return groupError(errors.GROUP_ID_NOT_FOUND, `Share group ${groupId} not found.`)
 }
 
 /** Validates the sender and returns its member state from before this heartbeat. */
 function admit(
-  { turn, group }: Draft,
+  { context, group }: Draft,
   { memberId, memberEpoch }: ShareHeartbeatRequest,
-): ShareMember | Refusal {
+): ShareMember | GroupError {
   const known = group.members.get(memberId)
-  const maxSize = turn.around.image.settings.broker['group.share.max.size']
+  const maxSize = context.environment.image.settings.broker['group.share.max.size']
   if (known === undefined && group.members.size >= maxSize) {
     const message = `The share group has reached its maximum capacity of ${maxSize} members.`
-    return refuse(errors.GROUP_MAX_SIZE_REACHED, message)
+    return groupError(errors.GROUP_MAX_SIZE_REACHED, message)
   }
   if (known !== undefined) return checkMemberEpoch(known, memberEpoch, true) ?? known
   return memberEpoch === 0 ? blankMember(memberId) : unknownMember(group.groupId, memberId)
@@ -132,42 +146,45 @@ function admit(
  * revoke anything first.
  */
 function reconcile(draft: Draft, memberId: string, isNewEpoch: boolean): ShareMember {
-  const { group, turn } = draft
+  const { group, context } = draft
   const member = group.members.get(memberId)!
-  const isThere = member.epoch === group.assignmentEpoch
-  if (isThere && !isNewEpoch) return member
-  const topicIds = topicIdsOf(turn.around.image.cluster, member.subscribedTopicNames)
+  const isAtAssignmentEpoch = member.epoch === group.assignmentEpoch
+  if (isAtAssignmentEpoch && !isNewEpoch) return member
+  const topicIds = topicIdsOf(context.environment.image.cluster, member.subscribedTopicNames)
   const target = [...targetOf(group, memberId)]
   const assigned = new Map(target.filter(([topicId]) => topicIds.has(topicId)))
   const epochs = { epoch: group.assignmentEpoch, previousEpoch: member.epoch }
-  const next = { ...member, ...(isThere ? {} : epochs), assigned }
-  if (isThere && isSameAssignment(member.assigned, assigned)) return member
+  const next = { ...member, ...(isAtAssignmentEpoch ? {} : epochs), assigned }
+  if (isAtAssignmentEpoch && isSameAssignment(member.assigned, assigned)) return member
   writeAssignment(draft, next)
   return next
 }
 
-export function renewSession(turn: Turn, groupId: string, memberId: string): void {
-  const timeoutMs = turn.around.image.settings.of(groupId)['share.session.timeout.ms']
-  startTimer(turn, { kind: 'share-session', groupId, memberId }, timeoutMs)
+export function renewSession(context: GroupContext, groupId: string, memberId: string): void {
+  const timeoutMs = context.environment.image.settings.of(groupId)['share.session.timeout.ms']
+  startTimer(context, { kind: 'share-session', groupId, memberId }, timeoutMs)
 }
 
-function leave(turn: Turn, { groupId, memberId }: ShareHeartbeatRequest): Beat | Refusal {
-  const group = shareGroupOf(turn.state, groupId)
+function leave(
+  context: GroupContext,
+  { groupId, memberId }: ShareHeartbeatRequest,
+): HeartbeatResult | GroupError {
+  const group = shareGroupOf(context.state, groupId)
   if (group === undefined) {
-    const why = hasGroup(turn, groupId) ? 'is not a share group' : 'not found'
-    return refuse(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} ${why}.`)
+    const why = hasGroup(context, groupId) ? 'is not a share group' : 'not found'
+    return groupError(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} ${why}.`)
   }
   if (!group.members.has(memberId)) return unknownMember(groupId, memberId)
-  removeMember(draftOf(turn, group), memberId)
-  return { response: { memberId, memberEpoch: LEAVES }, toMake: [] }
+  removeMember(draftOf(context, group), memberId)
+  return { response: { memberId, memberEpoch: LEAVE_EPOCH }, toInitialize: [] }
 }
 
 export function removeMember(draft: Draft, memberId: string): void {
-  const { turn, groupId } = draft
+  const { context, groupId } = draft
   writeRemoval(draft, memberId)
-  stopTimer(turn, { kind: 'share-session', groupId, memberId })
+  stopTimer(context, { kind: 'share-session', groupId, memberId })
   const { group } = draft
-  const metadataHash = topicsHash(turn.around.image.cluster, subscribedTopics(group))
+  const metadataHash = topicsHash(context.environment.image.cluster, subscribedTopics(group))
   const epoch = group.epoch + 1
   write(draft, 'ShareGroupMetadata', {}, { epoch, metadataHash })
   if (group.members.size > 0) return

@@ -18,7 +18,7 @@ export type DeleteOffsetsRequest = RequestOf<typeof DeleteShareGroupOffsets>
 export type DeleteOffsetsResponse = ResponseOf<typeof DeleteShareGroupOffsets>
 
 /** The partitions to initialize, in the format of InitializeShareGroupState. */
-export type StatesToMake = RequestOf<typeof InitializeShareGroupState>['topics']
+export type StatesToInitialize = RequestOf<typeof InitializeShareGroupState>['topics']
 
 export interface PartitionsOfTopic {
   readonly topicId: Uuid
@@ -28,7 +28,7 @@ export interface PartitionsOfTopic {
 export interface ShareGroupExchange {
   'share-heartbeat': {
     request: ShareHeartbeatRequest
-    reply: { readonly response: ShareHeartbeatResponse; readonly toMake: StatesToMake }
+    reply: { readonly response: ShareHeartbeatResponse; readonly toInitialize: StatesToInitialize }
   }
   'share-describe': { request: { readonly groupId: string }; reply: DescribedShareGroup }
   /** Reports which partitions were initialized and which failed. */
@@ -44,7 +44,7 @@ export interface ShareGroupExchange {
   'share-partitions': { request: { readonly groupId: string }; reply: readonly PartitionsOfTopic[] }
   'share-offsets-alter': {
     request: AlterOffsetsRequest
-    reply: { readonly response: AlterOffsetsResponse; readonly toMake: StatesToMake }
+    reply: { readonly response: AlterOffsetsResponse; readonly toInitialize: StatesToInitialize }
   }
   'share-offsets-delete': {
     request: DeleteOffsetsRequest

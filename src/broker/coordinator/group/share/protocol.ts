@@ -3,31 +3,31 @@
 import { errors } from '../../../../../protocol/errors.ts'
 import { blankDescription, namedAssignment } from '../modern/description.ts'
 import { attempt } from '../modern/attempt.ts'
-import { judgeMemberTimer } from '../modern/member-timers.ts'
+import { classifyMemberTimer } from '../modern/member-timers.ts'
 import type { GroupReply, GroupRequest } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
-import type { OtherProtocol } from '../other-protocol.ts'
-import { hasGroup, type TimerName, type Turn } from '../shard-state.ts'
+import type { ModernProtocol } from '../modern-protocol.ts'
+import { hasGroup, type TimerName, type GroupContext } from '../shard-state.ts'
 import { storedGroups } from '../stored-groups.ts'
 import { removeMember, renewSession, shareHeartbeat } from './heartbeat.ts'
 import type { DescribedShareGroup, ShareGroupExchange } from './messages.ts'
 import { alterOffsets, deleteOffsets, partitionsWithState, prepareDeletion } from './offsets.ts'
 import { applyShareRecord, type ShareGroup, shareGroupOf, writeDeletion } from './share-group.ts'
-import { forgetTopics, statesDeleted, statesMade } from './states.ts'
+import { removeDeletedTopics, onStatesDeleted, onStatesInitialized } from './states.ts'
 
 /** Share groups have no committed offsets. */
 const NO_OFFSETS = (): number => errors.GROUP_ID_NOT_FOUND
 
-export const shareProtocol: OtherProtocol = {
+export const shareProtocol: ModernProtocol = {
   type: 'share',
   apply: applyShareRecord,
-  loaded(turn) {
-    for (const { groupId, members } of storedGroups(turn.state.hard, 'share')) {
-      for (const memberId of members.keys()) renewSession(turn, groupId, memberId)
+  loaded(context) {
+    for (const { groupId, members } of storedGroups(context.state.hard, 'share')) {
+      for (const memberId of members.keys()) renewSession(context, groupId, memberId)
     }
   },
   timerFired,
-  topicsDeleted: forgetTopics,
+  topicsDeleted: removeDeletedTopics,
   list: ({ state }) =>
     Array.from(storedGroups(state.hard, 'share'), (group) => ({
       groupId: group.groupId,
@@ -35,15 +35,16 @@ export const shareProtocol: OtherProtocol = {
       groupState: stateOf(group),
       groupType: 'share',
     })),
-  admitDelete: ({ state }, groupId) =>
+  validateDelete: ({ state }, groupId) =>
     shareGroupOf(state, groupId)!.members.size === 0 ? errors.NONE : errors.NON_EMPTY_GROUP,
-  delete: (turn, groupId) => writeDeletion(draftOf(turn, shareGroupOf(turn.state, groupId)!)),
-  admitCommit: NO_OFFSETS,
-  admitTxnCommit: NO_OFFSETS,
+  delete: (context, groupId) =>
+    writeDeletion(draftOf(context, shareGroupOf(context.state, groupId)!)),
+  validateCommit: NO_OFFSETS,
+  validateTxnCommit: NO_OFFSETS,
   // Respond as for a group that does not exist, because monitoring tools fetch the offsets of all
   // groups at once.
-  admitFetch: () => errors.NONE,
-  admitOffsetDelete: NO_OFFSETS,
+  validateFetch: () => errors.NONE,
+  validateOffsetDelete: NO_OFFSETS,
   isSubscribedTo: () => true,
   // A share group stays until it is deleted explicitly, because it records which partitions have
   // share state.
@@ -52,26 +53,26 @@ export const shareProtocol: OtherProtocol = {
 
 export type ShareGroupRequest = Extract<GroupRequest, { readonly kind: keyof ShareGroupExchange }>
 
-export function answerShareRequest(turn: Turn, input: ShareGroupRequest): GroupReply {
+export function handleShareRequest(context: GroupContext, input: ShareGroupRequest): GroupReply {
   switch (input.kind) {
     case 'share-heartbeat':
-      return shareHeartbeat(turn, input.caller, input.request)
+      return shareHeartbeat(context, input.caller, input.request)
     case 'share-describe':
-      return describe(turn, input.request.groupId)
+      return describe(context, input.request.groupId)
     case 'share-states-made':
-      statesMade(turn, input.request)
+      onStatesInitialized(context, input.request)
       return null
     case 'share-partitions':
-      return partitionsWithState(turn, input.request.groupId)
+      return partitionsWithState(context, input.request.groupId)
     case 'share-offsets-alter':
-      return alterOffsets(turn, input.request)
+      return alterOffsets(context, input.request)
     case 'share-offsets-delete':
-      return deleteOffsets(turn, input.request)
+      return deleteOffsets(context, input.request)
     case 'share-states-deleted':
-      statesDeleted(turn, input.request)
+      onStatesDeleted(context, input.request)
       return null
     case 'share-group-delete':
-      return prepareDeletion(turn, input.request.groupId)
+      return prepareDeletion(context, input.request.groupId)
   }
 }
 
@@ -79,27 +80,27 @@ function stateOf({ members }: ShareGroup): 'Empty' | 'Stable' {
   return members.size === 0 ? 'Empty' : 'Stable'
 }
 
-function timerFired(turn: Turn, timer: TimerName): void {
+function timerFired(context: GroupContext, timer: TimerName): void {
   const { kind, groupId, memberId } = timer
-  const verdict = judgeMemberTimer(turn, timer)
-  const group = shareGroupOf(turn.state, groupId)
+  const verdict = classifyMemberTimer(context, timer)
+  const group = shareGroupOf(context.state, groupId)
   // A 'share-states' timer needs no action. Its expiry only allows initialization to be retried.
   if (verdict === 'early' || kind !== 'share-session') return
   if (group?.members.has(memberId) !== true) return
-  if (verdict === 'suspended') return renewSession(turn, groupId, memberId)
-  attempt(turn, () => {
-    const draft = draftOf(turn, group)
+  if (verdict === 'suspended') return renewSession(context, groupId, memberId)
+  attempt(context, () => {
+    const draft = draftOf(context, group)
     removeMember(draft, memberId)
     return draft
   })
 }
 
 /** Handles ShareGroupDescribe (API 77). */
-function describe(turn: Turn, groupId: string): DescribedShareGroup {
-  const group = shareGroupOf(turn.state, groupId)
-  const { cluster } = turn.around.image
+function describe(context: GroupContext, groupId: string): DescribedShareGroup {
+  const group = shareGroupOf(context.state, groupId)
+  const { cluster } = context.environment.image
   if (group === undefined) {
-    const why = hasGroup(turn, groupId) ? 'is not a share group' : 'not found'
+    const why = hasGroup(context, groupId) ? 'is not a share group' : 'not found'
     const errorMessage = `Group ${groupId} ${why}.`
     return { ...blankDescription(groupId), errorCode: errors.GROUP_ID_NOT_FOUND, errorMessage }
   }

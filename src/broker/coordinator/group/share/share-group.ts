@@ -14,7 +14,7 @@ import {
   protocolRecord,
   type ValueOf,
 } from '../protocol-record.ts'
-import type { ShardState, Turn } from '../shard-state.ts'
+import type { ShardState, GroupContext } from '../shard-state.ts'
 import { applyProtocolRecord, type HardState, type Replay, storedGroup } from '../stored-groups.ts'
 
 /** The subscription and client details of a member, as stored in its metadata record. */
@@ -83,8 +83,8 @@ export function subscribedTopics({ members }: ShareGroup): ReadonlySet<string> {
 
 export type Draft = ModernDraft<ShareGroup>
 
-export function newDraft(turn: Turn, groupId: string): Draft {
-  return draftOfNew(turn, createShareGroup(groupId))
+export function newDraft(context: GroupContext, groupId: string): Draft {
+  return draftOfNew(context, createShareGroup(groupId))
 }
 
 export type ShareRecordName = Extract<ProtocolRecordName, `Share${string}`>

@@ -4,9 +4,9 @@
 import { draftOf } from '../modern/draft.ts'
 import type { Uuid } from '../../../../../base/uuid.ts'
 import { isRunning, startTimer, stopTimer } from '../modern/member-timers.ts'
-import { type DeletedTopic, isFull, type TimerName, type Turn } from '../shard-state.ts'
+import { type DeletedTopic, isFull, type TimerName, type GroupContext } from '../shard-state.ts'
 import { storedGroups } from '../stored-groups.ts'
-import type { PartitionsOfTopic, ShareGroupExchange, StatesToMake } from './messages.ts'
+import type { PartitionsOfTopic, ShareGroupExchange, StatesToInitialize } from './messages.ts'
 import {
   type Draft,
   shareGroupOf,
@@ -16,28 +16,28 @@ import {
 } from './share-group.ts'
 
 type Topics = StateTopics['initializedTopics']
-type Question<Kind extends keyof ShareGroupExchange> = ShareGroupExchange[Kind]['request']
+type RequestOfKind<Kind extends keyof ShareGroupExchange> = ShareGroupExchange[Kind]['request']
 
 /**
  * Returns the subscribed partitions that have no state, and marks them as initializing. Partitions
  * whose initialization is already in progress are skipped.
  */
-export function missingStates(draft: Draft): StatesToMake {
-  const { turn, groupId, group } = draft
-  const { topicsByName } = turn.around.image.cluster
+export function missingStates(draft: Draft): StatesToInitialize {
+  const { context, groupId, group } = draft
+  const { topicsByName } = context.environment.image.cluster
   const { initializedTopics, initializingTopics } = group.states
   const missing: Topics[number][] = []
-  const toMake: StatesToMake[number][] = []
+  const toInitialize: StatesToInitialize[number][] = []
   for (const topicName of subscribedTopics(group)) {
     const topic = topicsByName.get(topicName)
     if (topic === undefined) continue
     const topicId = topic.id
     const made = partitionsOf(initializedTopics, topicId)
-    const beingMade = isRunning(turn, attemptOf(groupId, topicId))
+    const initializing = isRunning(context, initializeTimerOf(groupId, topicId))
       ? partitionsOf(initializingTopics, topicId)
       : []
-    if (made.length + beingMade.length >= topic.partitions.length) continue
-    const known = new Set([...made, ...beingMade])
+    if (made.length + initializing.length >= topic.partitions.length) continue
+    const known = new Set([...made, ...initializing])
     const partitions = topic.partitions.map(({ index }) => index).filter((one) => !known.has(one))
     if (partitions.length === 0) continue
     missing.push({ topicId, topicName, partitions })
@@ -46,10 +46,10 @@ export function missingStates(draft: Draft): StatesToMake {
     const startOffset = made.length > 0 ? 0 : -1
     const stateEpoch = group.epoch
     const states = partitions.map((partition) => ({ partition, stateEpoch, startOffset }))
-    toMake.push({ topicId, partitions: states })
+    toInitialize.push({ topicId, partitions: states })
   }
   writeInitializing(draft, missing)
-  return toMake
+  return toInitialize
 }
 
 /** Records that the state of these partitions is being initialized or reinitialized. */
@@ -59,7 +59,7 @@ export function writeInitializing(draft: Draft, topics: Topics): void {
   const ids = new Set(topics.map(({ topicId }) => topicId))
   writeStates(draft, {
     ...states,
-    initializingTopics: united(states.initializingTopics, topics),
+    initializingTopics: mergeTopics(states.initializingTopics, topics),
     deletingTopics: states.deletingTopics.filter(({ topicId }) => !ids.has(topicId)),
   })
 }
@@ -68,34 +68,40 @@ export function writeInitializing(draft: Draft, topics: Topics): void {
  * Starts a retry timer for each topic. Heartbeats do not initialize the same partitions again until
  * the attempt ends or the timer expires.
  */
-export function watchAttempts(turn: Turn, groupId: string, toMake: StatesToMake): void {
-  const retryMs = turn.around.image.settings.broker['group.share.initialize.retry.interval.ms']
-  for (const { topicId } of toMake) {
-    startTimer(turn, attemptOf(groupId, topicId), retryMs)
+export function startInitializeTimers(
+  context: GroupContext,
+  groupId: string,
+  toInitialize: StatesToInitialize,
+): void {
+  const retryMs =
+    context.environment.image.settings.broker['group.share.initialize.retry.interval.ms']
+  for (const { topicId } of toInitialize) {
+    startTimer(context, initializeTimerOf(groupId, topicId), retryMs)
   }
 }
 
-function attemptOf(groupId: string, topicId: Uuid): TimerName {
+function initializeTimerOf(groupId: string, topicId: Uuid): TimerName {
   return { kind: 'share-states', groupId, memberId: topicId }
 }
 
-export function statesMade(
-  turn: Turn,
-  { groupId, made, failed }: Question<'share-states-made'>,
+export function onStatesInitialized(
+  context: GroupContext,
+  { groupId, made, failed }: RequestOfKind<'share-states-made'>,
 ): void {
-  const group = shareGroupOf(turn.state, groupId)
-  for (const { topicId } of [...made, ...failed]) stopTimer(turn, attemptOf(groupId, topicId))
+  const group = shareGroupOf(context.state, groupId)
+  for (const { topicId } of [...made, ...failed])
+    stopTimer(context, initializeTimerOf(groupId, topicId))
   if (group === undefined) return
   const { states } = group
-  const { topicsById } = turn.around.image.cluster
+  const { topicsById } = context.environment.image.cluster
   const named = made.flatMap(({ topicId, partitions }) => {
     const topic = topicsById.get(topicId)
     return topic === undefined ? [] : [{ topicId, topicName: topic.name, partitions }]
   })
-  writeStates(draftOf(turn, group), {
+  writeStates(draftOf(context, group), {
     ...states,
     initializingTopics: without(states.initializingTopics, [...made, ...failed]),
-    initializedTopics: united(states.initializedTopics, named),
+    initializedTopics: mergeTopics(states.initializedTopics, named),
   })
 }
 
@@ -104,52 +110,58 @@ export function statesMade(
  * partitions that may have state.
  */
 export function startDeletion(draft: Draft, topicIds?: ReadonlySet<Uuid>): PartitionsOfTopic[] {
-  const { turn, group } = draft
+  const { context, group } = draft
   const { states } = group
-  const { topicsById } = turn.around.image.cluster
-  const isMeant = ({ topicId }: { readonly topicId: Uuid }): boolean =>
+  const { topicsById } = context.environment.image.cluster
+  const isSelected = ({ topicId }: { readonly topicId: Uuid }): boolean =>
     topicIds === undefined || topicIds.has(topicId)
   // A deletion that failed earlier is retried for all partitions of the topic.
-  const again = states.deletingTopics.filter(isMeant).flatMap(({ topicId, topicName }) => {
+  const again = states.deletingTopics.filter(isSelected).flatMap(({ topicId, topicName }) => {
     const count = topicsById.get(topicId)?.partitions.length ?? 0
     return count === 0 ? [] : [{ topicId, topicName, partitions: [...Array(count).keys()] }]
   })
   const { initializedTopics, initializingTopics } = states
-  const going = united(united(initializedTopics, initializingTopics).filter(isMeant), again)
-  if (going.length === 0) return []
-  const others = states.deletingTopics.filter((topic) => !isMeant(topic))
+  const deleting = mergeTopics(
+    mergeTopics(initializedTopics, initializingTopics).filter(isSelected),
+    again,
+  )
+  if (deleting.length === 0) return []
+  const others = states.deletingTopics.filter((topic) => !isSelected(topic))
   writeStates(draft, {
-    initializingTopics: initializingTopics.filter((topic) => !isMeant(topic)),
-    initializedTopics: initializedTopics.filter((topic) => !isMeant(topic)),
-    deletingTopics: [...others, ...going.map(({ topicId, topicName }) => ({ topicId, topicName }))],
+    initializingTopics: initializingTopics.filter((topic) => !isSelected(topic)),
+    initializedTopics: initializedTopics.filter((topic) => !isSelected(topic)),
+    deletingTopics: [
+      ...others,
+      ...deleting.map(({ topicId, topicName }) => ({ topicId, topicName })),
+    ],
   })
-  return going.map(({ topicId, partitions }) => ({ topicId, partitions }))
+  return deleting.map(({ topicId, partitions }) => ({ topicId, partitions }))
 }
 
-export function statesDeleted(
-  turn: Turn,
-  { groupId, topicIds }: Question<'share-states-deleted'>,
+export function onStatesDeleted(
+  context: GroupContext,
+  { groupId, topicIds }: RequestOfKind<'share-states-deleted'>,
 ): void {
-  const group = shareGroupOf(turn.state, groupId)
+  const group = shareGroupOf(context.state, groupId)
   if (group === undefined) return
   const deletingTopics = group.states.deletingTopics.filter(
     ({ topicId }) => !topicIds.includes(topicId),
   )
-  writeStates(draftOf(turn, group), { ...group.states, deletingTopics })
+  writeStates(draftOf(context, group), { ...group.states, deletingTopics })
 }
 
 /**
  * Removes deleted topics from the state metadata of all share groups. The share coordinator is
  * notified of the deletion separately.
  */
-export function forgetTopics(turn: Turn, deleted: readonly DeletedTopic[]): void {
+export function removeDeletedTopics(context: GroupContext, deleted: readonly DeletedTopic[]): void {
   const ids = new Set(deleted.map(({ id }) => id))
   const isLeft = ({ topicId }: { readonly topicId: Uuid }): boolean => !ids.has(topicId)
-  for (const group of storedGroups(turn.state.hard, 'share')) {
+  for (const group of storedGroups(context.state.hard, 'share')) {
     // Entries that are left over are harmless. Their topics do not exist, so they are never
     // assigned.
-    if (isFull(turn)) return
-    writeStates(draftOf(turn, group), {
+    if (isFull(context)) return
+    writeStates(draftOf(context, group), {
       initializingTopics: group.states.initializingTopics.filter(isLeft),
       initializedTopics: group.states.initializedTopics.filter(isLeft),
       deletingTopics: group.states.deletingTopics.filter(isLeft),
@@ -166,7 +178,7 @@ export function partitionsOf(topics: Topics, topicId: Uuid): readonly number[] {
   return topics.find((topic) => topic.topicId === topicId)?.partitions ?? []
 }
 
-function united(left: Topics, right: Topics): Topics {
+function mergeTopics(left: Topics, right: Topics): Topics {
   const all = new Map(left.map((topic) => [topic.topicId, topic]))
   for (const topic of right) {
     const before = all.get(topic.topicId)?.partitions ?? []

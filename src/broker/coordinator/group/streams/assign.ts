@@ -2,8 +2,8 @@
 // part of it.
 import { isRunning, startTimer } from '../modern/member-timers.ts'
 import { mayAssign } from '../modern/modern-group.ts'
-import type { TimerName, Turn } from '../shard-state.ts'
-import { activityOf, NO_OFFSETS } from './activity.ts'
+import type { TimerName, GroupContext } from '../shard-state.ts'
+import { softStateOf, NO_OFFSETS } from './soft-state.ts'
 import type { ConfiguredTopology } from './internal-topics.ts'
 import type { Target } from './reconcile.ts'
 import { type GroupStatus, STATUS, status } from './status.ts'
@@ -16,8 +16,11 @@ import { isSame, NO_TASKS, type Tasks } from './tasks.ts'
 export const STANDBY_REPLICAS = 'num.standby.replicas'
 export const RACK_AWARE_TAGS = 'rack.aware.assignment.tags'
 
-export function assignmentConfigs(turn: Turn, groupId: string): ReadonlyMap<string, string> {
-  const config = turn.around.image.settings.of(groupId)
+export function assignmentConfigs(
+  context: GroupContext,
+  groupId: string,
+): ReadonlyMap<string, string> {
+  const config = context.environment.image.settings.of(groupId)
   const configs = new Map([[STANDBY_REPLICAS, String(config['streams.num.standby.replicas'])]])
   const tags = config['streams.rack.aware.assignment.tags']
   if (tags.length > 0) configs.set(RACK_AWARE_TAGS, tags.join(','))
@@ -25,7 +28,7 @@ export function assignmentConfigs(turn: Turn, groupId: string): ReadonlyMap<stri
 }
 
 /** The group's epoch and configuration after this heartbeat, and the member that sent it. */
-export interface Plan {
+export interface AssignmentPlan {
   readonly group: StreamsGroup
   readonly epoch: number
   readonly configs: ReadonlyMap<string, string>
@@ -36,11 +39,13 @@ export interface Plan {
 }
 
 /** Delays the first assignment of an empty group, so that more members can join. */
-export function delayFirstAssignment(turn: Turn, group: StreamsGroup): void {
-  const delayMs = turn.around.image.settings.of(group.groupId)['streams.initial.rebalance.delay.ms']
+export function delayFirstAssignment(context: GroupContext, group: StreamsGroup): void {
+  const delayMs = context.environment.image.settings.of(group.groupId)[
+    'streams.initial.rebalance.delay.ms'
+  ]
   const timer = delayOf(group.groupId)
-  if (group.members.size > 0 || delayMs === 0 || isRunning(turn, timer)) return
-  startTimer(turn, timer, delayMs)
+  if (group.members.size > 0 || delayMs === 0 || isRunning(context, timer)) return
+  startTimer(context, timer, delayMs)
 }
 
 function delayOf(groupId: string): TimerName {
@@ -51,13 +56,13 @@ function delayOf(groupId: string): TimerName {
  * Recomputes the target assignment if it is due. Returns the member's target, and a status if the
  * assignment is delayed.
  */
-export function renewTarget(
-  turn: Turn,
-  plan: Plan,
+export function maybeUpdateTarget(
+  context: GroupContext,
+  plan: AssignmentPlan,
 ): Target & { readonly delay: GroupStatus | null } {
   const { group, epoch, member, formerId } = plan
   const { groupId, assignmentEpoch } = group
-  if (isRunning(turn, delayOf(groupId))) {
+  if (isRunning(context, delayOf(groupId))) {
     return {
       epoch: assignmentEpoch,
       tasks: NO_TASKS,
@@ -68,8 +73,9 @@ export function renewTarget(
   }
   const before = group.target.get(formerId ?? member.memberId) ?? NO_TASKS
   if (assignmentEpoch >= epoch) return { epoch: assignmentEpoch, tasks: before, delay: null }
-  const intervalMs = turn.around.image.settings.of(groupId)['streams.assignment.interval.ms']
-  if (!mayAssign(group, intervalMs, turn.around.now)) {
+  const intervalMs =
+    context.environment.image.settings.of(groupId)['streams.assignment.interval.ms']
+  if (!mayAssign(group, intervalMs, context.environment.now)) {
     return {
       epoch: assignmentEpoch,
       tasks: before,
@@ -84,8 +90,8 @@ export function renewTarget(
     target.set(member.memberId, before)
   }
   members.set(member.memberId, member)
-  const made = assign(turn, plan, { members, target })
-  return { epoch, tasks: made.get(member.memberId) ?? NO_TASKS, delay: null }
+  const assignments = assign(context, plan, { members, target })
+  return { epoch, tasks: assignments.get(member.memberId) ?? NO_TASKS, delay: null }
 }
 
 function delayed(why: string): GroupStatus {
@@ -93,24 +99,29 @@ function delayed(why: string): GroupStatus {
 }
 
 /** Computes the first assignment when the initial rebalance delay has passed. */
-export function assignAfterDelay(turn: Turn, groupId: string): void {
-  const group = streamsGroupOf(turn.state, groupId)
-  const configured = activityOf(turn, groupId).seen?.configured
+export function assignAfterDelay(context: GroupContext, groupId: string): void {
+  const group = streamsGroupOf(context.state, groupId)
+  const configured = softStateOf(context, groupId).seen?.configured
   if (group === undefined || configured === undefined || group.members.size === 0) return
   if (group.epoch <= group.assignmentEpoch) return
   const { epoch, assignmentConfigs: configs } = group
-  assign(turn, { group, epoch, configs, configured }, group)
+  assign(context, { group, epoch, configs, configured }, group)
 }
 
 function assign(
-  turn: Turn,
-  { group, epoch, configs, configured }: Pick<Plan, 'group' | 'epoch' | 'configs' | 'configured'>,
+  context: GroupContext,
+  {
+    group,
+    epoch,
+    configs,
+    configured,
+  }: Pick<AssignmentPlan, 'group' | 'epoch' | 'configs' | 'configured'>,
   { members, target }: Pick<StreamsGroup, 'members' | 'target'>,
 ): ReadonlyMap<string, Tasks> {
   const { groupId } = group
-  const { offsets } = activityOf(turn, groupId)
-  const isReady = configured.fault === null && configured.subtopologies !== null
-  const made = assignSticky({
+  const { offsets } = softStateOf(context, groupId)
+  const isReady = configured.notReadyStatus === null && configured.subtopologies !== null
+  const assignments = assignSticky({
     members: Array.from(members.values(), ({ memberId, metadata, assigned }) => ({
       memberId,
       processId: metadata.processId,
@@ -120,11 +131,12 @@ function assign(
     subtopologies: (isReady && configured.subtopologies) || new Map(),
     standbyReplicas: Number(configs.get(STANDBY_REPLICAS) ?? 0),
   })
-  for (const [memberId, tasks] of made) {
+  for (const [memberId, tasks] of assignments) {
     const before = target.get(memberId)
-    if (before === undefined || !isSame(before, tasks)) writeTarget(turn, groupId, memberId, tasks)
+    if (before === undefined || !isSame(before, tasks))
+      writeTarget(context, groupId, memberId, tasks)
   }
-  const value = { assignmentEpoch: epoch, assignmentTimestamp: turn.around.now }
-  writeAssignmentEpoch(turn, groupId, value)
-  return made
+  const value = { assignmentEpoch: epoch, assignmentTimestamp: context.environment.now }
+  writeAssignmentEpoch(context, groupId, value)
+  return assignments
 }

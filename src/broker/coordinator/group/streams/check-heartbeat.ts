@@ -2,11 +2,11 @@
 // run in the same order as in Apache Kafka.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { StreamsHeartbeatRequest } from '../messages.ts'
-import { type Refusal, refuse } from '../modern/refusal.ts'
+import { type GroupError, groupError } from '../modern/group-error.ts'
 import { STATIC_LEAVE_EPOCH } from '../modern/named-member.ts'
 import { invalidTopology } from './topology.ts'
 
-export function checkHeartbeat(request: StreamsHeartbeatRequest): Refusal | undefined {
+export function checkHeartbeat(request: StreamsHeartbeatRequest): GroupError | undefined {
   const { memberEpoch, topology } = request
   const subtopologies = topology?.subtopologies ?? []
   if (subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0)) {
@@ -15,8 +15,8 @@ export function checkHeartbeat(request: StreamsHeartbeatRequest): Refusal | unde
   for (const name of ['memberId', 'groupId', 'instanceId', 'rackId'] as const) {
     if (request[name]?.trim() === '') return invalid(`${name} must not be empty.`)
   }
-  const fault = memberEpoch === 0 ? checkJoin(request) : undefined
-  if (fault !== undefined) return fault
+  const problem = memberEpoch === 0 ? checkJoin(request) : undefined
+  if (problem !== undefined) return problem
   if (memberEpoch === STATIC_LEAVE_EPOCH && request.instanceId === null) {
     return invalid(`instanceId must not be null when memberEpoch is ${STATIC_LEAVE_EPOCH}.`)
   }
@@ -34,7 +34,7 @@ export function checkHeartbeat(request: StreamsHeartbeatRequest): Refusal | unde
   return undefined
 }
 
-function checkJoin(request: StreamsHeartbeatRequest): Refusal | undefined {
+function checkJoin(request: StreamsHeartbeatRequest): GroupError | undefined {
   if (request.rebalanceTimeoutMs === -1)
     return invalid('rebalanceTimeoutMs must be provided when joining the group.')
   if (tasksIn(request).some((tasks) => tasks?.length !== 0)) {
@@ -58,6 +58,6 @@ function tasksIn({ activeTasks, standbyTasks, warmupTasks }: StreamsHeartbeatReq
   return [activeTasks, standbyTasks, warmupTasks]
 }
 
-export function invalid(sentence: string): Refusal {
-  return refuse(errors.INVALID_REQUEST, sentence)
+export function invalid(message: string): GroupError {
+  return groupError(errors.INVALID_REQUEST, message)
 }

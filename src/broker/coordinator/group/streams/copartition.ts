@@ -1,7 +1,7 @@
 // Enforces co-partitioning. Topics that are joined need the same partition count, so repartition
 // topics take their count from the other topics in the join.
 import { maxOf } from '../../../../../base/arrays.ts'
-import type { Refusal } from '../modern/refusal.ts'
+import type { GroupError } from '../modern/group-error.ts'
 import { type GroupStatus, STATUS, status } from './status.ts'
 import { invalidTopology, type Subtopology, type Topology } from './topology.ts'
 
@@ -15,7 +15,7 @@ export function copartition(
   topology: Topology,
   counts: Counts,
   countOf: (topic: string) => number,
-): GroupStatus | Refusal | null {
+): GroupStatus | GroupError | null {
   const repartitions = topology.subtopologies.flatMap((one) => one.repartitionSourceTopics)
   const fixed = new Set(repartitions.filter((one) => one.partitions !== 0).map(({ name }) => name))
   const internal = new Set(repartitions.map(({ name }) => name))
@@ -36,14 +36,14 @@ export function copartition(
       const sizes = new Set(leading.map(countOf))
       if (sizes.size > 1) {
         const list = leading.map((name) => `${name}: ${countOf(name)}`).sort()
-        return misfit(
+        return incorrectlyPartitioned(
           `Co-partitioned topics must have the same number of partitions (${list.join(', ')}).`,
         )
       }
       const [size = maxOf(names.map(countOf))] = sizes
       for (const name of names.filter((one) => internal.has(one))) {
         if (fixed.has(name) && countOf(name) !== size) {
-          return misfit(
+          return incorrectlyPartitioned(
             `Repartition topic ${name} has ${countOf(name)} partitions, but the topics that ` +
               `it is co-partitioned with have ${size}.`,
           )
@@ -55,7 +55,7 @@ export function copartition(
   return null
 }
 
-function misfit(detail: string): GroupStatus {
+function incorrectlyPartitioned(detail: string): GroupStatus {
   return status(STATUS.INCORRECTLY_PARTITIONED_TOPICS, detail)
 }
 

@@ -3,28 +3,28 @@
 // KIP-1357.
 import { blankDescription } from '../modern/description.ts'
 import type { DescribedStreamsGroup } from '../messages.ts'
-import type { Turn } from '../shard-state.ts'
-import { activityOf, NO_OFFSETS, type TaskOffsets } from './activity.ts'
+import type { GroupContext } from '../shard-state.ts'
+import { softStateOf, NO_OFFSETS, type TaskOffsets } from './soft-state.ts'
 import { existingGroup } from './admission.ts'
 import type { ConfiguredTopology } from './internal-topics.ts'
 import { type StreamsGroup, type StreamsMember, stateOf } from './streams-group.ts'
-import { NO_TASKS, placeOf, taskIdsOf, type Tasks } from './tasks.ts'
+import { NO_TASKS, parseTaskId, taskIdsOf, type Tasks } from './tasks.ts'
 import { type InternalTopic, inOrder, type Topology } from './topology.ts'
 
 export function describeStreamsGroups(
-  turn: Turn,
+  context: GroupContext,
   groupIds: readonly string[],
 ): DescribedStreamsGroup[] {
   return groupIds.map((groupId) => {
-    const group = existingGroup(turn, groupId)
-    return 'errorCode' in group ? { ...blank(groupId), ...group } : describe(turn, group)
+    const group = existingGroup(context, groupId)
+    return 'errorCode' in group ? { ...blank(groupId), ...group } : describe(context, group)
   })
 }
 
-function describe(turn: Turn, group: StreamsGroup): DescribedStreamsGroup {
+function describe(context: GroupContext, group: StreamsGroup): DescribedStreamsGroup {
   const { groupId, topology, members, target } = group
-  const { seen, offsets } = activityOf(turn, groupId)
-  const configured = seen?.configured.fault === null ? seen.configured : undefined
+  const { seen, offsets } = softStateOf(context, groupId)
+  const configured = seen?.configured.notReadyStatus === null ? seen.configured : undefined
   return {
     ...blank(groupId),
     groupState: stateOf(group),
@@ -97,7 +97,7 @@ function assignmentOf({ active, standby, warmup }: Tasks): DescribedMember['assi
 }
 
 function offsetsOf(offsets: TaskOffsets['offsets']): DescribedMember['taskOffsets'] {
-  return Array.from(offsets, ([task, offset]) => ({ ...placeOf(task), offset }))
+  return Array.from(offsets, ([task, offset]) => ({ ...parseTaskId(task), offset }))
 }
 
 export function blank(groupId: string): DescribedStreamsGroup {

@@ -4,75 +4,79 @@
 import { errors } from '../../../../../protocol/errors.ts'
 import type { Caller, StreamsHeartbeatReply, StreamsHeartbeatRequest } from '../messages.ts'
 import { attempt } from '../modern/attempt.ts'
-import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
-import type { Turn } from '../shard-state.ts'
-import { type Activity, activityOf, lookAtTopics, NO_OFFSETS } from './activity.ts'
+import { isGroupError, type GroupError, groupError } from '../modern/group-error.ts'
+import type { GroupContext } from '../shard-state.ts'
+import { type StreamsSoftState, softStateOf, checkTopics, NO_OFFSETS } from './soft-state.ts'
 import { admit, type Admitted } from './admission.ts'
 import {
   assignmentConfigs,
   delayFirstAssignment,
-  type Plan,
+  type AssignmentPlan,
   RACK_AWARE_TAGS,
-  renewTarget,
+  maybeUpdateTarget,
 } from './assign.ts'
 import { invalid } from './check-heartbeat.ts'
 import { partitionsByEndpoint } from './endpoints.ts'
 import type { ConfiguredTopology } from './internal-topics.ts'
 import { leaveGroup } from './leave.ts'
-import { isSameEndpoint, metadataOf, movesTasks } from './member-metadata.ts'
+import { isSameEndpoint, metadataOf, affectsAssignment } from './member-metadata.ts'
 import { reconcile } from './reconcile.ts'
 import { renewSession, watchRevocation } from './sessions.ts'
 import { type GroupStatus, STATUS, status } from './status.ts'
 import type { StreamsGroup, StreamsMember } from './streams-group.ts'
 import { tasksOf, write, writeCurrent, writeEpoch, writeMetadata } from './streams-records.ts'
-import { isSame, placeOf, taskId, taskIdsOf, type TaskId, type Tasks } from './tasks.ts'
+import { isSame, parseTaskId, taskId, taskIdsOf, type TaskId, type Tasks } from './tasks.ts'
 import { isSameTopology, type Topology } from './topology.ts'
 
 export function streamsHeartbeat(
-  turn: Turn,
+  context: GroupContext,
   caller: Caller,
   request: StreamsHeartbeatRequest,
 ): StreamsHeartbeatReply {
-  const reply = attempt(turn, () =>
-    request.memberEpoch < 0 ? leaveGroup(turn, request) : stay(turn, caller, request),
+  const reply = attempt(context, () =>
+    request.memberEpoch < 0
+      ? leaveGroup(context, request)
+      : handleHeartbeat(context, caller, request),
   )
-  return isRefusal(reply) ? { response: reply, missingTopics: [] } : reply
+  return isGroupError(reply) ? { response: reply, missingTopics: [] } : reply
 }
 
-function stay(
-  turn: Turn,
+function handleHeartbeat(
+  context: GroupContext,
   caller: Caller,
   request: StreamsHeartbeatRequest,
-): StreamsHeartbeatReply | Refusal {
+): StreamsHeartbeatReply | GroupError {
   const owned = ownedTasks(request)
-  const admitted = admit(turn, request, owned)
-  if (isRefusal(admitted)) return admitted
+  const admitted = admit(context, request, owned)
+  if (isGroupError(admitted)) return admitted
   const { group, member: before } = admitted
-  const topology = topologyOf(turn, group, request)
-  if (isRefusal(topology)) return topology
-  const activity = activityOf(turn, group.groupId)
-  const seen = lookAtTopics(activity, topology, turn.around.image.cluster)
-  if (isRefusal(seen)) return seen
-  const fault = checkTasks(seen.configured, owned) ?? noteOffsets(activity, request)
-  if (fault !== undefined) return fault
+  const topology = topologyOf(context, group, request)
+  if (isGroupError(topology)) return topology
+  const softState = softStateOf(context, group.groupId)
+  const seen = checkTopics(softState, topology, context.environment.image.cluster)
+  if (isGroupError(seen)) return seen
+  const problem = checkTasks(seen.configured, owned) ?? recordTaskOffsets(softState, request)
+  if (problem !== undefined) return problem
   const member = { ...before, metadata: metadataOf(before.metadata, caller, request) }
-  const plan = planOf(turn, admitted, { member, topology, ...seen })
-  delayFirstAssignment(turn, group)
-  const target = renewTarget(turn, plan)
-  const next = settle(turn, group, reconcile(group, member, target, owned), member)
-  renewSession(turn, group.groupId, next.memberId)
-  if (request.shutdownApplication) activity.shutdownBy ??= next.memberId
+  const plan = updateGroupEpoch(context, admitted, { member, topology, ...seen })
+  delayFirstAssignment(context, group)
+  const target = maybeUpdateTarget(context, plan)
+  const next = writeIfChanged(context, group, reconcile(group, member, target, owned), member)
+  renewSession(context, group.groupId, next.memberId)
+  if (request.shutdownApplication) softState.shutdownBy ??= next.memberId
   const isStale = next.metadata.topologyEpoch < topology.epoch
   return {
     response: {
       memberId: next.memberId,
       memberEpoch: next.epoch,
-      ...intervals(turn, group.groupId),
-      ...newTasks(before, next, request, owned),
-      ...endpoints(turn, plan, before, next, request),
+      ...intervals(context, group.groupId),
+      ...tasksForResponse(before, next, request, owned),
+      ...endpoints(context, plan, before, next, request),
       status: [
-        ...(isStale ? [stale(next, topology)] : []),
-        ...[target.delay, seen.configured.fault, shutdown(activity)].filter((one) => one !== null),
+        ...(isStale ? [staleTopologyStatus(next, topology)] : []),
+        ...[target.delay, seen.configured.notReadyStatus, shutdownStatus(softState)].filter(
+          (one) => one !== null,
+        ),
         ...missingTags(plan, next, caller),
       ],
     },
@@ -91,10 +95,10 @@ function ownedTasks(request: StreamsHeartbeatRequest): Tasks | null {
  * rejected.
  */
 function topologyOf(
-  turn: Turn,
+  context: GroupContext,
   { groupId, topology: known }: StreamsGroup,
   { topology: given }: StreamsHeartbeatRequest,
-): Topology | Refusal {
+): Topology | GroupError {
   if (known !== null) {
     const isOther = given !== null && given.epoch >= known.epoch && !isSameTopology(given, known)
     return isOther
@@ -104,24 +108,24 @@ function topologyOf(
       : known
   }
   if (given === null) {
-    return refuse(
+    return groupError(
       errors.UNKNOWN_SERVER_ERROR,
       `The coordinator has no topology for group ${groupId}, and the request does not provide ` +
         'one.',
     )
   }
-  write(turn, 'StreamsGroupTopology', { groupId }, given)
+  write(context, 'StreamsGroupTopology', { groupId }, given)
   return given
 }
 
 function checkTasks(
-  { fault, subtopologies }: ConfiguredTopology,
+  { notReadyStatus, subtopologies }: ConfiguredTopology,
   owned: Tasks | null,
-): Refusal | undefined {
-  if (fault !== null || subtopologies === null || owned === null) return undefined
+): GroupError | undefined {
+  if (notReadyStatus !== null || subtopologies === null || owned === null) return undefined
   for (const tasks of [owned.active, owned.standby, owned.warmup]) {
     for (const task of tasks.keys()) {
-      const { subtopologyId, partition } = placeOf(task)
+      const { subtopologyId, partition } = parseTaskId(task)
       const count = subtopologies.get(subtopologyId)?.tasks ?? 0
       if (!(partition >= 0 && partition < count))
         return invalid(`Task ${task} does not exist in the group's topology.`)
@@ -134,21 +138,24 @@ function checkTasks(
  * Stores the task offsets that the member reports. Heartbeats only include them occasionally, so
  * omitted offsets keep their previous values.
  */
-function noteOffsets(activity: Activity, request: StreamsHeartbeatRequest): Refusal | undefined {
+function recordTaskOffsets(
+  softState: StreamsSoftState,
+  request: StreamsHeartbeatRequest,
+): GroupError | undefined {
   const { memberId, taskOffsets, taskEndOffsets } = request
   if (taskOffsets === null && taskEndOffsets === null) return undefined
-  const known = activity.offsets.get(memberId) ?? NO_OFFSETS
+  const known = softState.offsets.get(memberId) ?? NO_OFFSETS
   const offsets = taskOffsets === null ? known.offsets : offsetsOf(taskOffsets)
   const endOffsets = taskEndOffsets === null ? known.endOffsets : offsetsOf(taskEndOffsets)
-  if (isRefusal(offsets)) return offsets
-  if (isRefusal(endOffsets)) return endOffsets
-  activity.offsets.set(memberId, { offsets, endOffsets })
+  if (isGroupError(offsets)) return offsets
+  if (isGroupError(endOffsets)) return endOffsets
+  softState.offsets.set(memberId, { offsets, endOffsets })
   return undefined
 }
 
 function offsetsOf(
   list: NonNullable<StreamsHeartbeatRequest['taskOffsets']>,
-): ReadonlyMap<TaskId, number> | Refusal {
+): ReadonlyMap<TaskId, number> | GroupError {
   const offsets = new Map<TaskId, number>()
   for (const { subtopologyId, partition, offset } of list) {
     const task = taskId(subtopologyId, partition)
@@ -163,8 +170,8 @@ function offsetsOf(
  * Writes the member's changed metadata, and bumps the group epoch if the assignment must be
  * recomputed.
  */
-function planOf(
-  turn: Turn,
+function updateGroupEpoch(
+  context: GroupContext,
   { group, member: before, formerId }: Admitted,
   now: {
     readonly member: StreamsMember
@@ -172,29 +179,32 @@ function planOf(
     readonly configured: ConfiguredTopology
     readonly hash: number
   },
-): Plan {
+): AssignmentPlan {
   const { member, configured, hash } = now
   const { groupId } = group
   const isChanged = member.metadata !== before.metadata
-  if (isChanged) writeMetadata(turn, groupId, member)
-  const validatedTopologyEpoch = configured.fault === null ? now.topology.epoch : -1
-  const configs = assignmentConfigs(turn, groupId)
+  if (isChanged) writeMetadata(context, groupId, member)
+  const validatedTopologyEpoch = configured.notReadyStatus === null ? now.topology.epoch : -1
+  const configs = assignmentConfigs(context, groupId)
   const plan = { group, epoch: group.epoch, configs, configured, member, formerId }
   const isDue =
-    (isChanged && !staysStatic(before, member)) ||
+    (isChanged && !isUnchangedStaticMember(before, member)) ||
     hash !== group.metadataHash ||
     validatedTopologyEpoch !== group.validatedTopologyEpoch ||
     !isSameConfig(configs, group.assignmentConfigs)
   if (!isDue) return plan
   const epoch = group.epoch + 1
   const changes = { epoch, metadataHash: hash, validatedTopologyEpoch, assignmentConfigs: configs }
-  writeEpoch(turn, group, changes)
+  writeEpoch(context, group, changes)
   return { ...plan, epoch }
 }
 
 /** Returns whether this is a static member whose changes do not affect the assignment. */
-function staysStatic({ metadata: before }: StreamsMember, { metadata }: StreamsMember): boolean {
-  return metadata.instanceId !== null && !movesTasks(before, metadata)
+function isUnchangedStaticMember(
+  { metadata: before }: StreamsMember,
+  { metadata }: StreamsMember,
+): boolean {
+  return metadata.instanceId !== null && !affectsAssignment(before, metadata)
 }
 
 function isSameConfig(
@@ -204,8 +214,8 @@ function isSameConfig(
   return left.size === right.size && [...left].every(([name, value]) => right.get(name) === value)
 }
 
-function settle(
-  turn: Turn,
+function writeIfChanged(
+  context: GroupContext,
   { groupId }: StreamsGroup,
   next: StreamsMember,
   member: StreamsMember,
@@ -217,15 +227,15 @@ function settle(
     isSame(next.assigned, member.assigned) &&
     isSame(next.revoking, member.revoking)
   if (isSettled) return member
-  writeCurrent(turn, groupId, next)
-  watchRevocation(turn, groupId, next)
+  writeCurrent(context, groupId, next)
+  watchRevocation(context, groupId, next)
   return next
 }
 
 type Response = StreamsHeartbeatReply['response']
 
-function intervals(turn: Turn, groupId: string): Partial<Response> {
-  const config = turn.around.image.settings.of(groupId)
+function intervals(context: GroupContext, groupId: string): Partial<Response> {
+  const config = context.environment.image.settings.of(groupId)
   return {
     heartbeatIntervalMs: config['streams.heartbeat.interval.ms'],
     taskOffsetIntervalMs: config['streams.task.offset.interval.ms'],
@@ -238,12 +248,12 @@ function intervals(turn: Turn, groupId: string): Partial<Response> {
  * reports different tasks has missed a response, so they are sent again. Apache Kafka instead lets
  * such a member continue until it is fenced, and two members then run the same task for a while.
  */
-function newTasks(
+function tasksForResponse(
   before: StreamsMember,
   ...[{ assigned }, { memberEpoch }, owned]: [StreamsMember, StreamsHeartbeatRequest, Tasks | null]
 ): Partial<Response> {
-  const hasMissedNews = owned !== null && !isSame(owned, assigned)
-  if (memberEpoch !== 0 && isSame(before.assigned, assigned) && !hasMissedNews) return {}
+  const hasMissedResponse = owned !== null && !isSame(owned, assigned)
+  if (memberEpoch !== 0 && isSame(before.assigned, assigned) && !hasMissedResponse) return {}
   return {
     activeTasks: taskIdsOf(assigned.active),
     standbyTasks: taskIdsOf(assigned.standby),
@@ -252,35 +262,35 @@ function newTasks(
 }
 
 function endpoints(
-  turn: Turn,
-  { group, configured, formerId }: Plan,
+  context: GroupContext,
+  { group, configured, formerId }: AssignmentPlan,
   ...[before, next, request]: [StreamsMember, StreamsMember, StreamsHeartbeatRequest]
 ): Partial<Response> {
-  const activity = activityOf(turn, group.groupId)
+  const softState = softStateOf(context, group.groupId)
   const { userEndpoint } = next.metadata
   const hasMoved = userEndpoint !== null && !isSame(before.assigned, next.assigned)
   if (hasMoved || !isSameEndpoint(before.metadata.userEndpoint, userEndpoint)) {
-    activity.endpointEpoch++
+    softState.endpointEpoch++
   }
-  const endpointInformationEpoch = activity.endpointEpoch
+  const endpointInformationEpoch = softState.endpointEpoch
   if (endpointInformationEpoch === request.endpointInformationEpoch)
     return { endpointInformationEpoch }
   const others = [...group.members.values()].filter(
     ({ memberId }) => memberId !== next.memberId && memberId !== formerId,
   )
-  const { cluster } = turn.around.image
+  const { cluster } = context.environment.image
   const partitionsByUserEndpoint = partitionsByEndpoint([...others, next], configured, cluster)
   return { endpointInformationEpoch, partitionsByUserEndpoint }
 }
 
-function stale({ metadata }: StreamsMember, { epoch }: Topology): GroupStatus {
+function staleTopologyStatus({ metadata }: StreamsMember, { epoch }: Topology): GroupStatus {
   const detail =
     `The member's topology epoch ${metadata.topologyEpoch} is behind the group's topology ` +
     `epoch ${epoch}.`
   return status(STATUS.STALE_TOPOLOGY, detail)
 }
 
-function shutdown({ shutdownBy }: Activity): GroupStatus | null {
+function shutdownStatus({ shutdownBy }: StreamsSoftState): GroupStatus | null {
   if (shutdownBy === null) return null
   return status(
     STATUS.SHUTDOWN_APPLICATION,
@@ -293,7 +303,7 @@ function shutdown({ shutdownBy }: Activity): GroupStatus | null {
  * standby assignment.
  */
 function missingTags(
-  { configs }: Plan,
+  { configs }: AssignmentPlan,
   { metadata }: StreamsMember,
   { apiVersion }: Caller,
 ): GroupStatus[] {

@@ -3,7 +3,7 @@
 // brokers create the same topics.
 import { maxOf } from '../../../../../base/arrays.ts'
 import type { CreateTopicsRequest } from '../../../controller/messages.ts'
-import { isRefusal, type Refusal } from '../modern/refusal.ts'
+import { isGroupError, type GroupError } from '../modern/group-error.ts'
 import type { ClusterView } from '../shard-state.ts'
 import { copartition } from './copartition.ts'
 import { type GroupStatus, STATUS, status } from './status.ts'
@@ -38,7 +38,7 @@ export interface ConfiguredTopology {
   readonly partitions: ReadonlyMap<string, number>
   readonly missingTopics: readonly NewTopic[]
   /** The reason why the group cannot be assigned tasks yet, or null if it can. */
-  readonly fault: GroupStatus | null
+  readonly notReadyStatus: GroupStatus | null
 }
 
 /**
@@ -48,21 +48,22 @@ export interface ConfiguredTopology {
 export function configureTopology(
   topology: Topology,
   { topicsByName }: Pick<ClusterView, 'topicsByName'>,
-): ConfiguredTopology | Refusal {
+): ConfiguredTopology | GroupError {
   const missingSources = topology.subtopologies
     .flatMap(({ sourceTopics }) => sourceTopics)
     .filter((name) => !topicsByName.has(name))
   if (missingSources.length > 0) {
-    const detail = `Source topics are missing: ${someOf(missingSources)}.`
-    return unfit(status(STATUS.MISSING_SOURCE_TOPICS, detail))
+    const detail = `Source topics are missing: ${summarizeNames(missingSources)}.`
+    return notReady(status(STATUS.MISSING_SOURCE_TOPICS, detail))
   }
   const repartitions = repartitionCounts(topology, topicsByName)
-  if (isRefusal(repartitions)) return repartitions
+  if (isGroupError(repartitions)) return repartitions
   const partitions = new Map(repartitions)
   const countOf = (name: string): number =>
     topicsByName.get(name)?.partitions.length ?? partitions.get(name) ?? 0
-  const fault = copartition(topology, partitions, countOf)
-  if (fault !== null) return 'errorCode' in fault ? fault : unfit(fault)
+  const notReadyStatus = copartition(topology, partitions, countOf)
+  if (notReadyStatus !== null)
+    return 'errorCode' in notReadyStatus ? notReadyStatus : notReady(notReadyStatus)
   const subtopologies = new Map<string, ConfiguredSubtopology>()
   for (const subtopology of inOrder(topology.subtopologies)) {
     const sourceTopics = sourceTopicsOf(subtopology)
@@ -89,17 +90,17 @@ function compareWithExisting(
       const detail =
         `Internal topic ${topic.name} has ${found} partitions, but the topology requires ` +
         `${expected}.`
-      return unfit(status(STATUS.INCORRECTLY_PARTITIONED_TOPICS, detail))
+      return notReady(status(STATUS.INCORRECTLY_PARTITIONED_TOPICS, detail))
     }
   }
   const missingTopics = [...missing.values()]
-  const detail = `Internal topics are missing: ${someOf([...missing.keys()])}`
-  const fault = missing.size === 0 ? null : status(STATUS.MISSING_INTERNAL_TOPICS, detail)
-  return { ...configured, missingTopics, fault }
+  const detail = `Internal topics are missing: ${summarizeNames([...missing.keys()])}`
+  const notReadyStatus = missing.size === 0 ? null : status(STATUS.MISSING_INTERNAL_TOPICS, detail)
+  return { ...configured, missingTopics, notReadyStatus }
 }
 
-function unfit(fault: GroupStatus): ConfiguredTopology {
-  return { subtopologies: null, partitions: new Map(), missingTopics: [], fault }
+function notReady(notReadyStatus: GroupStatus): ConfiguredTopology {
+  return { subtopologies: null, partitions: new Map(), missingTopics: [], notReadyStatus }
 }
 
 function newTopic(topic: InternalTopic, numPartitions: number): NewTopic {
@@ -121,7 +122,7 @@ function newTopic(topic: InternalTopic, numPartitions: number): NewTopic {
 function repartitionCounts(
   topology: Topology,
   topicsByName: ClusterView['topicsByName'],
-): ReadonlyMap<string, number> | Refusal {
+): ReadonlyMap<string, number> | GroupError {
   const subtopologies = inOrder(topology.subtopologies)
   const counts = new Map<string, number>()
   for (const { name, partitions } of subtopologies.flatMap((one) => one.repartitionSourceTopics)) {
@@ -161,10 +162,10 @@ function repartitionCounts(
   return counts
 }
 
-const NAMED = 3
+const MAX_LISTED_NAMES = 3
 
-function someOf(names: readonly string[]): string {
+function summarizeNames(names: readonly string[]): string {
   const distinct = [...new Set(names)].sort()
-  const rest = distinct.length - NAMED
-  return distinct.slice(0, NAMED).join(', ') + (rest > 0 ? ` and ${rest} more` : '')
+  const rest = distinct.length - MAX_LISTED_NAMES
+  return distinct.slice(0, MAX_LISTED_NAMES).join(', ') + (rest > 0 ? ` and ${rest} more` : '')
 }

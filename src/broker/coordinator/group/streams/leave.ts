@@ -1,9 +1,9 @@
 // Removes members from a streams group when they leave or time out.
 import type { StreamsHeartbeatReply, StreamsHeartbeatRequest } from '../messages.ts'
-import { isPausing, STATIC_LEAVE_EPOCH } from '../modern/named-member.ts'
-import type { Refusal } from '../modern/refusal.ts'
-import type { Turn } from '../shard-state.ts'
-import { activityOf } from './activity.ts'
+import { isLeavingTemporarily, STATIC_LEAVE_EPOCH } from '../modern/named-member.ts'
+import type { GroupError } from '../modern/group-error.ts'
+import type { GroupContext } from '../shard-state.ts'
+import { softStateOf } from './soft-state.ts'
 import { existingGroup, existingMember } from './admission.ts'
 import { stopTimers } from './sessions.ts'
 import type { StreamsGroup, StreamsMember } from './streams-group.ts'
@@ -11,17 +11,17 @@ import { writeAssignmentEpoch, writeCurrent, writeEpoch, writeRemoval } from './
 import { NO_TASKS } from './tasks.ts'
 
 export function leaveGroup(
-  turn: Turn,
+  context: GroupContext,
   request: StreamsHeartbeatRequest,
-): StreamsHeartbeatReply | Refusal {
+): StreamsHeartbeatReply | GroupError {
   const { groupId, memberId, memberEpoch } = request
-  const group = existingGroup(turn, groupId)
+  const group = existingGroup(context, groupId)
   if ('errorCode' in group) return group
   const member = existingMember(group, request)
   if ('errorCode' in member) return member
-  if (request.shutdownApplication) activityOf(turn, groupId).shutdownBy ??= memberId
-  if (isPausing(request)) pause(turn, group, member)
-  else removeMember(turn, group, member.memberId)
+  if (request.shutdownApplication) softStateOf(context, groupId).shutdownBy ??= memberId
+  if (isLeavingTemporarily(request)) leaveTemporarily(context, group, member)
+  else removeMember(context, group, member.memberId)
   return { response: { memberId, memberEpoch }, missingTopics: [] }
 }
 
@@ -29,10 +29,10 @@ export function leaveGroup(
  * Marks a static member as having left temporarily. The epochs of its tasks are reset to 0, so that
  * its commits are accepted after it rejoins.
  */
-function pause(turn: Turn, group: StreamsGroup, member: StreamsMember): void {
+function leaveTemporarily(context: GroupContext, group: StreamsGroup, member: StreamsMember): void {
   const { active, ...copies } = member.assigned
   const epochs = new Map(Array.from(active.keys(), (task) => [task, 0]))
-  writeCurrent(turn, group.groupId, {
+  writeCurrent(context, group.groupId, {
     ...member,
     epoch: STATIC_LEAVE_EPOCH,
     assigned: { ...copies, active: epochs },
@@ -40,16 +40,16 @@ function pause(turn: Turn, group: StreamsGroup, member: StreamsMember): void {
   })
 }
 
-export function removeMember(turn: Turn, group: StreamsGroup, memberId: string): void {
+export function removeMember(context: GroupContext, group: StreamsGroup, memberId: string): void {
   const { groupId, members } = group
-  writeRemoval(turn, groupId, memberId)
+  writeRemoval(context, groupId, memberId)
   const epoch = group.epoch + 1
-  writeEpoch(turn, group, { epoch })
-  const activity = activityOf(turn, groupId)
+  writeEpoch(context, group, { epoch })
+  const softState = softStateOf(context, groupId)
   if (members.size === 1) {
-    writeAssignmentEpoch(turn, groupId, { assignmentEpoch: epoch, assignmentTimestamp: 0 })
-    activity.shutdownBy = null
+    writeAssignmentEpoch(context, groupId, { assignmentEpoch: epoch, assignmentTimestamp: 0 })
+    softState.shutdownBy = null
   }
-  activity.offsets.delete(memberId)
-  stopTimers(turn, groupId, memberId)
+  softState.offsets.delete(memberId)
+  stopTimers(context, groupId, memberId)
 }

@@ -3,7 +3,7 @@
 import { assert } from '../../../../../base/assert.ts'
 import type { TaskId, Tasks } from './tasks.ts'
 
-export interface Place {
+export interface MemberRef {
   readonly memberId: string
   readonly processId: string
 }
@@ -18,13 +18,16 @@ interface Member {
   readonly standby: Set<TaskId>
 }
 
-export class Loads {
+export class TaskLoads {
   readonly #processes = new Map<string, Process>()
   /** The per-member quotas for active tasks, and for active and standby tasks together. */
   readonly #active: Quota
   readonly #all: Quota
 
-  constructor(members: readonly Place[], tasks: { readonly active: number; readonly all: number }) {
+  constructor(
+    members: readonly MemberRef[],
+    tasks: { readonly active: number; readonly all: number },
+  ) {
     this.#active = new Quota(tasks.active, members.length)
     this.#all = new Quota(tasks.all, members.length)
     for (const { memberId, processId } of members) {
@@ -39,16 +42,16 @@ export class Loads {
     return new Map(all.map(([memberId, tasks]) => [memberId, { ...tasks, warmup: new Set() }]))
   }
 
-  mayTakeActive(place: Place): boolean {
-    return countOf(this.#member(place)) < this.#active.perMember
+  mayTakeActive(candidate: MemberRef): boolean {
+    return countOf(this.#member(candidate)) < this.#active.perMember
   }
 
-  mayTake(place: Place): boolean {
-    return countOf(this.#member(place)) < this.#all.perMember
+  mayTake(candidate: MemberRef): boolean {
+    return countOf(this.#member(candidate)) < this.#all.perMember
   }
 
   /** Returns whether the process has the task in any role. */
-  has({ processId }: Place, task: TaskId): boolean {
+  has({ processId }: MemberRef, task: TaskId): boolean {
     return this.#process(processId).tasks.has(task)
   }
 
@@ -56,23 +59,23 @@ export class Loads {
    * Returns the first candidate, unless a later one has both a lower process load and a lower
    * member load. Processes that already have `task` are skipped.
    */
-  leastLoaded(places: readonly Place[], task?: TaskId): Place | undefined {
-    let best: { place: Place; process: number; member: number } | undefined
-    for (const place of places) {
-      if (task !== undefined && this.has(place, task)) continue
-      const process = loadOf(this.#process(place.processId))
-      const member = countOf(this.#member(place))
+  leastLoaded(candidates: readonly MemberRef[], task?: TaskId): MemberRef | undefined {
+    let best: { candidate: MemberRef; process: number; member: number } | undefined
+    for (const candidate of candidates) {
+      if (task !== undefined && this.has(candidate, task)) continue
+      const process = loadOf(this.#process(candidate.processId))
+      const member = countOf(this.#member(candidate))
       if (best === undefined || (process < best.process && member < best.member)) {
-        best = { place, process, member }
+        best = { candidate, process, member }
       }
     }
-    return best?.place
+    return best?.candidate
   }
 
-  give(role: 'active' | 'standby', task: TaskId, place: Place): void {
-    const member = this.#member(place)
+  give(role: 'active' | 'standby', task: TaskId, candidate: MemberRef): void {
+    const member = this.#member(candidate)
     member[role].add(task)
-    this.#process(place.processId).tasks.add(task)
+    this.#process(candidate.processId).tasks.add(task)
     const count = countOf(member)
     if (role === 'active') this.#active.reached(count)
     this.#all.reached(count)
@@ -107,7 +110,7 @@ export class Loads {
     return process
   }
 
-  #member({ processId, memberId }: Place): Member {
+  #member({ processId, memberId }: MemberRef): Member {
     const member = this.#process(processId).members.get(memberId)
     assert(member !== undefined, `member ${memberId} is unknown`)
     return member

@@ -35,12 +35,12 @@ function isSameMetadata(left: MemberMetadata, right: MemberMetadata): boolean {
     left.clientHost === right.clientHost &&
     left.rebalanceTimeoutMs === right.rebalanceTimeoutMs &&
     isSameEndpoint(left.userEndpoint, right.userEndpoint) &&
-    !movesTasks(left, right)
+    !affectsAssignment(left, right)
   )
 }
 
 /** Returns whether the metadata differs in a field that can affect the task assignment. */
-export function movesTasks(left: MemberMetadata, right: MemberMetadata): boolean {
+export function affectsAssignment(left: MemberMetadata, right: MemberMetadata): boolean {
   return (
     left.topologyEpoch !== right.topologyEpoch ||
     left.rackId !== right.rackId ||

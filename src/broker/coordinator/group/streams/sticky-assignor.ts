@@ -3,11 +3,11 @@
 // process. The copies of a task are placed in different processes. The steps and quotas match
 // Apache Kafka 4.4.
 import type { ConfiguredSubtopology } from './internal-topics.ts'
-import { type Place, Loads } from './loads.ts'
-import { placeOf, taskId, type TaskId, type Tasks } from './tasks.ts'
+import { type MemberRef, TaskLoads } from './loads.ts'
+import { parseTaskId, taskId, type TaskId, type Tasks } from './tasks.ts'
 
 /** A member as the assignor sees it. */
-export interface Candidate {
+export interface MemberSpec {
   readonly memberId: string
   readonly processId: string
   /** The member's current tasks. */
@@ -17,7 +17,7 @@ export interface Candidate {
 }
 
 export interface AssignorInput {
-  readonly members: readonly Candidate[]
+  readonly members: readonly MemberSpec[]
   readonly subtopologies: ReadonlyMap<string, ConfiguredSubtopology>
   readonly standbyReplicas: number
 }
@@ -27,11 +27,11 @@ export function assignSticky(input: AssignorInput): ReadonlyMap<string, Tasks> {
   const { members, subtopologies, standbyReplicas } = input
   const active = tasksOf([...subtopologies])
   const stateful = tasksOf([...subtopologies].filter(([, { isStateful }]) => isStateful))
-  const loads = new Loads(members, {
+  const loads = new TaskLoads(members, {
     active: active.length,
     all: active.length + stateful.length * standbyReplicas,
   })
-  const before = previousPlaces(members)
+  const before = previousOwners(members)
   assignActive(loads, before, active)
   if (standbyReplicas > 0) assignStandby(loads, before, stateful, standbyReplicas)
   return loads.result()
@@ -43,18 +43,18 @@ function tasksOf(subtopologies: readonly (readonly [string, ConfiguredSubtopolog
   )
 }
 
-interface Before {
-  readonly active: ReadonlyMap<TaskId, Place>
+interface PreviousOwners {
+  readonly active: ReadonlyMap<TaskId, MemberRef>
   /**
    * The members that have state for each task. Those with a standby task come first, and then those
    * with the highest changelog offsets.
    */
-  readonly withState: ReadonlyMap<TaskId, readonly Place[]>
+  readonly withState: ReadonlyMap<TaskId, readonly MemberRef[]>
 }
 
-function previousPlaces(members: readonly Candidate[]): Before {
-  const active = new Map<TaskId, Place>()
-  const copies = new Map<TaskId, { place: Place; isStandby: boolean; offsets: number }[]>()
+function previousOwners(members: readonly MemberSpec[]): PreviousOwners {
+  const active = new Map<TaskId, MemberRef>()
+  const copies = new Map<TaskId, { place: MemberRef; isStandby: boolean; offsets: number }[]>()
   for (const { memberId, processId, assigned, taskOffsets } of members) {
     const place = { memberId, processId }
     for (const task of assigned.active.keys()) active.set(task, place)
@@ -66,7 +66,7 @@ function previousPlaces(members: readonly Candidate[]): Before {
       else known.push(copy)
     }
   }
-  const withState = new Map<TaskId, Place[]>()
+  const withState = new Map<TaskId, MemberRef[]>()
   for (const [task, found] of copies) {
     found.sort(
       (left, right) =>
@@ -92,14 +92,14 @@ function bySubtopology(tasks: readonly TaskId[]): TaskId[] {
   return sorted(tasks, () => 0)
 }
 
-type TaskPlace = ReturnType<typeof placeOf>
+type ParsedTaskId = ReturnType<typeof parseTaskId>
 
 function sorted(
   tasks: readonly TaskId[],
-  first: (left: TaskPlace, right: TaskPlace) => number,
+  first: (left: ParsedTaskId, right: ParsedTaskId) => number,
 ): TaskId[] {
   return tasks
-    .map((task) => ({ task, place: placeOf(task) }))
+    .map((task) => ({ task, place: parseTaskId(task) }))
     .sort(
       ({ place: left }, { place: right }) =>
         first(left, right) ||
@@ -114,8 +114,8 @@ function compareTexts(left: string, right: string): number {
   return left < right ? -1 : 1
 }
 
-function assignActive(loads: Loads, before: Before, tasks: readonly TaskId[]): void {
-  const offered = (task: TaskId, place: Place | undefined): boolean => {
+function assignActive(loads: TaskLoads, before: PreviousOwners, tasks: readonly TaskId[]): void {
+  const offered = (task: TaskId, place: MemberRef | undefined): boolean => {
     if (place === undefined || !loads.mayTakeActive(place)) return false
     loads.give('active', task, place)
     return true
@@ -128,8 +128,8 @@ function assignActive(loads: Loads, before: Before, tasks: readonly TaskId[]): v
 }
 
 function assignStandby(
-  loads: Loads,
-  before: Before,
+  loads: TaskLoads,
+  before: PreviousOwners,
   tasks: readonly TaskId[],
   replicas: number,
 ): void {

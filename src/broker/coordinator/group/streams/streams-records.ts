@@ -1,7 +1,7 @@
 // Writes the records of a streams group, and applies them to the hard state.
 import type { KeyOf, ProtocolRecord, ProtocolRecordName, ValueOf } from '../protocol-record.ts'
 import { protocolRecord } from '../protocol-record.ts'
-import { type ShardState, type Turn, append } from '../shard-state.ts'
+import { type ShardState, type GroupContext, append } from '../shard-state.ts'
 import { applyProtocolRecord, type HardState, type Replay, storedGroup } from '../stored-groups.ts'
 import {
   createMember,
@@ -26,16 +26,16 @@ export function streamsGroupOf({ hard }: ShardState, groupId: string): StreamsGr
 }
 
 export function write<Name extends StreamsRecordName>(
-  turn: Turn,
+  context: GroupContext,
   name: Name,
   key: KeyOf<Name>,
   value: ValueOf<Name> | null,
 ): void {
-  append(turn, protocolRecord(name, key, value))
+  append(context, protocolRecord(name, key, value))
 }
 
 export function writeEpoch(
-  turn: Turn,
+  context: GroupContext,
   group: StreamsGroup,
   changes: Partial<Pick<StreamsGroup, 'metadataHash' | 'validatedTopologyEpoch'>> & {
     readonly epoch: number
@@ -44,7 +44,7 @@ export function writeEpoch(
 ): void {
   const { groupId, assignmentConfigs, ...value } = { ...group, ...changes }
   write(
-    turn,
+    context,
     'StreamsGroupMetadata',
     { groupId },
     {
@@ -59,21 +59,26 @@ export function writeEpoch(
 }
 
 export function writeAssignmentEpoch(
-  turn: Turn,
+  context: GroupContext,
   groupId: string,
   value: { readonly assignmentEpoch: number; readonly assignmentTimestamp: number },
 ): void {
-  write(turn, 'StreamsGroupTargetAssignmentMetadata', { groupId }, value)
+  write(context, 'StreamsGroupTargetAssignmentMetadata', { groupId }, value)
 }
 
-export function writeMetadata(turn: Turn, groupId: string, member: StreamsMember): void {
+export function writeMetadata(context: GroupContext, groupId: string, member: StreamsMember): void {
   const { memberId, metadata } = member
-  write(turn, 'StreamsGroupMemberMetadata', { groupId, memberId }, metadata)
+  write(context, 'StreamsGroupMemberMetadata', { groupId, memberId }, metadata)
 }
 
-export function writeTarget(turn: Turn, groupId: string, memberId: string, tasks: Tasks): void {
+export function writeTarget(
+  context: GroupContext,
+  groupId: string,
+  memberId: string,
+  tasks: Tasks,
+): void {
   write(
-    turn,
+    context,
     'StreamsGroupTargetAssignmentMember',
     { groupId, memberId },
     {
@@ -84,10 +89,10 @@ export function writeTarget(turn: Turn, groupId: string, memberId: string, tasks
   )
 }
 
-export function writeCurrent(turn: Turn, groupId: string, member: StreamsMember): void {
+export function writeCurrent(context: GroupContext, groupId: string, member: StreamsMember): void {
   const { memberId, assigned, revoking } = member
   write(
-    turn,
+    context,
     'StreamsGroupCurrentMemberAssignment',
     { groupId, memberId },
     {
@@ -108,17 +113,17 @@ export function writeCurrent(turn: Turn, groupId: string, member: StreamsMember)
  * Writes the tombstones that remove a member. Apache Kafka can load the log only if they are in
  * this order.
  */
-export function writeRemoval(turn: Turn, groupId: string, memberId: string): void {
-  write(turn, 'StreamsGroupCurrentMemberAssignment', { groupId, memberId }, null)
-  write(turn, 'StreamsGroupTargetAssignmentMember', { groupId, memberId }, null)
-  write(turn, 'StreamsGroupMemberMetadata', { groupId, memberId }, null)
+export function writeRemoval(context: GroupContext, groupId: string, memberId: string): void {
+  write(context, 'StreamsGroupCurrentMemberAssignment', { groupId, memberId }, null)
+  write(context, 'StreamsGroupTargetAssignmentMember', { groupId, memberId }, null)
+  write(context, 'StreamsGroupMemberMetadata', { groupId, memberId }, null)
 }
 
 /** Writes the tombstones that delete a group. The group must have no members. */
-export function writeDeletion(turn: Turn, groupId: string): void {
-  write(turn, 'StreamsGroupTargetAssignmentMetadata', { groupId }, null)
-  write(turn, 'StreamsGroupMetadata', { groupId }, null)
-  write(turn, 'StreamsGroupTopology', { groupId }, null)
+export function writeDeletion(context: GroupContext, groupId: string): void {
+  write(context, 'StreamsGroupTargetAssignmentMetadata', { groupId }, null)
+  write(context, 'StreamsGroupMetadata', { groupId }, null)
+  write(context, 'StreamsGroupTopology', { groupId }, null)
 }
 
 type CurrentAssignment = ValueOf<'StreamsGroupCurrentMemberAssignment'>

@@ -42,7 +42,7 @@ export function taskId(subtopologyId: string, partition: number): TaskId {
   return `${subtopologyId}_${partition}`
 }
 
-export function placeOf(task: TaskId): { subtopologyId: string; partition: number } {
+export function parseTaskId(task: TaskId): { subtopologyId: string; partition: number } {
   const end = task.lastIndexOf('_')
   return { subtopologyId: task.slice(0, end), partition: Number(task.slice(end + 1)) }
 }
@@ -61,7 +61,7 @@ export function taskSetOf(
 export function taskIdsOf(tasks: TaskSet): TaskIds[] {
   const bySubtopology = new Map<string, number[]>()
   for (const task of tasks.keys()) {
-    const { subtopologyId, partition } = placeOf(task)
+    const { subtopologyId, partition } = parseTaskId(task)
     const partitions = bySubtopology.get(subtopologyId)
     if (partitions === undefined) bySubtopology.set(subtopologyId, [partition])
     else partitions.push(partition)

@@ -1,7 +1,7 @@
 // The topology of a Kafka Streams application, as stored by its group (KIP-1071). It consists of
 // subtopologies, their source topics, and the internal topics that the broker creates for them.
 import { errors } from '../../../../../protocol/errors.ts'
-import { type Refusal, refuse } from '../modern/refusal.ts'
+import { type GroupError, groupError } from '../modern/group-error.ts'
 import type { ValueOf } from '../protocol-record.ts'
 
 export type Topology = ValueOf<'StreamsGroupTopology'>
@@ -51,6 +51,6 @@ function nameOf({ name }: InternalTopic): string {
   return name
 }
 
-export function invalidTopology(sentence: string): Refusal {
-  return refuse(errors.STREAMS_INVALID_TOPOLOGY, sentence)
+export function invalidTopology(message: string): GroupError {
+  return groupError(errors.STREAMS_INVALID_TOPOLOGY, message)
 }

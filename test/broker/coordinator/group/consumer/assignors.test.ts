@@ -1,11 +1,11 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Assignment } from '../../../../../src/broker/coordinator/group/modern/assignment.ts'
-import type { Candidate } from '../../../../../src/broker/coordinator/group/modern/assignor.ts'
+import type { MemberSpec } from '../../../../../src/broker/coordinator/group/modern/assignor.ts'
 import { assignRanges } from '../../../../../src/broker/coordinator/group/consumer/range-assignor.ts'
 import { assignUniformly } from '../../../../../src/broker/coordinator/group/consumer/uniform-assignor.ts'
 
-function candidate(memberId: string, topics: string, instanceId: string | null = null): Candidate {
+function candidate(memberId: string, topics: string, instanceId: string | null = null): MemberSpec {
   return { memberId, instanceId, topicIds: new Set(topics), assignment: new Map() }
 }
 
@@ -52,7 +52,7 @@ const SOME_COUNTS = fc.record({
 
 /** Every partition of a subscribed topic has one owner, who subscribes to it. */
 function check(
-  members: readonly Candidate[],
+  members: readonly MemberSpec[],
   counts: Record<string, number>,
   assigned: ReadonlyMap<string, Assignment>,
 ): number[] {

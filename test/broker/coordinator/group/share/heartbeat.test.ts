@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest'
 import { errors } from '../../../../../protocol/errors.ts'
-import type { StatesToMake } from '../../../../../src/broker/coordinator/group/share/messages.ts'
+import type { StatesToInitialize } from '../../../../../src/broker/coordinator/group/share/messages.ts'
 import { clusterOf, topicId } from '../consumer/topics.ts'
 import { ShardBench } from '../shard-bench.ts'
 
@@ -19,7 +19,7 @@ function beat(memberId: string, memberEpoch: number, topics: string[] | null = n
 }
 
 /** As the share coordinator does it. */
-function make(toMake: StatesToMake): void {
+function make(toMake: StatesToInitialize): void {
   const made = toMake.map(({ topicId: id, partitions }) => {
     return { topicId: id, partitions: partitions.map(({ partition }) => partition) }
   })
@@ -34,7 +34,7 @@ test('partitions are assigned when they have a state', () => {
   const first = beat('a', 0)
   expect(first.response).toMatchObject({ errorCode: 0, memberEpoch: 2, heartbeatIntervalMs: 5000 })
   expect(first.response.assignment).toEqual({ topicPartitions: [] })
-  expect(first.toMake).toEqual([
+  expect(first.toInitialize).toEqual([
     {
       topicId: ORDERS,
       partitions: [0, 1, 2, 3].map((partition) => {
@@ -43,8 +43,8 @@ test('partitions are assigned when they have a state', () => {
     },
   ])
   // Nobody makes them a second time meanwhile.
-  expect(beat('a', 2).toMake).toEqual([])
-  make(first.toMake)
+  expect(beat('a', 2).toInitialize).toEqual([])
+  make(first.toInitialize)
   bench.clock.advance(1_000)
   const { response } = beat('a', 2)
   expect(response).toMatchObject({
@@ -56,24 +56,24 @@ test('partitions are assigned when they have a state', () => {
 })
 
 test('states that were not made are made again: at once after an error, else after a while', () => {
-  const { toMake } = beat('a', 0)
+  const { toInitialize: toMake } = beat('a', 0)
   const failed = [{ topicId: ORDERS, partitions: [0, 1, 2, 3] }]
   bench.now('share-states-made', { groupId: 'g', made: [], failed })
-  expect(beat('a', 2).toMake).toEqual(toMake)
-  expect(beat('a', 2).toMake).toEqual([])
+  expect(beat('a', 2).toInitialize).toEqual(toMake)
+  expect(beat('a', 2).toInitialize).toEqual([])
   bench.clock.advance(31_000)
-  expect(beat('a', 2).toMake).toEqual(toMake)
+  expect(beat('a', 2).toInitialize).toEqual(toMake)
 })
 
 test('who reads a topic misses nothing of its new partitions', () => {
-  make(beat('a', 0).toMake)
+  make(beat('a', 0).toInitialize)
   bench.cluster = clusterOf({ orders: 5 }, 2)
-  const { toMake } = beat('a', 2)
+  const { toInitialize: toMake } = beat('a', 2)
   expect(toMake[0]!.partitions).toEqual([{ partition: 4, stateEpoch: 3, startOffset: 0 }])
 })
 
 test('a member that says nothing for too long is out of the group', () => {
-  make(beat('a', 0).toMake)
+  make(beat('a', 0).toInitialize)
   bench.clock.advance(30_000)
   beat('b', 0)
   bench.clock.advance(15_500)
@@ -82,7 +82,7 @@ test('a member that says nothing for too long is out of the group', () => {
 })
 
 test('the last one who leaves leaves an empty group', () => {
-  make(beat('a', 0).toMake)
+  make(beat('a', 0).toInitialize)
   expect(beat('a', -1).response).toMatchObject({ errorCode: 0, memberId: 'a', memberEpoch: -1 })
   expect(describe()).toMatchObject({ groupState: 'Empty', groupEpoch: 3, assignmentEpoch: 3 })
   const [listed] = bench.now('list', { statesFilter: [], typesFilter: ['share'] })
@@ -96,7 +96,7 @@ test('a member of an earlier life has to join again', () => {
 })
 
 test('the group is the same after a restart', () => {
-  make(beat('a', 0).toMake)
+  make(beat('a', 0).toInitialize)
   bench.clock.advance(1_000)
   beat('a', 2)
   const before = describe()
@@ -106,7 +106,7 @@ test('the group is the same after a restart', () => {
 })
 
 test('offsets are altered and deleted in an empty group only', () => {
-  make(beat('a', 0).toMake)
+  make(beat('a', 0).toInitialize)
   const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 7 }] }]
   const alter = () => bench.now('share-offsets-alter', { groupId: 'g', topics })
   const remove = () => {
@@ -115,7 +115,7 @@ test('offsets are altered and deleted in an empty group only', () => {
   expect(alter().response.errorCode).toBe(errors.NON_EMPTY_GROUP)
   expect(remove().response.errorCode).toBe(errors.NON_EMPTY_GROUP)
   beat('a', -1)
-  expect(alter().toMake).toEqual([
+  expect(alter().toInitialize).toEqual([
     { topicId: ORDERS, partitions: [{ partition: 0, stateEpoch: 3, startOffset: 7 }] },
   ])
   expect(remove().toDelete).toEqual([{ topicId: ORDERS, partitions: [0, 1, 2, 3] }])
@@ -124,7 +124,7 @@ test('offsets are altered and deleted in an empty group only', () => {
 })
 
 test('nothing is left of a deleted group, also not after a restart', () => {
-  make(beat('a', 0).toMake)
+  make(beat('a', 0).toInitialize)
   expect(bench.now('share-group-delete', { groupId: 'g' }).errorCode).toBe(errors.NON_EMPTY_GROUP)
   beat('a', -1)
   const { toDelete } = bench.now('share-group-delete', { groupId: 'g' })

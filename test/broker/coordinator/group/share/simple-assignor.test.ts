@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { below, type Random, seededRandom } from '../../../../../base/random.ts'
 import type { Assignment } from '../../../../../src/broker/coordinator/group/modern/assignment.ts'
-import { assignSimply } from '../../../../../src/broker/coordinator/group/share/simple-assignor.ts'
+import { assignSimple } from '../../../../../src/broker/coordinator/group/share/simple-assignor.ts'
 import { seedsOf } from '../../../../support/seeds.ts'
 
 const TOPICS = ['t', 'u', 'v']
@@ -10,7 +10,7 @@ function member(
   memberId: string,
   topics: readonly string[],
   assignment: Assignment = new Map(),
-): Parameters<typeof assignSimply>[0][number] {
+): Parameters<typeof assignSimple>[0][number] {
   return { memberId, instanceId: null, topicIds: new Set(topics), assignment }
 }
 
@@ -22,7 +22,7 @@ function placesOf(assignment: Assignment | undefined): string[] {
 
 test('more members than partitions share these', () => {
   const members = ['a', 'b', 'c', 'd', 'e'].map((id) => member(id, ['t']))
-  const assigned = assignSimply(members, () => [0, 1])
+  const assigned = assignSimple(members, () => [0, 1])
   const places = members.map(({ memberId }) => placesOf(assigned.get(memberId)))
   expect(places.flat().filter((place) => place === 't-0')).toHaveLength(3)
   expect(places.flat().filter((place) => place === 't-1')).toHaveLength(3)
@@ -30,13 +30,13 @@ test('more members than partitions share these', () => {
 })
 
 test('a member keeps what it has when another one comes', () => {
-  const first = assignSimply([member('a', ['t'])], () => [0, 1, 2, 3])
+  const first = assignSimple([member('a', ['t'])], () => [0, 1, 2, 3])
   expect(placesOf(first.get('a'))).toHaveLength(4)
   const members = [member('a', ['t'], first.get('a')), member('b', ['t'])]
-  const second = assignSimply(members, () => [0, 1, 2, 3])
+  const second = assignSimple(members, () => [0, 1, 2, 3])
   expect(placesOf(second.get('a'))).toEqual(['t-0', 't-1'])
   expect(placesOf(second.get('b'))).toEqual(['t-2', 't-3'])
-  const again = assignSimply(
+  const again = assignSimple(
     members.map((one) => ({ ...one, assignment: second.get(one.memberId)! })),
     () => [0, 1, 2, 3],
   )
@@ -54,7 +54,7 @@ test.each(seedsOf(1, 60))('no partition is left out, and none given away (seed %
   const partitions = new Map(TOPICS.map((topic) => [topic, below(random, 6)]))
   const partitionsOf = (topic: string): number[] => [...Array(partitions.get(topic)!).keys()]
   for (let round = 0; round < 4; round++) {
-    const assigned = assignSimply(members, partitionsOf)
+    const assigned = assignSimple(members, partitionsOf)
     const given = new Set<string>()
     for (const { memberId, topicIds } of members) {
       for (const [topic, theirs] of assigned.get(memberId)!) {

@@ -9,7 +9,7 @@ import { internal, subtopology, topologyOf, WORD_COUNT } from './topologies.ts'
 function configure(topology: Topology, topics: Record<string, number>) {
   const found = configureTopology(topology, clusterOf(topics))
   if ('errorCode' in found) return found
-  const { fault, missingTopics, subtopologies } = found
+  const { notReadyStatus: fault, missingTopics, subtopologies } = found
   return {
     status: fault?.statusCode ?? null,
     missing: Object.fromEntries(missingTopics.map((one) => [one.name, one.numPartitions])),

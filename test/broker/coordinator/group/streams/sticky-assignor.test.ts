@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   assignSticky,
-  type Candidate,
+  type MemberSpec,
 } from '../../../../../src/broker/coordinator/group/streams/sticky-assignor.ts'
 import {
   NO_TASKS,
@@ -10,13 +10,13 @@ import {
   type Tasks,
 } from '../../../../../src/broker/coordinator/group/streams/tasks.ts'
 
-function candidate(memberId: string, processId = memberId, assigned: Tasks = NO_TASKS): Candidate {
+function candidate(memberId: string, processId = memberId, assigned: Tasks = NO_TASKS): MemberSpec {
   return { memberId, processId, assigned, taskOffsets: new Map() }
 }
 
 /** Subtopologies by id with their tasks; those in `stateful` keep state. */
 function assign(
-  members: Candidate[],
+  members: MemberSpec[],
   tasks: Record<string, number>,
   { stateful = '', standbyReplicas = 0 } = {},
 ) {
@@ -98,7 +98,7 @@ test('each task runs once, copies are in other processes, and members have equal
 })
 
 function checkCopies(
-  members: readonly Candidate[],
+  members: readonly MemberSpec[],
   given: ReadonlyMap<string, Tasks>,
   { tasks, standbyReplicas }: { tasks: Record<string, number>; standbyReplicas: number },
 ): void {

@@ -2,7 +2,7 @@
 // partition. The errors, and the order of the checks, match Apache Kafka.
 import { errors } from '../../../../protocol/errors.ts'
 import {
-  refusal,
+  errorReply,
   type ShareCallKind,
   type ShareExchange,
   type ShareReply,
@@ -10,42 +10,42 @@ import {
 } from './messages.ts'
 import type { Snapshot } from './record-codec.ts'
 import { coordinatorKey, type SharePartition } from './share-partition.ts'
-import { append, combined, fits, type PartitionState, type ShareTurn } from './shard-state.ts'
+import { append, combined, fits, type PartitionState, type ShareContext } from './shard-state.ts'
 
 type Requests = { readonly [Kind in ShareCallKind]: ShareExchange[Kind]['request'] }
 
-const WELL = { errorCode: errors.NONE, errorMessage: null }
+const SUCCESS = { errorCode: errors.NONE, errorMessage: null }
 
-export function replyTo(turn: ShareTurn, asked: ShareRequest): ShareReply {
-  const { kind, of } = asked
-  const known = turn.state.hard.partitions.get(coordinatorKey(of))
-  const why = faultOf(turn, asked, known)
-  if (why !== undefined) return refusal(kind, of.partition, why)
+export function replyTo(context: ShareContext, call: ShareRequest): ShareReply {
+  const { kind, of } = call
+  const known = context.state.hard.partitions.get(coordinatorKey(of))
+  const why = validateRequest(context, call, known)
+  if (why !== undefined) return errorReply(kind, of.partition, why)
   switch (kind) {
     case 'initialize':
-      return initialize(turn, asked, known)
+      return initialize(context, call, known)
     case 'read':
-      return read(turn, asked, known!)
+      return read(context, call, known!)
     case 'write':
-      return write(turn, asked, known!)
+      return write(context, call, known!)
     case 'delete':
-      if (known !== undefined) append(turn, { kind: 'snapshot', of, value: null })
-      return { partition: of.partition, ...WELL }
+      if (known !== undefined) append(context, { kind: 'snapshot', of, value: null })
+      return { partition: of.partition, ...SUCCESS }
     case 'summary':
       return summary(of, known)
   }
 }
 
-interface Fault {
+interface StateError {
   readonly errorCode: number
   readonly errorMessage: string
 }
 
-function faultOf(
-  { around }: ShareTurn,
+function validateRequest(
+  { environment }: ShareContext,
   { kind, of, request }: ShareRequest,
   known: PartitionState | undefined,
-): Fault | undefined {
+): StateError | undefined {
   if (of.partition < 0) return invalid('The partition id cannot be a negative number.')
   const leaderEpoch = kind === 'read' || kind === 'write' ? request.leaderEpoch : undefined
   const stateEpoch = kind === 'initialize' || kind === 'write' ? request.stateEpoch : undefined
@@ -63,27 +63,27 @@ function faultOf(
   if (stateEpoch !== undefined && known !== undefined && stateEpoch < known.stateEpoch) {
     return OLD_STATE
   }
-  const topic = around.image.topicsById.get(of.topicId)
+  const topic = environment.image.topicsById.get(of.topicId)
   return topic?.partitions[of.partition] === undefined ? UNKNOWN_PARTITION : undefined
 }
 
-function invalid(errorMessage: string): Fault {
+function invalid(errorMessage: string): StateError {
   return { errorCode: errors.INVALID_REQUEST, errorMessage }
 }
 
-const OLD_LEADER: Fault = {
+const OLD_LEADER: StateError = {
   errorCode: errors.FENCED_LEADER_EPOCH,
   errorMessage: 'The leader epoch in the request is older than the epoch on the broker.',
 }
-const OLD_STATE: Fault = {
+const OLD_STATE: StateError = {
   errorCode: errors.FENCED_STATE_EPOCH,
   errorMessage: 'The coordinator rejected the request because the state epoch did not match.',
 }
-const UNKNOWN_PARTITION: Fault = {
+const UNKNOWN_PARTITION: StateError = {
   errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION,
   errorMessage: 'This server does not host this topic-partition.',
 }
-const TOO_LARGE: Fault = {
+const TOO_LARGE: StateError = {
   errorCode: errors.UNKNOWN_SERVER_ERROR,
   errorMessage:
     'The share partition state is too large to write: it exceeds max.message.bytes of ' +
@@ -95,7 +95,7 @@ const TOO_LARGE: Fault = {
  * of the current state.
  */
 function initialize(
-  turn: ShareTurn,
+  context: ShareContext,
   { of, request }: { readonly of: SharePartition; readonly request: Requests['initialize'] },
   known: PartitionState | undefined,
 ): ShareReply {
@@ -103,8 +103,8 @@ function initialize(
   // A former group coordinator may repeat its initial request after members have started consuming.
   // That must not reset the state.
   const isRepeated = startOffset === -1 && stateEpoch === known?.stateEpoch
-  if (isRepeated) return { partition: of.partition, ...WELL }
-  const { now } = turn.around
+  if (isRepeated) return { partition: of.partition, ...SUCCESS }
+  const { now } = context.environment
   const value: Snapshot = {
     snapshotEpoch: known === undefined ? 0 : known.snapshot.snapshotEpoch + 1,
     stateEpoch,
@@ -116,8 +116,8 @@ function initialize(
     writeTimestamp: now,
     stateBatches: [],
   }
-  append(turn, { kind: 'snapshot', of, value })
-  return { partition: of.partition, ...WELL }
+  append(context, { kind: 'snapshot', of, value })
+  return { partition: of.partition, ...SUCCESS }
 }
 
 /**
@@ -126,53 +126,57 @@ function initialize(
  * before the last reset.
  */
 function read(
-  turn: ShareTurn,
+  context: ShareContext,
   { of, request }: { readonly of: SharePartition; readonly request: Requests['read'] },
   { snapshot }: PartitionState,
 ): ShareReply {
   const { stateEpoch, startOffset, deliveryCompleteCount, stateBatches } = snapshot
   if (request.leaderEpoch !== snapshot.leaderEpoch) {
     const unchanged = { ...request, stateEpoch, startOffset, deliveryCompleteCount }
-    change(turn, of, { ...unchanged, stateBatches: [] })
+    change(context, of, { ...unchanged, stateBatches: [] })
   }
-  return { partition: of.partition, ...WELL, stateEpoch, startOffset, stateBatches }
+  return { partition: of.partition, ...SUCCESS, stateEpoch, startOffset, stateBatches }
 }
 
 function write(
-  turn: ShareTurn,
+  context: ShareContext,
   { of, request }: { readonly of: SharePartition; readonly request: Requests['write'] },
   { snapshot }: PartitionState,
 ): ShareReply {
   // The old and new batches must fit into one snapshot, and each new batch can split an old one in
   // two.
   const batches = snapshot.stateBatches.length + 2 * request.stateBatches.length
-  if (!fits(turn, of, batches)) return refusal('write', of.partition, TOO_LARGE)
-  change(turn, of, { ...request, leaderEpoch: snapshot.leaderEpoch })
-  return { partition: of.partition, ...WELL }
+  if (!fits(context, of, batches)) return errorReply('write', of.partition, TOO_LARGE)
+  change(context, of, { ...request, leaderEpoch: snapshot.leaderEpoch })
+  return { partition: of.partition, ...SUCCESS }
 }
 
 /** Writes an update record, or a full snapshot once enough updates have accumulated. */
-function change(turn: ShareTurn, of: SharePartition, to: Requests['write']): void {
-  const { around, state } = turn
+function change(context: ShareContext, of: SharePartition, to: Requests['write']): void {
+  const { environment, state } = context
   const { snapshot: old, updates } = state.hard.partitions.get(coordinatorKey(of))!
   const { snapshotEpoch, stateEpoch } = old
   const { leaderEpoch } = to
   const startOffset = Math.max(to.startOffset, old.startOffset)
   const deliveryCompleteCount = completeCount(old, to)
   const common = { leaderEpoch, startOffset, deliveryCompleteCount }
-  if (updates < around.image.updatesPerSnapshot) {
+  if (updates < environment.image.updatesPerSnapshot) {
     const stateBatches = combined([], to.stateBatches, startOffset)
-    return append(turn, { kind: 'update', of, value: { snapshotEpoch, ...common, stateBatches } })
+    return append(context, {
+      kind: 'update',
+      of,
+      value: { snapshotEpoch, ...common, stateBatches },
+    })
   }
   const value: Snapshot = {
     ...common,
     snapshotEpoch: snapshotEpoch + 1,
     stateEpoch,
-    createTimestamp: around.now,
-    writeTimestamp: around.now,
+    createTimestamp: environment.now,
+    writeTimestamp: environment.now,
     stateBatches: combined(old.stateBatches, to.stateBatches, startOffset),
   }
-  append(turn, { kind: 'snapshot', of, value })
+  append(context, { kind: 'snapshot', of, value })
 }
 
 /**
@@ -193,5 +197,5 @@ function summary({ partition }: SharePartition, known: PartitionState | undefine
     deliveryCompleteCount: -1,
   }
   const found = { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount }
-  return { partition, ...WELL, ...found }
+  return { partition, ...SUCCESS, ...found }
 }

@@ -16,7 +16,7 @@ export interface SentMarker extends TxnMarker {
 /** Returns the error code for a partition. */
 export type MarkerOutcome = (topic: string, partition: number) => number
 
-export interface MarkerSenderOptions {
+export interface MarkerChannelOptions {
   readonly clock: Clock
   readonly deadlines: Deadlines
   /**
@@ -52,16 +52,16 @@ const RETRY_MS = 100
 interface Task {
   readonly ended: EndedTransaction
   readonly coordinator: Coordinator
-  readonly marked: () => void
+  readonly onWritten: () => void
   isCancelled: boolean
 }
 
-export class MarkerSender {
-  readonly #options: MarkerSenderOptions
+export class TransactionMarkerChannelManager {
+  readonly #options: MarkerChannelOptions
   /** The unfinished tasks, by partition of __transaction_state. */
   readonly #tasks = new Map<number, Set<Task>>()
 
-  constructor(options: MarkerSenderOptions) {
+  constructor(options: MarkerChannelOptions) {
     this.#options = options
   }
 
@@ -69,8 +69,8 @@ export class MarkerSender {
    * Sends a transaction's markers. The callback is called when every partition has its marker,
    * unless the coordinator resigns or is fenced first.
    */
-  send(ended: EndedTransaction, coordinator: Coordinator, marked: () => void): void {
-    const task: Task = { ended, coordinator, marked, isCancelled: false }
+  send(ended: EndedTransaction, coordinator: Coordinator, onWritten: () => void): void {
+    const task: Task = { ended, coordinator, onWritten, isCancelled: false }
     const tasks = this.#tasks.get(coordinator.partition) ?? new Set()
     this.#tasks.set(coordinator.partition, tasks)
     tasks.add(task)
@@ -157,7 +157,7 @@ export class MarkerSender {
 
   #end(task: Task): void {
     this.#cancel(task)
-    task.marked()
+    task.onWritten()
   }
 
   #cancel(task: Task): void {

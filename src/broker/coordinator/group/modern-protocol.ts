@@ -8,34 +8,34 @@ import type {
 } from './messages.ts'
 import type { ProtocolRecord } from './protocol-record.ts'
 import type { ProtocolType } from './records.ts'
-import type { DeletedTopic, TimerName, Turn } from './shard-state.ts'
+import type { DeletedTopic, TimerName, GroupContext } from './shard-state.ts'
 import type { HardState } from './stored-groups.ts'
 
 /**
  * The validation methods return the error code for the request, or NONE if it may proceed. Every
  * group id passed in belongs to a group of this protocol.
  */
-export interface OtherProtocol {
+export interface ModernProtocol {
   readonly type: ProtocolType
   apply(hard: HardState, record: ProtocolRecord): void
   /** Called when the shard has loaded its log. Session timeouts start from this moment. */
-  loaded(turn: Turn): void
+  loaded(context: GroupContext): void
   /** Called for a timer whose kind starts with this protocol's type. */
-  timerFired(turn: Turn, timer: TimerName): void
-  topicsDeleted?(turn: Turn, topics: readonly DeletedTopic[]): void
-  list(turn: Turn): ListedGroup[]
-  admitDelete(turn: Turn, groupId: string): number
+  timerFired(context: GroupContext, timer: TimerName): void
+  topicsDeleted?(context: GroupContext, topics: readonly DeletedTopic[]): void
+  list(context: GroupContext): ListedGroup[]
+  validateDelete(context: GroupContext, groupId: string): number
   /** Appends tombstones for all records of the group except its offsets. */
-  delete(turn: Turn, groupId: string): void
-  admitCommit(turn: Turn, caller: Caller, request: OffsetCommitRequest): number
-  admitTxnCommit(turn: Turn, request: TxnOffsetCommitRequest): number
-  admitFetch(turn: Turn, request: OffsetFetchGroup): number
+  delete(context: GroupContext, groupId: string): void
+  validateCommit(context: GroupContext, caller: Caller, request: OffsetCommitRequest): number
+  validateTxnCommit(context: GroupContext, request: TxnOffsetCommitRequest): number
+  validateFetch(context: GroupContext, request: OffsetFetchGroup): number
   /** Checks whether OffsetDelete may delete individual offsets of the group. */
-  admitOffsetDelete(turn: Turn, groupId: string): number
-  isSubscribedTo(turn: Turn, groupId: string, topic: string): boolean
+  validateOffsetDelete(context: GroupContext, groupId: string): number
+  isSubscribedTo(context: GroupContext, groupId: string, topic: string): boolean
   /**
    * Returns whether the group is empty. An empty group is deleted once all its offsets have
    * expired.
    */
-  isEmpty(turn: Turn, groupId: string): boolean
+  isEmpty(context: GroupContext, groupId: string): boolean
 }

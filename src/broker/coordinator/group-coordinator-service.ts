@@ -1,19 +1,19 @@
 // This broker's group coordinator. It runs one shard for each partition of __consumer_offsets that
 // the broker leads, and routes each request to the shard that owns the group.
-import type { Caller, Exchange, GroupRequest } from './group/messages.ts'
+import type { Caller, GroupExchange, GroupRequest } from './group/messages.ts'
 import { groupCodec } from './group/record-codec.ts'
-import type { GroupSettings } from './group/settings.ts'
+import type { GroupCoordinatorConfig } from './group/settings.ts'
 import { type ClusterView, type DeletedTopic, timerKey } from './group/shard-state.ts'
 import { type GroupInput, groupMachine, type GroupTypes } from './group/shard.ts'
 import { partitionFor } from './partition-for.ts'
 import type { ShardLog } from './shard-log.ts'
-import { type Outcome, type ShardSurroundings, Shards } from './shards.ts'
+import { type Outcome, type ShardDependencies, CoordinatorShards } from './shards.ts'
 
 export type { Outcome } from './shards.ts'
 
-export interface GroupCoordinatorOptions extends ShardSurroundings {
+export interface GroupCoordinatorOptions extends ShardDependencies {
   /** Called for every decision, so that configuration changes take effect immediately. */
-  settings(): GroupSettings
+  settings(): GroupCoordinatorConfig
   /** Called for every decision, so that metadata changes take effect immediately. */
   cluster(): ClusterView
   /**
@@ -22,20 +22,22 @@ export interface GroupCoordinatorOptions extends ShardSurroundings {
   partitionCount(): number
 }
 
-interface Question<Kind extends keyof Exchange> {
+interface CallerRequest<Kind extends keyof GroupExchange> {
   readonly caller: Caller
-  readonly request: Exchange[Kind]['request']
+  readonly request: GroupExchange[Kind]['request']
 }
 
-type Answered<Kind extends keyof Exchange> = (outcome: Outcome<Exchange[Kind]['reply']>) => void
+type ReplyCallback<Kind extends keyof GroupExchange> = (
+  outcome: Outcome<GroupExchange[Kind]['reply']>,
+) => void
 
-export class GroupCoordinator {
+export class GroupCoordinatorService {
   readonly #options: GroupCoordinatorOptions
-  readonly #shards: Shards<GroupTypes>
+  readonly #shards: CoordinatorShards<GroupTypes>
 
   constructor(options: GroupCoordinatorOptions) {
     this.#options = options
-    this.#shards = new Shards({
+    this.#shards = new CoordinatorShards({
       ...options,
       machine: groupMachine,
       codec: groupCodec,
@@ -43,7 +45,7 @@ export class GroupCoordinator {
     })
   }
 
-  settings(): GroupSettings {
+  settings(): GroupCoordinatorConfig {
     return this.#options.settings()
   }
 
@@ -71,35 +73,35 @@ export class GroupCoordinator {
    * Submits a request to the group's shard. The callback is called once, possibly before this
    * method returns.
    */
-  ask<Kind extends keyof Exchange>(
+  submit<Kind extends keyof GroupExchange>(
     kind: Kind,
     groupId: string,
-    question: Question<Kind>,
-    answered: Answered<Kind>,
+    call: CallerRequest<Kind>,
+    onReply: ReplyCallback<Kind>,
   ): void {
-    this.askShard(kind, this.partitionOf(groupId), question, answered)
+    this.submitToShard(kind, this.partitionOf(groupId), call, onReply)
   }
 
   /**
    * Submits a request to the shard for the given partition of __consumer_offsets. The callback is
    * called once, possibly before this method returns.
    */
-  askShard<Kind extends keyof Exchange>(
+  submitToShard<Kind extends keyof GroupExchange>(
     kind: Kind,
     partition: number,
-    question: Question<Kind>,
-    answered: Answered<Kind>,
+    call: CallerRequest<Kind>,
+    onReply: ReplyCallback<Kind>,
   ): void {
-    const input = (token: number): GroupInput => ({ kind, token, ...question }) as GroupRequest
-    this.#shards.ask(partition, input, answered)
+    const input = (token: number): GroupInput => ({ kind, token, ...call }) as GroupRequest
+    this.#shards.submit(partition, input, onReply)
   }
 
   /**
    * Lists the groups of all shards. Fails with COORDINATOR_LOAD_IN_PROGRESS while any shard is
    * loading.
    */
-  list(question: Question<'list'>, answered: Answered<'list'>): void {
-    this.#shards.list((token) => ({ kind: 'list', token, ...question }), answered)
+  list(call: CallerRequest<'list'>, onReply: ReplyCallback<'list'>): void {
+    this.#shards.list((token) => ({ kind: 'list', token, ...call }), onReply)
   }
 
   /** Returns the partition of __consumer_offsets that stores the group. */
@@ -111,7 +113,7 @@ export class GroupCoordinator {
    * Notifies the shards that a client connection has closed, so that they can evict ghost members.
    */
   connectionClosed(connection: number): void {
-    this.#shards.tellAll({ kind: 'connection-closed', connection }, ({ soft }) =>
+    this.#shards.notifyAll({ kind: 'connection-closed', connection }, ({ soft }) =>
       soft.presence.byConnection.has(connection),
     )
   }
@@ -123,7 +125,7 @@ export class GroupCoordinator {
 
   /** Writes tombstones for the committed offsets of deleted topics. */
   topicsDeleted(topics: readonly DeletedTopic[]): void {
-    this.#shards.tellAll({ kind: 'topics-deleted', topics })
+    this.#shards.notifyAll({ kind: 'topics-deleted', topics })
   }
 
   /**
@@ -131,6 +133,6 @@ export class GroupCoordinator {
    * their records.
    */
   topicsCleared(topics: readonly DeletedTopic[]): void {
-    this.#shards.tellAll({ kind: 'topics-cleared', topics })
+    this.#shards.notifyAll({ kind: 'topics-cleared', topics })
   }
 }

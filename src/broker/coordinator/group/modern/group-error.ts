@@ -1,15 +1,15 @@
 // The error result of a consumer, share or streams group request: an error code and a
 // human-readable message.
 
-export interface Refusal {
+export interface GroupError {
   readonly errorCode: number
   readonly errorMessage: string
 }
 
-export function refuse(errorCode: number, errorMessage: string): Refusal {
+export function groupError(errorCode: number, errorMessage: string): GroupError {
   return { errorCode, errorMessage }
 }
 
-export function isRefusal(value: object): value is Refusal {
+export function isGroupError(value: object): value is GroupError {
   return 'errorCode' in value && value.errorCode !== 0
 }

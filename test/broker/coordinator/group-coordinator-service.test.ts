@@ -10,7 +10,10 @@ import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { CONTROL_TYPES, buildControlBatch } from '../../../protocol/records/control.ts'
 import type { OffsetFetchResponseGroup } from '../../../src/broker/coordinator/group/messages.ts'
 import { encodeGroupRecord } from '../../../src/broker/coordinator/group/record-codec.ts'
-import { GroupCoordinator, type Outcome } from '../../../src/broker/coordinator/registry.ts'
+import {
+  GroupCoordinatorService,
+  type Outcome,
+} from '../../../src/broker/coordinator/group-coordinator-service.ts'
 import { ManualClock } from '../machine/manual-clock.ts'
 import { MemoryShardLog } from './group/memory-shard-log.ts'
 import { CALLER, type Changes, NO_TOPICS, settingsWith } from './group/shard-bench.ts'
@@ -22,7 +25,7 @@ function setUp(changes: Changes = {}) {
   const clock = new ManualClock()
   const failures: unknown[] = []
   const settings = settingsWith(changes)
-  const coordinator = new GroupCoordinator({
+  const coordinator = new GroupCoordinatorService({
     clock,
     deadlines: new Deadlines(clock),
     random: seededRandom(1),
@@ -53,17 +56,17 @@ function commitOf(groupId: string, offset: number) {
   }
 }
 
-function commit(coordinator: GroupCoordinator, groupId: string, offset: number): number[] {
+function commit(coordinator: GroupCoordinatorService, groupId: string, offset: number): number[] {
   const settled: number[] = []
   const question = { caller: CALLER, request: commitOf(groupId, offset) }
-  coordinator.ask('offset-commit', groupId, question, ({ errorCode }) => settled.push(errorCode))
+  coordinator.submit('offset-commit', groupId, question, ({ errorCode }) => settled.push(errorCode))
   return settled
 }
 
-function fetch(coordinator: GroupCoordinator, groupId: string, requireStable = false) {
+function fetch(coordinator: GroupCoordinatorService, groupId: string, requireStable = false) {
   const settled: Outcome<OffsetFetchResponseGroup>[] = []
   const request = { groupId, memberId: null, memberEpoch: -1, topics: null, requireStable }
-  coordinator.ask('offset-fetch', groupId, { caller: CALLER, request }, (outcome) =>
+  coordinator.submit('offset-fetch', groupId, { caller: CALLER, request }, (outcome) =>
     settled.push(outcome),
   )
   return settled
@@ -73,7 +76,7 @@ function offsetIn(outcome: Outcome<OffsetFetchResponseGroup> | undefined): numbe
   return outcome?.reply?.topics[0]?.partitions[0]?.committedOffset
 }
 
-function join(coordinator: GroupCoordinator, groupId: string): number[] {
+function join(coordinator: GroupCoordinatorService, groupId: string): number[] {
   const settled: number[] = []
   const request = {
     groupId,
@@ -86,7 +89,7 @@ function join(coordinator: GroupCoordinator, groupId: string): number[] {
     reason: null,
   }
   const caller = { ...CALLER, apiVersion: 3 }
-  coordinator.ask('join', groupId, { caller, request }, (outcome) =>
+  coordinator.submit('join', groupId, { caller, request }, (outcome) =>
     settled.push(outcome.reply?.errorCode ?? outcome.errorCode),
   )
   return settled
@@ -273,7 +276,7 @@ test('the offsets of a large deleted topic go in several batches', () => {
       partitionIndex: first + i,
     }))
     const request = { ...head, topics: [{ ...topic, partitions }] }
-    coordinator.ask('offset-commit', 'g', { caller: CALLER, request }, () => undefined)
+    coordinator.submit('offset-commit', 'g', { caller: CALLER, request }, () => undefined)
   }
   expect(log.batches.length).toBe(3)
   coordinator.topicsDeleted([{ name: 't', id: ZERO_UUID }])

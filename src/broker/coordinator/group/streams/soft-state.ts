@@ -1,16 +1,16 @@
 // The soft state of a streams group. It is not in the log, so a new coordinator rebuilds it from
 // heartbeats.
 import type { TopicImage } from '../../../controller/image.ts'
-import { isRefusal, type Refusal } from '../modern/refusal.ts'
+import { isGroupError, type GroupError } from '../modern/group-error.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
-import type { ClusterView, Turn } from '../shard-state.ts'
+import type { ClusterView, GroupContext } from '../shard-state.ts'
 import { type ConfiguredTopology, configureTopology } from './internal-topics.ts'
 import type { TaskId } from './tasks.ts'
 import { requiredTopics, type Topology } from './topology.ts'
 
-export interface Activity {
+export interface StreamsSoftState {
   /** The cached result of the last check of the topology against the existing topics. */
-  seen: SeenTopology | null
+  seen: CheckedTopology | null
   /**
    * Incremented when a member's interactive query endpoint changes, or when the tasks of a member
    * with an endpoint change.
@@ -29,7 +29,7 @@ export interface TaskOffsets {
 
 export const NO_OFFSETS: TaskOffsets = { offsets: new Map(), endOffsets: new Map() }
 
-interface SeenTopology {
+interface CheckedTopology {
   readonly topology: Topology
   readonly names: readonly string[]
   readonly topics: readonly (TopicImage | undefined)[]
@@ -37,7 +37,7 @@ interface SeenTopology {
   readonly hash: number
 }
 
-export function activityOf({ state }: Turn, groupId: string): Activity {
+export function softStateOf({ state }: GroupContext, groupId: string): StreamsSoftState {
   const known = state.soft.streams.get(groupId)
   if (known !== undefined) return known
   const created = { seen: null, endpointEpoch: 0, shutdownBy: null, offsets: new Map() }
@@ -49,12 +49,12 @@ export function activityOf({ state }: Turn, groupId: string): Activity {
  * Checks the topology against the existing topics. The result is cached until the topology or one
  * of its topics changes.
  */
-export function lookAtTopics(
-  activity: Activity,
+export function checkTopics(
+  softState: StreamsSoftState,
   topology: Topology,
   cluster: ClusterView,
-): Pick<SeenTopology, 'configured' | 'hash'> | Refusal {
-  const { seen } = activity
+): Pick<CheckedTopology, 'configured' | 'hash'> | GroupError {
+  const { seen } = softState
   const { topicsByName } = cluster
   if (
     seen?.topology === topology &&
@@ -63,14 +63,14 @@ export function lookAtTopics(
     return seen
   }
   const configured = configureTopology(topology, cluster)
-  if (isRefusal(configured)) return configured
+  if (isGroupError(configured)) return configured
   const names = [...new Set(requiredTopics(topology))]
-  activity.seen = {
+  softState.seen = {
     topology,
     names,
     topics: names.map((name) => topicsByName.get(name)),
     configured,
     hash: topicsHash(cluster, names),
   }
-  return activity.seen
+  return softState.seen
 }

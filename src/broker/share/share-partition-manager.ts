@@ -8,29 +8,29 @@ import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { ReadWaiter } from '../partition/purgatory.ts'
 import type { PersisterError } from './persister.ts'
-import { ShareLeader, type ShareSurroundings } from './share-leader.ts'
+import { ShareLeader, type ShareLeaderDependencies } from './share-leader.ts'
 import { partitionKey } from './share-sessions.ts'
 import { startOffsetFor } from './start-offset.ts'
 
-export interface SharePartitionsOptions extends ShareSurroundings {
+export interface SharePartitionManagerOptions extends ShareLeaderDependencies {
   /** Returns the group's `share.auto.offset.reset` setting. */
   resetOf(groupId: string): string
   /** The queue that runs long offset searches in slices. */
   readonly searches: Pick<SliceQueue, 'add'>
 }
 
-interface Led extends ReadWaiter {
+interface SharePartitionEntry extends ReadWaiter {
   readonly partition: Partition
   readonly leaderEpoch: number
   readonly leader: ShareLeader
 }
 
-export class SharePartitions {
-  readonly #options: SharePartitionsOptions
+export class SharePartitionManager {
+  readonly #options: SharePartitionManagerOptions
   /** The share partitions, by group id and then by topic id and partition index. */
-  readonly #groups = new Map<string, Map<string, Led>>()
+  readonly #groups = new Map<string, Map<string, SharePartitionEntry>>()
 
-  constructor(options: SharePartitionsOptions) {
+  constructor(options: SharePartitionManagerOptions) {
     this.#options = options
   }
 
@@ -91,11 +91,11 @@ export class SharePartitions {
       readable: () => {
         const errorCode = partition.check(leaderEpoch)
         if (errorCode === errors.NONE) leader.logChanged()
-        else if (!isStarved(partition, errorCode)) this.#end(groupId, key)
+        else if (!isOutOfResources(partition, errorCode)) this.#end(groupId, key)
       },
     }
     if (isLost) return leader
-    const group = this.#groups.get(groupId) ?? new Map<string, Led>()
+    const group = this.#groups.get(groupId) ?? new Map<string, SharePartitionEntry>()
     this.#groups.set(groupId, group.set(key, led))
     partition.awaitRecords(led)
     return leader
@@ -140,6 +140,6 @@ export class SharePartitions {
  * Returns whether the log failed only because a resource, such as disk space, ran out. It will
  * resume with all its data, so members keep their acquired records.
  */
-function isStarved({ log }: Partition, errorCode: number): boolean {
+function isOutOfResources({ log }: Partition, errorCode: number): boolean {
   return errorCode === errors.KAFKA_STORAGE_ERROR && shortageOf(log.failure) !== undefined
 }

@@ -11,14 +11,14 @@ import { type RateWindow, WindowedRate } from './windowed-rate.ts'
  * The maximum number of tracked addresses. Beyond that, the oldest address is dropped and its count
  * starts again from zero.
  */
-const MOST_ADDRESSES = 10_000
+const MAX_TRACKED_ADDRESSES = 10_000
 /**
  * A connection that would wait longer than this is rejected. Clients give up by then, and the slots
  * of clients that have left would otherwise pile up without limit.
  */
-const LONGEST_WAIT_MS = 30_000
+const MAX_WAIT_MS = 30_000
 
-export interface ConnectionRatesOptions {
+export interface ConnectionQuotasOptions {
   readonly clock: Clock
   readonly window: RateWindow
   /**
@@ -34,19 +34,19 @@ export interface ConnectionRatesOptions {
 interface AddressQuotas {
   readonly of: MetadataImage['quotas']
   readonly ofHosts: HostLimits
-  readonly usual: number | undefined
+  readonly defaultRate: number | undefined
 }
 
-const AT_ONCE: Admission = { waitMs: 0 }
+const NO_DELAY: Admission = { waitMs: 0 }
 
-export class ConnectionRates {
-  readonly #options: ConnectionRatesOptions
+export class ConnectionQuotas {
+  readonly #options: ConnectionQuotasOptions
   /** The queue of each listener. The broker-wide queue has the empty string as its key. */
-  readonly #paces = new Map<string, Pace>()
+  readonly #paces = new Map<string, ConnectionPacer>()
   readonly #addresses = new Map<string, WindowedRate>()
   #quotas: AddressQuotas | undefined
 
-  constructor(options: ConnectionRatesOptions) {
+  constructor(options: ConnectionQuotasOptions) {
     this.#options = options
   }
 
@@ -55,19 +55,19 @@ export class ConnectionRates {
    * quotas do not apply to controllers.
    */
   arrived(host: string, listener: string, isController = false): Admission {
-    const { ofHosts, usual } = this.#addressQuotas()
+    const { ofHosts, defaultRate } = this.#addressQuotas()
     const { names } = this.#options
-    const ofAddress = isController ? undefined : (names.limitOf(host, ofHosts) ?? usual)
+    const ofAddress = isController ? undefined : (names.limitOf(host, ofHosts) ?? defaultRate)
     const tooSoonMs = ofAddress === undefined ? 0 : this.#countAddress(host, ofAddress)
     if (tooSoonMs > 0) {
       const refusal = `${host} exceeded its connection_creation_rate quota of ${ofAddress} per second`
       return { waitMs: tooSoonMs, refusal }
     }
     const { ofBroker, ofListener } = this.#options.limits(listener)
-    if (ofBroker === Infinity && ofListener === Infinity) return AT_ONCE
+    if (ofBroker === Infinity && ofListener === Infinity) return NO_DELAY
     const now = this.#options.clock.monotonic()
     const paces = [this.#pace('', ofBroker), this.#pace(listener, ofListener)].flat()
-    const jammed = paces.find(({ pace }) => pace.queuedMs(now) > LONGEST_WAIT_MS)
+    const jammed = paces.find(({ pace }) => pace.queuedMs(now) > MAX_WAIT_MS)
     if (jammed === undefined) {
       return { waitMs: Math.max(...paces.map(({ pace, perSecond }) => pace.next(perSecond, now))) }
     }
@@ -97,7 +97,8 @@ export class ConnectionRates {
     let rate = this.#addresses.get(host)
     if (rate === undefined) {
       const { size } = this.#addresses
-      if (size >= MOST_ADDRESSES) this.#addresses.delete(this.#addresses.keys().next().value!)
+      if (size >= MAX_TRACKED_ADDRESSES)
+        this.#addresses.delete(this.#addresses.keys().next().value!)
       rate = new WindowedRate(window)
       this.#addresses.set(host, rate)
     }
@@ -111,11 +112,11 @@ export class ConnectionRates {
   /**
    * Returns the queue for the scope as a one-element list, or an empty list if there is no limit.
    */
-  #pace(scope: string, perSecond: number): { pace: Pace; perSecond: number }[] {
+  #pace(scope: string, perSecond: number): { pace: ConnectionPacer; perSecond: number }[] {
     if (perSecond === Infinity) return []
     let pace = this.#paces.get(scope)
     if (pace === undefined) {
-      pace = new Pace(this.#options.window)
+      pace = new ConnectionPacer(this.#options.window)
       this.#paces.set(scope, pace)
     }
     return [{ pace, perSecond }]
@@ -123,7 +124,7 @@ export class ConnectionRates {
 }
 
 /** Spaces out connections so that they are served in order, at the allowed rate. */
-class Pace {
+class ConnectionPacer {
   readonly #window: RateWindow
   readonly #rate: WindowedRate
   /** The time at which the last queued connection is served. */
@@ -150,13 +151,13 @@ class Pace {
 
 function addressQuotas(quotas: MetadataImage['quotas']): AddressQuotas {
   const ofHosts = new Map<string, number>()
-  let usual: number | undefined
+  let defaultRate: number | undefined
   for (const { entity, values } of quotas.values()) {
     const perSecond = values.get('connection_creation_rate')
     if (perSecond === undefined || entity[0]?.entityType !== 'ip') continue
     const { entityName } = entity[0]
-    if (entityName === null) usual = perSecond
+    if (entityName === null) defaultRate = perSecond
     else ofHosts.set(entityName, perSecond)
   }
-  return { of: quotas, ofHosts, usual }
+  return { of: quotas, ofHosts, defaultRate }
 }

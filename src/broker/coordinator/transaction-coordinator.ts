@@ -6,8 +6,8 @@ import type { Deadline } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { partitionFor } from './partition-for.ts'
 import type { ShardLog } from './shard-log.ts'
-import { type Outcome, type ShardSurroundings, Shards } from './shards.ts'
-import type { MarkerSender } from './txn/marker-sender.ts'
+import { type Outcome, type ShardDependencies, CoordinatorShards } from './shards.ts'
+import type { TransactionMarkerChannelManager } from './txn/marker-channel-manager.ts'
 import {
   type EndedTransaction,
   type EndRequest,
@@ -17,7 +17,7 @@ import {
   type OrProducerId,
   type PartitionsRequest,
   type ProducerReply,
-  refused,
+  errorReply,
   type TxnExchange,
   type TxnRequest,
 } from './txn/messages.ts'
@@ -26,14 +26,14 @@ import type { TxnImage } from './txn/shard-state.ts'
 import { type TxnInput, txnMachine, type TxnTypes } from './txn/shard.ts'
 import { isEnding, type Transaction } from './txn/transaction.ts'
 
-export interface TransactionCoordinatorOptions extends ShardSurroundings {
+export interface TransactionCoordinatorOptions extends ShardDependencies {
   /** Called for every decision, so that configuration changes take effect immediately. */
   image(): TxnImage
   /**
    * Returns the partition count of __transaction_state, or the count that it would be created with.
    */
   partitionCount(): number
-  readonly markers: Pick<MarkerSender, 'send' | 'resigned'>
+  readonly markers: Pick<TransactionMarkerChannelManager, 'send' | 'resigned'>
   newProducerId(give: (id: number | { readonly errorCode: number }) => void): void
   /**
    * How long a request waits for the previous transaction to complete before it fails with
@@ -44,7 +44,7 @@ export interface TransactionCoordinatorOptions extends ShardSurroundings {
 
 export class TransactionCoordinator {
   readonly #options: TransactionCoordinatorOptions
-  readonly #shards: Shards<TxnTypes>
+  readonly #shards: CoordinatorShards<TxnTypes>
   /**
    * The callbacks that are waiting for a transaction's markers to be written, by transactional id.
    */
@@ -52,13 +52,13 @@ export class TransactionCoordinator {
 
   constructor(options: TransactionCoordinatorOptions) {
     this.#options = options
-    this.#shards = new Shards({
+    this.#shards = new CoordinatorShards({
       ...options,
       machine: txnMachine,
       codec: txnCodec,
       image: () => options.image(),
       send: (ended, coordinator) =>
-        options.markers.send(ended, coordinator, () => this.#marked(ended)),
+        options.markers.send(ended, coordinator, () => this.#onMarkersWritten(ended)),
     })
   }
 
@@ -99,23 +99,25 @@ export class TransactionCoordinator {
    * Handles InitProducerId. In this method and the following ones, the callback is called once,
    * possibly before the method returns.
    */
-  initProducerId(request: InitRequest, answered: (reply: ProducerReply) => void): void {
-    const ask = (done: (reply: ProducerReply) => void): void =>
+  initProducerId(request: InitRequest, onReply: (reply: ProducerReply) => void): void {
+    const submit = (done: (reply: ProducerReply) => void): void =>
       this.#withProducerId('init', request, done)
-    this.#patiently(request.transactionalId, ask, answered)
+    this.#retryWhileEnding(request.transactionalId, submit, onReply)
   }
 
-  end(request: EndRequest, answered: (reply: ProducerReply) => void): void {
-    const ask = (done: (reply: ProducerReply) => void): void =>
+  end(request: EndRequest, onReply: (reply: ProducerReply) => void): void {
+    const submit = (done: (reply: ProducerReply) => void): void =>
       this.#withProducerId('end', request, done)
-    this.#patiently(request.transactionalId, ask, answered)
+    this.#retryWhileEnding(request.transactionalId, submit, onReply)
   }
 
   /** Adds partitions to a transaction. The result is one error code for all of them. */
-  addPartitions(request: PartitionsRequest, answered: (errorCode: number) => void): void {
-    const ask = (done: (reply: { readonly errorCode: number }) => void): void =>
-      this.#ask('add', request, ({ errorCode, reply }) => done({ errorCode: reply ?? errorCode }))
-    this.#patiently(request.transactionalId, ask, ({ errorCode }) => answered(errorCode))
+  addPartitions(request: PartitionsRequest, onReply: (errorCode: number) => void): void {
+    const submit = (done: (reply: { readonly errorCode: number }) => void): void =>
+      this.#submit('add', request, ({ errorCode, reply }) =>
+        done({ errorCode: reply ?? errorCode }),
+      )
+    this.#retryWhileEnding(request.transactionalId, submit, ({ errorCode }) => onReply(errorCode))
   }
 
   /**
@@ -124,65 +126,65 @@ export class TransactionCoordinator {
    */
   verifyPartitions(
     request: PartitionsRequest,
-    answered: (outcome: (topic: string, partition: number) => number) => void,
+    onReply: (outcome: (topic: string, partition: number) => number) => void,
   ): void {
-    this.#ask('verify', request, ({ errorCode, reply }) => answered(reply ?? (() => errorCode)))
+    this.#submit('verify', request, ({ errorCode, reply }) => onReply(reply ?? (() => errorCode)))
   }
 
-  describe(transactionalId: string, answered: (outcome: Outcome<Transaction | null>) => void) {
-    this.#ask('describe', { transactionalId }, answered)
+  describe(transactionalId: string, onReply: (outcome: Outcome<Transaction | null>) => void) {
+    this.#submit('describe', { transactionalId }, onReply)
   }
 
   /**
    * Lists the transactions of all shards. Fails with COORDINATOR_LOAD_IN_PROGRESS while any shard
    * is loading.
    */
-  list(request: ListRequest, answered: (outcome: Outcome<ListedTransaction[]>) => void): void {
-    this.#shards.list((token) => ({ kind: 'list', token, request }), answered)
+  list(request: ListRequest, onReply: (outcome: Outcome<ListedTransaction[]>) => void): void {
+    this.#shards.list((token) => ({ kind: 'list', token, request }), onReply)
   }
 
-  #ask<Kind extends keyof TxnExchange>(
+  #submit<Kind extends keyof TxnExchange>(
     kind: Kind,
     request: TxnExchange[Kind]['request'] & { readonly transactionalId: string },
-    answered: (outcome: Outcome<TxnExchange[Kind]['reply']>) => void,
+    onReply: (outcome: Outcome<TxnExchange[Kind]['reply']>) => void,
   ): void {
     const input = (token: number): TxnInput => ({ kind, token, request }) as TxnRequest
-    this.#shards.ask(this.partitionOf(request.transactionalId), input, answered)
+    this.#shards.submit(this.partitionOf(request.transactionalId), input, onReply)
   }
 
   #withProducerId(
-    ...[kind, request, answered, freshProducerId]:
+    ...[kind, request, onReply, freshProducerId]:
       | [kind: 'init', request: InitRequest, answered: (reply: ProducerReply) => void, id?: number]
       | [kind: 'end', request: EndRequest, answered: (reply: ProducerReply) => void, id?: number]
   ): void {
     const settle = ({ errorCode, reply }: Outcome<OrProducerId<ProducerReply>>): void => {
-      if (reply === null) return answered(refused(errorCode))
-      if (reply !== 'needs a producer id') return answered(reply)
+      if (reply === null) return onReply(errorReply(errorCode))
+      if (reply !== 'needs a producer id') return onReply(reply)
       this.#options.newProducerId((id) => {
-        if (typeof id !== 'number') answered(refused(id.errorCode))
-        else if (kind === 'init') this.#withProducerId(kind, request, answered, id)
-        else this.#withProducerId(kind, request, answered, id)
+        if (typeof id !== 'number') onReply(errorReply(id.errorCode))
+        else if (kind === 'init') this.#withProducerId(kind, request, onReply, id)
+        else this.#withProducerId(kind, request, onReply, id)
       })
     }
-    if (kind === 'init') this.#ask(kind, { ...request, freshProducerId }, settle)
-    else this.#ask(kind, { ...request, freshProducerId }, settle)
+    if (kind === 'init') this.#submit(kind, { ...request, freshProducerId }, settle)
+    else this.#submit(kind, { ...request, freshProducerId }, settle)
   }
 
   /**
    * Retries a request that failed with CONCURRENT_TRANSACTIONS as soon as the previous transaction
    * completes. Clients would also retry, but only after a backoff.
    */
-  #patiently<Reply extends { readonly errorCode: number }>(
+  #retryWhileEnding<Reply extends { readonly errorCode: number }>(
     transactionalId: string,
-    ask: (done: (reply: Reply) => void) => void,
-    answered: (reply: Reply) => void,
+    submit: (done: (reply: Reply) => void) => void,
+    onReply: (reply: Reply) => void,
   ): void {
     const { clock, deadlines, maxWaitMs } = this.#options
     const end = clock.monotonic() + maxWaitMs
     const attempt = (): void =>
-      ask((reply) => {
-        const isInTheWay = reply.errorCode === errors.CONCURRENT_TRANSACTIONS
-        if (!isInTheWay || clock.monotonic() >= end) return answered(reply)
+      submit((reply) => {
+        const isConcurrent = reply.errorCode === errors.CONCURRENT_TRANSACTIONS
+        if (!isConcurrent || clock.monotonic() >= end) return onReply(reply)
         // The transaction may have completed while the reply was waiting to be committed.
         if (!this.#isEnding(transactionalId)) return attempt()
         const waiting = this.#waiting.get(transactionalId) ?? new Set()
@@ -194,7 +196,7 @@ export class TransactionCoordinator {
         const timeout: Deadline = deadlines.set(end, () => {
           waiting.delete(again)
           if (waiting.size === 0) this.#waiting.delete(transactionalId)
-          answered(reply)
+          onReply(reply)
         })
         waiting.add(again)
       })
@@ -207,9 +209,9 @@ export class TransactionCoordinator {
     return transaction !== undefined && isEnding(transaction)
   }
 
-  #marked(ended: EndedTransaction): void {
+  #onMarkersWritten(ended: EndedTransaction): void {
     const { transactionalId } = ended
-    this.#shards.tell(this.partitionOf(transactionalId), { kind: 'marked', ended })
+    this.#shards.notify(this.partitionOf(transactionalId), { kind: 'marked', ended })
     const waiting = this.#waiting.get(transactionalId)
     if (waiting === undefined) return
     this.#waiting.delete(transactionalId)

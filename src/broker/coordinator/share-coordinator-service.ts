@@ -4,7 +4,7 @@ import type { Uuid } from '../../../base/uuid.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { partitionFor } from './partition-for.ts'
 import {
-  refusal,
+  errorReply,
   type ShareCallKind,
   type ShareExchange,
   type ShareRequest,
@@ -14,9 +14,9 @@ import { coordinatorKey, type SharePartition } from './share/share-partition.ts'
 import type { Prune, ShareImage } from './share/shard-state.ts'
 import { shareMachine, type ShareTypes } from './share/shard.ts'
 import type { ShardLog } from './shard-log.ts'
-import { type ShardSurroundings, Shards } from './shards.ts'
+import { type ShardDependencies, CoordinatorShards } from './shards.ts'
 
-export interface ShareCoordinatorOptions extends ShardSurroundings {
+export interface ShareCoordinatorOptions extends ShardDependencies {
   /** Called for every decision, so that configuration changes take effect immediately. */
   image(): ShareImage
   /**
@@ -27,13 +27,13 @@ export interface ShareCoordinatorOptions extends ShardSurroundings {
   prune(partition: number, to: Prune): void
 }
 
-export class ShareCoordinator {
+export class ShareCoordinatorService {
   readonly #options: ShareCoordinatorOptions
-  readonly #shards: Shards<ShareTypes>
+  readonly #shards: CoordinatorShards<ShareTypes>
 
   constructor(options: ShareCoordinatorOptions) {
     this.#options = options
-    this.#shards = new Shards({
+    this.#shards = new CoordinatorShards({
       ...options,
       machine: shareMachine,
       codec: shareCodec,
@@ -71,17 +71,17 @@ export class ShareCoordinator {
    * Submits a request to the share partition's shard. The callback is called once, possibly before
    * this method returns.
    */
-  ask<Kind extends ShareCallKind>(
+  submit<Kind extends ShareCallKind>(
     kind: Kind,
     of: SharePartition,
     request: ShareExchange[Kind]['request'],
-    answered: (reply: ShareExchange[Kind]['reply']) => void,
+    onReply: (reply: ShareExchange[Kind]['reply']) => void,
   ): void {
     const input = (token: number): ShareRequest => ({ kind, token, of, request }) as ShareRequest
-    this.#shards.ask(this.partitionOf(of), input, ({ errorCode, reply }) => {
-      if (reply !== null) return answered(reply)
-      const errorMessage = `Unable to ${ACTIONS[kind]}: ${WHY[errorCode] ?? errorName(errorCode)}`
-      answered(refusal(kind, of.partition, { errorCode, errorMessage }))
+    this.#shards.submit(this.partitionOf(of), input, ({ errorCode, reply }) => {
+      if (reply !== null) return onReply(reply)
+      const errorMessage = `Unable to ${ACTIONS[kind]}: ${ERROR_MESSAGES[errorCode] ?? errorName(errorCode)}`
+      onReply(errorReply(kind, of.partition, { errorCode, errorMessage }))
     })
   }
 
@@ -95,7 +95,7 @@ export class ShareCoordinator {
   }
 
   topicsDeleted(topicIds: readonly Uuid[]): void {
-    this.#shards.tellAll({ kind: 'topics-deleted', topicIds }, ({ hard }) => {
+    this.#shards.notifyAll({ kind: 'topics-deleted', topicIds }, ({ hard }) => {
       return hard.partitions.size > 0
     })
   }
@@ -105,7 +105,7 @@ export class ShareCoordinator {
    * the beginning.
    */
   topicsCleared(topicIds: readonly Uuid[]): void {
-    this.#shards.tellAll({ kind: 'topics-cleared', topicIds }, ({ hard }) => {
+    this.#shards.notifyAll({ kind: 'topics-cleared', topicIds }, ({ hard }) => {
       return hard.partitions.size > 0
     })
   }
@@ -119,7 +119,7 @@ const ACTIONS: { readonly [Kind in ShareCallKind]: string } = {
   summary: 'read share group state summary',
 }
 
-const WHY: { readonly [errorCode: number]: string } = {
+const ERROR_MESSAGES: { readonly [errorCode: number]: string } = {
   [errors.COORDINATOR_LOAD_IN_PROGRESS]:
     "The coordinator is loading and hence can't process requests.",
   [errors.COORDINATOR_NOT_AVAILABLE]: 'The coordinator is not available.',
