@@ -1,19 +1,25 @@
-// How often one connection has used one API, and how long the answers took. Made at the first
-// request of an API; whoever watches a broker (src/telemetry/) reads it.
+// Counts the requests of one API on one connection, and measures their latency. An instance is
+// created on the first request of that API and is read by `src/telemetry/`.
 import type { Api } from '../../protocol/schema/message.ts'
 
-/** One request in so many is timed: a clock costs more than everything else that is counted. */
+/**
+ * Only one request in this many is timed, because reading the clock costs more than all the other
+ * counting.
+ */
 const TIMED_OF = 16
 
-/** The time to an answer, and what the broker worked of it, both in milliseconds. */
+/**
+ * Receives the total time until the response and the broker's processing time, both in
+ * milliseconds.
+ */
 type Took = (ms: number, workMs: number) => void
 
 export class Asked {
   readonly api: Api
   count = 0
-  /** Answers with an error code in them. */
+  /** The number of responses that contained an error code. */
   refused = 0
-  /** Answers that were timed, and their time in all, milliseconds. */
+  /** The number of timed responses, and their total time in milliseconds. */
   timed = 0
   timedMs = 0
   readonly #took: Took
@@ -23,7 +29,7 @@ export class Asked {
     this.#took = took
   }
 
-  /** Counts a request; true: it is one to be timed. */
+  /** Counts a request and returns true if it should be timed. */
   begin(): boolean {
     return this.count++ % TIMED_OF === 0
   }

@@ -1,23 +1,32 @@
-// Recycled buffers in size classes: the first touch of fresh memory costs ten
-// times a copy into warm memory. It knows nothing of what the bytes are.
+// A pool of reusable buffers in size classes. Touching fresh memory for the first time costs ten
+// times as much as copying into memory that was already used.
 import { assert } from '../../base/assert.ts'
 
 const SMALLEST = 1024
 const LARGEST = 8 * 1024 * 1024
 
 export class BufferPool {
-  /** Free buffers by class: index 0 holds buffers of SMALLEST bytes, each next one twice that. */
+  /**
+   * Free buffers by size class. Index 0 holds the smallest buffers, and each following class
+   * doubles the size.
+   */
   readonly #free: Buffer[][] = []
   readonly #maxFreeBytes: number
   #freeBytes = 0
 
-  /** `maxFreeBytes` bounds what is kept for later; what is in use is bounded by its users. */
+  /**
+   * `maxFreeBytes` limits the free buffers that the pool keeps. Callers must limit the buffers in
+   * use.
+   */
   constructor(maxFreeBytes = 32 * 1024 * 1024) {
     this.#maxFreeBytes = maxFreeBytes
     for (let size = SMALLEST; size <= LARGEST; size *= 2) this.#free.push([])
   }
 
-  /** A buffer of at least `bytes`: of a class's size up to 8 MB, beyond that of exactly `bytes`. */
+  /**
+   * Returns a buffer of at least `bytes`. The size is rounded up to a size class, or is exact above
+   * 8 MB.
+   */
   take(bytes: number): Buffer {
     if (bytes > LARGEST) return Buffer.allocUnsafeSlow(bytes)
     const index = classOf(bytes)
@@ -27,7 +36,7 @@ export class BufferPool {
     return found
   }
 
-  /** Takes a buffer back that take() gave, and that nobody looks at any more. */
+  /** Returns a buffer from take() to the pool. The caller must no longer use it. */
   give(buffer: Buffer): void {
     if (buffer.length > LARGEST) return
     const index = classOf(buffer.length)
@@ -42,7 +51,7 @@ export class BufferPool {
   }
 }
 
-/** The smallest class that holds `bytes`. */
+/** Returns the index of the smallest size class that holds `bytes`. */
 function classOf(bytes: number): number {
   return bytes <= SMALLEST ? 0 : 32 - Math.clz32((bytes - 1) >>> 10)
 }

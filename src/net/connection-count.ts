@@ -1,46 +1,50 @@
-// Counts the connections of all listeners of a broker against max.connections and its like. As in
-// Apache Kafka a client too many waits until another one leaves, and is refused only where its
-// address has too many. Brokers and controllers do not wait for clients: one of these goes.
+// Enforces max.connections and related limits across all listeners of a broker. Compare Apache
+// Kafka's `ConnectionQuotas`. As in Apache Kafka, a client over the limit waits until another one
+// disconnects, but a client whose address is over its own limit is rejected. Brokers and
+// controllers never wait for clients: a client connection is closed instead.
 import type { HostLimits, HostNames } from './host-names.ts'
 
-/** Descriptors that nodes may take beyond those for connections, which clients may have used up. */
+/**
+ * Extra file descriptors for connections between nodes, because clients may have used up the
+ * regular ones.
+ */
 const DESCRIPTORS_OF_NODES = 16
 
-/** A connection that has a place. */
+/** A connection that counts toward the limits. */
 export interface Occupant {
-  /** Monotonic time at which it was last heard of. */
+  /** The monotonic time of the connection's last activity. */
   readonly lastActiveMs: number
   isServing(): boolean
-  /** Closes at once, with a log line. */
+  /** Closes the connection immediately and logs the reason. */
   refuse(reason: string): void
 }
 
-/** As they are now: they may change while connections live. */
+/** The current limits. They may change while connections are open. */
 export interface ConnectionLimits {
   /** max.connections */
   readonly total: number
   /** `listener.name.<listener>.max.connections`, by listener. */
   readonly ofListeners?: ReadonlyMap<string, number>
-  /** Listeners of the nodes among themselves, for which `total` is no limit. */
+  /** The listeners for traffic between nodes, to which `total` does not apply. */
   readonly ofNodes?: ReadonlySet<string>
-  /** max.connections.per.ip, where an address has no exception. */
+  /** max.connections.per.ip, for addresses without an override. */
   readonly usualPerHost: number
   readonly exceptions: HostLimits
-  /** socket.listen.backlog.size: clients that may wait for a place. */
+  /** socket.listen.backlog.size: the number of clients that may wait for a connection slot. */
   readonly waiting?: number
 }
 
 export interface Denial {
   readonly reason: string
-  /** Until somebody leaves; otherwise for good. */
+  /** True if the client may wait for another connection to close. False if it is rejected. */
   readonly isPassing: boolean
 }
 
-/** A client that was accepted and has no place yet. */
+/** An accepted client that is waiting for a connection slot. */
 export interface Waiting {
   readonly host: string
   readonly listener: string
-  /** It has a place now; or a reason why it gets none. */
+  /** Called with undefined when the client gets a slot, or with the reason why it is rejected. */
   called(refusal: string | undefined): void
 }
 
@@ -50,31 +54,33 @@ export class ConnectionCount {
   readonly #names: HostNames | undefined
   readonly #byHost = new Map<string, number>()
   readonly #byListener = new Map<string, number>()
-  /** By listener, whose sets these are. */
+  /** Each listener's set of connections, by listener name. The listeners own the sets. */
   readonly #connections = new Map<string, ReadonlySet<Occupant>>()
-  /** In the order in which they came. */
+  /** The waiting clients in order of arrival. */
   readonly #waiting = new Set<Waiting>()
   #total = 0
 
-  /** `descriptors` are those that the process has for connections. Without `names` no address has
-   * an exception. */
+  /**
+   * `descriptors` is the number of file descriptors available for connections. Without `names`,
+   * per-address overrides are ignored.
+   */
   constructor(limits: () => ConnectionLimits, descriptors = Infinity, names?: HostNames) {
     this.#names = names
     this.#limits = limits
     this.#descriptors = descriptors
   }
 
-  /** Tells which connections a listener has, from now on. */
+  /** Registers a listener's live set of connections. */
   watch(listener: string, connections: ReadonlySet<Occupant>): void {
     this.#connections.set(listener, connections)
   }
 
-  /** Settles when the names among the exceptions are resolved. */
+  /** Resolves the host names in max.connections.per.ip.overrides. */
   async prepare(): Promise<void> {
     await this.#names?.prepare(this.#limits().exceptions)
   }
 
-  /** Takes a place, or tells why there is none. */
+  /** Takes a connection slot, or returns the reason why none is available. */
   enter(host: string, listener: string): Denial | undefined {
     const limits = this.#limits()
     const denial = this.#denial(host, listener, limits)
@@ -87,14 +93,14 @@ export class ConnectionCount {
     return denial
   }
 
-  /** False where too many wait already. */
+  /** Adds a client to the wait queue. Returns false if the queue is full. */
   wait(client: Waiting): boolean {
     if (this.#waiting.size >= (this.#limits().waiting ?? 0)) return false
     this.#waiting.add(client)
     return true
   }
 
-  /** It does not wait any more. */
+  /** Removes a client from the wait queue. */
   forget(client: Waiting): void {
     this.#waiting.delete(client)
   }
@@ -108,7 +114,7 @@ export class ConnectionCount {
     this.callWaiting()
   }
 
-  /** Somebody has left, or the limits are others. */
+  /** Admits waiting clients after a connection has closed or the limits have changed. */
   callWaiting(): void {
     if (this.#waiting.size === 0) return
     const waiting = [...this.#waiting]
@@ -148,8 +154,10 @@ export class ConnectionCount {
     return forGood(`max.connections.per.ip is ${allowed} for ${host}`)
   }
 
-  /** A node came although all places were taken, or there are fewer than before: the clients go
-   * that were silent for longest. */
+  /**
+   * Closes the longest-idle client connections. This is needed when another node connects while all
+   * slots are taken, or when the limit is lowered.
+   */
   #closeExcess({ total, ofNodes }: ConnectionLimits): void {
     const clients: Occupant[] = []
     let leaving = 0

@@ -1,10 +1,11 @@
-// One accepted connection: cuts requests out of the bytes, starts them in order, sends the replies
-// in order, and bounds what a peer can make us hold. It does not know what a request means, but
-// for one fact of the protocol: Produce requests may overtake the *answers* of earlier ones.
+// One accepted connection. It splits the incoming bytes into requests, starts them in order, sends
+// the responses in order, and limits the memory that a peer can make the broker hold. It knows only
+// one fact about the protocol: a Produce request may start before earlier Produce requests have
+// their responses.
 //
-// Order of effects: a request starts only when the one before it on its connection is answered
-// (Apache Kafka mutes the channel), except a Produce behind Produce requests whose order their
-// append has fixed. What is behind waits here as bytes.
+// Any other request starts only after the previous request on the connection has its response
+// (Apache Kafka mutes the channel). A Produce request may follow Produce requests whose order is
+// already fixed by their appends. Requests that cannot start yet wait here as raw bytes.
 import { assert } from '../../base/assert.ts'
 import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
@@ -23,20 +24,31 @@ import { ReplySlot } from './reply-slot.ts'
 import { ANONYMOUS, type Principal, type Session } from './session.ts'
 
 const PRODUCE_KEY = 0
-/** After end() a peer that takes nothing any more is cut off. */
+/** How long to wait after end() before disconnecting a peer that has stopped reading. */
 const LINGER_MS = 5000
-/** How long a parked request waits for its answer after the peer ended its side. */
+/**
+ * How long a parked request may wait for its response after the peer has half-closed the
+ * connection.
+ */
 const HALF_CLOSED_MS = 100
-/** Requests of one connection that start in one turn: the event loop reads megabytes at once, and
- * all their replies would stand in memory while everyone else waits. */
+/**
+ * The maximum number of requests that one connection may start per tick. The event loop can read
+ * megabytes at once, and without a limit all their responses would pile up in memory while other
+ * connections wait.
+ */
 const MAX_STARTS_PER_TURN = 256
 
-/** 'answered': the slot was filled, skipped or refused during the call; 'pending': later;
- * 'pending-order-fixed': later, but a following Produce may start now. */
+/**
+ * The state of a request when its handler returns. 'answered' means that its slot is complete.
+ * 'pending' means that the response comes later. 'pending-order-fixed' is like 'pending', but a
+ * following Produce request may start now.
+ */
 export type Started = 'answered' | 'pending' | 'pending-order-fixed'
 
-/** Starts one request, frame[start..end), borrowed for the call; the connection is
- * `slot.connection`. What it throws closes the connection. */
+/**
+ * Starts the request in frame[start..end), whose bytes are valid only during the call. The
+ * connection is `slot.connection`. An exception closes the connection.
+ */
 export type OnRequest = (
   slot: ReplySlot<Connection>,
   frame: Buffer,
@@ -47,17 +59,20 @@ export type OnRequest = (
 export interface ConnectionLimits {
   /** socket.request.max.bytes */
   readonly maxFrameBytes: number
-  /** Received bytes that may wait behind a request that is not answered. */
+  /** The maximum number of received bytes that may be queued after a pending request. */
   readonly maxQueuedBytes: number
-  /** Unsent reply bytes above which no request is started and nothing is read. */
+  /**
+   * While more response bytes than this are unsent, the connection starts no request and reads
+   * nothing.
+   */
   readonly maxUnsentBytes: number
-  /** Unanswered Produce requests in a row. */
+  /** The maximum number of pipelined Produce requests without a response. */
   readonly maxPendingRequests: number
-  /** connections.max.idle.ms; Infinity or negative: never. */
+  /** connections.max.idle.ms. Infinity or a negative value disables the timeout. */
   readonly maxIdleMs: number
 }
 
-/** What all connections of a broker share. */
+/** The components that all connections of a broker share. */
 export interface ConnectionContext {
   readonly clock: Clock
   readonly deadlines: Deadlines
@@ -70,48 +85,56 @@ export interface ConnectionContext {
   readonly onRequest: OnRequest
 }
 
-/** open: serving; peer-ended: serving what was received; stopping: only the answers of started
- * requests leave; ending: the socket sends its last bytes; closed: the socket is gone. */
+/**
+ * - open: serving requests.
+ * - peer-ended: the peer has half-closed, and requests that were already received are still served.
+ * - stopping: no new request starts, but pending responses are still sent.
+ * - ending: the socket is sending its last bytes.
+ * - closed: the socket is closed.
+ */
 type State = 'open' | 'peer-ended' | 'stopping' | 'ending' | 'closed'
 
 export class Connection implements SocketEvents, Holder {
   readonly socket: Socket
   readonly listenerName: string
-  /** As the last request header said. */
+  /** The client ID from the latest request header. */
   clientId: string | null = null
-  /** As ApiVersions said; 'unknown' until then. */
+  /** The client software name from ApiVersions, or 'unknown' before that request. */
   softwareName = 'unknown'
-  /** Whose requests these are. */
+  /** The principal that this connection's requests run as. */
   principal: Principal = ANONYMOUS
-  /** The login of this connection; null on listeners that ask for none. */
+  /** The SASL session, or null on listeners without SASL. */
   session: Session | null = null
-  /** The broker whose newest connection for heartbeats this is; -1: none. */
+  /** The ID of the broker for which this is the newest heartbeat connection, or -1. */
   heartbeatsOf = -1
   softwareVersion = 'unknown'
-  /** Monotonic time at which bytes last came or left. */
+  /** The monotonic time when bytes were last received or sent. */
   lastActiveMs: number
-  /** One for each API that was used, where somebody counts (src/telemetry/). */
+  /** Statistics for each API that the connection has used, if telemetry is on (src/telemetry/). */
   readonly asked: Asked[] = []
   readonly #context: ConnectionContext
   readonly #cutter: FrameCutter
   #state: State = 'open'
   readonly #replies = new ReplyQueue<Connection>()
   #startsInTurn = 0
-  /** Unanswered slots whose order is fixed. */
+  /** The number of pending requests whose order is fixed. */
   #fixedPending = 0
-  /** The unanswered request that holds what is behind it. */
+  /** The pending request that blocks all later requests. */
   #blockedBy: ReplySlot<Connection> | null = null
   #isPumping = false
   #isEnlisted = false
   #isReading = true
-  /** The next request may not start (its turn, unsent replies, throttling). */
+  /**
+   * True if the next request cannot start yet because of request ordering, unsent responses or
+   * throttling.
+   */
   #isStalled = false
   #heldBytes = 0
   #mutedUntilMs = 0
   #unmute: Deadline | null = null
   #idle: Deadline | null = null
   #linger: Deadline | null = null
-  /** Until when a peer that ended its side may still want answers. */
+  /** The deadline for parked requests after the peer has half-closed the connection. */
   #patience: Deadline | null = null
   #whenClosed: ((connection: Connection) => void)[] = []
 
@@ -124,31 +147,39 @@ export class Connection implements SocketEvents, Holder {
     this.#armIdle()
   }
 
-  /** As Apache Kafka names connections: local address, peer's address, a number. */
+  /**
+   * Returns the connection ID in Apache Kafka's format: local address, remote address and a number.
+   */
   describe(): string {
     const { local, remote, id } = this.socket
     return `${local.host}:${local.port}-${remote.host}:${remote.port}-${id}`
   }
 
-  /** False once nothing is served any more: a reply would go nowhere. */
+  /** Returns false once the connection can no longer send responses. */
   isServing(): boolean {
     return this.#state !== 'ending' && this.#state !== 'closed'
   }
 
-  /** The broker of that id says that it lives: its death shows by the end of this connection. False
-   * if it has said so over a newer one. */
+  /**
+   * Records a heartbeat from a broker, so that closing this connection can be taken as that
+   * broker's failure. Returns false if the broker has already sent a heartbeat over a newer
+   * connection.
+   */
   heartbeatFrom(brokerId: number): boolean {
     return this.#context.heartbeats.heard(brokerId, this)
   }
 
-  /** `run` is called when the connection has closed; at once if it has. */
+  /** Calls `run` when the connection closes, or immediately if it is already closed. */
   whenClosed(run: (connection: Connection) => void): void {
     if (this.#state === 'closed') run(this)
     else this.#whenClosed.push(run)
   }
 
-  /** While a request is started: lets the caller have the memory of its frame, of which `view` is a
-   * large part, until it calls `release`. undefined: it has to copy the bytes. */
+  /**
+   * Lets the handler of the current request keep the frame's memory until it calls `release`.
+   * `view` must be a large part of that frame. Returns undefined if the caller must copy the bytes
+   * instead.
+   */
   keepMemory(view: Uint8Array): { readonly byteLength: number; release(): void } | undefined {
     const buffer = this.#cutter.giveAway(view)
     if (buffer === undefined) return undefined
@@ -156,12 +187,15 @@ export class Connection implements SocketEvents, Holder {
     return { byteLength: buffer.length, release: () => pool.give(buffer) }
   }
 
-  /** The longest request from now on: less before a login than behind it. */
+  /** Sets the maximum request size, which is lower before authentication than after it. */
   limitFrames(maxBytes: number): void {
     this.#cutter.maxFrameBytes = maxBytes
   }
 
-  /** No request starts for `ms` milliseconds (a quota was exceeded); replies still leave. */
+  /**
+   * Starts no request for `ms` milliseconds, because a quota was exceeded. Responses are still
+   * sent.
+   */
   throttle(ms: number): void {
     const { clock, deadlines } = this.#context
     const until = clock.monotonic() + ms
@@ -171,14 +205,14 @@ export class Connection implements SocketEvents, Holder {
     this.#unmute = deadlines.set(until, () => this.#enlist())
   }
 
-  /** Starts no further request; closes when the started ones are answered and sent. */
+  /** Starts no further requests, and closes the connection once the pending responses are sent. */
   stop(): void {
     if (this.#state !== 'open' && this.#state !== 'peer-ended') return
     this.#state = 'stopping'
     this.#enlist()
   }
 
-  /** Closes at once, with a log line. */
+  /** Closes the connection immediately and logs the reason. */
   refuse(reason: string): void {
     if (!this.isServing()) return
     this.#logClosing(reason)
@@ -186,7 +220,7 @@ export class Connection implements SocketEvents, Holder {
     this.socket.destroy()
   }
 
-  // Events of the socket.
+  // Socket event callbacks.
 
   bytes(chunk: Buffer): void {
     if (this.#state !== 'open' && this.#state !== 'peer-ended') return
@@ -229,7 +263,7 @@ export class Connection implements SocketEvents, Holder {
     for (const run of waiting) run(this)
   }
 
-  // Events of the slots, the budget and the end of the turn.
+  // Callbacks from response slots, the receive budget and the flush queue.
 
   answered(slot: ReplySlot<Connection>): void {
     if (slot.state === 'refused') this.#refuseAfter(slot)
@@ -247,7 +281,9 @@ export class Connection implements SocketEvents, Holder {
     this.refuse(`it holds ${this.#heldBytes} bytes of requests that do not finish`)
   }
 
-  /** Sends the replies that are ready, in order, and starts what they held. */
+  /**
+   * Sends the responses that are ready, in order, and starts the requests that they were blocking.
+   */
   flush(): void {
     this.#isEnlisted = false
     this.#startsInTurn = 0
@@ -260,7 +296,7 @@ export class Connection implements SocketEvents, Holder {
     }
   }
 
-  /** What goes wrong with one connection is its end, and nobody else's. */
+  /** Closes this connection after an error, so that the error affects no other connection. */
   #failed(error: unknown): void {
     this.refuse(this.#reasonOf(error))
   }
@@ -281,7 +317,10 @@ export class Connection implements SocketEvents, Holder {
     this.#endWhenServed()
   }
 
-  /** Starts the next request if there is one and it may; false: that is all for now. */
+  /**
+   * Starts the next request if it is complete and may start. Returns false if there is nothing more
+   * to do for now.
+   */
   #startNext(): boolean {
     this.#isStalled = !this.#mayStart()
     if (this.#isStalled) return false
@@ -341,7 +380,10 @@ export class Connection implements SocketEvents, Holder {
     }
   }
 
-  /** Bad bytes are the peer's fault; anything else is ours, and worth its stack. */
+  /**
+   * Returns the reason for closing the connection. A malformed frame is the peer's error. Anything
+   * else is a bug, so its stack is logged.
+   */
   #reasonOf(error: unknown): string {
     if (error instanceof MalformedFrame) return error.message
     const stack = isError(error) ? (error.stack ?? error.message) : String(error)
@@ -412,8 +454,11 @@ export class Connection implements SocketEvents, Holder {
     this.#context.budget.changed(this, before, bytes)
   }
 
-  /** The peer has ended its side. If it only shut down sending, answers that come soon are still
-   * welcome; if it is gone, what is parked must not stay. */
+  /**
+   * Starts a short grace period after the peer has closed its side. If the peer only stopped
+   * sending, it can still receive prompt responses. If it is gone, its parked requests must be
+   * dropped.
+   */
   #armPatience(): void {
     if (this.#patience !== null) return
     const { clock, deadlines } = this.#context
@@ -444,7 +489,7 @@ export class Connection implements SocketEvents, Holder {
     })
   }
 
-  /** Gives back all that it holds; what is unanswered is abandoned. */
+  /** Releases the connection's timers and buffers, and abandons its pending requests. */
   #letGo(): void {
     this.#state = 'ending'
     if (this.#idle !== null) this.#context.deadlines.cancel(this.#idle)
@@ -473,7 +518,7 @@ function isProduce(buffer: Buffer, start: number, end: number): boolean {
   return end - start >= 2 && buffer.readInt16BE(start) === PRODUCE_KEY
 }
 
-/** What a peer says of itself, fit for one line of a log. */
+/** Shortens and sanitizes text from a peer, so that it is safe in a log line. */
 function printable(text: string): string {
   return text.slice(0, 100).replace(/[^\x20-\x7e]/g, '?')
 }

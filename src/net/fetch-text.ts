@@ -1,8 +1,8 @@
-// Reads a web address, for keys that a token server publishes.
+// Fetches a URL as text. It is used for the public keys (JWKS) of an identity provider.
 
 const PATIENCE_MS = 10_000
 
-/** Rejects unless the answer is a success. */
+/** Rejects unless the response has a 2xx status. */
 export async function fetchText(url: string): Promise<string> {
   const response = await fetch(url, { signal: AbortSignal.timeout(PATIENCE_MS) })
   if (!response.ok) throw new Error(`${url} answered ${response.status}`)

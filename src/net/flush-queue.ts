@@ -1,6 +1,6 @@
-// The connections that have something to send or to start at the end of this turn. The broker
-// decides when: flush() comes last, after log writes, high watermarks, machines and waiters, so
-// that one write carries every reply of the turn.
+// The connections that have responses to send or requests to start at the end of this tick. The
+// broker calls flush() last, after log writes, high watermark updates, state machines and waiting
+// requests, so that one socket write carries all of a connection's responses from the tick.
 
 export interface Flushable {
   flush(): void
@@ -11,18 +11,21 @@ export class FlushQueue {
   #flushing: Flushable[] = []
   readonly #wake: () => void
 
-  /** `wake` asks for a turn; called when the first one enlists. */
+  /** `wake` schedules the end-of-tick work. It is called when the first entry is added. */
   constructor(wake: () => void) {
     this.#wake = wake
   }
 
-  /** Whoever enlists twice is flushed twice; callers remember that they did. */
+  /**
+   * Adds an entry. An entry that is added twice is flushed twice, so callers must track whether
+   * they are queued.
+   */
   enlist(flushable: Flushable): void {
     this.#waiting.push(flushable)
     if (this.#waiting.length === 1) this.#wake()
   }
 
-  /** Flushes who waits; those who enlist meanwhile wait for the next call. */
+  /** Flushes the queued entries. Entries that are added meanwhile wait for the next call. */
   flush(): void {
     const due = this.#waiting
     this.#waiting = this.#flushing

@@ -1,36 +1,41 @@
-// Cuts length-prefixed frames out of the bytes of one connection, as views: in
-// place in the borrowed chunk where the frame is whole there, otherwise in a receive buffer that
-// grows with the bytes *received*; the announced length is only ever a limit. It does not know
-// what a frame means, and it never drops or reorders a byte.
+// Splits the byte stream of one connection into length-prefixed frames. A frame that is complete
+// within the borrowed chunk is returned as a view of that chunk. Other frames are collected in a
+// receive buffer that grows with the bytes actually received, so the announced length serves only
+// as a limit. Bytes are never dropped or reordered.
 import { assert } from '../../base/assert.ts'
 import type { BufferPool } from './buffer-pool.ts'
 
 const EMPTY = Buffer.alloc(0)
 const PREFIX = 4
-/** A peer that has sent a frame of so many bytes gets room for the next one at once. */
+/**
+ * Once a peer has sent a frame of some size, the next buffer is allocated at that size immediately,
+ * up to this limit.
+ */
 const MOST_TRUSTED_BYTES = 2 * 1024 * 1024
 
 export type Cut = 'frame' | 'more' | 'refused'
 
 export class FrameCutter {
-  /** After next() said 'frame': its bytes are buffer[start..end), without the length prefix, and
-   * stay valid until the next call of next(), offer() or keep(). */
+  /**
+   * After next() returns 'frame', buffer[start..end) holds the frame without its length prefix. The
+   * bytes stay valid until the next call of next(), offer() or keep().
+   */
   buffer: Buffer = EMPTY
   start = 0
   end = 0
-  /** A longer one is refused. */
+  /** Longer frames are rejected. */
   maxFrameBytes: number
   readonly #pool: BufferPool
-  /** The borrowed chunk and what of it is not yet cut. */
+  /** The borrowed chunk, and the position of its first unconsumed byte. */
   #chunk: Buffer = EMPTY
   #chunkFrom = 0
-  /** Our own copy of bytes that came before the chunk. */
+  /** A copy of the unconsumed bytes that arrived before the current chunk. */
   #held: Buffer | null = null
   #heldFrom = 0
   #heldTo = 0
-  /** The largest frame so far, up to MOST_TRUSTED_BYTES. */
+  /** The size of the largest frame so far, up to MOST_TRUSTED_BYTES. */
   #trustedBytes = 0
-  /** Where the frame that next() found ends in its buffer; -1: none found. */
+  /** The end position of the frame that next() found, or -1 if there is none. */
   #foundEnd = -1
 
   constructor(pool: BufferPool, maxFrameBytes: number) {
@@ -38,15 +43,18 @@ export class FrameCutter {
     this.maxFrameBytes = maxFrameBytes
   }
 
-  /** Lends a chunk; keep() must follow before the lender takes it back. */
+  /** Borrows a chunk. The caller must call keep() before it reuses the chunk. */
   offer(chunk: Buffer): void {
     assert(this.#chunkFrom === this.#chunk.length, 'the chunk before was kept')
     this.#chunk = chunk
     this.#chunkFrom = 0
   }
 
-  /** Looks for the next whole frame; the same one again until consume() is called. 'refused': the
-   * length is negative or above the limit; firstBytes() shows what came instead. */
+  /**
+   * Looks for the next complete frame, and finds the same one until consume() is called. Returns
+   * 'refused' if the length is negative or above the limit, and firstBytes() then shows what was
+   * received.
+   */
   next(): Cut {
     if (this.#foundEnd >= 0) return 'frame'
     if (this.#heldTo === this.#heldFrom) {
@@ -56,7 +64,7 @@ export class FrameCutter {
     return this.#nextInHeld()
   }
 
-  /** The frame that next() found is taken; its bytes stay where they are for its handler. */
+  /** Advances past the frame that next() found. Its bytes stay in place for the handler. */
   consume(): void {
     assert(this.#foundEnd >= 0, 'a frame was found')
     if (this.buffer === this.#held) this.#heldFrom = this.#foundEnd
@@ -64,8 +72,11 @@ export class FrameCutter {
     this.#foundEnd = -1
   }
 
-  /** Gives away the buffer in which `view` is a part of the last frame. undefined when it is no
-   * such view, other bytes are in the buffer, or the view is less than half of it. */
+  /**
+   * Transfers ownership of the receive buffer that contains `view`, a part of the last frame.
+   * Returns undefined if the view is not in that buffer, if the buffer has unconsumed bytes, or if
+   * the view is less than half of it.
+   */
   giveAway(view: Uint8Array): Buffer | undefined {
     const held = this.#held
     if (held === null || held.buffer !== view.buffer || this.#heldFrom !== this.#heldTo) {
@@ -77,11 +88,11 @@ export class FrameCutter {
     return held
   }
 
-  /** Copies what is left of the borrowed chunk, so that the lender may have it back. */
+  /** Copies the rest of the borrowed chunk, so that the caller can reuse it. */
   keep(): void {
     const left = this.#chunk.length - this.#chunkFrom
     if (left > 0) {
-      // The frame whose beginning it is, as far as that can be told.
+      // If these bytes start a frame and include its length, use that length to size the buffer.
       const isBeginning = this.#heldTo === this.#heldFrom && left >= PREFIX
       const length = isBeginning ? this.#chunk.readInt32BE(this.#chunkFrom) : 0
       this.#appendToHeld(left, PREFIX + length)
@@ -92,12 +103,18 @@ export class FrameCutter {
     if (this.#heldTo === this.#heldFrom) this.#releaseHeld()
   }
 
-  /** Bytes received and kept here, waiting for the rest of their frame or for their turn. */
+  /**
+   * Returns the number of buffered bytes, which belong to incomplete frames or to requests that
+   * have not started.
+   */
   heldBytes(): number {
     return this.#heldTo - this.#heldFrom
   }
 
-  /** Up to 16 bytes from where the next frame should begin: tells what a refused peer speaks. */
+  /**
+   * Returns up to 16 bytes from the start of the next frame, to identify the protocol of a rejected
+   * peer.
+   */
   firstBytes(): Buffer {
     const held = this.#held?.subarray(this.#heldFrom, this.#heldTo) ?? EMPTY
     return Buffer.concat(
@@ -106,7 +123,7 @@ export class FrameCutter {
     ).subarray(0, Math.min(16, held.length + this.#chunk.length - this.#chunkFrom))
   }
 
-  /** Forgets everything and gives the memory back. */
+  /** Discards all buffered bytes and returns the memory to the pool. */
   drop(): void {
     this.#chunk = EMPTY
     this.#chunkFrom = 0
@@ -144,7 +161,7 @@ export class FrameCutter {
     return 'frame'
   }
 
-  /** Moves up to `wanted` bytes of the chunk behind the held ones. */
+  /** Appends up to `wanted` bytes of the chunk to the receive buffer. */
   #appendToHeld(wanted: number, frameBytes: number): void {
     const count = Math.min(wanted, this.#chunk.length - this.#chunkFrom)
     if (count === 0) return
@@ -154,8 +171,11 @@ export class FrameCutter {
     this.#chunkFrom += count
   }
 
-  /** Room for `count` more bytes. Capacity at most doubles what has been received, or is what the
-   * peer has sent before, and stops at `frameBytes` when the frame is beyond the pool's classes. */
+  /**
+   * Makes room for `count` more bytes. The requested capacity is at most twice the bytes received
+   * so far, or the size of the peer's earlier frames. It never exceeds what the frame needs,
+   * although the pool may round it up.
+   */
   #makeRoom(count: number, frameBytes: number): Buffer {
     const held = this.#held
     const bytes = this.heldBytes()
@@ -187,8 +207,10 @@ export class FrameCutter {
   }
 }
 
-/** Names the protocol of a peer that does not speak ours, by its first bytes; undefined:
- * unknown. */
+/**
+ * Describes the protocol of a non-Kafka peer from its first bytes. Returns undefined if it is not
+ * recognized.
+ */
 export function recognise(firstBytes: Buffer): string | undefined {
   if (firstBytes.length >= 3 && firstBytes[0] === 0x16 && firstBytes[1] === 0x03) {
     return 'a TLS client hello (this listener is plaintext)'

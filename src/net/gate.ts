@@ -1,50 +1,52 @@
-// The way into one port: from its accept on, before any handshake, a connection counts against
-// max.connections and its like, and against the rates of new connections. Nothing of it is read
-// while it waits. The gate does not know which protocol is spoken behind it.
+// Admission control for one port. From the moment it is accepted, before any handshake, a
+// connection counts toward max.connections and related limits, and toward the connection creation
+// rates. Nothing is read from a connection while it waits. The gate is independent of the port's
+// protocol.
 import type { Clock } from '../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../base/deadlines.ts'
 import type { ConnectionCount, Occupant, Waiting } from './connection-count.ts'
 import type { Socket, SocketEvents } from './network.ts'
 import type { PeerLog } from './peer-log.ts'
 
-/** What the rates of new connections say about one of them. */
+/** The effect of the connection creation rate limits on a new connection. */
 export interface Admission {
-  /** Nothing is read for so long. */
+  /** How long to wait before reading from the connection. */
   readonly waitMs: number
-  /** Why the connection is closed then. */
+  /** If set, the connection is closed with this reason after the wait. */
   readonly refusal?: string
 }
 
 export interface GateOptions {
-  /** As in `listeners`: PLAINTEXT, CONTROLLER, ... */
+  /** The listener name as in `listeners`, such as PLAINTEXT or CONTROLLER. */
   readonly name: string
   readonly count: ConnectionCount
-  /** Called once for each connection that gets a place. */
+  /** Applies the rate limits. Called once for each connection that gets a slot. */
   readonly pace?: (host: string) => Admission
   readonly context: { readonly clock: Clock; readonly deadlines: Deadlines; readonly log: PeerLog }
 }
 
-/** Takes a connection that may come in, and calls `left` once when it has closed. */
+/** Takes over an admitted connection, and calls the callback once when it has closed. */
 export type Serve = (socket: Socket, left: () => void) => SocketEvents
 
 export class Gate {
   readonly #options: GateOptions
   readonly #serve: Serve
-  /** Sockets that wait for a place or for their time. */
+  /** Sockets that are waiting for a connection slot or for the end of a rate limit delay. */
   readonly #held = new Set<Socket>()
   #isClosed = false
 
-  /** `occupants` are the connections that are served, as they come and go. */
+  /** `occupants` is the live set of connections that are being served. */
   constructor(options: GateOptions, occupants: ReadonlySet<Occupant>, serve: Serve) {
     this.#options = options
     this.#serve = serve
     options.count.watch(options.name, occupants)
   }
 
-  /** For Network.listen. */
+  /** The accept callback for Network.listen. */
   accept(socket: Socket): SocketEvents | undefined {
     if (this.#isClosed) return undefined
-    // The program in whose process the broker runs takes no descriptor and no client's place.
+    // An in-process connection from the host application uses no file descriptor and no connection
+    // slot.
     if (socket.principal !== undefined) return this.#serve(socket, () => undefined)
     const { count, name } = this.#options
     const denial = count.enter(socket.remote.host, name)
@@ -54,13 +56,13 @@ export class Gate {
     return waiting
   }
 
-  /** Closes the connections that wait, and takes no more. */
+  /** Closes the waiting connections and accepts no new ones. */
   close(): void {
     this.#isClosed = true
     for (const socket of this.#held) socket.destroy()
   }
 
-  /** The connection has a place. */
+  /** Applies the rate limits to a connection that has a slot, and then serves it. */
   #enter(socket: Socket): SocketEvents {
     const { count, name, pace, context } = this.#options
     const { host } = socket.remote
@@ -77,7 +79,7 @@ export class Gate {
     return events
   }
 
-  /** undefined: too many wait. */
+  /** Queues the socket for a connection slot. Returns undefined if the queue is full. */
   #awaitPlace(socket: Socket): SocketEvents | undefined {
     const { count, name } = this.#options
     const { host } = socket.remote
@@ -94,7 +96,7 @@ export class Gate {
     return events
   }
 
-  /** `gone` is called if the socket closes before it has a receiver. */
+  /** Pauses the socket. `gone` is called if it closes before it has a receiver. */
   #hold(socket: Socket, gone: () => void): LateEvents {
     this.#held.add(socket)
     socket.pause()
@@ -104,12 +106,12 @@ export class Gate {
     })
   }
 
-  /** Ends the waiting of a socket; false: it is closed instead. */
+  /** Ends a socket's wait. Returns false if the socket was closed instead of resumed. */
   #mayGoOn(socket: Socket, refusal: string | undefined): boolean {
     this.#held.delete(socket)
     if (refusal !== undefined) this.#logRefusal(socket, refusal)
     const mayGoOn = refusal === undefined && !this.#isClosed
-    // Before its receiver sees the socket, which may pause it again.
+    // Resume before the receiver gets the socket, because the receiver may pause it again.
     if (mayGoOn) socket.resume()
     else socket.destroy()
     return mayGoOn
@@ -124,7 +126,7 @@ export class Gate {
   }
 }
 
-/** The events of a socket whose receiver is made later. */
+/** Forwards socket events to a receiver that is created later. */
 class LateEvents implements SocketEvents {
   receiver: SocketEvents | undefined
   readonly #socket: Socket

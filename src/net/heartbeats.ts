@@ -1,19 +1,21 @@
-// Over which connection each broker tells the controller here that it lives. Only the newest one
-// speaks for the broker: when a link heals that was cut, an older one may still bring what the
-// broker wished before it gave that connection up, and then its end.
+// Tracks the connection over which each broker sends heartbeats to this controller. Only the newest
+// connection counts. When a network partition heals, an older connection may still deliver stale
+// heartbeats and then close.
 
 export interface HeartbeatSource {
-  /** A later connection has a higher id. */
+  /** A newer connection has a higher ID. */
   readonly socket: { readonly id: number }
-  /** The broker whose newest connection this is; -1: none. */
+  /** The ID of the broker for which this is the newest heartbeat connection, or -1. */
   heartbeatsOf: number
 }
 
 export class Heartbeats {
   readonly #newest = new Map<number, HeartbeatSource>()
 
-  /** A heartbeat of `brokerId` came over `source`. False: too late, a newer connection has taken its
-   * place. */
+  /**
+   * Records a heartbeat from `brokerId` over `source`. Returns false if a newer connection has
+   * replaced `source`.
+   */
   heard(brokerId: number, source: HeartbeatSource): boolean {
     if (source.heartbeatsOf === brokerId) return true
     const before = this.#newest.get(brokerId)

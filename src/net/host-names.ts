@@ -1,14 +1,16 @@
-// Which of the addresses and names in a configuration or a quota mean a peer. Names are resolved in
-// the background and remembered, so that no connection waits for a name server.
+// Matches peers against the IP addresses and host names in a configuration or a quota. Names are
+// resolved in the background and cached, so that no connection waits for DNS.
 import type { Clock } from '../../base/clock.ts'
 import { literalAddress } from './java-address.ts'
 import type { Network } from './network.ts'
 
-/** A name that is used is resolved again after so long: machines move. */
+/**
+ * A name that is still in use is resolved again after this long, because its addresses may change.
+ */
 const FRESH_MS = 60_000
-/** A start waits no longer for a name server. */
+/** The maximum time that startup waits for DNS. */
 const PATIENCE_MS = 5000
-/** Names that are remembered; of more, the one that came first is resolved anew. */
+/** The maximum number of cached names. The oldest entry is evicted first. */
 const MOST_NAMES = 10_000
 
 export interface HostNamesOptions {
@@ -17,14 +19,14 @@ export interface HostNamesOptions {
   readonly warn: (line: string) => void
 }
 
-/** A number for each address or name, as people have written them. */
+/** A limit for each IP address or host name, spelled as the user wrote it. */
 export type HostLimits = ReadonlyMap<string, number>
 
 interface Name {
-  /** The last ones that it had; undefined until the first answer. */
+  /** The last known addresses, or undefined until the first lookup completes. */
   addresses: readonly string[] | undefined
   askedAt: number
-  /** Told of the answer that is under way; undefined: none is. */
+  /** Callbacks for the lookup in progress, or undefined if there is none. */
   waiting: ((isFound: boolean) => void)[] | undefined
 }
 
@@ -42,7 +44,10 @@ export class HostNames {
     this.#options = options
   }
 
-  /** The limit of a peer. An address counts before a name; of several, the lowest. */
+  /**
+   * Returns the limit for a peer. An entry for its address takes precedence over host names. If
+   * several entries match, the lowest applies.
+   */
   limitOf(host: string, limits: HostLimits): number | undefined {
     if (limits.size === 0) return undefined
     const address = literalAddress(host) ?? host
@@ -56,8 +61,10 @@ export class HostNames {
     return lowest
   }
 
-  /** Resolves the names before a connection needs them. Settles when each has had an answer, or
-   * after PATIENCE_MS. */
+  /**
+   * Resolves the names before a connection needs them. Settles when all lookups have completed, or
+   * after PATIENCE_MS.
+   */
   async prepare(limits: HostLimits): Promise<void> {
     const names = Array.from(this.#sort(limits).names.keys(), (name) => this.#fresh(name))
     const answers = names
@@ -74,7 +81,7 @@ export class HostNames {
     })
   }
 
-  /** Asks whether a name has an address now. `told` is called once, never synchronously. */
+  /** Checks whether a name currently resolves. The callback is called once, never synchronously. */
   exists(name: string, told: (isFound: boolean) => void): void {
     const known = this.#remembered(name)
     if (known.waiting === undefined) this.#ask(name, known)
@@ -123,7 +130,7 @@ export class HostNames {
     const answered = (found: readonly string[]): void => {
       known.waiting = undefined
       known.askedAt = clock.monotonic()
-      // A name server that fails must not lift a limit.
+      // Keep the old addresses if the lookup fails, so that a DNS outage does not lift a limit.
       if (found.length > 0) known.addresses = found.flatMap((text) => literalAddress(text) ?? [])
       known.addresses ??= []
       for (const told of waiting) told(found.length > 0)

@@ -1,21 +1,27 @@
-// An HTTP server whose connections are limited in number, and in the time that they have for a
-// request. Node's own limits hold only for a server that listens itself, which the console of a
-// broker does not: it is handed its connections. It does not know what is served.
+// An HTTP server that limits the number of connections and the time allowed for a request. Node's
+// own limits apply only to a server that listens itself, whereas the broker's console is handed its
+// connections.
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http'
 import type { Alarm, Clock } from '../../base/clock.ts'
 
-/** Of more, the one is closed that has waited longest for a request; or else the new one. */
+/**
+ * Above this limit, the connection that has been idle the longest is closed. If none is idle, the
+ * new one is closed.
+ */
 export const MOST_HTTP_CONNECTIONS = 1024
-/** For the whole head of a request, and for the next bytes of its body. */
+/** The timeout for all headers of a request, and for each gap in its body. */
 const PATIENCE_MS = 30_000
-/** For a whole body, however it drips. */
+/** The timeout for a whole request body, even if bytes keep arriving. */
 const BODY_MS = 300_000
 
 export interface HttpOptions {
   readonly clock: Clock
-  /** A connection stays open between two requests for as long as its client likes. */
+  /** If true, a connection may stay idle between requests indefinitely. */
   readonly keepsIdle?: boolean
-  /** The body of such a request may pause and last until it is answered. */
+  /**
+   * Identifies streaming requests, whose body may pause and may last until the response is
+   * complete.
+   */
   readonly isStream?: ((request: IncomingMessage) => boolean) | undefined
   /** Default: MOST_HTTP_CONNECTIONS. */
   readonly mostConnections?: number
@@ -26,7 +32,7 @@ type Socket = IncomingMessage['socket']
 /** `serve` reads bodies with `readBody`, or calls `sendContinue`: 100 Continue is not automatic. */
 export function httpServer(options: HttpOptions, serve: RequestListener): Server {
   const connections = new HttpConnections(options)
-  // Node's own limit is the one for a head that stops on an idle connection.
+  // With `keepsIdle`, Node's own timeout covers headers that stall on an idle connection.
   const ofIdle = { keepAliveTimeout: 0, headersTimeout: PATIENCE_MS }
   const server = createServer(options.keepsIdle === true ? ofIdle : {}, (request, response) => {
     response.once('close', connections.begin(request))
@@ -39,7 +45,8 @@ export function httpServer(options: HttpOptions, serve: RequestListener): Server
   // Without this property Node drops the responses to a client that has closed its sending side.
   Object.assign(server, { httpAllowHalfOpen: true })
   server.on('connection', (socket) => connections.add(socket))
-  // What fails after listen() is one accept (too many open files); the server goes on.
+  // An error after listen() affects a single accept (too many open files), so the server keeps
+  // running.
   server.once('listening', () => server.on('error', () => undefined))
   return server
 }
@@ -59,9 +66,9 @@ function toOriginForm(request: IncomingMessage): boolean {
 
 class HttpConnections {
   readonly #options: HttpOptions
-  /** Unanswered requests of each. */
+  /** The number of pending requests on each connection. */
   readonly #open = new Map<Socket, number>()
-  /** Those without a request, the oldest first, with the end of their time. */
+  /** The idle connections, oldest first, each with its timeout. */
   readonly #waiting = new Map<Socket, Alarm | undefined>()
 
   constructor(options: HttpOptions) {
@@ -69,7 +76,7 @@ class HttpConnections {
   }
 
   add(socket: Socket): void {
-    // The system ends a connection whose peer has vanished.
+    // TCP keep-alive lets the operating system close a connection whose peer has vanished.
     socket.setKeepAlive(true)
     // A connection that another server accepted would otherwise close when its client half-closes.
     socket.allowHalfOpen = true
@@ -82,7 +89,10 @@ class HttpConnections {
     oldest.destroy()
   }
 
-  /** The head of a request has come. Returns what is called when it is answered. */
+  /**
+   * Called when a request's headers have arrived. Returns the function to call when its response is
+   * complete.
+   */
   begin(request: IncomingMessage): () => void {
     const { socket } = request
     const { clock, keepsIdle = false } = this.#options
@@ -106,7 +116,10 @@ class HttpConnections {
     }
   }
 
-  /** undefined: the connection has closed. */
+  /**
+   * Adjusts and returns the number of pending requests, or returns undefined if the connection has
+   * closed.
+   */
   #count(socket: Socket, change: number): number | undefined {
     const before = this.#open.get(socket)
     if (before !== undefined) this.#open.set(socket, before + change)

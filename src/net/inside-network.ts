@@ -1,28 +1,28 @@
-// The network of brokers under test: clients of other processes come over TCP, the fixture itself
-// and brokers of the same cluster through memory, so that what they ask needs no socket.
+// The network for brokers in test fixtures. Clients in other processes connect over TCP. The
+// fixture itself and the brokers of the same cluster connect in memory, without sockets.
 import type { Clock } from '../../base/clock.ts'
 import { memoryNetwork } from './memory-network.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from './network.ts'
 import { HOST_PROGRAM } from './session.ts'
 import type { TlsListening } from './tls-server.ts'
 
-/** Listeners on ports below this one, those of controllers, are reached in this process only. */
+/** Listeners on lower ports, which the controllers use, can be reached only from this process. */
 const FIRST_OUTSIDE_PORT = 1024
 
 type Accept = Parameters<Network['listen']>[1]
 
 export class InsideNetwork {
-  /** For the brokers: what they listen on is reached from both sides. */
+  /** The network for brokers. Their listeners accept both TCP and in-memory connections. */
   readonly outer: Network
-  /** For clients in this process. */
+  /** The network for clients in this process. */
   readonly inner: Network
   readonly #tcp: Network
   readonly #memory: Network
   readonly #firstOutsidePort: number
   readonly #sockets = new WeakSet<Socket>()
-  /** By port. */
+  /** The accept callback of each listener, by port. */
   readonly #listeners = new Map<number, Accept>()
-  /** Also those of listeners that are closed. */
+  /** All ports that have had a listener, including closed ones. */
   readonly #usedPorts = new Set<number>()
 
   constructor(tcp: Network, clock: Clock, firstOutsidePort = FIRST_OUTSIDE_PORT) {
@@ -41,8 +41,9 @@ export class InsideNetwork {
     this.inner = {
       listen: (address, accept) => this.#memory.listen(address, accept),
       connect: ({ host, port }, events, connected) => {
-        // What a broker advertises is the way for others. The port of a stopped broker never leads
-        // to another one: the client would keep that connection for the wrong node.
+        // An advertised port may be meant for external clients, so an unknown port is mapped to a
+        // real listener. The port of a stopped broker must not lead to another broker, or the
+        // client would keep using that connection for the wrong node.
         const isOwn = this.#usedPorts.has(port)
         const known = isOwn ? port : (this.#outsidePort() ?? port)
         this.#memory.connect({ host, port: known }, events, connected)
@@ -55,7 +56,7 @@ export class InsideNetwork {
     return this.#sockets.has(socket)
   }
 
-  /** Takes a connection that came to a port of somebody else. */
+  /** Accepts a connection that arrived at a port owned by another component. */
   accept(socket: Socket, port = this.#outsidePort()): SocketEvents | undefined {
     return port === undefined ? undefined : this.#listeners.get(port)?.(socket)
   }

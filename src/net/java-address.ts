@@ -1,23 +1,33 @@
-// Addresses as Java's InetAddress reads and prints them: ACLs and groups hold them in this form.
+// Parses and formats IP addresses like Java's InetAddress, because ACLs and groups store them in
+// that form.
 
 const PRINTED_IPV4 = /^(?:(?:0|[1-9]\d*)\.){3}(?:0|[1-9]\d*)$/
 
-/** IPv6 as eight groups without leading zeros; a mapped IPv4 address as IPv4. A name stays. */
+/**
+ * Formats IPv6 as eight groups without leading zeros, and an IPv4-mapped address as IPv4. A host
+ * name is returned unchanged.
+ */
 export function javaAddress(text: string): string {
-  // Nearly every peer, and asked for many requests.
+  // Fast path: nearly every peer has a plain IPv4 address, and this runs for many requests.
   if (PRINTED_IPV4.test(text)) return text
   const address = literalAddress(text)
   if (address === undefined) return text
   return address.includes(':') ? address + (/%[^\]]*/.exec(text)?.[0] ?? '') : address
 }
 
-/** The one text of all spellings of an address, without a zone; undefined: it is no address. */
+/**
+ * Returns the canonical form of an IP address without its zone, or undefined if the text is not an
+ * address.
+ */
 export function literalAddress(text: string): string | undefined {
   const bytes = text.includes(':') ? ipv6Bytes(text.replace(/^\[(.*)\]$/, '$1')) : ipv4Bytes(text)
   return bytes && addressOf(bytes)
 }
 
-/** Decimal also behind a zero. The last of fewer than four parts fills the rest, as in 127.1. */
+/**
+ * Parses IPv4. Parts are decimal even with a leading zero. With fewer than four parts, the last one
+ * fills the remaining bytes, as in 127.1.
+ */
 function ipv4Bytes(text: string): Uint8Array | undefined {
   if (!/^\d{1,10}(\.\d{1,10}){0,3}$/.test(text)) return undefined
   const parts = text.split('.').map(Number)
@@ -28,7 +38,10 @@ function ipv4Bytes(text: string): Uint8Array | undefined {
   return bytes
 }
 
-/** Sixteen bytes, also of a mapped IPv4 address; undefined: it is no IPv6 address. */
+/**
+ * Parses IPv6, including IPv4-mapped addresses, into 16 bytes. Returns undefined for any other
+ * text.
+ */
 export function ipv6Bytes(text: string): Uint8Array | undefined {
   const plain = text.replace(/%.+$/, '').replace(/(?<=:)(\d+\.){3}\d+$/, (dotted) => {
     const bytes = ipv4Bytes(dotted)
@@ -50,12 +63,15 @@ function groupsOf(bytes: Uint8Array): string {
   return Array.from({ length: bytes.length / 2 }, group).join(':')
 }
 
-/** The bytes of such an address: 4, or 16 of IPv6. A name has none of its own and gives 0.0.0.0. */
+/**
+ * Returns the 4 bytes of an IPv4 address or the 16 bytes of an IPv6 address. A host name gives
+ * 0.0.0.0.
+ */
 export function addressBytes(address: string): Uint8Array {
   return (address.includes(':') ? ipv6Bytes(address) : ipv4Bytes(address)) ?? new Uint8Array(4)
 }
 
-/** undefined for a length that no address has. */
+/** Formats address bytes as text. Returns undefined unless there are 4 or 16 bytes. */
 export function addressOf(bytes: Uint8Array): string | undefined {
   if (bytes.length === 4) return bytes.join('.')
   if (bytes.length !== 16) return undefined

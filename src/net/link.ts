@@ -1,7 +1,7 @@
-// The way from one node to another: connects when there is something to ask, learns the versions of
-// the other side, and asks in the highest that both know. When the connection is lost every open
-// request fails, and the next one connects anew. Works with callbacks, so that it runs on a
-// virtual clock. Whom to ask, and when to try again, is the caller's affair.
+// A reconnecting client from one node to another. It connects on demand, fetches the peer's API
+// versions, and sends each request in the highest common version. If the connection is lost, all
+// pending requests fail and the next request reconnects. It uses callbacks so that it can run on a
+// virtual clock. The caller chooses the target and decides when to retry.
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
 import { errorName, errors } from '../../protocol/errors.ts'
 import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
@@ -11,41 +11,52 @@ import { Unencodable } from '../../protocol/wire/writer.ts'
 import { versionsCall } from './negotiation.ts'
 import { Peer, PeerError, type PeerOptions, type Replied } from './peer.ts'
 
-/** The other node has no version of the API in common with this one, or refuses to name any. */
+/**
+ * The other node has no version of the API in common with this node, or it rejected ApiVersions.
+ */
 export class UnsupportedApi extends Error {
   override readonly name = 'UnsupportedApi'
 }
 
 export interface LinkCall<Q extends Shape, R extends Shape> {
   readonly api: Api<Q, R>
-  /** Built for the version that is used: a field that it lacks may need another value. `theirs` are
-   * the versions of the other side by API key, for a request inside of this one. Where an older
-   * version cannot carry the request, or the one inside, the call fails with Unencodable. */
+  /**
+   * Builds the request for the negotiated version, because a field may need a different value in
+   * some versions. `theirs` has the peer's versions by API key, for encoding an enclosed request.
+   * If an older version cannot represent the request or the enclosed one, the call fails with
+   * Unencodable.
+   */
   draft(version: number, theirs: ReadonlyMap<number, VersionRange>): DraftOf<Q>
-  /** The newest version that the draft fits; all by default. */
+  /** The highest version that `draft` supports (default: the highest version of the API). */
   readonly newest?: number | undefined
   readonly timeoutMs?: number
-  /** The reply's bytes are copied, so that it may be kept; otherwise they are borrowed. */
+  /**
+   * If true, the response's bytes are copied so that it can be kept. Otherwise they are valid only
+   * during the callback.
+   */
   readonly isKept?: boolean
-  /** The caller deals with Unencodable in another way than by trying again: it is not logged. */
+  /** If true, Unencodable is not logged, because the caller handles it without retrying. */
   readonly expectsOlder?: boolean
 }
 
 export interface LinkOptions extends PeerOptions {
-  /** The other side closed an open connection. */
+  /** Called when the peer closes an open connection. */
   lost?(reason: PeerError): void
-  /** A line for the log: the other side's versions cannot carry a request. */
+  /** Called with a log line when the peer's API versions cannot represent a request. */
   note?(line: string): void
 }
 
 export class Link {
   readonly #options: LinkOptions
   #peer: Peer | undefined
-  /** undefined until the other side has named its versions. */
+  /** The peer's API versions, or undefined until it has responded to ApiVersions. */
   #ranges: ReadonlyMap<number, VersionRange> | undefined
-  /** Calls made before that. */
+  /** Calls that are waiting for the ApiVersions response. */
   #waiting: { readonly send: (peer: Peer) => void; readonly fail: (error: Error) => void }[] = []
-  /** The requests of which `note` was told, by API and version: callers try again without end. */
+  /**
+   * The APIs and versions already reported to `note`. Each is reported once, because callers retry
+   * indefinitely.
+   */
   readonly #noted = new Set<string>()
   #isClosed = false
 
@@ -70,7 +81,10 @@ export class Link {
     }
   }
 
-  /** Closes the connection; open requests fail. A later call connects again, unless `forGood`. */
+  /**
+   * Closes the connection and fails the pending requests. A later call reconnects only if the
+   * argument is false.
+   */
   close(forGood = true): void {
     this.#isClosed ||= forGood
     this.#peer?.close()
@@ -98,7 +112,8 @@ export class Link {
       const limit = timeoutMs !== undefined && { timeoutMs }
       peer.call({ api, version, draft, isKept, ...limit }, done)
     } catch (error) {
-      // What the newest version cannot carry is a fault of this node, not the age of the other.
+      // A request that the newest version cannot encode is a bug in this node, not a sign of an
+      // outdated peer.
       const isOurs = draft !== undefined && version === newest
       if (isOurs || !(error instanceof Unencodable)) throw error
       if (call.expectsOlder !== true) {
@@ -138,7 +153,7 @@ export class Link {
 
   #negotiate(peer: Peer, version: number): void {
     peer.call(versionsCall(version), (result) => {
-      // A peer without an answer is closed, and tells so itself.
+      // Without a response, the peer is closed and reports that through `whenClosed`.
       if (!('reply' in result)) return
       const { errorCode, apiKeys } = result.reply
       if (errorCode === errors.UNSUPPORTED_VERSION && version > 0) {

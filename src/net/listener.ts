@@ -1,5 +1,6 @@
-// Accepts connections on one named listener and keeps those that live. Bound before the broker is
-// ready (so that port 0 is known), it reads nothing until open(). It does not know what is served.
+// Accepts and tracks the connections of one named listener. It binds before the broker is ready, so
+// that the actual port is known when port 0 is configured, but it reads nothing until open() is
+// called.
 import type { Alarm } from '../../base/clock.ts'
 import { Connection } from './connection.ts'
 import type { ConnectionContext } from './connection.ts'
@@ -7,18 +8,18 @@ import { Gate, type GateOptions } from './gate.ts'
 import type { Address, Listening, Network, Socket } from './network.ts'
 import type { ServerTls, TlsListening } from './tls-server.ts'
 
-/** How long close() waits for peers to take their last replies before it cuts them off. */
+/** How long close() waits for peers to receive their last responses before it disconnects them. */
 const CLOSE_GRACE_MS = 2000
 
 export interface ListenerOptions extends GateOptions {
   readonly address: Address
   readonly network: Network
   readonly context: ConnectionContext
-  /** Without it connections are not encrypted. */
+  /** The TLS settings. Without them, connections are not encrypted. */
   readonly tls?: TlsListening | undefined
-  /** Called for each connection behind its TLS handshake, before any request is read. */
+  /** Called for each connection after its TLS handshake, if any, and before any request is read. */
   readonly admit?: (connection: Connection) => void
-  /** Told of every connection that has closed. */
+  /** Called for every connection that has closed. */
   readonly closed?: (connection: Connection) => void
 }
 
@@ -48,12 +49,12 @@ export class Listener {
     return listener
   }
 
-  /** Where it really listens: the host as configured, the port as bound. */
+  /** Returns the configured host and the port that was actually bound. */
   address(): Address {
     return this.#listening!.address
   }
 
-  /** The process may end although this listens. */
+  /** Allows the process to exit while the listener is open. */
   unref(): void {
     this.#listening?.unref()
   }
@@ -62,15 +63,18 @@ export class Listener {
     this.#listening?.renew?.(tls)
   }
 
-  /** Begins to serve; peers that connected before are read now. */
+  /** Starts serving requests, including those of peers that connected earlier. */
   open(): void {
     if (this.#state !== 'bound') return
     this.#state = 'open'
     for (const connection of this.connections) connection.socket.resume()
   }
 
-  /** Accepts no more, lets started requests be answered, then closes. The caller answers what it
-   * has parked before or after the call; who takes too long is cut off. */
+  /**
+   * Stops accepting connections, lets pending requests complete, and then closes. The caller must
+   * complete its parked requests, before or after this call. Connections that take too long are
+   * closed by force.
+   */
   async close(): Promise<void> {
     if (this.#state === 'closing' || this.#state === 'closed') return
     this.#state = 'closing'

@@ -1,6 +1,6 @@
-// The network inside one process: the same contract as TCP, windows and back-pressure included.
-// Bytes move at the end of a turn, connections are made and closed there too, so that with a
-// virtual clock everything happens in one known order. Lost and late messages are not its affair.
+// An in-process network with the same contract as TCP, including windows and backpressure. Bytes
+// are delivered, and connections are opened and closed, at the end of a tick, so the order of
+// events is deterministic with a virtual clock. It does not simulate loss or delay.
 import { isBytes, isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Part } from '../../protocol/wire/part.ts'
@@ -17,15 +17,20 @@ import type { Principal } from './session.ts'
 type Accept = (socket: Socket) => SocketEvents | undefined
 
 export interface MemoryNetworkOptions {
-  /** What a direction holds on its way, as the buffers of an operating system do. */
+  /**
+   * The number of bytes that can be in flight in each direction, like an operating system's socket
+   * buffers.
+   */
   readonly windowBytes?: number
-  /** Delivered pieces are at most this long. */
+  /** The maximum size of a delivered chunk. */
   readonly chunkBytes?: number
-  /** Who connects here; without it listeners ask as they do elsewhere. */
+  /** The principal of all connections. Without it, listeners authenticate clients as usual. */
   readonly principal?: Principal
-  /** What listeners see of those who connect, where they do so for somebody else. */
+  /**
+   * The host and certificate that listeners see, for connections made on behalf of another client.
+   */
   readonly peer?: { readonly host: string; readonly peerCertificate: Uint8Array | undefined }
-  /** Addresses by lower-case name, besides localhost. Looked at for each question. */
+  /** Addresses by lowercase host name, in addition to localhost. The map is read on each lookup. */
   readonly names?: ReadonlyMap<string, readonly string[]> | undefined
 }
 
@@ -123,17 +128,20 @@ class MemorySocket implements Socket {
   #queue: Sending[] = []
   #partIndex = 0
   #partFrom = 0
-  /** On their way to us: pieces the peer handed over, and how many bytes they are. */
+  /** The chunks that the peer has sent but that are not delivered yet, and their total size. */
   #arriving: Buffer[] = []
   #arrivingBytes = 0
   #isPaused = false
-  /** No byte has come yet: the peer's end is told although the socket is paused. */
+  /**
+   * True until the first byte arrives. Until then, the peer's close is reported even if the socket
+   * is paused.
+   */
   #isSilent = true
   #isScheduled = false
   #owesDrained = false
   /** This side will send no more. */
   #isEnding = false
-  /** The peer's end was told. */
+  /** True once the peer's end of stream has been reported. */
   #sawEnd = false
   #isClosed = false
 
@@ -182,7 +190,8 @@ class MemorySocket implements Socket {
 
   destroy(): void {
     this.#fail(null)
-    // What was sent before still arrives; then the peer sees the end, and nobody to write to.
+    // Bytes that were already sent still arrive. The peer then sees the end of the stream, and its
+    // writes fail.
     this.#peer!.#schedule()
   }
 
@@ -198,7 +207,7 @@ class MemorySocket implements Socket {
     this.#clock.endOfTurn(() => this.#events?.closed(error))
   }
 
-  /** Hands over to the peer's side of the wire as much as its window takes. */
+  /** Passes as many queued bytes to the peer as its window allows. */
   #fillWindow(): void {
     const peer = this.#peer!
     if (peer.#isClosed) {
@@ -271,7 +280,7 @@ class MemorySocket implements Socket {
     if (this.#isEnding && this.unsent === 0) this.destroy()
   }
 
-  /** One chunk per turn, as an event loop reads a socket. */
+  /** Delivers one chunk per tick, as an event loop reads a socket. */
   #deliver(): void {
     if (this.#isPaused || this.#arrivingBytes === 0) return
     const all = this.#arriving.length === 1 ? this.#arriving[0]! : Buffer.concat(this.#arriving)
@@ -281,7 +290,7 @@ class MemorySocket implements Socket {
     this.#arrivingBytes = rest.length
     this.#isSilent = false
     this.#events!.bytes(chunk)
-    // Whoever kept a view of a borrowed chunk shall notice.
+    // Overwrite the chunk to expose code that keeps a view of borrowed memory.
     chunk.fill(0xdd)
     const peer = this.#peer!
     if (!peer.#isClosed && peer.unsent > 0) peer.#fillWindow()

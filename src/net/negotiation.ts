@@ -1,12 +1,13 @@
-// The first question on a connection to another node: which versions it has (ApiVersions), and who
-// asks. A node that does not know the version of the question answers in version 0 (KIP-511).
+// The ApiVersions request that starts a connection to another node. It identifies this client
+// software and fetches the peer's versions. A node that does not support the request's version
+// responds in version 0 (KIP-511).
 import { CLIENT_SOFTWARE } from '../../base/version.ts'
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
 import { errors } from '../../protocol/errors.ts'
 import { reader } from '../../protocol/schema/codec.ts'
 import type { Reader } from '../../protocol/wire/reader.ts'
 
-/** For Peer.call. */
+/** Builds the ApiVersions call for Peer.call. */
 export function versionsCall(version: number) {
   const read = (source: Reader) => {
     const errorCode = source.remaining() >= 2 ? source.buffer.readInt16BE(source.position) : 0

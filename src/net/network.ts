@@ -1,5 +1,6 @@
-// Seam 2 of 4: connections. Only `tcp-network.ts` touches node:net. `memory-network.ts` carries the
-// same frames inside the process (combined broker and controller, unit tests, simulation).
+// The `Network` interface, one of four injected interfaces. `tcp-network.ts` implements it with
+// node:net. `memory-network.ts` carries the same frames inside the process, for a combined broker
+// and controller, unit tests and simulation.
 import type { Part, Region } from '../../protocol/wire/part.ts'
 import type { ClientTls } from './tls-network.ts'
 import type { Principal } from './session.ts'
@@ -10,20 +11,28 @@ export interface Address {
   readonly port: number
 }
 
-/** A region that this layer can send: its bytes are read piece by piece, as the receiver takes
- * them, so that a slow reader never makes the whole of it stand in memory. */
+/**
+ * A file region that a socket can send. It is read piece by piece as the peer receives it, so a
+ * slow reader never causes the whole region to be held in memory.
+ */
 export interface ReadableRegion extends Region {
-  /** Reads bytes [from, from + length) of the region to `buffer[offset..]`: all of them, or throws;
-   * the connection is closed then. */
+  /**
+   * Reads bytes [from, from + length) of the region into `buffer[offset..]`. Throws if it cannot
+   * read all of them, and the connection is then closed.
+   */
   readInto(buffer: Uint8Array, offset: number, from: number, length: number): void
-  /** A file whose bytes [position, position + byteLength) may go to a socket without being read
-   * here; -1 when they have to be. */
+  /**
+   * The descriptor of a file whose bytes [position, position + byteLength) can be sent with
+   * zero-copy, or -1 if they must be read first.
+   */
   readonly descriptor: number
   readonly position: number
-  /** Reading may have to wait for a device: larger regions are then read by readLater. */
+  /** True if reading may block on a device. Larger regions are then read with readLater. */
   readonly mayWait: boolean
-  /** As readInto, to the start of `buffer`; `done` is called once, never synchronously. The buffer
-   * is lent and the region must stay valid until then. */
+  /**
+   * Like readInto, but reads asynchronously into the start of `buffer`. `done` is called once,
+   * never synchronously. The buffer and the region must stay valid until then.
+   */
   readLater(
     buffer: Uint8Array,
     from: number,
@@ -32,66 +41,91 @@ export interface ReadableRegion extends Region {
   ): void
 }
 
-/** What the owner of a socket is told. Called synchronously; never after `closed`. */
+/** The callbacks of a socket's owner. They are called synchronously, and never after `closed`. */
 export interface SocketEvents {
-  /** `chunk` is borrowed: valid only during the call, copy what is kept. */
+  /** `chunk` is valid only during the call. Copy any bytes that are needed later. */
   bytes(chunk: Buffer): void
-  /** Everything given to send() has been handed to the system, after some of it had to wait. */
+  /**
+   * Called when all data from send() has been passed to the operating system, if some of it had to
+   * be queued.
+   */
   drained(): void
-  /** The peer will send no more (it may still read). Without this callback the socket ends too. */
+  /**
+   * Called when the peer has stopped sending, although it may still read. Without this callback,
+   * the socket ends too.
+   */
   ended?(): void
   closed(error: Error | null): void
 }
 
 export interface Socket {
   readonly id: number
-  /** The certificate that the peer has shown, in DER. Known when the socket is secured. */
+  /** The peer's certificate in DER. It is available after the TLS handshake. */
   readonly peerCertificate?: Uint8Array
-  /** Of a TLS listener, which hands a socket over before its handshake: `run` is called behind the
-   * handshake and before the first bytes, or never. A paused socket begins no handshake. */
+  /**
+   * Present on sockets of a TLS listener, which are handed over before their handshake. `run` is
+   * called after a successful handshake and before the first bytes. A paused socket does not start
+   * a handshake.
+   */
   whenSecured?(run: () => void): void
-  /** Who the peer is where the network knows it: nothing else is asked of it then. */
+  /**
+   * The peer's principal, if the network already knows it. The peer then does not need to
+   * authenticate.
+   */
   readonly principal?: Principal
   readonly local: Address
   readonly remote: Address
-  /** Bytes accepted by send() and not yet handed to the system. */
+  /** The number of bytes that send() has accepted but not yet passed to the operating system. */
   readonly unsent: number
-  /** Sends parts in order; they are borrowed until `sent` is called (once, also on failure). */
+  /**
+   * Sends the parts in order. They must stay valid until `sent` is called, which happens exactly
+   * once, even on failure.
+   */
   send(parts: readonly Part[], sent?: () => void): void
-  /** No bytes are told until resume(). The end of a peer that has sent nothing is told still. */
+  /**
+   * Stops delivering bytes until resume(). The close of a peer that has sent nothing is still
+   * reported.
+   */
   pause(): void
   resume(): void
-  /** Sends what is queued, then closes. */
+  /** Sends the queued data, then closes the socket. */
   end(): void
-  /** Closes at once. */
+  /** Closes the socket immediately. */
   destroy(): void
 }
 
 export interface Listening {
   readonly address: Address
-  /** With TLS: the certificate for connections from now on. */
+  /** Replaces the TLS settings for new connections. */
   renew?(tls: ServerTls): void
-  /** Stops accepting; sockets that were accepted live on. */
+  /** Stops accepting connections. Existing sockets stay open. */
   close(): Promise<void>
-  /** The process may end although this listens. */
+  /** Allows the process to exit while the port is open. */
   unref(): void
 }
 
 export interface Network {
-  /** Name of this machine, by which others find it; absent where there is only this one. */
+  /** This machine's host name. It is absent if the network has only one machine. */
   readonly hostName?: string
-  /** Tells all addresses of a name, or none where there is no answer. Never synchronous. Absent
-   * where machines have no names. */
+  /**
+   * Calls back with all addresses of a name, or with none if the lookup fails. The callback is
+   * never synchronous. The method is absent if the network has no host names.
+   */
   resolve?(name: string, found: (addresses: readonly string[]) => void): void
-  /** `accept` returns the events' receiver for the new socket, or undefined to refuse it. It may
-   * pause() the socket; otherwise bytes follow. Rejects with Node's own `code`
-   * (EADDRINUSE, ...). */
+  /**
+   * Listens on an address. `accept` returns the event receiver for a new socket, or undefined to
+   * reject it. Bytes follow unless it pauses the socket. Rejects with Node's error `code`, such as
+   * EADDRINUSE.
+   */
   listen(
     address: Address,
     accept: (socket: Socket) => SocketEvents | undefined,
     tls?: TlsListening,
   ): Promise<Listening>
-  /** `connected` is told the socket, or the failure; then events follow. Never synchronous. */
+  /**
+   * Calls `connected` with the socket or an error, never synchronously. Events follow after that
+   * call.
+   */
   connect(
     address: Address,
     events: SocketEvents,

@@ -1,15 +1,15 @@
-// Log lines about what peers do wrong, at most a few per address and minute: a port scanner must
-// not fill the disk. It does not know where lines go.
+// Logs misbehaving peers, limited to a few lines per address and minute so that a port scanner
+// cannot fill the disk.
 import type { Clock } from '../../base/clock.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 export type LogLine = (level: LogLevel, line: string) => void
 
-/** A client whose connection was closed for what it did, or not taken at all. */
+/** A client whose connection was rejected, or closed because of its behavior. */
 export interface TurnedAway {
   readonly host: string
   readonly clientId: string | null
-  /** As ApiVersions said. */
+  /** The software name and version from ApiVersions. */
   readonly software: string | null
   readonly reason: string
 }
@@ -27,17 +27,20 @@ export class PeerLog {
   readonly #clock: Clock
   readonly #log: LogLine
   readonly #heard: ((client: TurnedAway) => void) | undefined
-  /** In order of the window's start, so that the oldest leaves first. */
+  /**
+   * The rate limit window of each address, ordered by start time so that the oldest is evicted
+   * first.
+   */
   readonly #windows = new Map<string, Window>()
 
-  /** `heard` is told of everyone who is turned away, also where the log leaves lines out. */
+  /** The callback is called for every rejected client, even if the log line is suppressed. */
   constructor(clock: Clock, log: LogLine, heard?: (client: TurnedAway) => void) {
     this.#clock = clock
     this.#log = log
     this.#heard = heard
   }
 
-  /** `line` is the one for the log. */
+  /** Reports a rejected client and logs `line` as a warning. */
   turnedAway(client: TurnedAway, line: string): void {
     this.#heard?.(client)
     this.line('warn', client.host, line)

@@ -1,7 +1,7 @@
-// The asking side of one connection: connects, numbers requests, pipelines them, pairs replies with
-// them in order, and gives up in time. For followers, raft, forwarding and the client. It knows no
-// API; whom to ask, and what to do when the peer is gone, is the owner's affair: a Peer connects
-// once.
+// The client side of one connection. It connects, assigns correlation IDs, pipelines requests,
+// matches responses in order and enforces timeouts. Followers, Raft, request forwarding and the
+// client all use it. A Peer connects only once, so its owner decides what to do when the connection
+// is lost.
 import { assert } from '../../base/assert.ts'
 import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
@@ -30,7 +30,10 @@ export type PeerErrorCode =
   | 'TOO_MANY_REQUESTS'
   | 'CLOSED'
 
-/** Why there is no reply. After any but TOO_MANY_REQUESTS the peer is closed. */
+/**
+ * The reason why a request got no response. The connection is closed after every code except
+ * TOO_MANY_REQUESTS.
+ */
 export class PeerError extends Error {
   override readonly name = 'PeerError'
   readonly code: PeerErrorCode
@@ -48,10 +51,10 @@ export interface PeerOptions {
   readonly pool: BufferPool
   readonly address: Address
   readonly clientId: string | null
-  /** For connecting, and for a request that does not say otherwise, milliseconds. */
+  /** The timeout for connecting, and the default timeout for requests, in milliseconds. */
   readonly requestTimeoutMs: number
   readonly maxFrameBytes: number
-  /** Requests without reply at one time. */
+  /** The maximum number of requests that may be waiting for a response. */
   readonly maxInFlight: number
 }
 
@@ -63,9 +66,15 @@ export interface Call<Q extends Shape, R extends Shape> {
   readonly version: number
   readonly draft: DraftOf<Q>
   readonly timeoutMs?: number
-  /** The reply's bytes are copied, so that it may be kept; otherwise they are borrowed. */
+  /**
+   * If true, the response's bytes are copied so that it can be kept. Otherwise they are valid only
+   * during the callback.
+   */
   readonly isKept?: boolean
-  /** Reads the body in place of the schema's reader (ApiVersions answers in an older version). */
+  /**
+   * Replaces the schema's decoder for the response body. ApiVersions needs it, because it may
+   * respond in an older version.
+   */
   readonly read?: (reader: Reader) => Read<R>
 }
 
@@ -89,9 +98,9 @@ export class Peer implements SocketEvents {
   readonly #reader = new Reader(Buffer.alloc(0))
   #state: State = 'new'
   #socket: Socket | null = null
-  /** In the order of the requests, which is the order of the replies. */
+  /** The pending requests in the order sent, which is also the order of their responses. */
   readonly #pending: Pending[] = []
-  /** Written during this turn, or before the connection was there. */
+  /** Requests that were encoded during this tick, or before the connection was established. */
   #unsent: Part[] = []
   #isFlushing = false
   #nextCorrelationId = 1
@@ -108,13 +117,15 @@ export class Peer implements SocketEvents {
     return this.#state
   }
 
-  /** `run` is called once when the peer is closed, whoever closed it. */
+  /** Calls `run` once when the connection is closed by either side. */
   whenClosed(run: (reason: PeerError) => void): void {
     this.#whenClosed.push(run)
   }
 
-  /** Sends a request, connecting first if need be. `done` is called once, never synchronously. A
-   * draft that the version cannot carry throws Unencodable. */
+  /**
+   * Sends a request, connecting first if necessary. `done` is called once, never synchronously.
+   * Throws Unencodable if the version cannot represent the request.
+   */
   request<Q extends Shape, R extends Shape>(
     api: Api<Q, R>,
     version: number,
@@ -124,7 +135,7 @@ export class Peer implements SocketEvents {
     this.call({ api, version, draft }, done)
   }
 
-  /** As request(), with all that can be said about a request. */
+  /** Like request(), but accepts all per-request options. */
   call<Q extends Shape, R extends Shape>(
     call: Call<Q, R>,
     done: (result: Replied<Read<R>>) => void,
@@ -152,19 +163,19 @@ export class Peer implements SocketEvents {
     })
   }
 
-  /** Sends a request that has no reply (Produce with acks=0). */
+  /** Sends a request that has no response (Produce with acks=0). */
   send<Q extends Shape, R extends Shape>(api: Api<Q, R>, version: number, draft: DraftOf<Q>): void {
     if (this.#state !== 'closed') this.#write({ api, version, draft })
   }
 
-  /** Closes at once; what has no reply fails with CLOSED. */
+  /** Closes the connection immediately. Pending requests fail with CLOSED. */
   close(): void {
-    // Requests without a reply (acks=0) are as good as sent for whoever made them.
+    // Flush first, because callers consider requests with acks=0 to be sent already.
     this.#flush()
     this.#fail('CLOSED', 'the connection was closed on this side')
   }
 
-  // Events of the socket.
+  // Socket event callbacks.
 
   bytes(chunk: Buffer): void {
     if (this.#state !== 'open') return
@@ -182,7 +193,7 @@ export class Peer implements SocketEvents {
   }
 
   drained(): void {
-    // What is in flight is bounded by maxInFlight; nothing waits for room.
+    // There is nothing to resume, because maxInFlight already limits the unsent data.
   }
 
   ended(): void {
@@ -235,7 +246,7 @@ export class Peer implements SocketEvents {
     this.#flushLater()
   }
 
-  /** One write per turn for all requests of the turn. */
+  /** Combines all requests of a tick into one write. */
   #flushLater(): void {
     if (this.#isFlushing || this.#state !== 'open' || this.#unsent.length === 0) return
     this.#isFlushing = true

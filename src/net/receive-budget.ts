@@ -1,22 +1,27 @@
-// How many received bytes all connections together may hold before their requests could start.
-// Over the limit, connections with much unfinished work stop reading until there is room; one of
-// them goes on, so that something always finishes. It counts bytes received, never announced.
+// Limits the bytes that all connections together may buffer for requests that have not started.
+// Over the limit, connections with large incomplete requests stop reading until there is room. One
+// of them continues, so that some request always completes. Only received bytes count, never
+// announced sizes.
 import type { Deadline, Deadlines } from '../../base/deadlines.ts'
 import type { Clock } from '../../base/clock.ts'
 
-/** A connection holding less than this is never stopped: small requests always get through. */
+/**
+ * A connection that buffers less than this is never paused, so small requests always get through.
+ */
 const SMALL_BYTES = 64 * 1024
 
 export interface Holder {
-  /** Ask again whether to read. */
+  /** Called when the connection should check again whether it may read. */
   mayReadAgain(): void
-  /** It was the one allowed to go on, and did not finish in time. */
+  /**
+   * Called if this connection was allowed to continue, but did not complete its request in time.
+   */
   tooSlow(): void
 }
 
 export interface ReceiveBudgetLimits {
   readonly maxBytes: number
-  /** How long the connection that goes on may take, milliseconds. */
+  /** The time in which the connection that continues must complete a request, in milliseconds. */
   readonly patienceMs: number
 }
 
@@ -35,7 +40,7 @@ export class ReceiveBudget {
     this.#limits = limits
   }
 
-  /** `holder` held `before` bytes and holds `after` now. */
+  /** Records that the bytes buffered by `holder` changed from `before` to `after`. */
   changed(holder: Holder, before: number, after: number): void {
     const wasOver = this.isOver()
     this.#bytes += after - before
@@ -45,7 +50,10 @@ export class ReceiveBudget {
     if (finished || (wasOver && !this.isOver())) this.#wakeAll()
   }
 
-  /** Whether a connection that holds `held` bytes may read more; otherwise it is told later. */
+  /**
+   * Whether a connection that buffers `held` bytes may read more. If not, it is notified later
+   * through `mayReadAgain`.
+   */
   mayRead(holder: Holder, held: number): boolean {
     if (!this.isOver() || held < SMALL_BYTES || holder === this.#favoured) return true
     if (this.#favoured === null) {
@@ -59,12 +67,14 @@ export class ReceiveBudget {
     return false
   }
 
-  /** More is held than allowed: what only waits for its turn stops being read. */
+  /**
+   * Whether the limit is exceeded. Connections whose requests are only queued then stop reading.
+   */
   isOver(): boolean {
     return this.#bytes > this.#limits.maxBytes
   }
 
-  /** Bytes held by all connections. */
+  /** Returns the number of bytes buffered by all connections. */
   bytes(): number {
     return this.#bytes
   }

@@ -1,6 +1,6 @@
-// Reads a region in the background, piece by piece and in order, for one socket: a
-// page that is not in memory makes a thread wait, never the event loop. Owns the buffers of the
-// pieces that were not taken yet; at most one is read ahead.
+// Reads a file region for one socket in the background, piece by piece and in order, so that a page
+// cache miss blocks a worker thread instead of the event loop. The reader owns a piece's buffer
+// until the piece is taken, and reads at most one piece ahead.
 import { assert } from '../../base/assert.ts'
 import type { BufferPool } from './buffer-pool.ts'
 import type { ReadableRegion } from './network.ts'
@@ -9,7 +9,7 @@ import type { ReadPace } from './read-pace.ts'
 const PIECE_BYTES = 256 * 1024
 
 export interface RegionPiece {
-  /** To be given back to the pool by whoever took the piece. */
+  /** The caller that takes the piece must return this buffer to the pool. */
   readonly buffer: Buffer
   readonly length: number
 }
@@ -19,10 +19,10 @@ export interface RegionReaderOptions {
   /** The first byte to read. */
   readonly from: number
   readonly pool: BufferPool
-  /** Told how long each read took, by `monotonic`. */
+  /** Receives the duration of each read, measured with `monotonic`. */
   readonly pace: ReadPace
   readonly monotonic: () => number
-  /** Told, never synchronously, that a piece can be taken, or why there will be none. */
+  /** Called when a piece is ready or a read has failed, never synchronously. */
   readonly ready: (error: Error | null) => void
 }
 
@@ -32,7 +32,7 @@ export class RegionReader {
   #piece: RegionPiece | undefined
   #from: number
   #beganAt = 0
-  /** Told when an abandoned read has ended. */
+  /** Called when an abandoned read has finished. */
   #ended: () => void = () => undefined
 
   constructor(options: RegionReaderOptions) {
@@ -40,7 +40,10 @@ export class RegionReader {
     this.#from = options.from
   }
 
-  /** The next piece; undefined when it has yet to be read, which begins now. */
+  /**
+   * Returns the next piece, or undefined if it is not ready. In that case a read is started if
+   * necessary.
+   */
   take(): RegionPiece | undefined {
     if (this.#state === 'idle') this.readAhead()
     if (this.#state !== 'read') return undefined
@@ -50,12 +53,15 @@ export class RegionReader {
     return piece
   }
 
-  /** The next piece can be taken now. */
+  /** Whether the next piece is ready to be taken. */
   isReady(): boolean {
     return this.#state === 'read'
   }
 
-  /** Begins to read the next piece, if there is one and none is read or being read. */
+  /**
+   * Starts reading the next piece, unless the region is finished or a piece is already ready or
+   * being read.
+   */
   readAhead(): void {
     const { region, pool, monotonic } = this.#options
     const length = Math.min(PIECE_BYTES, region.byteLength - this.#from)
@@ -69,7 +75,7 @@ export class RegionReader {
     region.readLater(piece.buffer, from, length, (error) => this.#done(piece, error))
   }
 
-  /** Nothing is taken any more; `ended` is called when the region may be let go of, maybe at once. */
+  /** Stops reading. Calls the callback, possibly synchronously, when the region can be released. */
   abandon(ended: () => void): void {
     const isReading = this.#state === 'reading'
     assert(this.#state !== 'abandoned', 'a reader is abandoned once')

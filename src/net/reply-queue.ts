@@ -1,15 +1,15 @@
-// The replies of one connection in the order of its requests: which are ready to leave, and what
-// they amount to. It does not know when they leave, nor what starts when.
+// Queues the responses of one connection in request order, and tracks which are ready and their
+// total size. The connection decides when to send them.
 import type { Part } from '../../protocol/wire/part.ts'
 import type { ReplySlot, SlotOwner } from './reply-slot.ts'
 
-/** What can leave now. */
+/** The responses that can be sent now. */
 export interface ReadyReplies {
-  /** null: nothing. */
+  /** Null if there is nothing to send. */
   readonly parts: readonly Part[] | null
-  /** For when the parts are sent. */
+  /** The function to call after the parts are sent. */
   readonly release: (() => void) | null
-  /** The next in order asks for the end of the connection. */
+  /** True if the next slot in the queue requests that the connection be closed. */
   readonly isEnd: boolean
 }
 
@@ -22,7 +22,10 @@ export class ReplyQueue<Owner extends SlotOwner<Owner>> {
     return this.#head === null
   }
 
-  /** Bytes of replies that wait for the end of the turn, or for a reply before them. */
+  /**
+   * Returns the size of the responses that are waiting for the end of the tick or for an earlier
+   * response.
+   */
   readyBytes(): number {
     return this.#readyBytes
   }
@@ -37,11 +40,14 @@ export class ReplyQueue<Owner extends SlotOwner<Owner>> {
     this.#readyBytes += slot.byteLength()
   }
 
-  /** Takes the answered replies from the front, up to one that waits or ends the connection. */
+  /**
+   * Removes the completed responses from the front, stopping at a slot that is pending or closes
+   * the connection.
+   */
   takeReady(): ReadyReplies {
     let parts: Part[] | null = null
     let release: (() => void) | null = null
-    /** Bytes behind `parts`, which the next reply may continue. */
+    /** A range that is not in `parts` yet, because the next response may be adjacent to it. */
     let slab: Buffer | null = null
     let from = 0
     let to = 0
@@ -73,13 +79,13 @@ export class ReplyQueue<Owner extends SlotOwner<Owner>> {
     return { parts, release, isEnd: slot !== null && slot.state === 'refused' }
   }
 
-  /** Whether a request waits whose order is not fixed: nobody will read its answer for long. */
+  /** Whether any request is parked, which means that it is pending and its order is not fixed. */
   hasParked(): boolean {
     for (let slot = this.#head; slot !== null; slot = slot.next) if (isParked(slot)) return true
     return false
   }
 
-  /** Gives those up; they leave no gap. */
+  /** Abandons the parked requests, so that they do not block later responses. */
   abandonParked(): void {
     for (let slot = this.#head; slot !== null; slot = slot.next) if (isParked(slot)) slot.abandon()
   }
@@ -96,7 +102,10 @@ function isParked(slot: { readonly state: string; readonly isOrderFixed: boolean
   return slot.state === 'waiting' && !slot.isOrderFixed
 }
 
-/** Most often there is one part, and a push onto an empty array makes room for seventeen. */
+/**
+ * Creates the array with its first element. There is usually only one part, and a push onto an
+ * empty array allocates room for 17.
+ */
 function appended(parts: Part[] | null, part: Part): Part[] {
   if (parts === null) return [part]
   parts.push(part)

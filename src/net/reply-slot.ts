@@ -1,25 +1,28 @@
-// The place of one request's reply in the ordered queue of its connection. Filled by a plain call,
-// at once or much later, by whoever answers; it knows nothing of what is in the reply.
+// The position of one request's response in its connection's queue. The handler fills it with
+// encoded bytes, either immediately or later.
 import { assert } from '../../base/assert.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 
-/** waiting: unanswered; filled, skipped, refused: answered; done: sent, or its connection gone. */
+/**
+ * A slot starts as 'waiting'. It is completed as 'filled', 'skipped' or 'refused'. It is 'done'
+ * once it is sent or its connection has closed.
+ */
 export type SlotState = 'waiting' | 'filled' | 'skipped' | 'refused' | 'done'
 
-/** What a slot tells its connection. */
+/** The callback through which a slot notifies its connection. */
 export interface SlotOwner<Owner extends SlotOwner<Owner>> {
   answered(slot: ReplySlot<Owner>): void
 }
 
 export class ReplySlot<Owner extends SlotOwner<Owner>> {
   readonly connection: Owner
-  /** What follows belongs to the connection. */
+  /** The following fields are for use by the connection and its queue only. */
   next: ReplySlot<Owner> | null = null
   state: SlotState = 'waiting'
-  /** Its place is fixed: a following Produce may start before it is answered. */
+  /** True if a following Produce request may start before this request has its response. */
   isOrderFixed = false
   parts: readonly Part[] | null = null
-  /** In place of parts: the reply is slab[from, to). */
+  /** An alternative to `parts`: the response is slab[from, to). */
   slab: Buffer | null = null
   from = 0
   to = 0
@@ -31,8 +34,11 @@ export class ReplySlot<Owner extends SlotOwner<Owner>> {
     this.connection = connection
   }
 
-  /** The reply: the whole frame, length prefix included. The parts are borrowed until `release` is
-   * called (once; also when the connection is gone and nothing is sent). */
+  /**
+   * Sets the response, which is a whole frame including the length prefix. The parts must stay
+   * valid until `release` is called. That happens exactly once, even if the connection has closed
+   * and nothing is sent.
+   */
   fill(parts: readonly Part[], release?: () => void): void {
     if (this.state === 'done') {
       release?.()
@@ -44,8 +50,10 @@ export class ReplySlot<Owner extends SlotOwner<Owner>> {
     this.#answer('filled')
   }
 
-  /** As fill(), for a reply in one piece, slab[from, to): nothing is made for it, and neighbours in
-   * one slab leave together. */
+  /**
+   * Like fill(), for a contiguous response in slab[from, to). It allocates nothing, and adjacent
+   * responses in the same slab are sent together.
+   */
   fillRange(slab: Buffer, from: number, to: number, release?: () => void): void {
     if (this.state === 'done') {
       release?.()
@@ -59,14 +67,14 @@ export class ReplySlot<Owner extends SlotOwner<Owner>> {
     this.#answer('filled')
   }
 
-  /** There is no reply (acks=0); what is behind may go on. */
+  /** Completes the request without a response (acks=0), which unblocks later requests. */
   skip(): void {
     if (this.state === 'done') return
     assert(this.state === 'waiting', 'a request is answered once')
     this.#answer('skipped')
   }
 
-  /** Closes the connection in place of a reply, after the replies before it have left. */
+  /** Closes the connection instead of responding, after the earlier responses have been sent. */
   closeConnection(reason: string): void {
     if (this.state === 'done') return
     assert(this.state === 'waiting', 'a request is answered once')
@@ -74,13 +82,16 @@ export class ReplySlot<Owner extends SlotOwner<Owner>> {
     this.#answer('refused')
   }
 
-  /** `run` is called when the peer is gone while this is unanswered; answering is harmless then. */
+  /**
+   * Calls `run` if the peer disconnects while the request is pending. Responding after that has no
+   * effect.
+   */
   onAbandoned(run: () => void): void {
     if (this.state === 'done') run()
     else this.#abandoned = run
   }
 
-  /** For the connection: how long the reply is that waits here. */
+  /** Returns the size of the response in this slot. */
   byteLength(): number {
     if (this.slab !== null) return this.to - this.from
     let bytes = 0
@@ -88,7 +99,7 @@ export class ReplySlot<Owner extends SlotOwner<Owner>> {
     return bytes
   }
 
-  /** For the connection: the peer is gone. */
+  /** Called by the connection when the peer has disconnected. */
   abandon(): void {
     const wasWaiting = this.state === 'waiting'
     this.state = 'done'

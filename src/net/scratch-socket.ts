@@ -1,22 +1,26 @@
-// Reading every connection into one shared scratch buffer: 40 % less CPU than the
-// 'data' event, and an idle connection holds no buffer. libuv reads and calls back synchronously,
-// so one scratch is enough for the process.
+// Reads all connections into one shared scratch buffer. This takes 40 % less CPU than the 'data'
+// event, and an idle connection holds no buffer. libuv reads and calls back synchronously, so one
+// buffer is enough for the process.
 //
-// Node offers this (`onread`) for outgoing sockets only. For accepted ones the handle is moved to a
-// new net.Socket; `_handle` and the `handle` option are undocumented, so this is the one file that
-// knows them, and without them the caller reads by 'data' and sends no file by its descriptor.
+// Node offers this (`onread`) only for outgoing sockets. For an accepted socket, the handle is
+// moved to a new net.Socket. `_handle` and the `handle` option are undocumented, so only this file
+// uses them. If they are unavailable, the caller falls back to 'data' events and does not use
+// zero-copy sends.
 import { Socket } from 'node:net'
 
 export const SCRATCH_BYTES = 256 * 1024
 
 export interface ScratchReader {
   readonly scratch: Buffer
-  /** `length` bytes of the scratch were read. */
+  /** Called when `length` bytes have been read into the scratch buffer. */
   onBytes(length: number): void
 }
 
-/** A socket for the connection of `accepted` (paused since it was accepted, and not used again)
- * that reads into the scratch once resumed; undefined where this Node has no such thing. */
+/**
+ * Moves the connection to a new socket that reads into the scratch buffer once it is resumed.
+ * `accepted` must have been paused since it was accepted, and must not be used again. Returns
+ * undefined if this version of Node does not support it.
+ */
 export function moveToScratch(accepted: Socket, reader: ScratchReader): Socket | undefined {
   const donor = accepted as Socket & { _handle?: { readStart?: unknown } | null }
   const handle = donor._handle
@@ -25,7 +29,7 @@ export function moveToScratch(accepted: Socket, reader: ScratchReader): Socket |
   const moved = new Socket({
     handle,
     allowHalfOpen: true,
-    // Otherwise it reads at once.
+    // Without this option, the socket would start reading immediately.
     pauseOnCreate: true,
     onread: {
       buffer: reader.scratch,
@@ -35,18 +39,21 @@ export function moveToScratch(accepted: Socket, reader: ScratchReader): Socket |
       },
     },
   } as ConstructorParameters<typeof Socket>[0])
-  // The donor leaves the server's count of connections; it owns nothing any more.
+  // Destroying the old socket removes it from the server's connection count. It no longer owns the
+  // handle.
   accepted.destroy()
   return moved
 }
 
-/** What one TLS record holds at most; Node hands over no more at once. */
+/** The maximum payload of one TLS record. Node never delivers more at once. */
 export const TLS_SCRATCH_BYTES = 16 * 1024
 
-/** Changes a TLS socket that is read by 'data' events, from inside of one: what is decrypted next
- * goes to the scratch, which saves a quarter of the broker's CPU for producing over TLS. What one
- * read of the socket held still comes after pause(). Where this Node has no such thing nothing
- * changes. */
+/**
+ * Switches a TLS socket from 'data' events to the scratch buffer, which saves a quarter of the
+ * broker's CPU time for producing over TLS. Call it from within a 'data' event. Data from a read
+ * that is in progress is still delivered after pause(). Does nothing if this version of Node does
+ * not support it.
+ */
 export function readTlsIntoScratch(socket: Socket, reader: ScratchReader): void {
   const handle = (socket as { readonly _handle?: TlsHandle | null })._handle
   const symbols = Object.getOwnPropertySymbols(socket)
@@ -66,14 +73,18 @@ interface TlsHandle {
   useUserBuffer?(buffer: Buffer): void
 }
 
-/** The TCP connection under a TLS socket, which knows its addresses also when it is closed; the
- * socket itself where this Node does not say. */
+/**
+ * Returns the TCP socket under a TLS socket, which still knows its addresses after it has closed.
+ * Returns the TLS socket itself if Node does not expose the TCP socket.
+ */
 export function carrierOf(socket: Socket): Socket {
   return (socket as { readonly _parent?: Socket | null })._parent ?? socket
 }
 
-/** The descriptor of a plain socket, to which bytes may be given past Node when `writableLength` is 0;
- * -1: it is closed, or this Node does not say. */
+/**
+ * Returns the file descriptor of a plaintext socket, or -1 if it is closed or Node does not expose
+ * it. The caller may write to the descriptor directly only while `writableLength` is 0.
+ */
 export function descriptorOf(socket: Socket): number {
   const { _handle: handle } = socket as Socket & { _handle?: { readonly fd?: number } | null }
   return handle?.fd ?? -1

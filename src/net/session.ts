@@ -1,50 +1,67 @@
-// Who is on a connection, and the login of those listeners that ask for one. On others a connection
-// has no session.
+// The principal of a connection and its SASL session. Connections on listeners without SASL have no
+// session.
 
-/** `type:name` in Kafka's ACLs. */
+/** A principal, written as `type:name` in Kafka's ACLs. */
 export interface Principal {
   readonly type: string
   readonly name: string
-  /** Logged in with a delegation token. */
+  /** True if the client authenticated with a delegation token. */
   readonly isTokenAuthenticated?: boolean
 }
 
 export const ANONYMOUS: Principal = { type: 'User', name: 'ANONYMOUS' }
 
-/** The program in whose process a broker runs. No login gives a client this type. */
+/**
+ * The principal of the application that embeds the broker. No client can obtain this type by
+ * authenticating.
+ */
 export const HOST_PROGRAM: Principal = { type: 'Process', name: 'samsa' }
 
-/** The broker refused a client, or the client does not trust the broker. */
+/**
+ * Authentication failed: the broker rejected the client, or the client does not trust the broker.
+ */
 export class LoginRefused extends Error {
   override readonly name = 'LoginRefused'
 }
 
-/** The broker gave no verdict: it may be restarting, or speak another protocol. */
+/**
+ * Authentication got no response. The broker may be restarting or may use a different security
+ * protocol.
+ */
 export class LoginUnanswered extends LoginRefused {}
 
-/** What the client is told after one of its tokens. */
+/** The broker's response to one SASL token from the client. */
 export type LoginOutcome =
   | { readonly kind: 'token'; readonly token: Uint8Array; readonly sessionLifetimeMs: number }
   | { readonly kind: 'refused'; readonly message: string }
 
-/** The login of one connection. */
+/** The SASL authentication state of one connection. */
 export interface Session {
-  /** Everything may be asked. */
+  /** True if the client is authenticated and may send any request. */
   readonly isOpen: boolean
-  /** The next frame is a bare token and no request: the client chose so with SaslHandshake 0. */
+  /**
+   * True if the next frame is a raw SASL token instead of a request, because the client used
+   * SaslHandshake version 0.
+   */
   readonly takesBareTokens: boolean
-  /** Between the choice of a mechanism and the end of its exchange. */
+  /** True from the choice of a mechanism until the end of its token exchange. */
   readonly isWithinLogin: boolean
   /** sasl.enabled.mechanisms */
   readonly mechanisms: readonly string[]
-  /** Why a request of that API is not served now; undefined: it is. */
+  /**
+   * Returns the reason why a request of this API is not allowed in the current state, or undefined
+   * if it is allowed.
+   */
   refusal(apiKey: number): string | undefined
-  /** The login has failed; `reason` is for the log. */
+  /** Marks authentication as failed and logs `reason`. */
   fail(reason: string): void
-  /** ApiVersions was answered with what is served. */
+  /** Called after a successful ApiVersions response. */
   versionsTold(): void
-  /** The client chooses a mechanism; 'logged in': there is nothing to log in for. */
+  /** Selects a mechanism. Returns 'logged in' if the connection does not expect a handshake. */
   handshake(mechanism: string, version: number): 'chosen' | 'not enabled' | 'logged in'
-  /** One token of the client. `told` is called once, possibly before this returns. */
+  /**
+   * Processes one token from the client. The callback is called once, possibly before this method
+   * returns.
+   */
   authenticate(token: Uint8Array, told: (outcome: LoginOutcome) => void): void
 }

@@ -1,16 +1,19 @@
-// One port for several brokers: a connection is held until it is known which of them takes it.
+// Lets several brokers share one port. Each connection is paused until it is known which broker
+// takes it.
 import type { Listening, Network, Socket, SocketEvents } from './network.ts'
 
 export type Accept = Parameters<Network['listen']>[1]
 
 export interface Porter {
-  /** Resolves with who takes the connection; undefined: the broker that listens here. Where it
-   * rejects, the connection is closed. */
+  /**
+   * Resolves to the accept callback of the broker that takes the connection, or to undefined for
+   * the broker that listens on the port. If it rejects, the connection is closed.
+   */
   arrived(socket: Socket): Promise<Accept | undefined>
   left(socket: Socket): void
 }
 
-/** `inner` with listeners that ask the porter about each connection. */
+/** Wraps `inner` so that its listeners ask `porter` where to route each connection. */
 export function sharedPorts(inner: Network, porter: Porter): Network {
   return {
     ...(inner.resolve !== undefined && { resolve: inner.resolve.bind(inner) }),
@@ -71,7 +74,7 @@ class Arrival implements SocketEvents {
 
   #pass(accept: Accept): void {
     if (this.#isClosed) return
-    // Before the broker sees it, which may pause it again.
+    // Resume before the broker gets the socket, because the broker may pause it again.
     this.#socket.resume()
     this.#broker = accept(this.#socket)
     if (this.#broker === undefined) this.#socket.destroy()

@@ -1,11 +1,13 @@
-// Who may use the HTTP ports of a broker: programs of this machine and pages that the port itself
-// has served. A page of another site that is open in a browser here can send requests to
-// localhost too, but it cannot hide from where it comes.
+// Protects the broker's HTTP ports against cross-origin requests and DNS rebinding. A page from
+// another site in a local browser can send requests to localhost, but it cannot hide its origin.
+// Local applications and pages that the port itself served are allowed.
 import type { IncomingMessage } from 'node:http'
 
-/** Why this is no program of this machine; undefined: it may be one. A page of another site has an
- * Origin, and one that had its own name point to this machine has a Host that is not ours.
- * `ownName` is one more name of this machine. */
+/**
+ * Returns an error message if the request may come from another site, or otherwise undefined. A
+ * cross-origin request has a foreign Origin header, and a DNS rebinding attack has a foreign Host
+ * header. `ownName` is an additional allowed host name.
+ */
 export function strangerIn(
   { headers }: Pick<IncomingMessage, 'headers'>,
   ownName?: string,
@@ -22,14 +24,20 @@ export function strangerIn(
   return undefined
 }
 
-/** Whether a body may be read as JSON. A page may send other types to any site without asking, so
- * browsers have to name this one. Programs need not: `curl -d` calls everything a form. */
+/**
+ * Whether the body may be parsed as JSON. Browsers must declare application/json, because a page
+ * can send other content types to any site without a CORS preflight. Other clients need not,
+ * because `curl -d` labels every body as a form.
+ */
 export function mayBeJson({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
   if (/^application\/json\b/.test(headers['content-type'] ?? '')) return true
   return !isOfBrowser({ headers }) && !Object.keys(headers).some((name) => name.startsWith('sec-'))
 }
 
-/** Node's fetch sends Sec-Fetch-Mode too, but none of these. */
+/**
+ * Whether the request comes from a browser. Node's fetch sends Sec-Fetch-Mode too, but none of
+ * these headers.
+ */
 export function isOfBrowser({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
   return (
     headers.origin !== undefined ||
@@ -39,7 +47,10 @@ export function isOfBrowser({ headers }: Pick<IncomingMessage, 'headers'>): bool
   )
 }
 
-/** A name with a dot may be anybody's. Containers call each other by names without one. */
+/**
+ * Whether the host name is safe. Anyone could own a name with a dot, whereas containers address
+ * each other by names without one.
+ */
 function isOwnName(host: string, ownName: string | undefined): boolean {
   const name = host.replace(/:\d+$/, '').toLowerCase()
   if (name === ownName?.toLowerCase()) return true

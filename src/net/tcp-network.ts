@@ -1,5 +1,5 @@
-// The real network: the owner of node:net for brokers and clients. It accepts, connects and hands
-// out TcpSockets; it knows nothing of frames.
+// Implements `Network` with node:net, for brokers and clients. It accepts and opens connections and
+// wraps them in TcpSockets.
 import { lookup } from 'node:dns'
 import { createConnection, createServer } from 'node:net'
 import type { Server, Socket as NodeSocket } from 'node:net'
@@ -27,9 +27,9 @@ type Accept = (socket: Socket) => SocketEvents | undefined
 export interface TcpNetworkOptions {
   /** How accepted sockets are read: into the shared scratch (default) or by 'data' events. */
   readonly reading?: 'scratch' | 'data'
-  /** Where buffers of outgoing bytes come from. */
+  /** The pool of buffers for outgoing data. */
   readonly pool?: BufferPool
-  /** The process's own without it. */
+  /** The clock to use (default: the system clock). */
   readonly clock?: Clock
 }
 
@@ -37,10 +37,16 @@ export function tcpNetwork(options: TcpNetworkOptions = {}): Network {
   return new TcpNetwork(options)
 }
 
-/** With port 0 the other loopback family may find the port taken: then another one is tried. */
+/**
+ * With port 0, the port chosen for IPv4 loopback may be in use on IPv6. The bind is then retried
+ * with another port.
+ */
 const PORT_ATTEMPTS = 10
 const LOOPBACKS: readonly string[] = ['127.0.0.1', '::1']
-/** With keepAlive, as in Apache Kafka, the system ends a connection whose peer has vanished. */
+/**
+ * As in Apache Kafka, keepAlive lets the operating system close a connection whose peer has
+ * vanished.
+ */
 const ACCEPTING = { pauseOnConnect: true, noDelay: true, allowHalfOpen: true, keepAlive: true }
 
 class TcpNetwork implements Network {
@@ -66,9 +72,10 @@ class TcpNetwork implements Network {
   }
 
   resolve(name: string, found: (addresses: readonly string[]) => void): void {
-    // Both, as a listener of that name takes both, whatever the machine's file of hosts says.
+    // Return both loopback addresses regardless of the hosts file, because a localhost listener
+    // binds both.
     if (name.toLowerCase() === 'localhost') return this.#clock.endOfTurn(() => found(LOOPBACKS))
-    // Node throws for some texts that are no names.
+    // Node throws for some strings that are not valid host names.
     if (!/^[\w.-]{1,253}$/.test(name)) return this.#clock.endOfTurn(() => found([]))
     lookup(name, { all: true }, (error, all) => {
       found(error === null ? all.map(({ address }) => address) : [])
@@ -77,10 +84,10 @@ class TcpNetwork implements Network {
 
   async listen(address: Address, accept: Accept, tls?: TlsListening): Promise<Listening> {
     const hosts = address.host === 'localhost' ? LOOPBACKS : [address.host]
-    // Loaded where it is used: node:tls costs each start some milliseconds.
+    // Load node:tls lazily, because it adds a few milliseconds to startup.
     const secure = tls && { ...tls, server: new (await import('./tls-server.ts')).TlsServer(tls) }
     const take = (accepted: NodeSocket): void => {
-      // The system names no peer that has reset its connection already.
+      // The remote address is missing if the peer has already reset the connection.
       if (accepted.remoteAddress === undefined) accepted.destroy()
       else if (secure === undefined) this.#accepted(accepted, accept)
       else this.#acceptedTls(accepted, accept, secure)
@@ -117,7 +124,7 @@ class TcpNetwork implements Network {
     tls?: ClientTls,
   ) {
     if (tls !== undefined) {
-      // Loaded where it is used: node:tls costs each start some milliseconds.
+      // Load node:tls lazily, because it adds a few milliseconds to startup.
       void import('./tls-network.ts').then(({ openTls }) =>
         openTls(address, tls, (raw) => {
           if (isError(raw)) return connected(raw)
@@ -149,7 +156,7 @@ class TcpNetwork implements Network {
       raw.off('error', failed)
       socket = new TcpSocket(this.#nextId++, raw, this.#around)
       socket.attach(events)
-      // From here on pause() and resume() count.
+      // pause() and resume() take effect from here on.
       socket.begin()
       connected(socket)
     })
@@ -198,7 +205,8 @@ class TcpNetwork implements Network {
   }
 
   #overTls(raw: TLSSocket): TcpSocket {
-    // Its descriptor is that of the TCP connection: a file would leave unencrypted.
+    // Disable zero-copy: the descriptor belongs to the TCP connection, so a file would be sent
+    // unencrypted.
     return new TcpSocket(this.#nextId++, raw, { ...this.#around, descriptorOf: () => -1 })
   }
 
@@ -206,7 +214,8 @@ class TcpNetwork implements Network {
     socket.attach(events)
     const scratch = (this.#tlsScratch ??= Buffer.allocUnsafeSlow(TLS_SCRATCH_BYTES))
     const onBytes = (length: number) => socket.receive(scratch.subarray(0, length))
-    // Until the first bytes are taken, they may have to wait in the socket.
+    // Switch to the scratch buffer only at the first 'data' event, because earlier bytes may be
+    // buffered in the socket.
     let isFirst = true
     raw.on('data', (chunk: Buffer) => {
       if (isFirst && raw.readableLength === 0) readTlsIntoScratch(raw, { scratch, onBytes })
@@ -228,7 +237,7 @@ function listenOn(host: string, port: number, take: (socket: NodeSocket) => void
     server.once('error', reject)
     server.listen({ port, ...(host === '' ? {} : { host }) }, () => {
       server.off('error', reject)
-      // What fails later is one accept (too many open files); the listener goes on.
+      // A later error affects a single accept (too many open files), so the listener keeps running.
       server.on('error', () => undefined)
       resolve(server)
     })
@@ -245,7 +254,10 @@ function isFamilyMissing(error: unknown): boolean {
   return code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT' || code === 'EINVAL'
 }
 
-/** The ports are free when it returns; the servers' own 'close' would wait for their sockets. */
+/**
+ * Frees the ports without waiting for the servers' 'close' events, which would wait for all their
+ * sockets.
+ */
 function closeAll(servers: readonly Server[]): Promise<void> {
   for (const server of servers) server.close()
   return Promise.resolve()

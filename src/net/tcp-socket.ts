@@ -1,7 +1,7 @@
-// One TCP connection as the seam's Socket: how parts leave. Small parts are put together, larger
-// ones go by writev. Regions go from the page cache to the socket where the accelerator can do
-// that; otherwise they are read piece by piece as the peer takes them: at once where that is quick
-// (read-pace.ts), else in the background (region-reader.ts).
+// Implements `Socket` for one TCP connection. Small parts are combined into one write, and larger
+// ones use writev. File regions are sent from the page cache with zero-copy if the native
+// accelerator supports it. Otherwise they are read piece by piece as the peer receives them:
+// synchronously if reads are fast (read-pace.ts), or else in the background (region-reader.ts).
 import { accelerator } from '../../base/accelerator.ts'
 import type { Socket as NodeSocket } from 'node:net'
 import { isBytes, isError } from '../../base/built-in-types.ts'
@@ -12,29 +12,41 @@ import { ReadPace } from './read-pace.ts'
 import { type RegionPiece, RegionReader } from './region-reader.ts'
 import type { TurnBudget } from './turn-budget.ts'
 
-/** Runs of parts below this are copied together: one small write is cheaper than a vector. */
+/**
+ * Consecutive parts up to this total size are copied into one buffer, because one small write is
+ * cheaper than writev.
+ */
 const COALESCE_BYTES = 16 * 1024
 const REGION_PIECE_BYTES = 256 * 1024
-/** Reading so much at once costs less than a thread's turn, wherever it comes from. */
+/**
+ * A region up to this size is always read synchronously, which costs less than switching to a
+ * worker thread.
+ */
 const READ_AT_ONCE_BYTES = 64 * 1024
-/** Smaller regions leave in one write with the bytes in front of them. */
+/** Smaller regions skip zero-copy and are sent in one write with the bytes before them. */
 const SEND_FILE_FROM_BYTES = 64 * 1024
-/** Written the ordinary way to a full socket: the callback says when there is room again. */
+/**
+ * This many bytes are written normally to a full socket, so that the write callback signals when
+ * there is room again.
+ */
 const PROBE_BYTES = 16 * 1024
 
-/** What the sockets of a network share. */
+/** The components that all sockets of a network share. */
 export interface TcpSurroundings {
   readonly pool: BufferPool
-  /** Milliseconds, to see how long reads take. */
+  /** Returns the monotonic time in milliseconds, for timing reads. */
   readonly monotonic: () => number
-  /** How much of regions may be sent before the event loop goes on. */
+  /** Limits the file bytes that are sent per tick. */
   readonly turn: TurnBudget
-  /** Where a file can be sent without being read; -1 for a socket that changes what it is given. */
+  /**
+   * Returns the descriptor for zero-copy sends, or -1 if the socket transforms its data, as TLS
+   * does.
+   */
   readonly descriptorOf: (socket: NodeSocket) => number
 }
 
 interface Told {
-  /** When so many writes are finished. */
+  /** The callback runs once this many writes have completed. */
   readonly after: number
   readonly run: () => void
 }
@@ -55,36 +67,48 @@ export class TcpSocket implements Socket {
   readonly #descriptorOf: (socket: NodeSocket) => number
   #events: SocketEvents | null = null
   #queue: Sending[] = []
-  /** Where the first entry of the queue stands: part, byte of that part (regions). */
+  /**
+   * The position within the first queue entry: the index of the part and, for a region, the offset
+   * within it.
+   */
   #partIndex = 0
   #regionFrom = 0
-  /** Reads the region that is being sent, when that may take a while. */
+  /** Reads the current region in the background if reading may block. */
   #reader: RegionReader | undefined
-  /** Made by the first region that may have to wait. */
+  /** Created for the first region whose reads may block. */
   #pace: ReadPace | undefined
-  /** The peer took the last piece of a region at once: the next one is read ahead. */
+  /**
+   * True if the socket accepted the last piece of a region immediately, in which case the next
+   * piece is read ahead.
+   */
   #peerKeepsUp = true
   #queuedBytes = 0
-  /** Writes given to the socket, and those of them that it has finished, in order. */
+  /** The numbers of writes started and completed. Writes complete in order. */
   #writesBegun = 0
   #writesDone = 0
-  /** Who is told when what is written is finished. */
+  /** Callbacks that are waiting for their writes to complete. */
   #untold: Told[] = []
-  /** The number of the write that carries a piece of a region; nothing goes behind it yet. */
+  /**
+   * The number of the pending write that carries a piece of a region, or 0. Nothing else is written
+   * until it completes.
+   */
   #heldByWrite = 0
-  /** The budget of this turn is spent: the region goes on in the next one. */
+  /** True if this tick's budget is used up and the region continues in a later tick. */
   #awaitsTurn = false
   #hasBegun = false
   #isPaused = false
-  /** A paused socket is read until its first bytes: a peer that leaves without any is seen. */
+  /**
+   * True until the first bytes arrive. Until then even a paused socket is read, to notice a peer
+   * that disconnects without sending.
+   */
   #isSilent = true
-  /** Came while the socket was paused: at most one read of it. */
+  /** Bytes that arrived while the socket was paused, from at most one read. */
   readonly #late: Buffer[] = []
-  /** The peer's end came behind late bytes, and is told behind them. */
+  /** True if the peer's end of stream must be reported after the buffered bytes are delivered. */
   #owesEnded = false
   #isEnding = false
   #isClosed = false
-  /** Something had to wait since drained() was last told. */
+  /** True if data has had to be queued since the last drained() event. */
   #owesDrained = false
 
   constructor(id: number, socket: NodeSocket, around: TcpSurroundings) {
@@ -99,7 +123,7 @@ export class TcpSocket implements Socket {
     this.remote = remote
   }
 
-  /** Tells `events` from now on. */
+  /** Sets the receiver of this socket's events. */
   attach(events: SocketEvents): void {
     this.#events = events
     let failure: Error | null = null
@@ -124,7 +148,7 @@ export class TcpSocket implements Socket {
     else this.#events!.ended()
   }
 
-  /** For the reader: bytes have come. */
+  /** Called by the network when bytes have been read. */
   receive(chunk: Buffer): void {
     if (this.#isClosed) return
     this.#isSilent = false
@@ -145,7 +169,7 @@ export class TcpSocket implements Socket {
     for (const part of parts) this.#queuedBytes += part.byteLength
     const first = parts[0]
     if (parts.length === 1 && isBytes(first) && this.#isFree()) {
-      // Nearly every reply: neither a queue nor a cork.
+      // Fast path for nearly every response: no queue and no cork.
       this.#write(first, sent)
       if (this.unsent > 0) this.#owesDrained = true
       return
@@ -154,12 +178,12 @@ export class TcpSocket implements Socket {
     this.#advance()
   }
 
-  /** Nothing stands before what is sent now. */
+  /** Whether nothing is queued ahead of a new write. */
   #isFree(): boolean {
     return this.#queue.length === 0 && this.#heldByWrite === 0 && !this.#socket.destroyed
   }
 
-  /** For the network: reading may begin. */
+  /** Called by the network when reading may start. */
   begin(): void {
     this.#hasBegun = true
     this.#read()
@@ -174,7 +198,8 @@ export class TcpSocket implements Socket {
     this.#isPaused = false
     if (!this.#hasBegun || this.#isClosed) return
     if (this.#late.length > 0) {
-      // The caller does not expect bytes before it returns.
+      // Deliver asynchronously, because the caller does not expect bytes before this method
+      // returns.
       process.nextTick(this.#tellLate)
       return
     }
@@ -205,7 +230,7 @@ export class TcpSocket implements Socket {
     this.#socket.destroy()
   }
 
-  /** Writes what may be written now. */
+  /** Writes as much of the queue as is possible now. */
   #advance(): void {
     if (this.#heldByWrite !== 0 || this.#awaitsTurn) return
     if (this.#isClosed || this.#socket.destroyed) return
@@ -216,7 +241,7 @@ export class TcpSocket implements Socket {
     if (this.#isEnding && this.#queue.length === 0) this.#socket.end()
   }
 
-  /** Writes the first entry of the queue; false: a region holds it. */
+  /** Writes the first entry of the queue. Returns false if a region in it has to wait. */
   #advanceFirst(): boolean {
     const { parts, sent } = this.#queue[0]!
     while (this.#partIndex < parts.length) {
@@ -234,8 +259,10 @@ export class TcpSocket implements Socket {
     return true
   }
 
-  /** A few bytes at #partIndex stand before a region that is still being read: they leave with its
-   * first piece, so that the peer is woken once. */
+  /**
+   * Whether the bytes at #partIndex are a short header before a region that is still being read.
+   * They are then sent with its first piece, so that the peer wakes up only once.
+   */
   #isHead(parts: readonly Part[]): boolean {
     let bytes = 0
     for (let index = this.#partIndex; index < parts.length; index++) {
@@ -254,7 +281,7 @@ export class TcpSocket implements Socket {
     return reader.isReady()
   }
 
-  /** Writes the run of byte parts at #partIndex. */
+  /** Writes the consecutive byte parts that start at #partIndex. */
   #writeBytes(parts: readonly Part[]): void {
     const first = this.#partIndex
     let bytes = 0
@@ -279,7 +306,10 @@ export class TcpSocket implements Socket {
     this.#write(joined.subarray(0, bytes), () => this.#pool.give(joined))
   }
 
-  /** Sends the rest of a region; false: the peer, a read or the next turn has to come first. */
+  /**
+   * Sends the rest of a region. Returns false if it must wait for the peer, a read or the next
+   * tick.
+   */
   #writeRegion(region: ReadableRegion): boolean {
     while (this.#regionFrom < region.byteLength) {
       if (this.#turn.left === 0) {
@@ -305,19 +335,22 @@ export class TcpSocket implements Socket {
     })
   }
 
-  /** The region may go from the page cache to the socket. */
+  /** Whether the region can be sent from the page cache with zero-copy. */
   #isSendable(region: ReadableRegion): boolean {
     if (region.descriptor < 0 || this.#reader !== undefined) return false
     return region.byteLength >= SEND_FILE_FROM_BYTES && accelerator().isNative
   }
 
-  /** Gives the rest of the region to the system, as far as the socket and this turn take it. True:
-   * the socket is full; false also when the next byte has to be read. */
+  /**
+   * Sends as much of the region with sendfile as the socket and this tick's budget allow. Returns
+   * true if the socket is full, and false otherwise, including when the next bytes must be read
+   * normally.
+   */
   #sendFile(region: ReadableRegion): boolean {
     this.#socket.uncork()
     const isTaken = this.#socket.writableLength === 0
     this.#socket.cork()
-    // The file would overtake what has not left Node yet.
+    // The file would overtake data that is still buffered in Node.
     if (!isTaken) return true
     const socket = this.#descriptorOf(this.#socket)
     const length = Math.min(region.byteLength - this.#regionFrom, this.#turn.left)
@@ -330,7 +363,10 @@ export class TcpSocket implements Socket {
     return result >= 0 && sent < length
   }
 
-  /** False: the socket is full, and its callback goes on with the region. */
+  /**
+   * Writes one piece. Returns false if the socket is full, in which case the write callback
+   * continues with the region.
+   */
   #writePiece({ buffer, length }: RegionPiece): boolean {
     this.#regionFrom += length
     this.#turn.spend(length)
@@ -342,7 +378,7 @@ export class TcpSocket implements Socket {
     this.#peerKeepsUp = this.#socket.writableLength === 0
     this.#socket.cork()
     if (!this.#peerKeepsUp) return false
-    // The system has its bytes: the next piece goes into the same warm buffer.
+    // The operating system has copied the bytes, so the next piece can reuse the same buffer.
     this.#heldByWrite = 0
     this.#pool.give(buffer)
     return true
@@ -355,14 +391,19 @@ export class TcpSocket implements Socket {
     this.#advance()
   }
 
-  /** The next piece is read on the event loop: it is small, or as good as in memory. */
+  /**
+   * Whether to read the next piece on the event loop, because the region is small or probably
+   * cached.
+   */
   #isReadNow(region: ReadableRegion): boolean {
     if (!region.mayWait || region.byteLength <= READ_AT_ONCE_BYTES) return true
     return this.#reader === undefined && this.#pace !== undefined && this.#pace.isQuick()
   }
 
-  /** undefined: it is being read, or cannot be, and then the connection is destroyed, because the
-   * frame cannot be finished. */
+  /**
+   * Returns undefined if the piece is still being read or the read failed. A failed read destroys
+   * the connection, because the frame cannot be completed.
+   */
   #nextPiece(region: ReadableRegion): RegionPiece | undefined {
     if (!this.#isReadNow(region)) return this.#readerOf(region).take()
     return this.#readNow(region, REGION_PIECE_BYTES)
@@ -412,7 +453,10 @@ export class TcpSocket implements Socket {
     this.#socket.write(bytes, this.#written)
   }
 
-  /** A write is finished; the same function for all, of which Node tells several at once. */
+  /**
+   * Called when a write completes. All writes share this function, which lets Node batch the
+   * callbacks.
+   */
   readonly #written = (): void => {
     this.#writesDone++
     this.#tell()
@@ -425,7 +469,7 @@ export class TcpSocket implements Socket {
     this.#events!.drained()
   }
 
-  /** Tells the senders whose parts are not needed any more. */
+  /** Notifies the senders whose parts are no longer needed. */
   #tell(): void {
     while (this.#untold.length > 0 && this.#untold[0]!.after <= this.#writesDone) {
       this.#untold.shift()!.run()
@@ -441,14 +485,14 @@ export class TcpSocket implements Socket {
     const tell = (): void => {
       for (const { sent } of queue) sent?.()
     }
-    // A file that is being read must not be let go of.
+    // A file must not be released while it is being read.
     if (this.#reader === undefined) tell()
     else this.#reader.abandon(tell)
     this.#reader = undefined
   }
 }
 
-/** Node remembers the addresses from the first question on. */
+/** Returns both addresses of a socket. Node caches them on first access. */
 export function endsOf(socket: NodeSocket): { readonly local: Address; readonly remote: Address } {
   return {
     local: { host: plainHost(socket.localAddress), port: socket.localPort ?? 0 },
@@ -456,7 +500,7 @@ export function endsOf(socket: NodeSocket): { readonly local: Address; readonly 
   }
 }
 
-/** IPv4 addresses that came over an IPv6 socket in their usual form. */
+/** Converts an IPv4-mapped IPv6 address to plain IPv4. */
 function plainHost(host: string | undefined): string {
   if (host === undefined) return ''
   return host.startsWith('::ffff:') && host.includes('.') ? host.slice(7) : host

@@ -1,5 +1,4 @@
-// From the TLS settings of a listener or a client to the options of Node's OpenSSL. It opens no
-// connection and knows no configuration key.
+// Converts the TLS settings of a listener or client into options for Node's OpenSSL.
 import {
   createSecureContext,
   type DetailedPeerCertificate,
@@ -8,19 +7,24 @@ import {
   type SecureContextOptions,
 } from 'node:tls'
 
-/** The part that listeners and clients have in common. Keys and certificates are PEM texts. */
+/** The TLS settings that listeners and clients share. Keys and certificates are in PEM format. */
 export interface TlsSettings {
   readonly key?: string
-  /** The certificate of the key first. */
+  /** The certificate chain, starting with the certificate for `key`. */
   readonly chain?: readonly string[]
-  /** Authorities of the peer's certificate; undefined: those that Node trusts. */
+  /**
+   * The CA certificates for verifying the peer. If undefined, Node's default CA certificates are
+   * used.
+   */
   readonly trusted: readonly string[] | undefined
   readonly minVersion?: 'TLSv1.2' | 'TLSv1.3'
   readonly maxVersion?: 'TLSv1.2' | 'TLSv1.3'
-  /** By their names in Java or OpenSSL; empty: those of Node. */
+  /** Cipher suites by their Java or OpenSSL names. If empty, Node's defaults are used. */
   readonly ciphers?: readonly string[]
-  /** Replaces OpenSSL's demands on signatures and key sizes. Returns why a certificate (DER) of the
-   * peer is too weak. */
+  /**
+   * Replaces OpenSSL's requirements for signatures and key sizes. Returns the reason if a peer's
+   * certificate (DER) is too weak.
+   */
   readonly tooWeak?: (certificate: Buffer) => string | undefined
 }
 
@@ -40,7 +44,7 @@ export function contextOf(tls: TlsSettings): SecureContextOptions {
   }
 }
 
-/** Why OpenSSL does not take these settings, in its own words. */
+/** Returns OpenSSL's error message if it rejects these settings. */
 export function contextFault(tls: TlsSettings): string | undefined {
   try {
     createSecureContext(contextOf(tls))
@@ -51,7 +55,10 @@ export function contextFault(tls: TlsSettings): string | undefined {
   }
 }
 
-/** Asks `tooWeak` about the chain of a peer. The signature of a root vouches for nothing. */
+/**
+ * Checks the peer's chain with `tooWeak`. The root is skipped, because its self-signature proves
+ * nothing.
+ */
 export function peerWeakness(
   { tooWeak }: TlsSettings,
   peer: () => Partial<DetailedPeerCertificate>,
@@ -68,12 +75,15 @@ export function peerWeakness(
   return undefined
 }
 
-/** The authorities that count where there is no trust store. */
+/** Returns the CA certificates that are trusted if no truststore is configured. */
 export function usualAuthorities(): readonly string[] {
   return rootCertificates
 }
 
-/** OpenSSL's security level is a part of the list for TLS 1.2, which it refuses without a suite. */
+/**
+ * Sets OpenSSL's security level to 0. The level is part of the TLS 1.2 cipher list, which must
+ * contain at least one suite.
+ */
 function withoutDemands(named: readonly string[]): string[] {
   const usual = DEFAULT_CIPHERS.split(':')
   const added = named.every(isOfTls13) ? usual.filter((name) => !isOfTls13(name)) : []
@@ -84,7 +94,10 @@ function isOfTls13(openSslSuite: string): boolean {
   return openSslSuite.startsWith('TLS_')
 }
 
-/** Java writes TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 for ECDHE-RSA-AES128-GCM-SHA256. */
+/**
+ * Converts a Java cipher suite name such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 to OpenSSL's
+ * ECDHE-RSA-AES128-GCM-SHA256.
+ */
 function openSslName(name: string): string {
   const match = /^TLS_(?:(.+)_)?WITH_(.+)$/.exec(name)
   if (match === null) return name

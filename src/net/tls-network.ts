@@ -1,5 +1,5 @@
-// Outgoing connections over TLS. Certificates are checked against those that Node trusts, or
-// against the given ones.
+// Outgoing TLS connections. Server certificates are verified against the given CA certificates, or
+// against Node's defaults.
 import { isIP } from 'node:net'
 import {
   checkServerIdentity,
@@ -15,31 +15,40 @@ import { TcpSocket } from './tcp-socket.ts'
 import { contextOf, peerWeakness, type TlsSettings } from './tls-context.ts'
 import { TurnBudget } from './turn-budget.ts'
 
-/** What a client trusts, and what it shows. */
+/**
+ * A client's TLS settings: the CA certificates that it trusts and the certificate that it presents.
+ */
 export interface ClientTls extends TlsSettings {
-  /** The name in the certificate has to be that of the host. */
+  /** If true, the server's certificate must match the host name. */
   readonly checksHost: boolean
-  /** Any certificate will do: nothing is said that others must not hear. */
+  /**
+   * If true, any certificate is accepted. Use this only for connections that carry nothing
+   * confidential.
+   */
   readonly acceptsAll?: boolean
 }
 
 export interface TlsNetworkOptions {
-  /** Certificates of authorities (PEM), in place of those that Node trusts; a function is asked for
-   * each connection. */
+  /**
+   * CA certificates (PEM) that replace Node's defaults. A function is called for each connection.
+   */
   readonly ca?: string | (() => string)
   readonly clock?: Clock
 }
 
 const SILENCE_MS = 30_000
 
-/** Without listeners, for what a client reaches outside Kafka. */
+/**
+ * Returns a network for outgoing TLS connections to services other than Kafka. It cannot listen.
+ */
 export function tlsNetwork(options: TlsNetworkOptions = {}): Network {
   const { ca, clock = systemClock() } = options
   const around = {
     pool: new BufferPool(),
     monotonic: () => clock.monotonic(),
     turn: new TurnBudget(clock),
-    // Its descriptor is that of the TCP connection: a file would leave unencrypted.
+    // Disable zero-copy: the descriptor belongs to the TCP connection, so a file would be sent
+    // unencrypted.
     descriptorOf: () => -1,
   }
   let nextId = 1
@@ -59,7 +68,10 @@ export function tlsNetwork(options: TlsNetworkOptions = {}): Network {
   }
 }
 
-/** `opened` is told a socket whose certificate is accepted, or why there is none. */
+/**
+ * Opens a TLS connection. Calls the callback with the socket once the certificate is accepted, or
+ * with an error.
+ */
 export function openTls(
   { host, port }: Address,
   tls: ClientTls,
@@ -68,12 +80,12 @@ export function openTls(
   const raw = connectTls({
     host,
     port,
-    // An address is no name for SNI; the certificate is compared with it all the same.
+    // SNI does not allow IP addresses. The certificate is still checked against the address.
     ...(isIP(host) === 0 && { servername: host }),
     ...clientOptions(tls),
   })
   raw.setNoDelay(true)
-  // The caller has no socket yet that it could close when it gives up.
+  // The timeout is set here, because the caller has no socket yet that it could close.
   raw.setTimeout(SILENCE_MS, () => {
     const error = new Error(`no TLS handshake within ${SILENCE_MS} ms`)
     raw.destroy(Object.assign(error, { code: 'ETIMEDOUT' }))
@@ -86,7 +98,7 @@ export function openTls(
   })
 }
 
-/** For `tls.connect`. */
+/** Returns the options for `tls.connect`. */
 export function clientOptions(tls: ClientTls): ConnectionOptions {
   return {
     ...contextOf(tls),

@@ -1,12 +1,13 @@
-// The TLS handshakes of a listener: certificates are shown and asked for as its configuration says.
-// It does not listen: it is handed connections that were accepted and counted (tls-socket.ts).
+// Performs the TLS handshakes of a listener, presenting and requesting certificates as configured.
+// It does not listen itself. It receives connections that were already accepted and counted
+// (tls-socket.ts).
 import type { Socket as NodeSocket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import { carrierOf } from './scratch-socket.ts'
 import { endsOf } from './tcp-socket.ts'
 import { contextOf, peerWeakness, type TlsSettings } from './tls-context.ts'
 
-/** What a listener shows and asks in a TLS handshake. */
+/** A listener's TLS settings: its certificate and whether it requests one from clients. */
 export interface ServerTls extends TlsSettings {
   readonly key: string
   readonly chain: readonly string[]
@@ -15,19 +16,22 @@ export interface ServerTls extends TlsSettings {
 
 export interface TlsListening {
   readonly tls: ServerTls
-  /** Told of each handshake that failed. */
+  /** Called for each failed handshake. */
   readonly refused: (host: string, why: string) => void
-  /** Time that a client has for its handshake; thirty seconds without it. */
+  /** The timeout for a client's handshake (default: 30 seconds). */
   readonly patienceMs?: number
 }
 
-/** Node's own limit counts silence only. The owner of a connection limits the whole handshake. */
+/**
+ * Effectively disables Node's timeout, which measures only inactivity. The connection's owner
+ * limits the whole handshake.
+ */
 const LONGEST_TIMER_MS = 2 ** 31 - 1
 
 export class TlsServer {
   #server: Server
   readonly #listening: TlsListening
-  /** Handshakes under way, by the two ends of their connections. */
+  /** The handshakes in progress, keyed by the local and remote address of their connections. */
   readonly #shaking = new Map<string, (socket: TLSSocket) => void>()
 
   constructor(listening: TlsListening) {
@@ -35,19 +39,22 @@ export class TlsServer {
     this.#server = this.#serverOf(listening.tls)
   }
 
-  /** `done` is told the socket behind a handshake that succeeded; else `carrier` is closed. */
+  /**
+   * Starts a handshake. Calls `done` with the TLS socket on success, and closes the TCP socket on
+   * failure.
+   */
   shake(carrier: NodeSocket, done: (socket: TLSSocket) => void): void {
     const name = nameOf(carrier)
     this.#shaking.set(name, done)
     carrier.once('close', () => {
       if (this.#shaking.get(name) === done) this.#shaking.delete(name)
     })
-    // A peer that ends its side cannot finish a handshake.
+    // A peer that half-closes the connection cannot finish a handshake.
     carrier.allowHalfOpen = false
     this.#server.emit('connection', carrier)
   }
 
-  /** Connections that are open keep the certificate that they were shown. */
+  /** Replaces the settings for new connections. Open connections keep their certificate. */
   renew(tls: ServerTls): void {
     this.#server = this.#serverOf(tls)
   }
@@ -63,7 +70,7 @@ export class TlsServer {
       },
       (socket) => this.#shaken(socket, tls),
     )
-    // Node's servers drop this option on the way to their context.
+    // Node's TLS server does not pass this option on to its secure context.
     if (options.allowPartialTrustChain === true) {
       server['_sharedCreds']?.context?.setAllowPartialTrustChain?.()
     }
@@ -72,7 +79,7 @@ export class TlsServer {
   }
 
   #shaken(socket: TLSSocket, tls: ServerTls): void {
-    // One that shows no certificate is welcome here, one with a wrong certificate is not.
+    // A client certificate may be optional, but an invalid one is always rejected.
     const isWrong = !socket.authorized && socket.getPeerX509Certificate() !== undefined
     if (isWrong && tls.clientCertificate !== 'none') {
       return this.#refuse(socket, notAccepted(socket))
@@ -90,7 +97,7 @@ export class TlsServer {
 
   #refuse(socket: TLSSocket, why: string): void {
     const carrier = carrierOf(socket)
-    // Its owner has closed it, and has said why.
+    // If the connection's owner closed it, the owner has already logged the reason.
     const isGivenUp = why === LEFT && carrier.destroyed && !socket.readableEnded
     if (!isGivenUp) this.#listening.refused(endsOf(carrier).remote.host, why)
     socket.on('error', () => undefined)
@@ -105,7 +112,7 @@ interface NodeInternals {
 const LEFT = 'it left in the middle of the TLS handshake'
 
 function whyOf(error: Error & { reason?: string; code?: string }, socket: TLSSocket): string {
-  // Null until a certificate was looked at, whatever its type says.
+  // Despite its declared type, this is null until a certificate has been checked.
   if ((socket.authorizationError as unknown) !== null) return notAccepted(socket)
   return error.code === 'ECONNRESET' ? LEFT : (error.reason ?? error.message)
 }

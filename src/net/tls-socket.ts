@@ -1,28 +1,28 @@
-// An accepted connection of a TLS listener as the seam's Socket, from its accept on: its owner can
-// count, pause and close it before the handshake. The handshake begins when the peer has sent
-// something and the socket is not paused, so a health check costs no cryptography; it has a limited
-// time. Behind it a TcpSocket does the work.
+// Implements `Socket` for a connection that a TLS listener has accepted, so that its owner can
+// count, pause and close it before the handshake. The handshake starts only when the peer has sent
+// data and the socket is not paused, so a health check costs no cryptography. It has a timeout.
+// After the handshake, a TcpSocket does the work.
 import type { Socket as NodeSocket } from 'node:net'
 import type { Alarm, Clock } from '../../base/clock.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 import type { Address, Socket, SocketEvents } from './network.ts'
 import { endsOf, type TcpSocket } from './tcp-socket.ts'
 
-/** Where a listener names no other time. */
+/** The default handshake timeout. */
 const HANDSHAKE_MS = 30_000
 
-/** The connection behind its handshake. */
+/** A connection whose handshake has succeeded. */
 export interface Secured {
   readonly socket: TcpSocket
   readonly peerCertificate: Uint8Array | undefined
-  /** Tells `events` from now on, and begins to read unless the socket is paused. */
+  /** Sets the event receiver, and starts reading unless the socket is paused. */
   begin(events: SocketEvents): void
 }
 
 export interface TlsSocketSurroundings {
   readonly clock: Clock
   readonly patienceMs: number | undefined
-  /** Begins the handshake. If it fails, `carrier` is closed and `done` is not called. */
+  /** Starts the handshake. If it fails, the TCP socket is closed and `done` is not called. */
   readonly shake: (carrier: NodeSocket, done: (secured: Secured) => void) => void
   readonly refused: (host: string, why: string) => void
 }
@@ -42,10 +42,10 @@ export class TlsSocket implements Socket {
   #events: SocketEvents | undefined
   #isPaused = false
   #isEnding = false
-  /** Runs from the moment at which the handshake may begin. */
+  /** The handshake timeout, which runs from the moment the handshake is allowed to start. */
   #patience: Alarm | undefined
   #whenSecured: (() => void)[] = []
-  /** Given to send() before the end of the handshake. */
+  /** Data that was passed to send() before the handshake finished. */
   #early: { readonly parts: readonly Part[]; readonly sent: (() => void) | undefined }[] = []
 
   constructor(id: number, carrier: NodeSocket, around: TlsSocketSurroundings) {
@@ -57,11 +57,11 @@ export class TlsSocket implements Socket {
     this.remote = remote
   }
 
-  /** Tells `events` from now on. */
+  /** Sets the receiver of this socket's events. */
   attach(events: SocketEvents): void {
     this.#events = events
     const carrier = this.#carrier
-    // Whatever fails, 'close' follows.
+    // Errors can be ignored here, because 'close' always follows.
     carrier.on('error', () => undefined)
     carrier.once('close', () => this.#carrierClosed())
     carrier.once('readable', () => {
@@ -101,7 +101,7 @@ export class TlsSocket implements Socket {
   resume(): void {
     this.#isPaused = false
     if (this.#inner !== undefined) this.#inner.resume()
-    // The socket may be paused again before the caller returns.
+    // Defer, because the socket may be paused again before the caller returns.
     else process.nextTick(() => this.#goOn())
   }
 
@@ -136,7 +136,7 @@ export class TlsSocket implements Socket {
     this.#inner = socket
     if (peerCertificate !== undefined) this.peerCertificate = peerCertificate
     if (this.#isPaused) socket.pause()
-    // Bytes are told in a later tick, behind everything that follows here.
+    // Bytes are delivered in a later tick, after the rest of this method has run.
     secured.begin(this.#events!)
     for (const { parts, sent } of this.#early.splice(0)) socket.send(parts, sent)
     if (this.#isEnding) socket.end()

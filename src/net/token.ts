@@ -1,12 +1,14 @@
-// The password of the HTTP ports where more than this machine reaches them.
+// Checks the access token that protects the HTTP ports when other machines can reach them.
 import type { IncomingMessage } from 'node:http'
 import { isSameSecret } from '../../base/same-secret.ts'
 
-/** For browsers, which then ask a person. */
+/** The header that makes a browser prompt for credentials. */
 export const ASKS_FOR_TOKEN = { 'www-authenticate': 'Basic realm="Samsa", charset="UTF-8"' }
 
-/** Whether a request brings the token: `Authorization: Bearer TOKEN`, or as the password of any
- * user, as browsers and URLs have it (http://samsa:TOKEN@host). */
+/**
+ * Whether a request has the token, either as `Authorization: Bearer TOKEN` or as the Basic password
+ * of any user. Browsers and URLs such as http://samsa:TOKEN@host use the second form.
+ */
 export function bringsToken({ headers }: Pick<IncomingMessage, 'headers'>, token: string): boolean {
   const [, scheme = '', given = ''] = /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? []
   if (scheme.toLowerCase() === 'bearer') return isSameSecret(given, token)

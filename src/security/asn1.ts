@@ -1,5 +1,5 @@
-// Reads ASN.1 as stores are written in it: DER, and BER's lengths without an end and strings in
-// pieces, which Windows writes.
+// Parses the ASN.1 in keystores: DER, plus the indefinite lengths and constructed strings of BER,
+// which Windows writes.
 import { StoreError } from './store-entries.ts'
 
 export const OCTET_STRING = 0x04
@@ -9,13 +9,13 @@ const MOST_DEPTH = 32
 
 export interface Value {
   readonly tag: number
-  /** Without tag and length. */
+  /** The content, without tag and length. */
   readonly content: Buffer
-  /** Of a constructed value. */
+  /** The children of a constructed value. */
   readonly parts: readonly Value[]
 }
 
-/** The first value of `bytes`. Throws StoreError. */
+/** Parses the first value in `bytes`. Throws StoreError. */
 export function parseValue(bytes: Buffer): Value {
   return valueAt(bytes, 0, 0).value
 }
@@ -50,14 +50,14 @@ function valueAt(bytes: Buffer, at: number, depth: number): { value: Value; end:
   return { value: { tag, content: bytes.subarray(begin, end), parts }, end }
 }
 
-/** One part of a sequence. Throws StoreError. */
+/** Returns one element of a sequence. Throws StoreError if it is missing. */
 export function part({ parts }: Value, index: number): Value {
   const found = parts[index]
   if (found === undefined) throw new StoreError('a part of it is missing')
   return found
 }
 
-/** Of a string in one piece or in several. */
+/** Returns the bytes of a primitive or constructed string. */
 export function octets({ content, parts }: Value): Buffer {
   return parts.length === 0 ? content : Buffer.concat(parts.map(octets))
 }

@@ -1,3 +1,3 @@
-// Built as dist/jose.cjs, which is loaded for the first signed token. jose is published as ES
-// modules only, which Jest cannot require (docs/decisions/0021).
+// This module is built as dist/jose.cjs and loaded for the first signed token. jose is published
+// only as ES modules, which Jest cannot require (docs/decisions/0021).
 export { jwtVerify } from 'jose'

@@ -1,6 +1,6 @@
-// Whether new stores may follow the ones in use while a node runs (KIP-226). Apache Kafka tries
-// handshakes; this file compares the certificates, so that it answers at once and says which one is
-// at fault.
+// Validates new keystores and truststores before they replace the current ones on a running node
+// (KIP-226). Apache Kafka runs trial handshakes. This file compares the certificates instead, so
+// that it can respond synchronously and name the certificate that is wrong.
 import { X509Certificate } from 'node:crypto'
 import { parsedTime } from '../../base/clock.ts'
 import { usualAuthorities } from '../net/tls-context.ts'
@@ -11,7 +11,11 @@ import type { ListenerTls } from './listener-tls.ts'
 const PURPOSES = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' }
 const MOST_CHAIN_LENGTH = 10
 
-/** Rights hang on the distinguished name; clients compare the alternative names with the host. */
+/**
+ * Returns an error message if the new certificate changes names that must stay the same. ACLs
+ * depend on the distinguished name, and clients check the subject alternative names against the
+ * host.
+ */
 export function nameFault(
   before: ListenerTls,
   after: ListenerTls,
@@ -31,14 +35,17 @@ export function nameFault(
   return `the new certificate lacks ${lost.join(', ')} (ssl.allow.san.changes is false)`
 }
 
-/** Why a node with the settings `client` would not get into a listener with `server`. Host names
- * are not compared. `now` is wall time in milliseconds. */
+/**
+ * Returns the reason why a handshake between a node with the settings `client` and a listener with
+ * the settings `server` would fail. Host names are not checked. `now` is the wall-clock time in
+ * milliseconds.
+ */
 export function meetingFault(
   client: ListenerTls,
   server: ListenerTls,
   now: number,
 ): string | undefined {
-  // Of a listener that only other nodes have, this node knows no certificate.
+  // This node has no certificate for a listener that exists only on other nodes.
   if (server.chain === undefined) return undefined
   const fault = trustFault(server.chain, client.trusted, { purpose: 'server', now })
   if (fault !== undefined || server.clientCertificate !== 'required') return fault
@@ -52,13 +59,15 @@ function trustFault(
 ): string | undefined {
   const [own, ...others] = parsed(chain)
   if (own === undefined) return 'there is no certificate to show'
-  // Node calls the extended key usages so, and has none where the certificate is for everything.
+  // Node's `keyUsage` holds the extended key usages. It is undefined if the certificate is
+  // unrestricted.
   const usages = own.keyUsage as readonly string[] | undefined
   if (usages?.includes(PURPOSES[purpose]) === false) {
     return `${nameOf(own)} is not for a TLS ${purpose} (extended key usage)`
   }
   const anchors = parsed(trusted ?? usualAuthorities())
-  // An authority may be there twice, from before and after its renewal.
+  // A CA may appear twice, from before and after its renewal, so valid certificates are tried
+  // first.
   const issuers = [...anchors, ...others].toSorted(
     (one, other) => Number(isValid(other, now)) - Number(isValid(one, now)),
   )
@@ -76,13 +85,13 @@ function trustFault(
   return `the trust store lacks the authority of ${nameOf(own)}`
 }
 
-/** A sentence about a certificate that has expired or is not valid yet. */
+/** Returns an error message if the certificate has expired or is not valid yet. */
 export function lapseOf(certificate: X509Certificate, now: number): string | undefined {
   if (isValid(certificate, now)) return undefined
   return `${nameOf(certificate)} is valid from ${certificate.validFrom} to ${certificate.validTo}`
 }
 
-/** The certificate that a listener shows. */
+/** Returns the certificate that a listener presents. */
 export function ownCertificate({ chain }: ListenerTls): X509Certificate | undefined {
   return parsed(chain?.slice(0, 1) ?? [])[0]
 }
@@ -99,12 +108,15 @@ function subjectOf(certificate: X509Certificate): string {
   return distinguishedName(certificate.raw)
 }
 
-/** Java compares names without case and without runs of spaces. */
+/** Normalizes a name as Java does for comparison, ignoring case and repeated whitespace. */
 function canonical(name: string): string {
   return name.toLowerCase().replaceAll(/\s+/g, ' ')
 }
 
-/** Node writes a comma inside a name as an escape. */
+/**
+ * Returns the subject alternative names. Splitting is safe because Node escapes commas inside a
+ * name.
+ */
 function alternativesOf({ subjectAltName }: X509Certificate): string[] {
   return subjectAltName?.split(', ') ?? []
 }

@@ -1,11 +1,13 @@
-// The principal of a client that showed a certificate: its distinguished name as Java writes it
-// (RFC 2253), shortened by ssl.principal.mapping.rules (KIP-371).
+// Derives the principal from a client certificate: its distinguished name in Java's format (RFC
+// 2253), mapped by ssl.principal.mapping.rules (KIP-371).
 import { type Groups, JavaPattern, MatchTooCostly, PatternError } from '../../base/java-pattern.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { identifier, parseValue, part, type Value } from './asn1.ts'
 import { inner } from './der.ts'
 
-/** The attributes that Java names; others stand as numbers with their encoded value. */
+/**
+ * The attributes for which Java has names. Others appear as an OID with their hex-encoded value.
+ */
 const NAMED: ReadonlyMap<string, string> = new Map([
   ['2.5.4.3', 'CN'],
   ['2.5.4.6', 'C'],
@@ -18,15 +20,18 @@ const NAMED: ReadonlyMap<string, string> = new Map([
   ['0.9.2342.19200300.100.1.25', 'DC'],
 ])
 const VERSION = 0xa0
-/** In a certificate without a version. */
+/** The index of the subject in a certificate that has no version field. */
 const SUBJECT_PLACE = 4
 const UTF8_STRING = 0x0c
 const BMP_STRING = 0x1e
 /** Printable, Teletex, IA5 and General strings. */
 const ONE_BYTE_STRINGS = [0x13, 0x14, 0x16, 0x1b]
 
-/** Of a certificate in DER. OpenSSL's text of a subject would not do: it has lost how each value
- * was encoded. Java begins with the last part. Throws StoreError. */
+/**
+ * Returns the subject of a DER certificate in Java's format, which starts with the last part.
+ * OpenSSL's text form is not enough, because it loses the encoding of each value. Throws
+ * StoreError.
+ */
 export function distinguishedName(certificate: Uint8Array): string {
   const signed = part(parseValue(Buffer.from(certificate)), 0)
   const subject = part(signed, SUBJECT_PLACE + (part(signed, 0).tag === VERSION ? 1 : 0))
@@ -58,13 +63,18 @@ function textOf({ tag, content }: Value): string | undefined {
   return Buffer.from(content).swap16().toString('utf16le')
 }
 
-/** Throws where no rule fits, or where it cannot be said whether one does. */
+/**
+ * Maps a distinguished name to a principal name. Throws if no rule matches, or if matching a rule
+ * is too expensive.
+ */
 export type MapName = (distinguishedName: string) => string
 
 const KEY = 'ssl.principal.mapping.rules'
 
-/** Compiles ssl.principal.mapping.rules: `RULE:pattern/replacement/[LU]` and DEFAULT, of which the
- * first that fits counts. Pattern and replacement are Java's. Throws StartFailure. */
+/**
+ * Compiles ssl.principal.mapping.rules, a list of `RULE:pattern/replacement/[LU]` and DEFAULT. The
+ * first matching rule applies. Patterns and replacements use Java's syntax. Throws StartFailure.
+ */
 export function principalMapping(rules: string): MapName {
   const compiled = splitRules(rules).map((rule) => ({ text: rule[0], map: compile(rule) }))
   return (name) => {
@@ -74,7 +84,7 @@ export function principalMapping(rules: string): MapName {
         if (mapped !== undefined) return mapped
       } catch (error) {
         if (!(error instanceof MatchTooCostly)) throw error
-        // The next rule could give the client another name than this one would.
+        // Do not fall through, because the next rule could give the client a different name.
         throw new Error(`${text} of ${KEY} gives up on ${name}: ${error.message}`, { cause: error })
       }
     }
@@ -108,7 +118,8 @@ function compile(rule: RegExpExecArray): (name: string) => string | undefined {
     const replacement = replacementOf(template!, pattern)
     return (name) => {
       if (!pattern.matches(name)) return undefined
-      // As in Apache Kafka, what is replaced is searched anew: `(.*)` is found twice in each name.
+      // As in Apache Kafka, the replacement runs a new search, so `(.*)` matches twice in each
+      // name.
       const mapped = pattern.replaceAll(name, replacement)
       if (letters === 'L') return mapped.toLowerCase()
       return letters === 'U' ? mapped.toUpperCase() : mapped
@@ -119,8 +130,11 @@ function compile(rule: RegExpExecArray): (name: string) => string | undefined {
   }
 }
 
-/** `$1` and `${name}` are groups, and a backslash keeps the next character as it is. Throws
- * PatternError for what would fail at each login in Apache Kafka. */
+/**
+ * Compiles a replacement, in which `$1` and `${name}` refer to groups and a backslash escapes the
+ * next character. Throws PatternError for a replacement that would fail on every authentication in
+ * Apache Kafka.
+ */
 function replacementOf(template: string, pattern: JavaPattern): (groups: Groups) => string {
   const found = template.matchAll(/\\(.)|\$(\d+)|\$\{(\w+)\}|./gsu)
   const pieces = [...found].flatMap(([whole, escaped, digits, name]): (string | number)[] => {
@@ -134,7 +148,10 @@ function replacementOf(template: string, pattern: JavaPattern): (groups: Groups)
     pieces.map((piece) => (typeof piece === 'number' ? (groups[piece] ?? '') : piece)).join('')
 }
 
-/** As many digits as name a group. Apache Kafka keeps as text a number that names none. */
+/**
+ * Uses the longest prefix of the digits that is a valid group number. Like Apache Kafka, it keeps
+ * the reference as text if there is none.
+ */
 function numberedGroup(digits: string, groupCount: number): (string | number)[] {
   for (let length = digits.length; length > 0; length--) {
     const index = Number(digits.slice(0, length))

@@ -1,11 +1,11 @@
-// Certificates that Java takes and OpenSSL does not: signed with SHA-1, or with an RSA key of 1024
-// bits, as many key stores for tests have them. Java's own limits are those of
+// Detects certificates that Java accepts but OpenSSL rejects: those signed with SHA-1 or with a
+// 1024-bit RSA key, which many test keystores contain. Java's own limits come from
 // `jdk.certpath.disabledAlgorithms`.
 import { type AsymmetricKeyDetails, X509Certificate } from 'node:crypto'
 import { identifier, parseValue, part } from './asn1.ts'
 import { distinguishedName } from './certificate-principal.ts'
 
-/** Signature algorithms by their digest, for RSA, DSA and ECDSA. */
+/** Maps the OIDs of outdated RSA, DSA and ECDSA signature algorithms to their digest. */
 const OLD_DIGESTS: Readonly<Record<string, 'MD2' | 'MD4' | 'MD5' | 'SHA-1'>> = {
   '1.2.840.113549.1.1.2': 'MD2',
   '1.2.840.113549.1.1.3': 'MD4',
@@ -22,7 +22,10 @@ export function isOutdated(pem: string): boolean {
   return outdatedPart(pem) !== undefined
 }
 
-/** A sentence about the signature or the key; undefined where both are of today. */
+/**
+ * Describes the certificate's outdated signature or key, or returns undefined if both meet current
+ * standards.
+ */
 export function outdatedPart(pem: string): string | undefined {
   const certificate = new X509Certificate(pem)
   const digest = digestOf(certificate)
@@ -31,7 +34,7 @@ export function outdatedPart(pem: string): string | undefined {
   return bits < BITS.usual ? `${nameOf(certificate)} has a key of ${bits} bits` : undefined
 }
 
-/** Why Java would refuse this certificate of a peer. */
+/** Returns the reason why Java would reject this peer certificate, if it would. */
 export function tooWeakForJava(der: Buffer): string | undefined {
   const certificate = new X509Certificate(der)
   const digest = digestOf(certificate)
@@ -44,13 +47,19 @@ export function tooWeakForJava(der: Buffer): string | undefined {
   return bits < least ? `${nameOf(certificate)} has a key of ${bits} bits` : undefined
 }
 
-/** For sentences. A certificate with alternative names needs no subject. */
+/**
+ * Names a certificate in a message. The subject may be empty if the certificate has subject
+ * alternative names.
+ */
 export function nameOf(certificate: X509Certificate): string {
   const subject = distinguishedName(certificate.raw)
   return subject ? `the certificate of ${subject}` : 'a certificate'
 }
 
-/** Nothing is known of a kind of key that is newer than this OpenSSL. */
+/**
+ * Returns the key's details, or an empty object for a key type that this version of OpenSSL does
+ * not support.
+ */
 function keyOf(certificate: X509Certificate): AsymmetricKeyDetails {
   try {
     return certificate.publicKey.asymmetricKeyDetails ?? {}

@@ -1,5 +1,6 @@
-// How a client logs in, as the properties of Java's clients say it: `security.protocol`,
-// `sasl.jaas.config`, key and trust stores. Files are read by the caller's function.
+// Builds a client's TLS and SASL settings from Java client properties: `security.protocol`,
+// `sasl.jaas.config`, and the keystore and truststore. The caller supplies the function that reads
+// files.
 import type { ClientTls } from '../net/tls-network.ts'
 import { parseJaasConfig } from './jaas.ts'
 import { clientTls, type ReadFile, stampOf, type StoreValue } from './configured-stores.ts'
@@ -8,19 +9,24 @@ import type { TokenSource } from './token-source.ts'
 
 export interface ClientLogin {
   readonly mechanism: string
-  /** User name, or the id of a delegation token. */
+  /** The username, or the ID of a delegation token. */
   readonly user: string
   readonly password: string
   readonly isToken: boolean
-  /** For OAUTHBEARER. Without it, and without a source, the client writes an unsecured token. */
+  /**
+   * The OAUTHBEARER token. If there is neither a token nor a token source, the client creates an
+   * unsecured token.
+   */
   readonly token?: string
   readonly tokenSource?: TokenSource
 }
 
 export interface ClientSecurity {
-  /** Asked for each new connection. undefined: not encrypted. */
+  /**
+   * Returns the TLS settings for each new connection. Undefined if connections are not encrypted.
+   */
   readonly tls: (() => ClientTls) | undefined
-  /** undefined: nobody logs in. */
+  /** The SASL credentials, or undefined if SASL is not used. */
   readonly login: ClientLogin | undefined
 }
 
@@ -31,8 +37,11 @@ const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER']
 const TOKEN_URL = 'sasl.oauthbearer.token.endpoint.url'
 const TOKEN_HANDLER = '.OAuthBearerLoginCallbackHandler'
 
-/** `latest` gives the properties as they are later, for the stores of new connections. Throws
- * StoreError or JaasError with a sentence for people, without secrets. */
+/**
+ * Builds the settings. `latest` returns the current properties, so that new connections can use
+ * updated stores. Throws StoreError or JaasError with a user-facing message that contains no
+ * secrets.
+ */
 export async function clientSecurity(
   properties: ClientProperties,
   read: ReadFile,
@@ -48,8 +57,11 @@ export async function clientSecurity(
   }
 }
 
-/** Java's clients read their stores once. Ours may run for months, longer than a certificate lasts.
- * Stores that cannot be read, perhaps because they are being written, leave the last good ones. */
+/**
+ * Reloads the keystore and truststore when they change. Java's clients read them only once, but
+ * ours may run for months and outlive a certificate. If the stores cannot be read, perhaps because
+ * they are being written, the last good ones stay in use.
+ */
 function renewedTls(properties: () => ClientProperties, read: ReadFile): () => ClientTls {
   const first = valuesOf(properties())
   let stamp = stampOf(first, read)
@@ -96,7 +108,7 @@ async function clientLogin(properties: ClientProperties, read: ReadFile): Promis
   return { ...login, tokenSource: tokenSource(properties, options, read) }
 }
 
-/** The options of a login module, as a client means them. */
+/** Extracts a client's credentials from the options of a login module. */
 export function loginOf(mechanism: string, options: ReadonlyMap<string, string>): ClientLogin {
   const subject = options.get('unsecuredLoginStringClaim_sub')
   return {

@@ -1,5 +1,5 @@
-// The key store and the trust store that the `ssl.*` keys name, which are the same for a broker and
-// for a client. Messages are sentences for people and hold no secret.
+// Loads the keystore and truststore from the `ssl.*` configuration keys, which brokers and clients
+// share. Error messages are meant for users and contain no secrets.
 import { createHash } from 'node:crypto'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'
@@ -9,7 +9,7 @@ import type { ClientTls } from '../net/tls-network.ts'
 import { isOutdated, tooWeakForJava } from './certificate-strength.ts'
 import { readPem, readStore, type Store, StoreError } from './stores.ts'
 
-/** Content of a file; undefined when it is not there. */
+/** Returns the content of a file, or undefined if it does not exist. */
 export type ReadFile = (path: string) => Buffer | undefined
 
 const STORE_KEYS = [
@@ -26,10 +26,13 @@ const STORE_KEYS = [
 
 export type StoreValue = (name: (typeof STORE_KEYS)[number]) => string | null
 
-/** The authorities of an operating system are 0.2 MB. */
+/** For comparison, an operating system's CA bundle is about 0.2 MB. */
 const MOST_STORE_BYTES = 16 * 1024 * 1024
 
-/** A path may come from a request: a pipe or a segment there must not hold up the process. */
+/**
+ * Returns a reader that accepts only regular files of limited size. A path may come from a request,
+ * and a pipe or a log segment must not block the process.
+ */
 export function storeReader(fs: FileSystem): ReadFile {
   return (path) => {
     const found = fs.stat(path)
@@ -40,7 +43,10 @@ export function storeReader(fs: FileSystem): ReadFile {
   }
 }
 
-/** Changes with the keys and with the content of the files that they name. Never throws. */
+/**
+ * Returns a hash of the store settings and of the files that they name, for detecting changes.
+ * Never throws.
+ */
 export function stampOf(value: StoreValue, read: ReadFile): string {
   const hash = createHash('sha256').update(JSON.stringify(STORE_KEYS.map((name) => value(name))))
   for (const path of [value('ssl.keystore.location'), value('ssl.truststore.location')]) {
@@ -53,14 +59,15 @@ export function stampOf(value: StoreValue, read: ReadFile): string {
   return hash.digest('base64')
 }
 
-/** A client needs neither store. Throws StoreError. */
+/** Returns a client's TLS settings. Both stores are optional. Throws StoreError. */
 export function clientTls(value: StoreValue, read: ReadFile): ClientTls {
   const [entry] = keyStore(value, read)?.keys ?? []
   if (entry?.chain.length === 0)
     throw new StoreError('the key store lacks the certificate of its key')
   const trust = trustStore(value, read)
-  // An empty store trusts nobody, as in Java. Of a key's chain Java trusts only the first
-  // certificate; set-ups that have one file for both stores rely on the authorities behind it.
+  // As in Java, an empty truststore trusts nothing. Java trusts only the first certificate of a
+  // key's chain, but setups that use one file for both stores rely on the CA certificates that
+  // follow it.
   const trusted = trust && [...trust.certificates, ...trust.keys.flatMap(({ chain }) => chain)]
   const hasOutdated = [...(entry?.chain ?? []), ...(trusted ?? [])].some(isOutdated)
   return usable({
@@ -71,7 +78,9 @@ export function clientTls(value: StoreValue, read: ReadFile): ClientTls {
   })
 }
 
-/** Throws StoreError for settings that OpenSSL would refuse at the first connection. */
+/**
+ * Returns the settings, or throws StoreError if OpenSSL would reject them at the first connection.
+ */
 export function usable<Settings extends TlsSettings>(tls: Settings): Settings {
   const fault = contextFault(tls)
   if (fault === undefined) return tls
@@ -110,7 +119,10 @@ function storeAt(
   return named(path, () => readStore(bytes, passwords))
 }
 
-/** A damaged store may also fail in a cipher or at the end of a buffer. */
+/**
+ * Runs `read` and prefixes any error with the store's name. A corrupt store may also cause a cipher
+ * error or an out-of-range read.
+ */
 function named<Result>(what: string, read: () => Result): Result {
   try {
     return read()

@@ -1,7 +1,7 @@
-// The few types of DER (X.690) that a certificate is made of.
+// Encodes the few DER types (X.690) that a certificate needs.
 import { dateOf } from '../../base/clock.ts'
 
-/** A value of the tag with this content. */
+/** Encodes a value with the given tag and content. */
 export function inner(tag: number, ...content: readonly Uint8Array[]): Buffer {
   const body = Buffer.concat(content)
   return Buffer.concat([Buffer.of(tag, ...lengthOf(body.length)), body])
@@ -21,7 +21,7 @@ export function explicit(number: number, part: Uint8Array): Buffer {
   return inner(0xa0 + number, part)
 }
 
-/** A positive number from its bytes, the highest first. */
+/** Encodes a non-negative integer from its big-endian bytes. */
 export function whole(number: Uint8Array): Buffer {
   const from = number.findIndex((byte) => byte !== 0)
   const digits = from === -1 ? Buffer.of(0) : number.subarray(from)
@@ -40,7 +40,7 @@ export function bytes(value: Uint8Array): Buffer {
   return inner(0x04, value)
 }
 
-/** `unused` bits at the end do not count. */
+/** Encodes a bit string whose last `unused` bits are padding. */
 export function bits(value: Uint8Array, unused = 0): Buffer {
   return inner(0x03, Buffer.of(unused), value)
 }
@@ -56,8 +56,10 @@ function groupsOfSeven(number: number): number[] {
   return groups
 }
 
-/** From wall time in milliseconds. Two digits for the year until 2049, four from then on, as RFC
- * 5280 wants it. */
+/**
+ * Encodes a wall-clock time given in milliseconds. As RFC 5280 requires, the year has two digits
+ * until 2049 and four digits after that.
+ */
 export function time(milliseconds: number): Buffer {
   const date = dateOf(milliseconds)
   const digits = date.toISOString().replaceAll(/[-:T]|\.\d+/g, '')

@@ -1,26 +1,31 @@
-// One SASL exchange, whatever its mechanism: tokens of the client go in, tokens of the broker come
-// out, and at the end stands who the client is, or why it is refused.
+// The interface for one SASL exchange of any mechanism. It takes the client's tokens and returns
+// the broker's, until the client is either authenticated or rejected.
 
 export type Step =
-  /** The client has to answer this token. `reason`: it is refused after that, and why. */
+  /**
+   * The client must respond to this token. If `reason` is set, the token reports a failure, and
+   * `reason` is for the log.
+   */
   | { readonly kind: 'continue'; readonly token: Uint8Array; readonly reason?: string }
   | {
       readonly kind: 'done'
       readonly token: Uint8Array
       readonly name: string
-      /** Wall time, milliseconds, at which the credential ends. */
+      /** The wall-clock time at which the credential expires, in milliseconds. */
       readonly expiresAt?: number | undefined
-      /** The client logged in with a delegation token. */
+      /** True if the client authenticated with a delegation token. */
       readonly isTokenAuthenticated?: boolean
     }
-  /** `message` is for the client; undefined: it is told only that its credentials are invalid,
-   * which does not say whether the user exists. `reason` is for the broker's log and holds no
-   * secret. */
+  /**
+   * `message` is sent to the client. Without it, the client learns only that its credentials are
+   * invalid, which does not reveal whether the user exists. `reason` is for the broker's log and
+   * contains no secrets.
+   */
   | { readonly kind: 'failed'; readonly message?: string; readonly reason: string }
 
 /** The broker's side of one exchange. */
 export interface Exchange {
-  /** `answer` is called once, possibly before this returns. */
+  /** Processes one token. The callback is called once, possibly before this method returns. */
   step(token: Uint8Array, answer: (step: Step) => void): void
 }
 
@@ -30,7 +35,7 @@ export function failed(reason: string): Step {
   return { kind: 'failed', reason }
 }
 
-/** As `failed`, and the client is told the reason. */
+/** Like `failed`, but also sends the reason to the client. */
 export function refused(message: string): Step {
   return { kind: 'failed', message, reason: message }
 }

@@ -1,22 +1,24 @@
-// Login modules as Java writes them down: one in `sasl.jaas.config`, or named sections of the file
-// that java.security.auth.login.config names. Users of a broker and the passwords of its clients
-// stand there. The format is that of javax.security.auth.login.Configuration.
+// Parses JAAS configuration in the format of javax.security.auth.login.Configuration: a single
+// login module in `sasl.jaas.config`, or the named sections of the file given by
+// java.security.auth.login.config. It holds a broker's users and a client's credentials.
 
 export interface LoginModule {
-  /** Java class, such as org.apache.kafka.common.security.plain.PlainLoginModule. */
+  /** The Java class name, such as org.apache.kafka.common.security.plain.PlainLoginModule. */
   readonly className: string
   readonly options: ReadonlyMap<string, string>
 }
 
-/** Text that is no JAAS configuration. The message says where, and quotes no value: it may be a
- * password. */
+/**
+ * A JAAS syntax error. The message gives the location but never quotes a value, which may be a
+ * password.
+ */
 export class JaasError extends Error {
   override readonly name = 'JaasError'
 }
 
 const FLAGS = ['required', 'requisite', 'sufficient', 'optional']
 
-/** The value of `sasl.jaas.config`: exactly one module. */
+/** Parses the value of `sasl.jaas.config`, which must have exactly one login module. */
 export function parseJaasConfig(text: string): LoginModule {
   const words = tokens(text)
   const modules = readModules(words)
@@ -27,7 +29,7 @@ export function parseJaasConfig(text: string): LoginModule {
   return modules[0]!
 }
 
-/** The sections of a JAAS file, such as KafkaServer, by name. */
+/** Parses a JAAS file into its sections, such as KafkaServer, keyed by name. */
 export function parseJaasFile(text: string): ReadonlyMap<string, readonly LoginModule[]> {
   const words = tokens(text)
   const sections = new Map<string, readonly LoginModule[]>()
@@ -105,7 +107,7 @@ function tokens(saved: string): Token[] {
   return found
 }
 
-/** What old editors and web pages leave at the end of a text. */
+/** Removes invisible characters that old editors and web pages leave at the end of a text. */
 function withoutRemains(text: string): string {
   const end = text.trimEnd()
   return /[\u200B\u2060]$/.test(end) || end.endsWith('\u001A')

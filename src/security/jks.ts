@@ -1,5 +1,6 @@
-// Java's own key store, JKS, as keytool wrote it by default until Java 9. Numbers are big-endian;
-// passwords count as UTF-16. The keys are protected by SHA-1 in a way of Sun's.
+// Reads JKS keystores, which were keytool's default format before Java 9. Numbers are big-endian,
+// and passwords are encoded as UTF-16. Private keys are protected by Sun's proprietary scheme based
+// on SHA-1.
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { exportedKey, type KeyEntry, pemOf, type Store, StoreError } from './store-entries.ts'
 
@@ -27,7 +28,7 @@ export function readJks(bytes: Buffer, { store, key }: Passwords): Store {
   for (let entry = 0; entry < count; entry++) {
     const kind = input.uint32()
     input.text()
-    input.skip(8) // When it was made.
+    input.skip(8) // Skip the creation time.
     if (kind === PRIVATE_KEY) {
       const encrypted = input.bytes(input.uint32())
       const chain = Array.from({ length: input.uint32() }, () => input.certificate(version))
@@ -68,7 +69,7 @@ class Input {
   }
 
   certificate(version: number): string {
-    if (version > 1) this.text() // Its type, X.509.
+    if (version > 1) this.text() // Skip the certificate type, X.509.
     return pemOf(this.bytes(this.uint32()))
   }
 }
@@ -89,7 +90,10 @@ function checkDigest(bytes: Buffer, password: string): void {
   throw new StoreError('its password is wrong, or it is damaged')
 }
 
-/** EncryptedPrivateKeyInfo: salt, the key XOR a stream of digests, and a digest to compare. */
+/**
+ * Decrypts an EncryptedPrivateKeyInfo. Its data is a salt, the key XORed with a stream of digests,
+ * and a digest for verification.
+ */
 function unprotected(info: Buffer, password: string): Buffer {
   const outer = content(info)
   const algorithm = content(outer)
@@ -106,7 +110,7 @@ function unprotected(info: Buffer, password: string): Buffer {
   throw new StoreError('the password of its private key is wrong')
 }
 
-/** Of the DER element at the start of `der`. */
+/** Returns the content of the DER element at the start of `der`. */
 function content(der: Buffer): Buffer {
   const first = der[1] ?? 0
   const lengthBytes = first < 0x80 ? 0 : first & 0x7f

@@ -1,16 +1,17 @@
-// The keys that sign tokens, from a file or an address: loaded at the first token, again after
-// sasl.oauthbearer.jwks.endpoint.refresh.ms, and sooner when a token names a key that is not there.
+// Caches the public keys (JWKS) that verify tokens, loaded from a file or a URL. They are loaded
+// for the first token and again after sasl.oauthbearer.jwks.endpoint.refresh.ms, or sooner if a
+// token names an unknown key.
 import type { Clock } from '../../base/clock.ts'
 import { InvalidToken, parseJwt, type ValidToken } from './jwt.ts'
 import { checkSigned, type JsonWebKeyOfSet, parseJwks, type SignedRules } from './signed-jwt.ts'
 
 export interface JwksOptions {
   readonly clock: Clock
-  /** Rejects when the keys cannot be had. */
+  /** Loads the JWKS text, and rejects if that fails. */
   readonly load: () => Promise<string>
   readonly warn: (line: string) => void
   readonly refreshMs: number
-  /** Between two attempts. */
+  /** The minimum time between two load attempts. */
   readonly retryMs: number
 }
 
@@ -20,7 +21,7 @@ export class Jwks {
   #loadedAt = -Infinity
   #triedAt = -Infinity
   #loading: Promise<void> | undefined
-  /** The last attempt failed, and older keys are in use. */
+  /** True if the last load failed and older keys are in use. */
   #isStale = false
 
   constructor(options: JwksOptions) {
@@ -38,14 +39,17 @@ export class Jwks {
         this.#loading = undefined
       })
     }
-    // A server that hangs would hold up every login for as long as it is away.
+    // After a failed load, wait only if the key is unknown. Otherwise a hanging server would delay
+    // every authentication.
     if (isUnknown || !this.#isStale) await this.#loading
     if (this.#keys.length === 0) throw new InvalidToken('there are no keys to check it with')
     return checkSigned(token, this.#keys, rules, clock.now())
   }
 
-  /** Old keys stay in use when new ones cannot be had, as in Apache Kafka. A withdrawn key is then
-   * still accepted, so the log says it. */
+  /**
+   * Loads the keys. As in Apache Kafka, the old keys stay in use if loading fails. A revoked key is
+   * then still accepted, so a warning is logged.
+   */
   async #load(): Promise<void> {
     const { clock, load, warn } = this.#options
     this.#triedAt = clock.monotonic()

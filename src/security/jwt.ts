@@ -11,14 +11,14 @@ export interface Jwt {
 
 export interface ValidToken {
   readonly name: string
-  /** Wall time, milliseconds. */
+  /** The wall-clock time at which the token expires, in milliseconds. */
   readonly expiresAt: number
 }
 
-/** A token that is not accepted. The message holds nothing of the token. */
+/** The error for a rejected token. Its message contains no part of the token. */
 export class InvalidToken extends Error {
   override readonly name = 'InvalidToken'
-  /** The scope that it lacks. */
+  /** The required scope, if the token was rejected for lacking it. */
   readonly missingScope: string | undefined
 
   constructor(message: string, missingScope?: string) {
@@ -45,7 +45,9 @@ export function parseJwt(text: string): Jwt {
   }
 }
 
-/** A token without a signature: anybody can write one, so it proves nothing. */
+/**
+ * Validates an unsigned token. Anyone can create one, so it does not prove the client's identity.
+ */
 export function checkUnsecured(text: string, rules: UnsecuredRules, now: number): ValidToken {
   const { header, claims, signature } = parseJwt(text)
   if (header['alg'] !== 'none' || signature.length > 0) {
@@ -64,7 +66,7 @@ export function checkUnsecured(text: string, rules: UnsecuredRules, now: number)
 
 const UNSECURED_LIFETIME_MS = 3_600_000
 
-/** For development, as Apache Kafka's clients make it. */
+/** Creates an unsigned token for development, as Apache Kafka's clients do. */
 export function unsecuredToken(name: string, now: number): string {
   const part = (value: Claims): string => Buffer.from(JSON.stringify(value)).toString('base64url')
   const claims = { sub: name, iat: now / 1000, exp: (now + UNSECURED_LIFETIME_MS) / 1000 }
@@ -76,7 +78,7 @@ function jsonPart(part: string, what: string): Claims {
     const value: unknown = JSON.parse(Buffer.from(part, 'base64url').toString('utf8'))
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Claims
   } catch {
-    // Said below, without the text of the parser: it quotes the token.
+    // Discard the parser's message, because it quotes the token. The error is thrown below.
   }
   throw new InvalidToken(`its ${what} are no JSON object`)
 }

@@ -1,5 +1,5 @@
-// The TLS settings of a listener: from keys of the configuration, and the stores that they name, to
-// what a handshake needs. Messages are sentences for people and hold no secret.
+// Builds a listener's TLS settings from its configuration and the stores that it names. Error
+// messages are meant for users and contain no secrets.
 import { type ConfigLayers, staticLayers } from '../config/layers.ts'
 import { type ListenerValue, listenerValues } from '../config/listener-values.ts'
 import type { ClientTls } from '../net/tls-network.ts'
@@ -7,13 +7,18 @@ import type { ServerTls } from '../net/tls-server.ts'
 import { clientTls, type ReadFile, stampOf, usable } from './configured-stores.ts'
 import { StoreError } from './stores.ts'
 
-/** A node connects to a listener of other nodes with the settings of its own one of that name. */
+/**
+ * These settings also serve as client settings: a node connects to another node's listener with the
+ * settings of its own listener of that name.
+ */
 export type ListenerTls = ClientTls & Pick<ServerTls, 'clientCertificate'>
 
 const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const
 
-/** It has no key where none is configured: a node that only connects may do without. Throws
- * StoreError with a whole sentence. */
+/**
+ * Builds the settings. The private key is optional, because a node that only connects may not need
+ * one. Throws StoreError.
+ */
 function listenerTls(value: ListenerValue, read: ReadFile): ListenerTls {
   const stores = clientTls(value, read)
   const versions = VERSIONS.filter((version) => value('ssl.enabled.protocols').includes(version))
@@ -43,9 +48,12 @@ export function serverTls(tls: ListenerTls): ServerTls {
   throw new StoreError('ssl.keystore.location is not set: TLS needs a key and its certificate')
 }
 
-/** Nobody could take back an altered value if it ended the start. So a store that cannot be read
- * gives way to the configured one, and the other altered values stay. `passedOver` says why. Throws
- * StoreError. */
+/**
+ * Returns the TLS settings for startup. If a dynamic value made startup fail, nobody could revert
+ * it. A dynamically configured store that cannot be read is therefore replaced by the static one,
+ * while the other dynamic values stay. `passedOver` is the error that caused this. Throws
+ * StoreError.
+ */
 export function startingTls(
   layers: ConfigLayers,
   listener: string,
@@ -68,14 +76,17 @@ export function startingTls(
   throw passedOver!
 }
 
-/** With a key where the node itself has the listener. Throws StoreError. */
+/**
+ * Builds the settings, and requires a private key if this node has the listener itself. Throws
+ * StoreError.
+ */
 export function nodeTls(layers: ConfigLayers, listener: string, read: ReadFile): ListenerTls {
   const tls = listenerTls(listenerValues(layers, listener), read)
   if (layers.broker.listeners.some(({ name }) => name === listener)) serverTls(tls)
   return tls
 }
 
-/** Changes with everything that `nodeTls` reads. */
+/** Returns a value that changes whenever any input of `nodeTls` changes. */
 export function listenerStamp(value: ListenerValue, read: ReadFile): string {
   const rules = [
     value('ssl.client.auth'),

@@ -1,6 +1,6 @@
-// The client's side of a login as requests and replies: SaslHandshake 1, then SaslAuthenticate 1
-// with one token each. It sends nothing itself, so that the first login of a connection and each
-// renewal (KIP-368) are the same.
+// The client side of SASL authentication, as a sequence of requests and responses: SaslHandshake
+// version 1, then one SaslAuthenticate version 1 per token. It does no I/O, so that initial
+// authentication and re-authentication (KIP-368) can share it.
 import type { Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import { SaslHandshake } from '../../protocol/api/17-sasl-handshake.ts'
@@ -28,14 +28,14 @@ export interface LoginSurroundings {
   readonly random: Random
 }
 
-/** Of every request of a login; Java's clients keep it free for that too. */
+/** The correlation ID of all SASL requests. Java's clients reserve it for that purpose too. */
 export const LOGIN_CORRELATION_ID = 0x7ffffff8
-/** Longer answers are none of a login. */
+/** A longer response cannot be a valid SASL response. */
 export const MOST_REPLY_BYTES = 64 * 1024
 
 export type LoginStep =
   | { readonly send: readonly Part[] }
-  /** Logged in; 0: the session has no end. */
+  /** Authentication succeeded. A lifetime of 0 means that the session does not expire. */
   | { readonly sessionLifetimeMs: number }
 
 export class LoginExchange {
@@ -48,12 +48,15 @@ export class LoginExchange {
     this.#tokens = tokensOf(login, around)
   }
 
-  /** The first request. */
+  /** Returns the first request. */
   begin(): readonly Part[] {
     return request(SaslHandshake, 1, { mechanism: this.#login.mechanism })
   }
 
-  /** `frame` is a reply without its length. Throws with a sentence where the login is refused. */
+  /**
+   * Processes a response frame without its length prefix. Throws an error with a user-facing
+   * message if authentication fails.
+   */
   next(frame: Buffer): LoginStep {
     if (this.#state === 'choosing') return this.#chosen(read(SaslHandshake, 1, frame))
     return this.#answered(read(SaslAuthenticate, 1, frame))
@@ -100,7 +103,7 @@ function read<A extends Api>(api: A, version: number, frame: Buffer): ResponseOf
   return decode(api.response, version, frame.subarray(input.position))
 }
 
-/** Yields the tokens of the client, and is given those of the broker. */
+/** Yields the client's tokens and receives the broker's. */
 function* tokensOf(
   login: ClientLogin,
   { clock, random }: LoginSurroundings,
@@ -112,7 +115,7 @@ function* tokensOf(
   }
   if (mechanism === 'OAUTHBEARER') {
     const answer = yield oauthBearerToken(login.token ?? unsecuredToken(user, clock.now()))
-    // A broker that refuses says why, and wants to hear that the client has read it.
+    // A broker that rejects the token sends an error challenge, which the client must acknowledge.
     if (answer.length > 0) yield Buffer.from('\u0001')
     return
   }

@@ -1,5 +1,5 @@
-// SASL/OAUTHBEARER (RFC 7628): the client shows a token that another server gave it. Who checks the
-// token is passed in. Messages are those of Apache Kafka's OAuthBearerSaslServer.
+// SASL/OAUTHBEARER (RFC 7628): the client presents a token from an identity provider. The caller
+// supplies the validator. The messages sent to clients match Apache Kafka's OAuthBearerSaslServer.
 import { isPromise } from '../../base/built-in-types.ts'
 import { type Exchange, failed, NO_TOKEN, refused, type Step } from './exchange.ts'
 import { InvalidToken, type ValidToken } from './jwt.ts'
@@ -13,8 +13,10 @@ const INITIAL = /^n,(?:a=([^,]+))?,\x01((?:[A-Za-z]+=[\x21-\x7e \t\r\n]+\x01)*)\
 const BEARER = /^bearer +([-_~+/.a-zA-Z0-9]+=*)$/i
 
 export function oauthBearerExchange(check: CheckToken): Exchange {
-  /** Told to the client as a challenge; it answers with one byte and is then refused, or tries
-   * another token. */
+  /**
+   * The error that was sent to the client as a challenge. The client either acknowledges it with
+   * one byte and is rejected, or tries another token.
+   */
   let refusal: string | undefined
 
   function checked(valid: ValidToken, authorizationId: string): Step {

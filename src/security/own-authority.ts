@@ -1,13 +1,13 @@
-// An authority of this machine's own and a certificate that it signed, for people and tests that
-// want TLS now. Keys are of P-256, which are made in a millisecond; certificates are written as RFC
-// 5280 has them.
+// Generates a local CA and a broker certificate signed by it, for users and tests that need TLS
+// without any setup. The keys use P-256, which takes a millisecond to generate. The certificates
+// follow RFC 5280.
 import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto'
 import { bits, bytes, explicit, inner, oid, sequence, text, time, truth, whole } from './der.ts'
 
 export interface OwnCertificates {
-  /** The authority's certificate, which clients have to trust. */
+  /** The CA certificate, which clients must trust. */
   readonly authority: string
-  /** Key and certificate of the broker, as one PEM text. */
+  /** The broker's private key and certificate in one PEM text. */
   readonly broker: string
 }
 
@@ -21,17 +21,20 @@ const BASIC_CONSTRAINTS = '2.5.29.19'
 const KEY_USAGE = '2.5.29.15'
 const EXTENDED_KEY_USAGE = '2.5.29.37'
 const ALTERNATIVE_NAMES = '2.5.29.17'
-/** Python refuses certificates without these two. */
+/** Python rejects certificates without these two key identifier extensions. */
 const SUBJECT_KEY = '2.5.29.14'
 const AUTHORITY_KEY = '2.5.29.35'
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1'
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
-/** Bits of a key usage, the first one leftmost. */
+/** Key usage bits. Bit 0 is the most significant. */
 const DIGITAL_SIGNATURE = 0x80
 const KEY_CERT_SIGN = 0x04
 
-/** `names` are host names and addresses; `now` is wall time in milliseconds. The authority's key is
- * not kept: nobody can make a second certificate with it. */
+/**
+ * Generates the certificates. `names` are host names and IP addresses, and `now` is the wall-clock
+ * time in milliseconds. The CA's private key is discarded, so it can never sign another
+ * certificate.
+ */
 export function ownCertificates(names: readonly string[], now: number): OwnCertificates {
   const authority = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const broker = generateKeyPairSync('ec', { namedCurve: 'P-256' })
@@ -105,7 +108,7 @@ function alternative(name: string): Buffer {
   return address === undefined ? inner(DNS_NAME, Buffer.from(name)) : inner(IP_ADDRESS, address)
 }
 
-/** 4 or 16 bytes; undefined: it is a name. */
+/** Returns the 4 or 16 bytes of an IP address, or undefined for a host name. */
 function addressBytes(name: string): Buffer | undefined {
   if (/^[\d.]+$/.test(name)) return Buffer.from(name.split('.').map(Number))
   if (!name.includes(':')) return undefined

@@ -1,5 +1,6 @@
-// The users of a listener for protocols that send name and password as they are, as MQTT does. Each
-// mechanism with passwords that the listener has counts.
+// Verifies a username and password against a listener's users, for protocols such as MQTT that send
+// them in clear text. The users of all the listener's password-based mechanisms (PLAIN and SCRAM)
+// are accepted.
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { Random } from '../../base/random.ts'
 import { isSameSecret } from '../../base/same-secret.ts'
@@ -13,13 +14,15 @@ import {
 } from './scram.ts'
 
 export interface PasswordUsers {
-  /** Of PLAIN; empty where the listener does not have it. */
+  /** The PLAIN users, or an empty map if the listener does not enable PLAIN. */
   readonly plain: PlainUsers
   /** The SCRAM mechanisms of the listener. */
   readonly scram: ReadonlyMap<ScramMechanism, FindCredential>
 }
 
-/** What was found to be right, so that a device that comes again costs no derivation of keys. */
+/**
+ * A cached successful check, so that a device that reconnects does not cost another key derivation.
+ */
 interface Known {
   readonly storedKey: Uint8Array
   readonly digest: Buffer
@@ -32,7 +35,10 @@ export class PasswordLogin {
   readonly #users: PasswordUsers
   readonly #key: Uint8Array
   readonly #known = new Map<string, Known>()
-  /** An unknown user takes as long as a wrong password. */
+  /**
+   * A dummy credential, so that rejecting an unknown user takes as long as rejecting a wrong
+   * password.
+   */
   readonly #nobody: ScramCredential
 
   constructor(users: PasswordUsers, random: Random) {

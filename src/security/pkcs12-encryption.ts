@@ -1,5 +1,5 @@
-// The encryptions of PKCS12 stores: those of PKCS#5 (PBES2), which keytool and OpenSSL write today,
-// and the older ones that PKCS12 had of its own (RFC 7292, appendices B and C).
+// Decrypts the contents of PKCS12 stores. It supports PBES2 from PKCS#5, which current keytool and
+// OpenSSL versions write, and the legacy schemes of PKCS12 itself (RFC 7292, appendices B and C).
 import { createDecipheriv, hash as hashOf, pbkdf2Sync } from 'node:crypto'
 import { identifier, integer, octets, part, type Value } from './asn1.ts'
 import { decryptRc2 } from './rc2.ts'
@@ -19,16 +19,18 @@ const CIPHERS: Readonly<Record<string, readonly [name: string, keyBytes: number]
   '2.16.840.1.101.3.4.1.42': ['aes-256-cbc', 32],
   '1.2.840.113549.3.7': ['des-ede3-cbc', 24],
 }
-/** Of PKCS12's own. */
+/** The legacy encryption schemes of PKCS12. */
 const OLD: Readonly<Record<string, readonly [name: string, keyBytes: number]>> = {
   '1.2.840.113549.1.12.1.3': ['des-ede3-cbc', 24],
   '1.2.840.113549.1.12.1.5': ['rc2', 16],
   '1.2.840.113549.1.12.1.6': ['rc2', 5],
 }
-/** More would hold up a start for minutes. */
+/** More iterations could block startup for minutes. */
 const MOST_ITERATIONS = 5_000_000
 
-/** Throws StoreError; with a wrong password also by chance not, and gives nonsense. */
+/**
+ * Decrypts the data. A wrong password usually throws StoreError, but may by chance return garbage.
+ */
 export function decrypted(algorithm: Value, encrypted: Buffer, password: string): Buffer {
   const name = identifier(part(algorithm, 0))
   const parameters = part(algorithm, 1)
@@ -97,16 +99,16 @@ interface Derivation {
   readonly password: string
   readonly salt: Buffer
   readonly iterations: number
-  /** 1: a key, 2: an initial vector, 3: for a checksum. */
+  /** 1 derives an encryption key, 2 an initialization vector, and 3 a MAC key. */
   readonly purpose: 1 | 2 | 3
   readonly length: number
 }
 
-/** RFC 7292, B.2. */
+/** Derives key material as in RFC 7292, appendix B.2. */
 export function derivedKey(by: Derivation): Buffer {
   const { hash, password, salt, iterations, purpose, length } = by
   const blockBytes = hash === 'sha384' || hash === 'sha512' ? 128 : 64
-  // UTF-16, the high byte first, and a zero character at its end.
+  // The password is encoded as big-endian UTF-16 with a terminating zero character.
   const text = Buffer.from(`${password}\0`, 'utf16le').swap16()
   const diversifier = Buffer.alloc(blockBytes, purpose)
   const input = Buffer.concat([filled(salt, blockBytes), filled(text, blockBytes)])
@@ -123,12 +125,12 @@ export function derivedKey(by: Derivation): Buffer {
   return Buffer.concat(pieces).subarray(0, length)
 }
 
-/** Repeated up to a whole number of blocks. */
+/** Repeats the bytes up to the next multiple of the block size. */
 function filled(bytes: Buffer, blockBytes: number): Buffer {
   return Buffer.alloc(Math.ceil(bytes.length / blockBytes) * blockBytes, bytes)
 }
 
-/** target + addend + 1, as long numbers. */
+/** Sets `target` to target + addend + 1, treating both as big-endian integers. */
 function addOneMore(target: Buffer, addend: Buffer): void {
   let carry = 1
   for (let i = target.length - 1; i >= 0; i--) {

@@ -1,5 +1,6 @@
-// PKCS12 stores (RFC 7292) as keytool, OpenSSL and Windows have written them over the years. Node
-// takes neither those without a key nor the older encryptions.
+// Reads PKCS12 stores (RFC 7292) as written by old and new versions of keytool, OpenSSL and
+// Windows. Node's own support accepts neither stores without a key nor the legacy encryption
+// schemes.
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { identifier, octets, parseValue, part, type Value } from './asn1.ts'
 import { inner } from './der.ts'
@@ -28,7 +29,10 @@ interface Bag {
   readonly keyId: string | undefined
 }
 
-/** Java protects the keys of such a store with its own password. */
+/**
+ * Reads a store. Java encrypts its private keys with the store password, so there is no separate
+ * key password.
+ */
 export function readPkcs12(bytes: Buffer, password: string | null): Store {
   const secret = password ?? ''
   const store = parseValue(bytes)
@@ -50,7 +54,7 @@ export function readPkcs12(bytes: Buffer, password: string | null): Store {
   return { keys, certificates: keys.length > 0 ? [] : certificates.map(({ pem }) => pem) }
 }
 
-/** A wrong password shows here, before anything is decrypted. */
+/** Verifies the MAC, which detects a wrong password before anything is decrypted. */
 function check(checksum: Value, content: Buffer, password: string): void {
   const digest = part(checksum, 0)
   const name = identifier(part(part(digest, 0), 0))

@@ -1,12 +1,13 @@
-// SASL/PLAIN (RFC 4616): user name and password in clear text, compared with the options user_NAME
-// of the login module. Messages are those of Apache Kafka's PlainSaslServer.
+// SASL/PLAIN (RFC 4616): the client sends its username and password in clear text, and they are
+// compared with the user_NAME options of the login module. The messages match Apache Kafka's
+// PlainSaslServer.
 import { isSameSecret } from '../../base/same-secret.ts'
 import { type Exchange, NO_TOKEN, refused, type Step } from './exchange.ts'
 
 /** Passwords by user name. */
 export type PlainUsers = ReadonlyMap<string, string>
 
-/** Those that the options of a login module name: user_NAME="PASSWORD". */
+/** Returns the users that a login module defines with options of the form user_NAME="PASSWORD". */
 export function plainUsers(options: ReadonlyMap<string, string>): PlainUsers {
   const users = [...options].filter(([name]) => name.startsWith('user_'))
   return new Map(users.map(([name, password]) => [name.slice('user_'.length), password]))
@@ -16,7 +17,10 @@ export function plainExchange(users: PlainUsers): Exchange {
   return { step: (token, answer) => answer(check(users, token)) }
 }
 
-/** `authorizationId NUL user NUL password`. */
+/**
+ * Builds the client's token, `authorizationId NUL user NUL password`, with an empty authorization
+ * ID.
+ */
 export function plainToken(user: string, password: string): Uint8Array {
   return Buffer.from(`\0${user}\0${password}`)
 }
@@ -31,7 +35,7 @@ function check(users: PlainUsers, token: Uint8Array): Step {
   if (user === '') return refused('Authentication failed: username not specified')
   if (password === '') return refused('Authentication failed: password not specified')
   const expected = users.get(user)
-  // An unknown user takes as long as a wrong password.
+  // Always compare, so that rejecting an unknown user takes as long as rejecting a wrong password.
   const isRight = isSameSecret(password, expected ?? '')
   if (expected === undefined || !isRight) {
     return refused('Authentication failed: Invalid username or password')

@@ -1,5 +1,5 @@
-// RC2 (RFC 2268) in CBC, decryption only: keytool encrypted certificates with it until Java 9, and
-// OpenSSL has given it up.
+// RC2 decryption in CBC mode (RFC 2268). keytool encrypted certificates with RC2 until Java 9, and
+// OpenSSL no longer enables it.
 
 const TABLE = Buffer.from(
   'd978f9c419ddb5ed28e9fd794aa0d89dc67e37832b76538e624c6488448bfba2' +
@@ -15,7 +15,7 @@ const TABLE = Buffer.from(
 const BLOCK_BYTES = 8
 const WORDS = 64
 
-/** Every bit of the key counts. The padding is still there. */
+/** Decrypts with an effective key length equal to the actual one. The padding is not removed. */
 export function decryptRc2(key: Buffer, iv: Buffer, encrypted: Buffer): Buffer {
   const words = expanded(key)
   const plain = Buffer.alloc(encrypted.length)
@@ -43,7 +43,7 @@ function expanded(key: Buffer): number[] {
 }
 
 const ROTATIONS = [1, 2, 3, 5]
-/** Before these rounds of mixing, counted from the end, the words are mashed. */
+/** A mashing round follows each of these mixing rounds, counted in decryption order. */
 const MASHES = [5, 11]
 
 function decryptBlock(key: readonly number[], block: Buffer): Buffer {

@@ -1,27 +1,36 @@
-// One line of the log when another node is there and lets no connection of this one through its
-// handshake or login. The links themselves try again silently, as for a node that is down.
+// Logs a warning when another node is reachable but keeps rejecting this node's TLS handshake or
+// SASL authentication. The links themselves retry silently, as they do for a node that is down.
 import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Network, Socket, SocketEvents } from '../net/network.ts'
 
-/** A node that stops breaks off handshakes too, for a moment. */
+/**
+ * Failures must persist this long before they are logged, because a node that is shutting down also
+ * aborts handshakes briefly.
+ */
 const LASTING_MS = 1000
 const MOST_ADDRESSES = 1000
 const MOST_REASONS = 10
-/** Nobody is there to refuse anything. */
+/** Error codes that mean that the node is unreachable, not that it rejected the connection. */
 const ABSENT = /^(ECONNREFUSED|EHOST|ENET|ENOTFOUND|EAI_|ETIMEDOUT|EADDRNOTAVAIL)/
-/** With TLS 1.3 a client has finished before its certificate is looked at. */
+/**
+ * With TLS 1.3, the client finishes its handshake before the server checks its certificate, so a
+ * rejection looks like a closed connection.
+ */
 const CLOSED =
   'it closed the connection before its first answer; if it asks for a certificate, it may not ' +
   'accept that of this node'
 
 interface Refusals {
-  /** Monotonic time of the first. */
+  /** The monotonic time of the first failure. */
   readonly since: number
   readonly said: Set<string>
 }
 
-/** A reason is said once for each address, and again only after a connection has worked. */
+/**
+ * Wraps a network to report rejected connections. Each reason is reported once per address, and
+ * again only after a connection has succeeded.
+ */
 export function withRefusalLog(
   inner: Network,
   clock: Clock,
@@ -37,7 +46,7 @@ export function withRefusalLog(
       if (refusals.size >= MOST_ADDRESSES) refusals.clear()
       refusals.set(address, { since: clock.monotonic(), said: new Set() })
     } else if (clock.monotonic() - known.since >= LASTING_MS) {
-      // OpenSSL's whole message has the address of a thread in it.
+      // Prefer `reason`, because OpenSSL's full message contains a thread address.
       const why =
         error === null || /^(EPIPE|ECONNRESET)$/.test(code) ? CLOSED : (reason ?? error.message)
       if (known.said.has(why) || known.said.size >= MOST_REASONS) return
@@ -68,7 +77,10 @@ interface NodeFailure {
   readonly reason?: string
 }
 
-/** `events`, with one call of `outcome` unless this side closes the connection first. */
+/**
+ * Wraps `events` to report once whether any response arrived. Nothing is reported if this side
+ * closes the connection first.
+ */
 function firstAnswer(
   events: SocketEvents,
   outcome: { readonly came: () => void; readonly lacked: (error: Error | null) => void },

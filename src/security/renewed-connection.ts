@@ -1,6 +1,6 @@
-// A connection whose login ends after a while: its owner sends requests and gets replies as on any
-// other, and the login is renewed in between, before the next request (KIP-368). Requests wait
-// meanwhile; replies to earlier ones still arrive.
+// A connection whose SASL session expires, and that re-authenticates transparently before the next
+// request when it is due (KIP-368). New requests wait during re-authentication, while responses to
+// earlier requests are still delivered.
 import { isError } from '../../base/built-in-types.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 import type { Address, Socket, SocketEvents } from '../net/network.ts'
@@ -17,7 +17,7 @@ import {
 export interface LoginMeans {
   readonly login: ClientLogin
   readonly around: LoginSurroundings
-  /** Where tokens come from a token server or a file: the one for the next login. */
+  /** Gets the token for the next authentication, if tokens come from a token endpoint or a file. */
   readonly nextToken?: (() => Promise<string>) | undefined
 }
 
@@ -26,9 +26,12 @@ interface Held {
   readonly sent: (() => void) | undefined
 }
 
-/** Length and correlation id of a reply. */
+/** The size of a response's length prefix and correlation ID. */
 const HEAD_BYTES = 8
-/** Of its life: as Java's clients, a session is renewed between these two. */
+/**
+ * As in Java's clients, re-authentication is due at a random point between these fractions of the
+ * session lifetime.
+ */
 const EARLIEST = 0.85
 const LATEST = 0.95
 
@@ -36,19 +39,28 @@ export class RenewedConnection implements Socket, SocketEvents {
   readonly #socket: Socket
   readonly #events: SocketEvents
   readonly #by: LoginMeans
-  /** Monotonic. */
+  /** The monotonic time at which re-authentication is due. */
   #renewAt: number
-  /** While the login is being renewed, once its token is there. */
+  /** The re-authentication in progress. It is set once the token, if any, is available. */
   #exchange: LoginExchange | undefined
-  /** The owner's requests during a renewal, which the first one begins. The owner bounds them. */
+  /**
+   * The owner's requests that wait for re-authentication. The first of them starts it, and the
+   * owner limits their number.
+   */
   #held: Held[] = []
-  /** destroyed: by its owner, who has not heard that it is closed. */
+  /**
+   * 'destroyed' means that the owner has called destroy() but has not yet received the closed
+   * event.
+   */
   #state: 'open' | 'destroyed' | 'closed' = 'open'
   readonly #head = Buffer.alloc(HEAD_BYTES)
   #headLength = 0
-  /** Bytes of the current reply that have not arrived. */
+  /** The number of bytes of the current response that have not arrived yet. */
   #left = 0
-  /** Of a reply to the renewal; undefined while the reply is the owner's. */
+  /**
+   * The chunks of the current response if it belongs to re-authentication, or undefined if it
+   * belongs to the owner.
+   */
   #own: Buffer[] | undefined
 
   constructor(socket: Socket, events: SocketEvents, by: LoginMeans, lifetimeMs: number) {
@@ -100,9 +112,12 @@ export class RenewedConnection implements Socket, SocketEvents {
     this.#socket.destroy()
   }
 
-  // Events of the socket.
+  // Socket event callbacks.
 
-  /** Finds where replies begin, and hands on all but those to the renewal. */
+  /**
+   * Tracks response boundaries, and forwards all responses to the owner except those for
+   * re-authentication.
+   */
   bytes(chunk: Buffer): void {
     let from = 0
     let at = 0
@@ -163,10 +178,10 @@ export class RenewedConnection implements Socket, SocketEvents {
     )
   }
 
-  /** The head of a reply is there. */
+  /** Called when the length and correlation ID of a response have arrived. */
   #begin(): void {
     this.#headLength = 0
-    // A length that cannot be is the owner's to refuse.
+    // An invalid length is left for the owner to reject.
     this.#left = Math.max(0, this.#head.readInt32BE(0) - 4)
     const isOwn = this.#exchange !== undefined && this.#head.readInt32BE(4) === LOGIN_CORRELATION_ID
     this.#own = isOwn ? [Buffer.from(this.#head.subarray(4))] : undefined
@@ -210,7 +225,7 @@ export class RenewedConnection implements Socket, SocketEvents {
     this.closed(new Failure(`the login could not be renewed: ${why}`))
   }
 
-  /** What was held will never be sent. */
+  /** Releases the waiting requests, which will never be sent. */
   #letGo(): void {
     const held = this.#held
     this.#held = []

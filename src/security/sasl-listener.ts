@@ -1,6 +1,6 @@
-// The mechanisms of a listener, with the users and rules that its configuration names. Java classes
-// of Apache Kafka are honoured by name; any other class would decide who comes in, so it is
-// refused.
+// Builds a listener's SASL mechanisms, with their users and rules, from its configuration. Apache
+// Kafka's own Java classes are recognized by name. Any other class is rejected, because it would
+// decide who can authenticate and Samsa cannot run it.
 import type { Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import type { ListenerValue } from '../config/listener-values.ts'
@@ -17,11 +17,11 @@ import type { SignedRules } from './signed-jwt.ts'
 export interface SaslSurroundings {
   readonly clock: Clock
   readonly random: Random
-  /** Content of the JAAS file of this process, if one is named. */
+  /** The content of this process's JAAS file, if one is configured. */
   readonly jaasFile: string | undefined
-  /** Credentials of the cluster's users and delegation tokens. */
+  /** Looks up the credentials of the cluster's SCRAM users and delegation tokens. */
   readonly find: (mechanism: ScramMechanism) => FindCredential
-  /** Content of a file or web address. */
+  /** Loads the content of a file or web URL. */
   readonly load: (url: string) => Promise<string>
   readonly warn: (line: string) => void
 }
@@ -51,7 +51,7 @@ const USUAL_HANDLERS: Readonly<Record<string, string>> = {
   OAUTHBEARER: UNSECURED,
 }
 
-/** Settings that a listener cannot work with: a sentence for people, without secrets. */
+/** An invalid SASL configuration. The message is meant for users and contains no secrets. */
 export class SaslError extends Error {
   override readonly name = 'SaslError'
 }
@@ -75,7 +75,7 @@ export function saslListener(
     const modules = loginModules(listener, mechanism, value, around.jaasFile)
     const options = optionsOf(modules, mechanism)
     const handler = callbackHandler(mechanism, value)
-    // Apache Kafka would let in whoever writes a token there, at its controllers too.
+    // In this case Apache Kafka would accept any self-made token, even on its controllers.
     if (options === undefined && mechanism === 'OAUTHBEARER' && handler === UNSECURED) {
       around.warn(
         `Listener ${listener} takes no unsecured OAUTHBEARER tokens, because it has no login module ` +
@@ -95,9 +95,11 @@ export function saslListener(
   }
 }
 
-/** The users of a mechanism on a listener, and the one that this node is there. PLAIN and SCRAM
- * take name and password from each other's module where they have none, as in Java. Throws
- * SaslError. */
+/**
+ * Returns the login module of a mechanism on a listener, which holds its users and this node's own
+ * credentials. As in Java, PLAIN and SCRAM take the username and password from each other's module
+ * if they have no module of their own. Throws SaslError.
+ */
 export function loginModule(
   listener: string,
   mechanism: string,
@@ -114,10 +116,12 @@ export function loginModule(
   return { className, options: new Map(own) }
 }
 
-/** Where Apache Kafka looks, in this order: the key of listener and mechanism, the listener's
- * section of the JAAS file, the section KafkaServer. What it finds may be for other mechanisms
- * only. Beyond that, a `sasl.jaas.config` without a mechanism counts where the file has nothing for
- * this one. */
+/**
+ * Finds the login modules in Apache Kafka's order: the key for this listener and mechanism, the
+ * listener's section of the JAAS file, and then the KafkaServer section. The result may contain
+ * only modules for other mechanisms. Unlike Apache Kafka, Samsa also uses a `sasl.jaas.config`
+ * without a mechanism prefix if the file has no module for this mechanism.
+ */
 function loginModules(
   listener: string,
   mechanism: string,
@@ -136,7 +140,8 @@ function loginModules(
   if (modules.length === 0) throw moduleMissing(listener, mechanism)
   const known = Object.values(MODULES)
   const isUsable = ({ className }: LoginModule): boolean => known.includes(className)
-  // A foreign module may be meant for this mechanism, unless that has its own.
+  // An unknown module is an error unless the mechanism has its own, because it may be intended for
+  // this mechanism.
   if (optionsOf(modules, mechanism) !== undefined || modules.every(isUsable)) return modules
   const foreign = modules.find((module) => !isUsable(module))!
   throw new SaslError(
@@ -160,7 +165,10 @@ function read<Read>(place: string, parse: (text: string) => Read, text: string):
   }
 }
 
-/** Of all modules of the mechanism; the first that has an option counts. undefined without one. */
+/**
+ * Merges the options of all modules of the mechanism, with earlier modules taking precedence.
+ * Returns undefined if there is no such module.
+ */
 function optionsOf(modules: readonly LoginModule[], mechanism: string): Options | undefined {
   const own = modules.filter(({ className }) => className === MODULES[mechanism])
   if (own.length === 0) return undefined
@@ -176,7 +184,10 @@ function moduleMissing(listener: string, mechanism: string): SaslError {
   return new SaslError(`${mechanism} on listener ${listener} needs a login module: set ${key}.`)
 }
 
-/** One for tokens that is set without a mechanism is meant for OAUTHBEARER alone. */
+/**
+ * Returns the mechanism's callback handler class. An OAuth handler that is set without a mechanism
+ * prefix applies only to OAUTHBEARER.
+ */
 function callbackHandler(mechanism: string, value: ListenerValue): string {
   const named = value('sasl.server.callback.handler.class', mechanism)
   const isOfOther =

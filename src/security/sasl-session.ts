@@ -1,6 +1,7 @@
-// The login of one connection: which requests it may send at which time, the exchange of its
-// mechanism, and who it is afterwards. The order of requests is that of Apache Kafka's
-// SaslServerAuthenticator; KIP-368 lets a client log in again before its session ends.
+// The broker's SASL state machine for one connection. It decides which requests are allowed in each
+// state, runs the mechanism's exchange and records the principal. The order of requests matches
+// Apache Kafka's SaslServerAuthenticator. A client can re-authenticate before its session expires
+// (KIP-368).
 import type { Clock } from '../../base/clock.ts'
 import { SaslHandshake } from '../../protocol/api/17-sasl-handshake.ts'
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
@@ -8,42 +9,45 @@ import { SaslAuthenticate } from '../../protocol/api/36-sasl-authenticate.ts'
 import type { LoginOutcome, Principal, Session } from '../net/session.ts'
 import { type Exchange, refused, type Step } from './exchange.ts'
 
-/** The SASL side of a listener. */
+/** The SASL configuration of a listener. */
 export interface SaslListener {
   /** sasl.enabled.mechanisms */
   readonly mechanisms: readonly string[]
   /** sasl.server.max.receive.size */
   readonly maxReceiveBytes: number
   begin(mechanism: string): Exchange
-  /** connections.max.reauth.ms of the mechanism; 0: sessions have no end of their own. */
+  /**
+   * Returns connections.max.reauth.ms for the mechanism. 0 means that the broker sets no limit on
+   * the session lifetime.
+   */
   maxSessionMs(mechanism: string): number
 }
 
 export interface SaslSessionOptions {
   readonly listener: SaslListener
   readonly clock: Clock
-  /** Called when the client has logged in for the first time. */
+  /** Called when the client has authenticated for the first time. */
   opened(principal: Principal): void
-  /** One line for the log: why a login failed. */
+  /** Called with the reason for the log when authentication fails. */
   refused(reason: string): void
 }
 
-/** Between two beginnings of a new login on an open connection, as in Apache Kafka. */
+/** The minimum time between the starts of two re-authentications, as in Apache Kafka. */
 const LEAST_BETWEEN_LOGINS_MS = 1000
 
 type State = 'new' | 'versions known' | 'logging in' | 'open' | 'refused'
 
 export class SaslSession implements Session {
-  /** undefined until the client has logged in. */
+  /** Undefined until the client has authenticated. */
   #principal: Principal | undefined
   #takesBareTokens = false
   readonly #options: SaslSessionOptions
   #state: State = 'new'
   #mechanism = ''
   #exchange: Exchange | undefined
-  /** Monotonic, of the last login that replaced another one. */
+  /** The monotonic time at which the last re-authentication started. */
   #renewedAt = -Infinity
-  /** Monotonic; Infinity: the session has no end. */
+  /** The monotonic time at which the session expires, or Infinity. */
   #endsAt = Infinity
 
   constructor(options: SaslSessionOptions) {
@@ -87,12 +91,15 @@ export class SaslSession implements Session {
     }
   }
 
-  /** ApiVersions was answered with what is served. */
+  /** Called after a successful ApiVersions response. */
   versionsTold(): void {
     if (this.#state === 'new') this.#state = 'versions known'
   }
 
-  /** Chooses the mechanism; 'logged in': the session has no end, or a new login came too soon. */
+  /**
+   * Selects the mechanism. Returns 'logged in' if the client is authenticated and either its
+   * session never expires or it re-authenticates too soon.
+   */
   handshake(mechanism: string, version: number): 'chosen' | 'not enabled' | 'logged in' {
     const { listener, clock } = this.#options
     const isAgain = this.#state === 'open'
@@ -115,7 +122,7 @@ export class SaslSession implements Session {
     return 'chosen'
   }
 
-  /** One token of the client. */
+  /** Processes one token from the client. */
   authenticate(token: Uint8Array, told: (outcome: LoginOutcome) => void): void {
     this.#exchange!.step(token, (step) => told(this.#stepped(step)))
   }
@@ -149,7 +156,7 @@ export class SaslSession implements Session {
     return { kind: 'token', token: step.token, sessionLifetimeMs }
   }
 
-  /** Returns how long the session lasts; 0 without an end. */
+  /** Opens the session and returns its lifetime in milliseconds, or 0 if it does not expire. */
   #open(expiresAt: number | undefined): number {
     const { listener, clock } = this.#options
     this.#state = 'open'

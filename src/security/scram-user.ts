@@ -1,4 +1,4 @@
-// A user as kafka-storage.sh format --add-scram names him:
+// Parses SCRAM users in the format of `kafka-storage.sh format --add-scram`:
 //   SCRAM-SHA-256=[name=alice,password=secret]
 //   SCRAM-SHA-512=[name=alice,iterations=8192,salt="N3E=",saltedpassword="YCE="]
 import type { Random } from '../../base/random.ts'
@@ -19,20 +19,22 @@ const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/
 
 export interface ScramUser extends ScramCredential {
   readonly name: string
-  /** As requests and records number them. */
+  /** The mechanism's number, as used in requests and metadata records. */
   readonly mechanism: number
   readonly salt: Buffer
   readonly storedKey: Buffer
   readonly serverKey: Buffer
 }
 
-/** Several, with anything between one's `]` and the next one's mechanism. Throws SaslError. */
+/**
+ * Parses several users, optionally separated by whitespace, commas or semicolons. Throws SaslError.
+ */
 export function scramUsers(text: string, random: Random): ScramUser[] {
   const parts = text.split(/(?<=\])[\s,;]*(?=SCRAM-SHA-)/)
   return parts.map((part) => scramUser(part, random))
 }
 
-/** Throws SaslError, which quotes nothing that may be a secret. */
+/** Parses one user. Throws SaslError, whose message never quotes a secret. */
 export function scramUser(text: string, random: Random): ScramUser {
   const match = /^(SCRAM-SHA-(?:256|512))=\[(.*)\]$/s.exec(text.trim())
   if (match === null) {

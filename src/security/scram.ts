@@ -1,13 +1,13 @@
-// SASL/SCRAM (RFC 5802) with SHA-256 and SHA-512, both sides. The broker knows two keys that were
-// derived from the password, never the password. Extensions: `tokenauth=true` logs in with a
-// delegation token (KIP-48).
+// The client and server sides of SASL/SCRAM (RFC 5802) with SHA-256 and SHA-512. The broker stores
+// two keys derived from the password, never the password itself. The extension `tokenauth=true`
+// authenticates with a delegation token (KIP-48).
 import { createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto'
 import type { Random } from '../../base/random.ts'
 import { type Exchange, failed, refused, type Step } from './exchange.ts'
 
 export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
 
-/** Their numbers in requests and in the metadata log. */
+/** The mechanisms' numbers in requests and in the metadata log. */
 export const SCRAM_TYPES: Readonly<Record<ScramMechanism, number>> = {
   'SCRAM-SHA-256': 1,
   'SCRAM-SHA-512': 2,
@@ -18,12 +18,12 @@ export interface ScramCredential {
   readonly storedKey: Uint8Array
   readonly serverKey: Uint8Array
   readonly iterations: number
-  /** Of a delegation token: who owns it, and when it ends (wall time, milliseconds). */
+  /** For a delegation token, its owner and its expiry time (wall-clock milliseconds). */
   readonly owner?: string
   readonly expiresAt?: number
 }
 
-/** `ofToken`: the name is the id of a delegation token. */
+/** Looks up a credential. If `ofToken` is true, `name` is the ID of a delegation token. */
 export type FindCredential = (name: string, ofToken: boolean) => ScramCredential | undefined
 
 export const MIN_ITERATIONS = 4096
@@ -39,7 +39,7 @@ const CLIENT_FINAL = new RegExp(
 )
 const SERVER_FIRST = new RegExp(`^r=([\\x21-\\x2b\\x2d-\\x7e]+),s=(${BASE64}),i=(\\d{1,9})`)
 
-/** Apache Kafka refuses it too, since 3.8.1. */
+/** Apache Kafka has also rejected a repeated nonce since 3.8.1. */
 const OLD_NONCE =
   'it repeats its SCRAM nonce, as librdkafka before 2.6.1 does (kcat, confluent-kafka): use a newer ' +
   'librdkafka, or PLAIN'
@@ -48,7 +48,7 @@ function hashOf(mechanism: ScramMechanism): 'sha256' | 'sha512' {
   return mechanism === 'SCRAM-SHA-256' ? 'sha256' : 'sha512'
 }
 
-/** The broker's side. */
+/** Creates the broker's side of an exchange. */
 export function scramExchange(
   mechanism: ScramMechanism,
   find: FindCredential,
@@ -116,12 +116,14 @@ export function scramExchange(
 export interface ScramLogin {
   readonly user: string
   readonly password: string
-  /** The user is the id of a delegation token. */
+  /** True if `user` is the ID of a delegation token. */
   readonly isToken?: boolean
 }
 
-/** The client's side: its first token, and what answers those of the broker. Throws when the broker
- * does not prove that it knows the credentials. */
+/**
+ * Creates the client's side of an exchange: its first token, and a function that responds to the
+ * broker's tokens. That function throws if the broker fails to prove that it knows the credentials.
+ */
 export function scramClient(
   mechanism: ScramMechanism,
   { user, password, isToken = false }: ScramLogin,
@@ -170,7 +172,7 @@ export function saltedPassword(
   return pbkdf2Sync(password, salt, iterations, length, hash)
 }
 
-/** What a broker keeps of a password. */
+/** Derives the credential that a broker stores for a password. */
 export function credentialOf(
   mechanism: ScramMechanism,
   password: string,
@@ -191,7 +193,10 @@ export function credentialOfSalted(
   return { ...by, storedKey, serverKey }
 }
 
-/** Whether a credential was made of this password. Takes the time that its iterations ask for. */
+/**
+ * Whether the credential was derived from this password. The cost grows with the credential's
+ * iteration count.
+ */
 export function isPasswordOf(
   mechanism: ScramMechanism,
   password: string,

@@ -1,5 +1,5 @@
-// A network whose connections have logged in before their owner gets them, so that clients,
-// followers and the controller's links need not know of SASL.
+// Wraps a network so that its outgoing connections complete TLS and SASL authentication before
+// their owner gets them. Clients, followers and controller links therefore need no SASL code.
 import { isError } from '../../base/built-in-types.ts'
 import type { Alarm } from '../../base/clock.ts'
 import type { Address, Network, Socket, SocketEvents } from '../net/network.ts'
@@ -14,12 +14,14 @@ import {
 import { type LoginMeans, RenewedConnection } from './renewed-connection.ts'
 
 const PATIENCE_MS = 30_000
-/** Node's codes for a failed handshake. UNSPECIFIED stands for OpenSSL's newer verdicts, such as a
- * signature that is too weak. */
+/**
+ * Node's error codes for a failed TLS handshake. UNSPECIFIED covers OpenSSL's newer verification
+ * errors, such as a weak signature.
+ */
 const OF_TLS =
   /CERT|^ERR_(SSL|TLS)|^EPROTO|^UNABLE_TO_|^INVALID_(CA|PURPOSE)|^PATH_LENGTH|^UNSPECIFIED/
 
-/** `inner` for a client that needs no security. */
+/** Returns `inner` itself if the client uses neither TLS nor SASL. */
 export function securedNetwork(
   inner: Network,
   { tls, login }: ClientSecurity,
@@ -44,7 +46,10 @@ export function securedNetwork(
   }
 }
 
-/** A certificate that is not accepted is no missing broker. */
+/**
+ * Converts TLS errors to LoginRefused, so that a rejected certificate is not mistaken for an
+ * unreachable broker.
+ */
 function asRefusal(result: Socket | Error): Socket | Error {
   if (!isError(result) || result instanceof LoginRefused) return result
   const code = tlsCodeOf(result)
@@ -59,11 +64,16 @@ function tlsCodeOf(error: Error): string | undefined {
 
 type Connected = (result: Socket | Error) => void
 
-/** Receives what the broker sends until the login is over, and hands on everything behind it. */
+/**
+ * Handles the broker's responses until authentication is complete, and then forwards all events to
+ * the owner.
+ */
 class Login implements SocketEvents {
   readonly #by: LoginMeans
   readonly #exchange: LoginExchange
-  /** The owner's; those of a session that has an end know how to renew it. */
+  /**
+   * The owner's receiver. If the session expires, this becomes the RenewedConnection that wraps it.
+   */
   #events: SocketEvents
   readonly #connected: Connected
   #patience: Alarm | undefined
@@ -123,7 +133,8 @@ class Login implements SocketEvents {
 
   closed(error: Error | null): void {
     if (this.#state === 'open') return this.#events.closed(error)
-    // In TLS 1.3 the broker refuses a client's certificate after the handshake.
+    // With TLS 1.3, the broker rejects a client certificate only after the client's handshake has
+    // finished.
     if (error !== null && tlsCodeOf(error) !== undefined) return this.#fail(error.message)
     const why = error?.message ?? 'the broker closed the connection during its login'
     this.#fail(why, LoginUnanswered)

@@ -1,20 +1,23 @@
-// What a key store holds, in the one form that Node takes: PEM.
+// The contents of a keystore or truststore, converted to PEM for Node.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 
 export interface KeyEntry {
-  /** PKCS8, as PEM and not encrypted. */
+  /** The unencrypted PKCS8 private key in PEM format. */
   readonly key: string
-  /** The certificate of the key first, as PEM. */
+  /** The certificate chain in PEM format, starting with the key's own certificate. */
   readonly chain: readonly string[]
 }
 
 export interface Store {
   readonly keys: readonly KeyEntry[]
-  /** Certificates that stand for themselves, as PEM. */
+  /** The certificates that do not belong to a key, in PEM format. */
   readonly certificates: readonly string[]
 }
 
-/** A store that cannot be read. The message fits behind the name of its file. */
+/**
+ * A store or security setting that cannot be used. Callers may prefix the message with the store's
+ * file name.
+ */
 export class StoreError extends Error {
   override readonly name = 'StoreError'
 }

@@ -1,6 +1,6 @@
-// Key stores and trust stores as people have them: PEM, PKCS12 and Java's JKS, recognised by their
-// content. Node reads PEM only: of PKCS12 it takes neither a store without a key nor the older
-// encryptions of keytool.
+// Reads keystores and truststores in PEM, PKCS12 and JKS format, detected from their content. All
+// are converted to PEM, because Node cannot read JKS, PKCS12 stores without a key, or keytool's
+// legacy encryption schemes.
 import { textOf } from '../config/file-text.ts'
 import { isJks, readJks } from './jks.ts'
 import { readPkcs12 } from './pkcs12.ts'
@@ -10,7 +10,7 @@ export { type Store, StoreError } from './store-entries.ts'
 
 export interface StorePasswords {
   readonly store: string | null
-  /** Of the private key; null: that of the store. */
+  /** The private key's password. If null, the store password is used. */
   readonly key: string | null
 }
 
@@ -23,9 +23,12 @@ export function readStore(bytes: Buffer, passwords: StorePasswords): Store {
   return readPkcs12(bytes, passwords.store)
 }
 
-/** A key with its chain, or certificates alone, in any order. */
+/**
+ * Reads PEM text that has either a private key with its chain or only certificates. The key may be
+ * at any position.
+ */
 export function readPem(text: string, passphrase: string | null): Store {
-  // One line with \n in it is what an environment variable makes of a PEM text.
+  // In environment variables, PEM text often arrives as one line with literal \n sequences.
   const blocks = text
     .replaceAll('\\n', '\n')
     .match(/-----BEGIN ([A-Z0-9 ]+)-----[\s\S]+?-----END \1-----/g)
@@ -37,7 +40,7 @@ export function readPem(text: string, passphrase: string | null): Store {
   const certificates = blocks.filter((block) =>
     /^-----BEGIN (TRUSTED |X509 )?CERTIFICATE-/.test(block),
   )
-  // OpenSSL would take the certificates before a damaged one, and say nothing.
+  // Validate each certificate, because OpenSSL would silently stop at a corrupt one.
   for (const certificate of certificates) pemOf(Buffer.from(certificate))
   const keys = blocks.filter((block) => /^-----BEGIN [A-Z ]*PRIVATE KEY/.test(block))
   if (keys.length > 1) throw new StoreError('it holds several private keys')
@@ -46,7 +49,9 @@ export function readPem(text: string, passphrase: string | null): Store {
   return { keys: [{ key: decrypted(key, passphrase), chain: certificates }], certificates: [] }
 }
 
-/** Editors indent lines and end them in their own ways, which OpenSSL does not take. */
+/**
+ * Removes indentation and normalizes line endings, because OpenSSL rejects what some editors write.
+ */
 function tidied(block: string): string {
   const lines = block.split(/[\r\n]+/).map((line) => line.trim())
   // An empty line ends the headers of an encrypted key.

@@ -1,5 +1,6 @@
-// Where a client gets its OAUTHBEARER tokens: from a token server, with its id and secret
-// (RFC 6749, 4.4), or from a file that another program renews. Keys are those of Java's clients.
+// Gets a client's OAUTHBEARER tokens, either from a token endpoint with the client credentials
+// grant (RFC 6749, section 4.4) or from a file that another program updates. The configuration keys
+// are those of Java's clients.
 import type { Clock } from '../../base/clock.ts'
 import type { Network } from '../net/network.ts'
 import { LoginRefused, LoginUnanswered } from '../net/session.ts'
@@ -14,7 +15,10 @@ interface Way {
   readonly clock: Clock
 }
 
-/** Asked before each login. Rejects with LoginRefused; with LoginUnanswered if it may pass. */
+/**
+ * Called before each authentication. Rejects with LoginRefused, or with LoginUnanswered if the
+ * failure may be temporary.
+ */
 export type TokenSource = (way: Way) => Promise<string>
 
 type Settings = ReadonlyMap<string, string>
@@ -26,7 +30,7 @@ interface TokenRequest {
   readonly body: string
 }
 
-/** Times are wall time, in milliseconds. */
+/** A cached token. Times are wall-clock milliseconds. */
 interface HeldToken {
   readonly text: string
   readonly renewAt: number
@@ -35,13 +39,18 @@ interface HeldToken {
 
 const PREFIX = 'sasl.oauthbearer.'
 const PATIENCE_MS = 10_000
-/** While the held token is valid, a login waits no longer for its successor. */
+/** While the cached token is still valid, authentication waits at most this long for a new one. */
 const RENEWAL_PATIENCE_MS = 1000
-/** Java's default of sasl.login.refresh.window.factor. A connection renews its login later than
- * that, so it finds a new token. */
+/**
+ * Java's default for sasl.login.refresh.window.factor. Connections re-authenticate later in the
+ * token's lifetime, so they get a new token.
+ */
 const RENEWAL_SHARE = 0.8
 
-/** `options` are those of the login module. Throws StoreError with a sentence for people. */
+/**
+ * Creates the token source. `options` are the login module's options. Throws StoreError with a
+ * user-facing message.
+ */
 export function tokenSource(properties: Settings, options: Settings, read: ReadFile): TokenSource {
   const text = properties.get(`${PREFIX}token.endpoint.url`)?.trim() ?? ''
   if (!/^(https?|file):/i.test(text) || !URL.canParse(text)) {
@@ -64,7 +73,7 @@ function tokenInFile(url: URL, read: ReadFile): string {
   } catch (error) {
     why = `cannot be read: ${(error as Error).message}`
   }
-  // The program that renews the file may be writing it.
+  // Treat this as temporary, because the program that updates the file may be writing it.
   throw new LoginUnanswered(`the token file ${path} ${why}`)
 }
 
@@ -89,7 +98,7 @@ function credentialsOf(
   const id = required('client.credentials.client.id', 'clientId')
   const secret = required('client.credentials.client.secret', 'clientSecret')
   const given = value('scope', 'scope')
-  // Without header.urlencode Java's clients send the scope as it stands, so `a+b` means two scopes.
+  // Without header.urlencode, Java's clients send the scope unencoded, so `a+b` means two scopes.
   const scope = isEncoded ? given : new URLSearchParams(`=${given.replaceAll('&', '%26')}`).get('')!
   const form = { grant_type: 'client_credentials', ...(scope !== '' && { scope }) }
   return {
@@ -98,7 +107,10 @@ function credentialsOf(
   }
 }
 
-/** All connections of a client use one token, and wait for the same request. */
+/**
+ * Returns a source with which all connections of a client share one token and one pending token
+ * request.
+ */
 function sharedTokens(request: TokenRequest): TokenSource {
   let held: HeldToken | undefined
   let asking: Promise<HeldToken> | undefined
@@ -151,7 +163,7 @@ async function ask({ url, tls, authorization, body }: TokenRequest, way: Way): P
   })
   const { access_token: access, id_token: id, expires_in: seconds, error } = fieldsOf(reply.body)
   if (reply.status < 200 || reply.status >= 300) {
-    // Only the error's code is shown: other parts of an answer may repeat the secret.
+    // Show only the error code, because other parts of the response may echo the secret.
     const code = typeof error === 'string' && /^\w{1,60}$/.test(error) ? `: ${error}` : ''
     const mayPass = reply.status >= 500 || reply.status === 408 || reply.status === 429
     throw new (mayPass ? LoginUnanswered : LoginRefused)(`${server} answers ${reply.status}${code}`)
@@ -168,12 +180,15 @@ function fieldsOf(body: string): Readonly<Record<string, unknown>> {
   try {
     return Object(JSON.parse(body)) as Record<string, unknown>
   } catch {
-    // The status says what went wrong, or the missing token does.
+    // The caller reports the HTTP status or the missing token instead.
     return {}
   }
 }
 
-/** undefined for a token that is no JWT: other brokers may know how to check it. */
+/**
+ * Returns the token's expiry time, or undefined if it has none or is not a JWT. Other brokers may
+ * accept such tokens.
+ */
 function expiryOf(token: string): number | undefined {
   try {
     const { exp } = parseJwt(token).claims

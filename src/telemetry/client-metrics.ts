@@ -1,20 +1,20 @@
-// The newest metrics that each client has pushed (KIP-714), as it sent them: who shows them unpacks
-// them. Clients send sums since their start, so that an earlier push says nothing more.
+// Keeps the latest metrics that each client has pushed (KIP-714), undecoded until they are
+// displayed. Clients send cumulative values, so earlier pushes are not needed.
 
 export interface PushedMetrics {
-  /** The client's own id, which outlives its connections. */
+  /** The client instance ID, which stays the same across connections. */
   readonly instanceId: string
   readonly clientId: string | null
   readonly software: string | null
   readonly host: string
-  /** Wall time, milliseconds. */
+  /** The wall-clock time of the push, in milliseconds. */
   readonly at: number
-  /** As in record batches: 0 is none. */
+  /** The compression codec ID, as in record batches. 0 means none. */
   readonly compressionType: number
   readonly metrics: Uint8Array
 }
 
-/** Of all clients; the one that has been silent for longest is forgotten first. */
+/** The limit for all clients together. The client whose last push is oldest is evicted first. */
 const MOST_BYTES = 8 * 1024 * 1024
 
 export class ClientMetrics {
@@ -32,7 +32,7 @@ export class ClientMetrics {
     }
   }
 
-  /** The client has ended. */
+  /** Removes a client's metrics, for example when it terminates. */
   forget(instanceId: string): void {
     this.#bytes -= this.#pushed.get(instanceId)?.metrics.length ?? 0
     this.#pushed.delete(instanceId)

@@ -1,4 +1,4 @@
-// Makers of metrics, for whoever has figures to tell.
+// Helpers that create metric families.
 import type { MetricFamily, Sample } from './report.ts'
 
 export function gauge(name: string, help: string, samples: readonly Sample[]): MetricFamily {

@@ -1,9 +1,10 @@
-// The newest times of one API, for percentiles. Kafka's own are of the last minutes too.
+// Keeps the most recent latencies of one API for computing percentiles. Apache Kafka's percentiles
+// also cover only recent requests.
 
 const MOST_TIMES = 512
 
 export class Latencies {
-  /** A ring once it is full. */
+  /** A ring buffer of latencies in milliseconds. */
   readonly #times = new Float32Array(MOST_TIMES)
   #count = 0
 
@@ -11,7 +12,7 @@ export class Latencies {
     this.#times[this.#count++ % MOST_TIMES] = ms
   }
 
-  /** The times at these shares of all, each from 0 to 1; zeros without any. */
+  /** Returns the latency at each quantile (0 to 1), or zeros if there are no samples. */
   at(shares: readonly number[]): number[] {
     const count = Math.min(this.#count, MOST_TIMES)
     const sorted = this.#times.slice(0, count).toSorted()

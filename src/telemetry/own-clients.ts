@@ -1,17 +1,20 @@
-// Samsa's own programs among the clients of a broker: people do not look for them there.
+// Identifies Samsa's own components among a broker's clients, so that they can be told apart from
+// the user's applications.
 
-/** By which brokers know the console. */
+/** The client ID of the console. */
 export const CONSOLE_CLIENT_ID = 'samsa-console'
 
-/** Of the schema registry, in a broker or alone. */
+/** The client ID of the schema registry, whether embedded in a broker or standalone. */
 export const REGISTRY_CLIENT_ID = 'samsa-registry'
 
-/** Brokers and controllers ask each other too. */
+/** Whether the client ID belongs to a broker or controller. */
 export function isOfNode(clientId: string | null): boolean {
   return clientId !== null && /^(node|broker)-\d+(-|$)/.test(clientId)
 }
 
-/** What it asks and is refused is no news for anybody. */
+/**
+ * Whether the client is one of Samsa's own components, whose errors are of no interest to users.
+ */
 export function isOwn(clientId: string | null): boolean {
   return clientId === CONSOLE_CLIENT_ID || clientId === REGISTRY_CLIENT_ID || isOfNode(clientId)
 }

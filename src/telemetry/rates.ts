@@ -1,15 +1,15 @@
-// How fast counters rose between two looks at them.
+// Computes the rate at which counters increased between two readings.
 
 export class Rates {
   readonly #startedAt: number
   readonly #before = new Map<string, { readonly value: number; readonly at: number }>()
 
-  /** Times are monotonic, milliseconds. */
+  /** All times are monotonic milliseconds. */
   constructor(startedAt: number) {
     this.#startedAt = startedAt
   }
 
-  /** In a second, since the last look at that counter. */
+  /** Returns the counter's increase per second since its previous reading. */
   since(name: string, value: number, now: number): number {
     const before = this.#before.get(name) ?? { value: 0, at: this.#startedAt }
     this.#before.set(name, { value, at: now })

@@ -1,14 +1,14 @@
-// What clients were refused lately: the same refusal of the same client is one entry that counts. A
-// client that asks again and again therefore pushes nothing out.
+// Keeps the errors that were recently returned to clients. Repeats of the same error for the same
+// client are counted in one entry, so a client that keeps retrying does not evict other entries.
 import type { Refusal, Refused } from './report.ts'
 
-/** Entries that are kept. */
+/** The maximum number of entries. */
 export const MOST_REFUSALS = 200
-/** Of texts that clients choose: names in Kafka may be long. */
+/** The maximum length of client-supplied text, because names in Kafka can be long. */
 const MOST_CHARS = 500
 
 export class Refusals {
-  /** Oldest first. */
+  /** The entries, least recently updated first. */
   readonly #kept = new Map<string, Refusal>()
 
   add(whole: Refused, now: number): void {
@@ -32,12 +32,12 @@ export class Refusals {
     this.#kept.set(key, { ...refused, count, firstAt, lastAt: now })
   }
 
-  /** Newest first. */
+  /** Returns the entries, newest first. */
   list(): Refusal[] {
     return [...this.#kept.values()].toReversed()
   }
 
-  /** The oldest that says nothing to anybody goes first. */
+  /** Evicts the oldest routine error or, if there is none, the oldest entry. */
   #makeRoom(): void {
     let oldest: string | undefined
     for (const [key, { isUsual }] of this.#kept) {

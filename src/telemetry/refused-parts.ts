@@ -1,6 +1,5 @@
-// What was refused in a reply, however deep it stands: one entry for each error code, with the
-// names around it. Replies differ by API and agree on the names of their fields, which is enough
-// here.
+// Finds the error codes at any depth of a response, each with the topic, partition or other names
+// that enclose it. This works for all APIs, because their responses use the same field names.
 import { errors } from '../../protocol/errors.ts'
 import { ERROR_CODES } from '../../protocol/schema/kind.ts'
 import type { Subject } from './report.ts'
@@ -11,14 +10,20 @@ export interface RefusedPart {
   readonly message: string | null
 }
 
-/** Found in one reply: the others are of the same kind. */
+/**
+ * The maximum number of errors to collect from one response. Further errors are usually of the same
+ * kind.
+ */
 const MOST_FOUND = 20
-/** Values looked at: a reply of many thousand partitions must not hold up everyone else. */
+/**
+ * The maximum number of values to visit, so that a response with many thousands of partitions does
+ * not block other requests.
+ */
 const MOST_LOOKED = 20_000
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** `topicName` knows the name of a topic id. */
+/** Returns the errors in a response. `topicName` maps a topic ID to its name. */
 export function refusedParts(
   request: unknown,
   reply: unknown,

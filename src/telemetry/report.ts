@@ -1,5 +1,5 @@
-// What a node tells people who look at it, beside Kafka's protocol: questions and answers as plain
-// JSON, for the console runs in another process.
+// The diagnostic queries and reports that a node offers outside the Kafka protocol. They are plain
+// JSON, because the console runs in another process.
 
 export type Question =
   | { readonly about: 'refused' }
@@ -18,15 +18,17 @@ export interface Reports {
   readonly segments: SegmentsReport
 }
 
-/** Which program runs a node: `Samsa`, or such as `Apache Kafka 4.4.0`. The launcher of a cluster
- * answers for all of its nodes. */
+/**
+ * The software that runs each node: `Samsa`, or for example `Apache Kafka 4.4.0`. A cluster's
+ * launcher reports on all of its nodes.
+ */
 export interface ProgramsReport {
   readonly nodes: readonly { readonly id: number; readonly program: string }[]
 }
 
-/** Only how many, for whoever asks again and again. */
+/** Only the number of errors, which is cheap to poll. */
 export interface RefusedReport {
-  /** Different refusals that say something to people. */
+  /** The number of distinct errors, excluding routine ones. */
   readonly count: number
 }
 
@@ -37,9 +39,9 @@ export interface MetricsReport {
 
 export interface ClientsReport {
   readonly nodeId: number
-  /** Wall time, milliseconds: refusals are kept since then. */
+  /** The wall-clock time in milliseconds since which errors have been recorded. */
   readonly startedAt: number
-  /** Of the clock with which counts become rates. */
+  /** The time of this report, for computing rates from the counts. */
   readonly at: number
   readonly connections: readonly ConnectionReport[]
   readonly refusals: readonly Refusal[]
@@ -47,28 +49,28 @@ export interface ClientsReport {
 }
 
 export interface Refused {
-  /** Kafka's name of the error; null: the connection was closed. */
+  /** Kafka's name for the error, or null if the connection was closed instead. */
   readonly error: string | null
-  /** Of the error or, for a closed connection, the reason. */
+  /** The error message, or the reason why the connection was closed. */
   readonly message: string | null
   readonly api: string | null
   readonly version: number
   readonly subject: Subject
   readonly client: RefusedClient
-  /** Clients go on by themselves: it is a part of how Kafka works. */
+  /** True for routine errors that clients handle automatically as part of the Kafka protocol. */
   readonly isUsual: boolean
 }
 
 export interface RefusedClient {
   readonly id: string | null
   readonly host: string
-  /** As ApiVersions said: 'apache-kafka-java 4.4.0'. */
+  /** The software name and version from ApiVersions, such as 'apache-kafka-java 4.4.0'. */
   readonly software: string | null
 }
 
 export interface Refusal extends Refused {
   readonly count: number
-  /** Wall time, milliseconds. */
+  /** The wall-clock times of the first and last occurrence, in milliseconds. */
   readonly firstAt: number
   readonly lastAt: number
 }
@@ -78,30 +80,33 @@ export interface Subject {
   readonly partition?: number
   readonly group?: string
   readonly transactionalId?: string
-  /** A configuration resource, a user, a feature: whatever else the request was about. */
+  /**
+   * The name of any other subject of the request, such as a configuration resource, a user or a
+   * feature.
+   */
   readonly name?: string
 }
 
 export interface ConnectionReport {
-  /** Unique on its node. */
+  /** The connection's ID, unique within its node. */
   readonly id: number
   readonly clientId: string | null
   readonly software: string | null
   readonly host: string
   readonly port: number
   readonly listener: string
-  /** null: the listener asks for no login. */
+  /** The authenticated user, or null if the listener does not require authentication. */
   readonly user: string | null
   readonly asked: readonly {
     readonly api: string
     readonly count: number
     readonly refused: number
-    /** Mean time to the answer, milliseconds. */
+    /** The mean response time in milliseconds. */
     readonly ms: number | null
   }[]
 }
 
-/** Metrics that a client has pushed (KIP-714), in base64 and as compressed as they came. */
+/** Metrics that a client has pushed (KIP-714), base64-encoded and still compressed. */
 export interface PushedReport {
   readonly instanceId: string
   readonly clientId: string | null
@@ -124,7 +129,7 @@ export type Sample = readonly [labels: Labels, value: number]
 
 export interface SegmentsReport {
   readonly nodeId: number
-  /** By partition, of those that the node has. */
+  /** The segments of each partition that the node hosts, by partition number. */
   readonly partitions: Readonly<Record<number, PartitionSegments>>
 }
 
@@ -136,6 +141,6 @@ export interface PartitionSegments {
 export interface SegmentReport {
   readonly baseOffset: number
   readonly bytes: number
-  /** Wall time of the last append, milliseconds. */
+  /** The wall-clock time of the last append, in milliseconds. */
   readonly changedAt: number
 }

@@ -3,7 +3,7 @@
 // only `root`.
 import { type Facts, isLogged, type Logger, type LogLevel } from '../../base/logger.ts'
 
-/** Apache Kafka's level names, each with the least severe lines of Samsa that it lets through. */
+/** Maps each of Apache Kafka's level names to the lowest Samsa log level that it enables. */
 const LEVELS = {
   TRACE: 'debug',
   DEBUG: 'debug',
@@ -20,7 +20,10 @@ export const ROOT_LEVELS = Object.keys(LEVELS) as readonly RootLevel[]
 
 export class RootLogger implements Logger {
   readonly #target: Logger
-  /** undefined until a level is set: the target alone decides which lines it writes. */
+  /**
+   * Undefined until a level is set. Until then, the target logger alone decides which lines to
+   * write.
+   */
   #level: RootLevel | undefined
 
   constructor(target: Logger) {

@@ -1,6 +1,6 @@
-// What a broker remembers of its clients from its start on: what they ask, how long it takes, what
-// they were refused, and how much goes in and out of each topic. People look at it afterwards, so
-// it is bounded and costs a request next to nothing. Brokers that nobody looks at have none.
+// Collects statistics about a broker's clients from startup: request counts, latencies, errors and
+// per-topic traffic. It runs before anyone asks for the data, so its memory is bounded and its cost
+// per request is tiny. A broker has no Telemetry if nothing can display the data.
 import type { Clock } from '../../base/clock.ts'
 import { errorName, type ErrorName, errors } from '../../protocol/errors.ts'
 import type { Api } from '../../protocol/schema/message.ts'
@@ -34,23 +34,26 @@ export interface TopicTraffic {
   failedFetched: number
 }
 
-/** Requests of all connections, also of those that are closed. */
+/** The totals for one API across all connections, including closed ones. */
 export interface ApiTotal {
   readonly api: Api
-  /** Asked by other nodes, not by clients. */
+  /** True for requests from other nodes, and false for requests from clients. */
   readonly isOfNodes: boolean
-  /** Of connections that are closed. */
+  /** The number of requests on connections that have closed. */
   count: number
-  /** Until the answer. */
+  /** The total time until the response. */
   readonly times: Latencies
-  /** Of it, what the broker worked, and what it waited for records, replicas or other members. */
+  /**
+   * The total time split into processing time and time spent waiting for records, replicas or other
+   * members.
+   */
   readonly workTimes: Latencies
   readonly waitTimes: Latencies
-  /** By Kafka's name. */
+  /** Error counts by Kafka's error name. */
   readonly errors: Map<string, number>
 }
 
-/** Of partitions that this node leads, since its start. */
+/** Counts since startup for the partitions that this node leads. */
 export interface ReplicaChanges {
   isrShrinks: number
   isrExpands: number
@@ -60,11 +63,11 @@ export interface ReplicaChanges {
 export class Telemetry {
   readonly refusals = new Refusals()
   readonly clientMetrics = new ClientMetrics()
-  /** Connections that have asked for something. */
+  /** The open connections that have sent at least one request. */
   readonly connections = new Set<Connection>()
   readonly totals = new Map<string, ApiTotal>()
   readonly traffic = new Map<string, TopicTraffic>()
-  /** Connections since the start, by listener. */
+  /** The number of connections since startup, by listener. */
   readonly opened = new Map<string, number>()
   readonly changes: ReplicaChanges = { isrShrinks: 0, isrExpands: 0, uncleanElections: 0 }
   readonly rates: Rates
@@ -77,7 +80,7 @@ export class Telemetry {
     this.rates = new Rates(clock.monotonic())
   }
 
-  /** The count of an API on a connection. */
+  /** Returns the statistics for an API on a connection, creating them on first use. */
   asked(connection: Connection, api: Api): Asked {
     for (const asked of connection.asked) if (asked.api === api) return asked
     const total = this.totalOf(api, connection.clientId)
@@ -91,7 +94,7 @@ export class Telemetry {
     return asked
   }
 
-  /** There is an error code in the reply. */
+  /** Records the errors in a response that has at least one error code. */
   refused({ api, version, connection, clientId, ...rest }: RefusedReply): void {
     const parts = refusedParts(rest.request, rest.reply, rest.topicName)
     const { errors: counts } = this.totalOf(api, clientId)
@@ -112,14 +115,14 @@ export class Telemetry {
     this.refusals.add({ ...closed, message: reason, client }, this.#clock.now())
   }
 
-  /** A batch for a partition that exists, with what its append has answered. */
+  /** Counts a produced batch for an existing partition, with the error code of its append. */
   produced(topic: string, errorCode: number): void {
     const traffic = this.trafficOf(topic)
     traffic.produced++
     if (!EXPECTED_OF_WRITES.has(errorCode)) traffic.failedProduced++
   }
 
-  /** A read of a partition that exists. */
+  /** Counts a read from an existing partition. */
   fetched(topic: string, errorCode: number): void {
     const traffic = this.trafficOf(topic)
     traffic.fetched++
@@ -169,14 +172,17 @@ function newTraffic(): TopicTraffic {
   }
 }
 
-/** undefined where the client has not said it: before ApiVersions 3. */
+/**
+ * Returns the client's software name and version, or null if it has not sent them (ApiVersions
+ * version 3 or later).
+ */
 export function softwareOf({ softwareName, softwareVersion }: Connection): {
   readonly software: string | null
 } {
   return { software: softwareName === 'unknown' ? null : `${softwareName} ${softwareVersion}` }
 }
 
-/** Apache Kafka does not count these answers as failed requests (ReplicaManager). */
+/** Apache Kafka's ReplicaManager does not count these error codes as failed requests. */
 const EXPECTED_OF_BOTH = [
   errors.NONE,
   errors.UNKNOWN_TOPIC_OR_PARTITION,
@@ -200,7 +206,7 @@ const EXPECTED_OF_READS: ReadonlySet<number> = new Set([
   errors.UNSUPPORTED_COMPRESSION_TYPE,
 ])
 
-/** Clients expect these and go on by themselves. */
+/** Routine errors that clients expect and handle automatically. */
 const USUAL: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'MEMBER_ID_REQUIRED',
   'REBALANCE_IN_PROGRESS',
@@ -222,7 +228,10 @@ const USUAL: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'UNKNOWN_SUBSCRIPTION_ID',
 ])
 
-/** A newer client asks in its newest version first, and then in ours. */
+/**
+ * Whether the error is part of version negotiation: a newer client tries its highest ApiVersions
+ * version first, and then downgrades.
+ */
 function isStep({ name }: Api, error: string): boolean {
   return name === 'ApiVersions' && error === 'UNSUPPORTED_VERSION'
 }

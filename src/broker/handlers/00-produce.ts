@@ -1,7 +1,8 @@
-// Produce: appends one record batch per partition. Synchronous until the order of the appends is
-// fixed (requests of very many partitions hold their connection meanwhile); the reply waits for the
-// write of this turn (acks=1) or for the high watermark (acks=all).
-// The order of checks and their codes are Apache Kafka's (KIP-98 batches, KIP-467 record errors).
+// Produce: appends one record batch per partition. The handler is synchronous until the order of
+// the appends is fixed. A request with very many partitions is processed in slices and blocks its
+// connection meanwhile. The response waits for the write at the end of this tick (acks=1) or for
+// the high watermark (acks=all). The order of the checks and their error codes match Apache Kafka
+// (KIP-98 batches, KIP-467 record errors).
 
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import {
@@ -48,10 +49,13 @@ interface TopicReply {
 /** The client id with which Apache Kafka's own tools may append to internal topics. */
 const ADMIN_CLIENT_ID = '__admin_client'
 
-/** More are appended in slices. */
+/** A request with more partitions than this is appended in slices, between other requests. */
 const PARTITIONS_AT_ONCE = 100
 
-/** Versions 0-2 are advertised for old librdkafka and refused by dispatch (KAFKA-18659). */
+/**
+ * Versions 0-2 are advertised for old librdkafka clients, but the dispatcher rejects them
+ * (KAFKA-18659).
+ */
 export const produce = handle(Produce, '3-13', serve, { orderIsFixed: true })
 
 function serve(context: RequestContext<Reply>, request: Request): Reply | Later<Reply> {
@@ -104,13 +108,16 @@ function hasTransactional({ topicData }: Request): boolean {
   return false
 }
 
-/** Of the first batch: a second one is refused anyway. */
+/** Checks only the first batch, because a partition with a second batch is rejected anyway. */
 function startsTransactional(records: Uint8Array): boolean {
   if (records.length < RECORD_BATCH_OVERHEAD || records[MAGIC_AT] !== MAGIC_V2) return false
   return (records[ATTRIBUTES_AT + 1]! & TRANSACTIONAL_BIT) !== 0
 }
 
-/** Its name, or why the client may not write there. */
+/**
+ * Returns the topic's name, or an error code if the topic ID is unknown or the client may not write
+ * to the topic.
+ */
 function topicName(context: RequestContext<Reply>, name: string, id: string): string | number {
   const byId = context.version >= 13
   const topic = byId ? context.node.metadata.image().topicsById.get(id)?.name : name
@@ -127,11 +134,14 @@ function partitionOf(
   return typeof topic === 'number' ? undefined : context.node.partitions.get(topic, index)
 }
 
-/** The transactional batches of a request, or the error code for all of its partitions. */
+/**
+ * Collects the transactional batches of a request, or returns an error code that applies to all of
+ * its partitions.
+ */
 function transactionOf(context: RequestContext<Reply>, request: Request): TxnWrite | number {
   const { version } = context
   const { transactionalId } = request
-  // Nobody may append transactional records without naming the transaction.
+  // Transactional records require a transactional ID that the client is authorized to use.
   if (transactionalId === null || !may(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
     return errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
   }
@@ -143,7 +153,7 @@ function transactionOf(context: RequestContext<Reply>, request: Request): TxnWri
       if (typeof topic === 'number' || records === null || !startsTransactional(records)) continue
       const { producerId, producerEpoch, baseSequence } = new BatchView(records)
       const isSame = producerId === producer.producerId && producerEpoch === producer.producerEpoch
-      // The coordinator is asked about one producer only.
+      // The coordinator verifies only one producer per request.
       if (places.length > 0 && !isSame) return errors.INVALID_PRODUCER_ID_MAPPING
       Object.assign(producer, { producerId, producerEpoch })
       places.push({ topic, index, baseSequence })
@@ -153,7 +163,10 @@ function transactionOf(context: RequestContext<Reply>, request: Request): TxnWri
   return { transactionalId, ...producer, places, support }
 }
 
-/** Producers know few errors of coordinators. This one makes them try again at once. */
+/**
+ * Rejects a write that failed transaction verification. Producers handle few coordinator errors, so
+ * transient ones become NOT_ENOUGH_REPLICAS, which producers retry immediately.
+ */
 function refuseWrite(reply: PartitionReply, errorCode: number): void {
   const isPassing = COORDINATOR_IS_BUSY.has(errorCode)
   reply.refuse(isPassing ? errors.NOT_ENOUGH_REPLICAS : errorCode)
@@ -164,18 +177,18 @@ function refuseWrite(reply: PartitionReply, errorCode: number): void {
   }
 }
 
-/** One Produce request between its appends and its reply. */
+/** Tracks one Produce request from its appends until its response. */
 class PendingProduce {
   readonly #context: RequestContext<Reply>
   readonly #acks: number
   #topics: readonly TopicReply[] = NO_TOPICS
-  /** Appends that are not written, or not replicated, yet. */
+  /** The number of appends that are still waiting to be written or replicated. */
   #open = 0
   #later: Later<Reply> | null = null
   #timeout: Deadline | null = null
-  /** By the batches that were looked at before. */
+  /** The results of validating large batches in advance, keyed by the batch. */
   #examined: Map<Uint8Array, PrevalidatedBatch> | undefined
-  /** Of a transactional request. */
+  /** The result of transaction verification. Only transactional requests have one. */
   #admission: Admission | undefined
 
   constructor(context: RequestContext<Reply>, acks: number) {
@@ -187,8 +200,10 @@ class PendingProduce {
     return transactionOf(this.#context, request)
   }
 
-  /** Looks at batches that unfold to much, in slices between other requests, and then does what any
-   * request does. */
+  /**
+   * Validates batches with a large decompressed size in slices, between other requests, and then
+   * processes the request as usual.
+   */
   runExamined(request: Request): Later<Reply> {
     const { node } = this.#context
     const later = this.#ownLater()
@@ -226,21 +241,27 @@ class PendingProduce {
     }
   }
 
-  /** The place of the reply, behind which nothing on its connection starts before the answer. */
+  /**
+   * Reserves the response slot. Later requests on the connection do not start until this one has
+   * its response.
+   */
   #ownLater(): Later<Reply> {
     return (this.#later ??= this.#context.later('effects to come'))
   }
 
-  /** `refusal` is an error code for all partitions. */
+  /** Appends to all partitions or, if an error code is given, fails all of them with that code. */
   run(topicData: readonly TopicData[], refusal: number | undefined): void {
-    // One topic and one partition are the rule: they cost no closures.
+    // Most requests have one topic and one partition, so that case avoids allocating closures.
     this.#topics =
       topicData.length === 1
         ? [this.#runTopic(topicData[0]!, refusal)]
         : topicData.map((topic) => this.#runTopic(topic, refusal))
   }
 
-  /** Once the coordinator of the transaction has said that its producer may write there. */
+  /**
+   * Appends after the transaction coordinator has confirmed that the producer may write to the
+   * partitions.
+   */
   runInTransaction(request: Request, write: TxnWrite): Reply | Later<Reply> {
     const { topicData, timeoutMs } = request
     const of: { records: (view: Buffer) => Buffer } = { records: (view) => view }
@@ -259,8 +280,10 @@ class PendingProduce {
     return later
   }
 
-  /** The first slice at once, the others in later turns; nothing behind it on its connection starts
-   * before the answer. */
+  /**
+   * Appends the first slice immediately and the others in later ticks. Later requests on the
+   * connection do not start until this one has its response.
+   */
   runInSlices(
     topicData: readonly TopicData[],
     refusal: number | undefined,
@@ -268,7 +291,7 @@ class PendingProduce {
   ): Later<Reply> {
     const { node } = this.#context
     const later = this.#ownLater()
-    // One that is closed when all are there.
+    // This extra count keeps the request from completing until all appends have been started.
     this.#open = 1
     const of: { records: (view: Buffer) => Buffer } = { records: (view) => view }
     let isRunning = true
@@ -287,7 +310,10 @@ class PendingProduce {
     return later
   }
 
-  /** The records when the frame of the request is gone. */
+  /**
+   * Returns a function that maps a batch to bytes that stay valid after the request's frame is
+   * released.
+   */
   #kept(topicData: readonly TopicData[]): (view: Buffer) => Buffer {
     return this.#examined === undefined ? copyOf(recordsIn(topicData)) : (view) => view
   }
@@ -320,7 +346,7 @@ class PendingProduce {
     return { name, topicId, partitionResponses }
   }
 
-  /** `topic` is its name, or why there is none. */
+  /** `topic` is the topic's name, or the error code with which to fail the partition. */
   #runPartition({ index, records }: PartitionData, topic: string | number): PartitionReply {
     const reply = new PartitionReply(this, index)
     if (typeof topic === 'number') reply.refuse(topic)
@@ -328,7 +354,10 @@ class PendingProduce {
     return reply
   }
 
-  /** Appends, and fills in the partition's reply, which `settled` may still turn into an error. */
+  /**
+   * Appends the batch and fills in the partition's response. `settled` may still turn that response
+   * into an error.
+   */
   #append(reply: PartitionReply, topic: string, records: Uint8Array | null): void {
     const { node, clientId, version } = this.#context
     const { index } = reply
@@ -390,7 +419,7 @@ class PendingProduce {
     if (this.#open === 0 && this.#acks !== 0) return this.#reply()
     const later = this.#later ?? this.#context.later()
     this.#later = later
-    // Also without a reply the next request waits for the write, so that it can read it.
+    // Even with acks=0, the next request waits for the write so that it can read the records.
     if (this.#open === 0) this.#finish()
     if (this.#acks === -1) {
       const { clock, deadlines } = this.#context.node
@@ -399,7 +428,7 @@ class PendingProduce {
     return later
   }
 
-  /** One of the appends is where it should be, or never will be. */
+  /** Called when one append has been written or replicated as required, or has failed. */
   settled(): void {
     this.#open--
     if (this.#open === 0) this.#finish()
@@ -433,7 +462,10 @@ class PendingProduce {
     return { responses: this.#topics, nodeEndpoints }
   }
 
-  /** With acks=0 success is silence; a failure must close the connection, or nobody would know. */
+  /**
+   * With acks=0 there is no response, so closing the connection is the only way to report a
+   * failure.
+   */
   #hasFailed(): boolean {
     return this.#topics.some((topic) =>
       topic.partitionResponses.some((partition) => partition.errorCode !== errors.NONE),
@@ -441,8 +473,11 @@ class PendingProduce {
   }
 }
 
-/** The reply of one partition, and the place of its append among those who wait for the log: one
- * object for both, because one is made for every batch. A request may name a partition twice. */
+/**
+ * The response for one partition, which also waits for the partition's append to complete. One
+ * object serves both purposes because it is allocated for every batch. A request may list a
+ * partition twice.
+ */
 class PartitionReply implements AppendWaiter {
   readonly index: number
   errorCode: number = errors.NONE

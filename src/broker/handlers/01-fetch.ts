@@ -1,5 +1,6 @@
-// Fetch: reads partitions in the order of the session (KIP-227), waits for more bytes up to maxWait
-// (long poll), and answers with parts that are not copied together. Never converts messages.
+// Fetch: reads partitions in the order of the fetch session (KIP-227) and waits up to maxWaitMs for
+// more bytes (long polling). The response refers to the records without copying them into one
+// buffer. Messages are never converted to another format.
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -58,7 +59,8 @@ function openSession(context: Context, request: Request): FetchContext {
   const forgotten = request.forgottenTopicsData.flatMap((topic) =>
     topic.partitions.map((index) => fetchKey(topic.topic, byId ? topic.topicId : ZERO_UUID, index)),
   )
-  // A partition that is named twice stands where it came first and asks for what came last.
+  // A partition that is listed twice keeps the position of its first entry and the values of its
+  // last.
   const distinct = [...new Map(partitions.map((one) => [one.key, one])).values()]
   const { sessionId, sessionEpoch } = request
   const isFollower = replicaOf(context.version, request) >= 0
@@ -83,30 +85,44 @@ interface ReadPartition {
   readonly asked: FetchPartition
   readonly reply: PartitionReply
   readonly records: LogSlice | null
-  /** Set where the records are those of an older segment: nobody waits to get more than these. */
+  /**
+   * True if the records come from an older segment. The fetch then completes without waiting for
+   * more bytes.
+   */
   readonly goesOn?: boolean
-  /** This broker's metadata does not know it, or the client may not read it: told last, and nobody's
-   * wait ends for it. */
+  /**
+   * True if the partition is missing from this broker's metadata or the client may not read it.
+   * Such partitions come last in the response and do not end the wait for the others.
+   */
   readonly isUnknown?: true
 }
 
-/** One Fetch between its first look at the logs and its reply. */
+/**
+ * Tracks one Fetch request from its first read until its response. Compare Apache Kafka's
+ * `DelayedFetch`.
+ */
 class PendingFetch implements ReadWaiter {
   readonly #context: Context
   readonly #request: Request
   readonly #session: FetchContext
   readonly #asked: readonly FetchPartition[]
   readonly #isolation: Isolation
-  /** Of the follower that fetches; below 0 for a consumer. */
+  /** The broker ID of the fetching follower, or a negative number for a consumer. */
   readonly #replicaId: number
-  /** Consumers that know of racks are served by followers too (KIP-392). */
+  /** True for consumers whose Fetch version allows reading from followers (KIP-392). */
   readonly #readsFollowers: boolean
-  /** High watermarks by partition. A waiting follower that serves consumers is told at once when
-   * one moves, and not with the next records. */
+  /**
+   * The high watermark of each partition when the wait began. If followers serve consumers, a
+   * waiting follower gets its response as soon as a high watermark advances, instead of with the
+   * next records.
+   */
   #waitsAbove: readonly number[] | undefined
-  /** Bytes of records in the answer. */
+  /** The maximum total size of the records in the response. */
   readonly #mostBytes: number
-  /** Holds back followers that are not in sync; undefined for consumers and without a limit. */
+  /**
+   * Throttles followers that are not in the ISR. Undefined for consumers, and if no throttle rate
+   * is set.
+   */
   readonly #throttle: ReplicationQuotaManager | undefined
   readonly #watched = new Set<Partition>()
   #later: Later<Reply> | null = null
@@ -159,7 +175,7 @@ class PendingFetch implements ReadWaiter {
     return later
   }
 
-  /** A follower has everything below the offsets that it asks for. */
+  /** Records the follower's progress: it has replicated everything below its fetch offsets. */
   #noteProgress(read: readonly ReadPartition[]): void {
     const { turn, clock, partitions } = this.#context.node
     const brokerEpoch = this.#request.replicaState.replicaEpoch
@@ -175,7 +191,9 @@ class PendingFetch implements ReadWaiter {
     }
   }
 
-  /** A watched partition has news: look again, once, when this turn's writes are all done. */
+  /**
+   * Called when a watched partition changes. Schedules one more read after all writes of this tick.
+   */
   readable(): void {
     if (this.#lookScheduled || this.#later === null) return
     this.#lookScheduled = true
@@ -185,7 +203,7 @@ class PendingFetch implements ReadWaiter {
     })
   }
 
-  /** The time is over, or the node stops: answer with what there is. */
+  /** Responds with whatever is available. Called when maxWaitMs expires or the node shuts down. */
   stop(): void {
     this.#look(true)
   }
@@ -231,7 +249,7 @@ class PendingFetch implements ReadWaiter {
     })
   }
 
-  /** Who is sent away is told where to (KIP-951). */
+  /** Adds the current leader to a response that sends the client to another broker (KIP-951). */
   #tellLeader({ asked, reply }: ReadPartition): void {
     const { node, version } = this.#context
     if (version < 16 || !SENT_AWAY.has(reply.errorCode) || asked.topic === null) return
@@ -265,12 +283,12 @@ class PendingFetch implements ReadWaiter {
       return failed(partitions.errorForMissingOnRead(asked.topic, asked.partition))
     }
     this.#watched.add(partition)
-    // Here, unlike in ListOffsets, every negative epoch means that none is given.
+    // Unlike in ListOffsets, any negative epoch means that the client gave no epoch.
     const by = this.#readsFollowers ? 'any replica' : 'leader'
     const wrongEpoch = partition.checkForReading(Math.max(-1, asked.currentLeaderEpoch), by)
     if (wrongEpoch !== errors.NONE) return failed(wrongEpoch)
     const isStranger = this.#replicaId >= 0 && !partition.replicas?.isFollower(this.#replicaId)
-    // A follower that was added a moment ago has to ask again.
+    // The follower may have been added a moment ago, so it gets an error that makes it retry.
     const isNew = asked.currentLeaderEpoch >= 0
     if (isStranger) return failed(errors[isNew ? 'UNKNOWN_LEADER_EPOCH' : 'NOT_LEADER_OR_FOLLOWER'])
     if (asked.lastFetchedEpoch >= 0) {
@@ -310,7 +328,10 @@ class PendingFetch implements ReadWaiter {
     return { asked, reply, records, goesOn }
   }
 
-  /** Followers need one right for everything, consumers one for each topic. */
+  /**
+   * Returns an error code if the fetch is not authorized or the topic ID is unknown. Followers need
+   * CLUSTER_ACTION on the cluster, and consumers need READ on each topic.
+   */
   #refusal(topic: string | null): number {
     const context = this.#context
     const isFollower = this.#replicaId >= 0
@@ -322,7 +343,10 @@ class PendingFetch implements ReadWaiter {
     return isAllowed ? errors.NONE : errors.TOPIC_AUTHORIZATION_FAILED
   }
 
-  /** Without records, where followers that are not in sync have had enough. */
+  /**
+   * Returns an empty result if the follower is not in the ISR and the replication throttle is
+   * exceeded.
+   */
   #heldBack(partition: Partition, asked: FetchPartition): ReadPartition | undefined {
     const throttle = this.#throttle
     if (throttle?.names(partition) !== true || !throttle.isExceeded()) return undefined
@@ -331,7 +355,10 @@ class PendingFetch implements ReadWaiter {
     return { asked, reply: withoutRecords(asked.partition, partition), records: null }
   }
 
-  /** Without records, where the consumer has a replica in its own rack. */
+  /**
+   * Returns an empty result with a preferred read replica if the consumer has a replica in its own
+   * rack.
+   */
   #sentOn(partition: Partition, asked: FetchPartition): ReadPartition | undefined {
     const { rackId } = this.#request
     if (rackId === '') return undefined
@@ -363,8 +390,8 @@ class PendingFetch implements ReadWaiter {
     }
     if (this.#throttle !== undefined) countThrottled(this.#throttle, found)
     this.#context.whenSent(() => releaseAll(found))
-    // In Apache Kafka's order: what could be read or refused by a log, ids that are not known, and
-    // what else is not known or not allowed.
+    // Use Apache Kafka's order: first the partitions that were read or failed in the log, then
+    // unknown topic IDs, then other unknown or unauthorized partitions.
     const read = found.toSorted((left, right) => rankOf(left) - rankOf(right))
     const { telemetry } = this.#context.node
     if (telemetry !== undefined) countFetched(telemetry, read, this.#replicaId < 0)
@@ -389,7 +416,10 @@ class PendingFetch implements ReadWaiter {
     }
   }
 
-  /** Nothing, and the session stays as it is: the consumer asks for the same again. */
+  /**
+   * Returns an empty response and leaves the session's partitions unchanged, so the consumer
+   * repeats the fetch.
+   */
   #throttled(): Reply {
     if (this.#session.isFirst) return { errorCode: errors.NONE, sessionId: 0, responses: [] }
     const { errorCode, sessionId } = this.#session.finish([], [])
@@ -397,7 +427,7 @@ class PendingFetch implements ReadWaiter {
   }
 
   #endpoints(send: readonly ReadPartition[]): Pick<Reply, 'nodeEndpoints'> {
-    // Followers know where the others are.
+    // Followers already know the endpoints of the other brokers.
     if (this.#replicaId >= 0) return {}
     const leaders = new Set(send.flatMap(({ reply }) => reply.currentLeader?.leaderId ?? []))
     if (leaders.size === 0 || this.#context.version < 16) return {}
@@ -411,7 +441,7 @@ function countFetched(
   isOfClient: boolean,
 ): void {
   for (const { asked, reply, records, isUnknown } of read) {
-    // Not known: there would be a count for whatever clients think of.
+    // Skip unknown topics. Otherwise clients could create a metric for any name that they invent.
     if (asked.topic === null || isUnknown === true) continue
     telemetry.fetched(asked.topic, reply.errorCode)
     if (isOfClient && records !== null)
@@ -439,7 +469,10 @@ function partsOf({ byteLength, parts }: LogSlice): RecordParts {
   return { kind: 'parts', byteLength, parts }
 }
 
-/** Neighbours of the same topic share one entry; a topic may come twice, as in Apache Kafka. */
+/**
+ * Groups adjacent partitions of the same topic into one entry. As in Apache Kafka, a topic may
+ * appear twice.
+ */
 function byTopic(send: readonly ReadPartition[]): TopicReply[] {
   const topics: (TopicReply & { readonly partitions: PartitionReply[] })[] = []
   let last: FetchPartition | undefined
@@ -467,12 +500,18 @@ function refused(partitionIndex: number, errorCode: number, version: number): Pa
   }
 }
 
-/** The reader is told where else to read, or that it has to truncate: it waits for nothing. */
+/**
+ * Whether the response names a preferred read replica or a diverging epoch. Either is sent without
+ * waiting.
+ */
 function mustSend({ divergingEpoch, preferredReadReplica }: PartitionReply): boolean {
   return divergingEpoch !== undefined || preferredReadReplica !== undefined
 }
 
-/** The reader's log and ours part at `divergingEpoch`: it has to truncate (KIP-595). */
+/**
+ * Builds the response that tells a follower to truncate, because its log diverges from ours at
+ * `divergingEpoch` (KIP-595).
+ */
 function diverging(
   partitionIndex: number,
   partition: Partition,
@@ -494,7 +533,10 @@ function withoutRecords(partitionIndex: number, partition: Partition): Partition
   }
 }
 
-/** As Kafka bounds them: by what was read, or by the last stable offset where nothing was. */
+/**
+ * Returns the aborted transactions that may overlap the records, or an error code. The search ends
+ * at the end of the segment that was read or at the last stable offset, whichever comes first.
+ */
 function aborted(
   partition: Partition,
   offset: number,
@@ -503,7 +545,7 @@ function aborted(
   if (records === null || records.byteLength === 0) return []
   const found = partition.reading<AbortedTxn[] | number>(
     () => {
-      // A slice ends with its segment at the latest.
+      // A slice never extends past the end of its segment.
       const segments = partition.log.segments()
       const next = segments.at(segments.floor(records.firstOffset) + 1)?.baseOffset ?? Infinity
       return partition.log.abortedTxns(offset, Math.min(next, partition.lastStableOffset))

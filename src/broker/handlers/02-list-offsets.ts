@@ -1,7 +1,7 @@
-// ListOffsets: offsets by time, or by a place that a negative time names. A time that lies in a
-// batch that unfolds to much is looked for in slices, between other requests. The codes and their
-// order are Apache Kafka's; tiered storage does not exist here, so its two places answer as an
-// empty tier.
+// ListOffsets: looks up offsets by timestamp, or by a special negative timestamp such as "earliest"
+// or "latest". A search inside a batch with a large decompressed size runs in slices, between other
+// requests. The error codes and their order match Apache Kafka. Samsa has no tiered storage, so the
+// two lookups for it respond as if the remote tier were empty.
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -28,8 +28,9 @@ const EARLIEST_LOCAL = -4
 const LATEST_TIERED = -5
 const EARLIEST_PENDING_UPLOAD = -6
 
-/** The version from which a negative time means something (KIP-734, KIP-405, KIP-1005,
- * KIP-1023). */
+/**
+ * The first version that supports each special timestamp (KIP-734, KIP-405, KIP-1005, KIP-1023).
+ */
 const SINCE: Record<number, number> = {
   [MAX_TIMESTAMP]: 7,
   [EARLIEST_LOCAL]: 8,
@@ -83,7 +84,7 @@ function* lookUpAll(
   of: {
     readonly topics: Request['topics']
     readonly duplicates: ReadonlySet<string>
-    /** Topics of which the client may know nothing. */
+    /** The responses for topics that the client is not authorized to describe. */
     readonly hidden: Reply['topics']
   },
 ): Generator<void, Reply> {
@@ -100,7 +101,7 @@ function* lookUpAll(
   return { topics: [...topics, ...of.hidden] }
 }
 
-/** A partition that is asked for twice is answered once. */
+/** Removes duplicates, so that a partition that is requested twice gets one response. */
 function firsts(partitions: readonly Asked[]): Asked[] {
   const seen = new Set<number>()
   return partitions.filter(({ partitionIndex }) => {
@@ -140,7 +141,8 @@ function* lookUp(
     : request.isolationLevel === 1
       ? partition.lastStableOffset
       : partition.highWatermark
-  // A new leader does not know yet what its predecessor had promised (KIP-207).
+  // A new leader's high watermark may still be lower than the one that its predecessor reported
+  // (KIP-207).
   const behind = isConsumer && partition.epochStartOffset > partition.highWatermark
   const notAvailable = version >= 5 ? errors.OFFSET_NOT_AVAILABLE : errors.LEADER_NOT_AVAILABLE
   if (asked.timestamp === LATEST) {
@@ -202,7 +204,10 @@ function place(found: TimestampOffset | undefined): Place | undefined {
   return { offset, timestamp, epoch }
 }
 
-/** -1 where the first epoch that is known began behind the log's start. */
+/**
+ * Returns the leader epoch at the log start offset, or -1 if the earliest known epoch starts after
+ * that offset.
+ */
 function epochAtStart(log: Log): number {
   const first = log.leaderEpochs.earliest()
   return first !== undefined && first.startOffset <= log.logStartOffset ? first.epoch : -1
@@ -214,7 +219,8 @@ function found(asked: Asked, place: Place, version: number): PartitionReply {
     errorCode: errors.NONE,
     timestamp: place.timestamp,
     offset: place.offset,
-    // Told to those who can hold it against a later leader (KIP-320).
+    // From version 4 on, clients use the epoch to detect truncation after a leader change
+    // (KIP-320).
     ...(version >= 4 ? { leaderEpoch: place.epoch } : {}),
   }
 }

@@ -1,5 +1,5 @@
-// Metadata: brokers, topics, partitions and their leaders, as this client may reach them. May
-// create the topics that it is asked for (auto.create.topics.enable).
+// Metadata: lists brokers, topics, partitions and leaders, with the addresses that this client
+// should use. It may create the requested topics (auto.create.topics.enable).
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -51,19 +51,24 @@ function serve(context: Context, request: Request): Reply | Later<Reply> {
   return later
 }
 
-/** On the cluster, or for that name. */
+/** Whether the client has CREATE permission on the cluster or on this topic. */
 function mayCreate(context: Context, topic: string): boolean {
   return hasOnCluster(context, 'CREATE') || may(context, 'CREATE', 'TOPIC', topic)
 }
 
-/** Whether it exists is not told. */
+/**
+ * Builds the response for an unauthorized topic, which does not reveal whether the topic exists.
+ */
 function hidden(name: string): TopicReply {
   const errorCode = errors.TOPIC_AUTHORIZATION_FAILED
   return { errorCode, name, topicId: ZERO_UUID, isInternal: false, partitions: [] }
 }
 
-/** The topics are encoded once per image, and of these only what changed. What each client may do
- * with them is not kept. */
+/**
+ * Responds to a request for all topics. Encoded topics are cached, and only changed topics are
+ * encoded again for a new metadata image. Authorized operations that depend on the client's ACLs
+ * are not cached.
+ */
 function ofAllTopics(context: Context, request: Request): Reply {
   const { node, version } = context
   const image = node.metadata.image()
@@ -86,7 +91,10 @@ function ofAllTopics(context: Context, request: Request): Reply {
   return reply(context, request, isOpen ? topics.of(asked) : topics.visible(asked, isVisible))
 }
 
-/** All that `describePartition` asks of the brokers: who is known, and who of these is live. */
+/**
+ * Returns a cache key with everything that `describePartition` needs to know about brokers: which
+ * are registered, and which of those are live.
+ */
 function knownBrokers(context: Context): string {
   const live = liveIds(context)
   let known = ''
@@ -108,8 +116,9 @@ function withRights(context: Context, isAsked: boolean, topic: TopicReply): Topi
 }
 
 /**
- * Before version 12 a topic is asked for by its name, or the whole request is refused. From then on
- * only one that has neither name nor id is wrong, and Apache Kafka stumbles over it.
+ * Returns an error response if the request identifies a topic incorrectly. Before version 12,
+ * topics must be requested by name. From version 12 on, the request is invalid only if a topic has
+ * no name and no topic has an ID, and Apache Kafka then fails with UNKNOWN_SERVER_ERROR.
  */
 function badTopic(version: number, request: Request): Reply | undefined {
   if (request.topics === null) return undefined
@@ -128,7 +137,7 @@ function wantedTopics(
   context: Context,
   request: Request,
 ): 'all' | { ids: string[]; names: string[] } {
-  // Version 0 has no null: there an empty list means all topics.
+  // Version 0 cannot encode null, so an empty list means all topics.
   if (request.topics === null) return 'all'
   if (request.topics.length === 0 && context.version === 0) return 'all'
   const ids = request.topics.map((topic) => topic.topicId).filter((id) => id !== ZERO_UUID)
@@ -143,7 +152,7 @@ function reply(context: Context, request: Request, topics: Reply['topics']): Rep
   return {
     brokers,
     clusterId: node.clusterId,
-    // Admin clients send controller requests there, and any live broker passes them on.
+    // Admin clients send controller requests to this broker, and any live broker can forward them.
     controllerId: brokers[0]!.nodeId,
     topics,
     ...(version >= 8 && describeCluster
@@ -190,7 +199,8 @@ function describePartition(context: Context, partition: PartitionImage): Partiti
   const live = liveIds(context)
   const { replicas, isr, leader } = partition
   const isWhole = replicas.every((id) => live.has(id)) && isr.every((id) => live.has(id))
-  // Version 0 clients take a missing broker for an error; later ones are just not told of it.
+  // Version 0 omits unavailable replicas and reports an error. Later versions list them without an
+  // error.
   const isLess = !isWhole && context.version === 0
   const leaderAlive = leader >= 0 && live.has(leader)
   return {

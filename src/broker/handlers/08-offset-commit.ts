@@ -1,4 +1,4 @@
-// OffsetCommit: the offsets of existing partitions go to the group's coordinator.
+// OffsetCommit: passes the offsets of existing partitions to the group coordinator.
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { mergeTopics, refuseTopic, sortTopics } from './committed-topics.ts'

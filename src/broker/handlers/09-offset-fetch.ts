@@ -1,5 +1,5 @@
-// OffsetFetch: one question per group to its coordinator, and the answers together again. Versions
-// below 8 ask for one group; from version 10 on topics have ids.
+// OffsetFetch: queries the coordinator of each group and combines the results. Versions below 8
+// request a single group. From version 10 on, topics are identified by ID.
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -77,7 +77,7 @@ function fetchGroup(
   })
 }
 
-/** The offsets of all topics that the client may see. */
+/** Filters the offsets down to the topics that the client is authorized to describe. */
 function allOf(
   { by, image, caller }: Asking,
   topics: readonly OffsetFetchResponseTopic[],
@@ -93,7 +93,7 @@ function withNames(image: MetadataImage, topics: readonly Topic[]): Topic[] {
   }))
 }
 
-/** What belongs to no topic that exists cannot be named by an id, and is left out. */
+/** Adds topic IDs. Offsets of topics that no longer exist have no ID and are omitted. */
 function withIds(
   image: MetadataImage,
   topics: readonly OffsetFetchResponseTopic[],
@@ -104,7 +104,7 @@ function withIds(
   })
 }
 
-/** Version 1 has no place for an error but the partitions. */
+/** Version 1 has no top-level error code, so the error is reported for each partition. */
 function groupError(group: Group, errorCode: number, version: number): OffsetFetchResponseGroup {
   const { groupId } = group
   if (version >= 2) return { groupId, errorCode, topics: [] }

@@ -1,6 +1,6 @@
-// FindCoordinator: which broker leads the partition of an internal topic that a group, a
-// transactional id or the state of a share partition belongs to. The first one to ask creates the
-// topic.
+// FindCoordinator: finds the coordinator of a group, a transactional ID or a share partition. The
+// coordinator is the leader of the internal topic's partition that the key hashes to. The first
+// request creates that topic.
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -62,7 +62,7 @@ interface Found {
   readonly port: number
 }
 
-/** Who may not see a group learns nothing of its coordinator. */
+/** Returns the error code for an invalid or unauthorized key, or NONE. */
 function refusal(context: Context, keyType: number, key: string): number {
   if (keyType === GROUP && !may(context, 'DESCRIBE', 'GROUP', key)) {
     return errors.GROUP_AUTHORIZATION_FAILED
@@ -76,7 +76,10 @@ function refusal(context: Context, keyType: number, key: string): number {
   return parseCoordinatorKey(key) === undefined ? errors.INVALID_REQUEST : errors.NONE
 }
 
-/** What is hashed: a share partition has several texts and one place. */
+/**
+ * Returns the key in canonical form, so that all spellings of a share partition's key hash to the
+ * same coordinator.
+ */
 function hashedKey(keyType: number, key: string): string {
   const of = keyType === SHARE ? parseCoordinatorKey(key) : undefined
   return of === undefined ? key : coordinatorKey(of)
@@ -103,7 +106,7 @@ function nowhere(key: string, errorCode: number): Found {
   return { key, errorCode, nodeId: -1, host: '', port: -1 }
 }
 
-/** As Apache Kafka says it: librdkafka shows it to people. */
+/** These messages match Apache Kafka's, because librdkafka shows them to users. */
 const MESSAGES: ReadonlyMap<number, string> = new Map([
   [errors.COORDINATOR_NOT_AVAILABLE, 'The coordinator is not available.'],
   [errors.CLUSTER_AUTHORIZATION_FAILED, 'Cluster authorization failed.'],

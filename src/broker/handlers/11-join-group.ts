@@ -1,4 +1,5 @@
-// JoinGroup: what needs no coordinator is answered here; the rest waits for the group.
+// JoinGroup: validates the request and passes it to the group coordinator. The response may wait
+// for the rebalance.
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -38,7 +39,7 @@ function failure(version: number, errorCode: number, memberId: string): Reply {
   }
 }
 
-/** No protocol is null from version 7 on, and empty before. */
+/** A missing protocol name is null from version 7 on, and an empty string in earlier versions. */
 function protocolName(version: number, name: string | null): string | null {
   if (version < 7) return name ?? ''
   return name === '' ? null : name

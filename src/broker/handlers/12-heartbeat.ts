@@ -1,4 +1,4 @@
-// Heartbeat: "I am alive", and whether the group rebalances.
+// Heartbeat: keeps a member's session alive and tells the member whether its group is rebalancing.
 import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { callerOf } from './group-caller.ts'
@@ -13,7 +13,7 @@ export const heartbeat = handle(Heartbeat, '0-4', (context, request) => {
   const later = context.later()
   const question = { caller: callerOf(context), request }
   context.node.groups.submit('heartbeat', request.groupId, question, ({ errorCode, reply }) => {
-    // While the shard loads no session runs out, so the member need not rejoin.
+    // No session expires while the coordinator is loading, so the member does not need to rejoin.
     const isLoading = errorCode === errors.COORDINATOR_LOAD_IN_PROGRESS
     later.answer(reply ?? { errorCode: isLoading ? errors.NONE : errorCode })
   })

@@ -1,4 +1,5 @@
-// LeaveGroup: several members at once; versions below 3 name one, and have one error code.
+// LeaveGroup: removes members from a group. Versions below 3 name a single member and have a single
+// error code.
 import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'

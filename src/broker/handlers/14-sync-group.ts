@@ -1,4 +1,5 @@
-// SyncGroup: brings or fetches the assignment of a generation.
+// SyncGroup: the group leader submits the assignment for a generation, and each member receives its
+// part.
 import { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'

@@ -1,4 +1,4 @@
-// DescribeGroups: state and members of classic groups, each from its own coordinator.
+// DescribeGroups: returns the state and members of classic groups, each from its own coordinator.
 import { DescribeGroups } from '../../../protocol/api/15-describe-groups.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'

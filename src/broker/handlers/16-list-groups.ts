@@ -1,4 +1,5 @@
-// ListGroups: the groups that this broker coordinates, as far as the client may see them.
+// ListGroups: lists the groups that this broker coordinates and the client is authorized to
+// describe.
 import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
 import { callerOf } from './group-caller.ts'
 import { handle } from './handler.ts'

@@ -1,5 +1,5 @@
-// SaslHandshake: the client chooses the mechanism of its login. Version 0 announces bare tokens in
-// place of SaslAuthenticate requests.
+// SaslHandshake: the client chooses a SASL mechanism. After version 0 of this request, the client
+// sends raw SASL tokens instead of SaslAuthenticate requests.
 import { SaslHandshake } from '../../../protocol/api/17-sasl-handshake.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { handle } from './handler.ts'
@@ -9,7 +9,8 @@ export const saslHandshake = handle(SaslHandshake, '0-1', (context, { mechanism 
   const { connection, version } = context
   const { session } = connection
   const outcome = session?.handshake(mechanism, version) ?? 'logged in'
-  // Behind a login, or where there is none, as Apache Kafka answers it.
+  // Apache Kafka returns this error if the client is already authenticated or the listener does not
+  // use SASL.
   if (outcome === 'logged in') return { errorCode: errors.ILLEGAL_SASL_STATE, mechanisms: [] }
   const mechanisms = [...session!.mechanisms]
   if (outcome === 'chosen') return { errorCode: errors.NONE, mechanisms }

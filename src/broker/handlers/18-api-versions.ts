@@ -1,6 +1,6 @@
-// ApiVersions: what this listener serves, and which feature levels the cluster has (KIP-35,
-// KIP-511, KIP-584). A version above ours is answered by dispatch with a version 0 body, so that a
-// newer client can step down.
+// ApiVersions: lists the API versions that this listener supports and the cluster's feature levels
+// (KIP-35, KIP-511, KIP-584). If the request's own version is too new, the dispatcher responds in
+// version 0 so that the client can downgrade.
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -23,7 +23,8 @@ export const apiVersions = handle(ApiVersions, '0-5', (context: Context, request
     connection.softwareVersion = release
   }
   if (version >= 5) {
-    // KIP-1242: a client says both where it believes to be, or neither.
+    // A client must send both the cluster ID and the node ID that it expects, or neither
+    // (KIP-1242).
     if ((request.clusterId === null) !== (request.nodeId === -1)) {
       return refused(errors.INVALID_REQUEST)
     }
@@ -43,7 +44,7 @@ export const apiVersions = handle(ApiVersions, '0-5', (context: Context, request
       .filter((feature) => version >= 4 || feature.min > 0)
       .map(({ name, min, max }) => ({ name, minVersion: min, maxVersion: max })),
     finalizedFeaturesEpoch: image.offset,
-    // The level of the voters is no record of the image.
+    // kraft.version is not part of the metadata image, so it comes from the quorum.
     finalizedFeatures: [...image.features, [KRAFT_VERSION, node.quorum.kraftVersion()] as const]
       .filter(([, level]) => level > 0)
       .map(([name, level]) => ({ name, minVersionLevel: level, maxVersionLevel: level })),
@@ -51,7 +52,10 @@ export const apiVersions = handle(ApiVersions, '0-5', (context: Context, request
   }
 })
 
-/** librdkafka compresses only where Produce 0 is in range, so Produce starts at 0 (KAFKA-18659). */
+/**
+ * Returns the version ranges to advertise. Produce starts at 0, because librdkafka compresses only
+ * if version 0 is in the range (KAFKA-18659).
+ */
 export function advertised(handlers: readonly Handler[]): Reply['apiKeys'] {
   return handlers.map(({ api, min, max }) => ({
     apiKey: api.key,
@@ -60,7 +64,7 @@ export function advertised(handlers: readonly Handler[]): Reply['apiKeys'] {
   }))
 }
 
-/** The body, of version 0, with which a version outside the range is answered. */
+/** Builds the version 0 response to an ApiVersions request with an unsupported version. */
 export function unsupportedVersion(own: readonly Handler[]): Reply {
   return { errorCode: errors.UNSUPPORTED_VERSION, apiKeys: advertised(own) }
 }

@@ -1,4 +1,5 @@
-// DeleteTopics: asks the controller. When it is answered the names are free (docs/architecture.md).
+// DeleteTopics: forwards the request to the controller. The topic names can be reused as soon as
+// the response is sent (docs/architecture.md).
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import type { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -16,9 +17,11 @@ export const deleteTopics = handleCall('deleteTopics', (context, request) => {
   return later
 })
 
-/** delete.topic.enable=false: every topic of the request, without a look at whether it exists. In
- * Apache Kafka only the controller's value counts. Here the broker's does too, because a deletion
- * cannot be taken back (docs/differences.md). */
+/**
+ * Rejects every topic in the request, whether or not it exists, because delete.topic.enable is
+ * false. Apache Kafka checks only the controller's setting. Samsa also checks the broker's, because
+ * a deletion cannot be undone (docs/differences.md).
+ */
 function refused(version: number, request: Request): Reply {
   const errorCode = version < 3 ? errors.INVALID_REQUEST : errors.TOPIC_DELETION_DISABLED
   const topics =

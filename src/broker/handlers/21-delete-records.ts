@@ -1,7 +1,8 @@
-// DeleteRecords: moves the log start of partitions forward (KIP-107). Answered when the new starts
-// are in their checkpoint, so that no crash takes them back: several requests wait for one write.
-// Then every replica whose broker is alive has to follow, or the next leader would give the records
-// back. Whole segments below the starts go later.
+// DeleteRecords: advances the log start offset of partitions (KIP-107). The response waits until
+// the new offsets are checkpointed, so that a crash cannot undo the deletion. Concurrent requests
+// share one checkpoint write. It then waits for every live replica to advance too, because
+// otherwise the next leader would serve the records again. Segments below the new offsets are
+// deleted later.
 import type { Deadline } from '../../../base/deadlines.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -53,11 +54,13 @@ export const deleteRecords = handle(
   },
 )
 
-/** Followers tell their log start with each fetch. */
+/** How often to check the followers' log start offsets, which they report with each fetch. */
 const LOOK_AGAIN_MS = 10
 
-/** Calls `done` when all followers have moved their starts. After `timeoutMs` the results of the
- * others get an error. */
+/**
+ * Calls `done` when all live followers have advanced their log start offsets. Partitions that are
+ * still waiting after `timeoutMs` fail with REQUEST_TIMED_OUT.
+ */
 function awaitReplicas(
   { node }: RequestContext<Reply>,
   { moved, timeoutMs }: { readonly moved: Map<Result, Partition>; readonly timeoutMs: number },
@@ -106,7 +109,7 @@ function isSettled(
   return when.isLast
 }
 
-/** The partition whose start was moved, or why it was not. */
+/** Advances the log start offset and returns the partition, or returns an error code. */
 function deleteBefore(
   context: RequestContext<Reply>,
   asked: { topic: string; partitionIndex: number; offset: number },

@@ -1,5 +1,6 @@
-// InitProducerId: an id for an idempotent producer (KIP-98, KIP-360), out of the controller's
-// blocks; with a transactional id also an epoch, from its coordinator.
+// InitProducerId: gives an idempotent producer an ID from a block that the controller allocated
+// (KIP-98, KIP-360). A transactional producer gets its ID and epoch from the transaction
+// coordinator.
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -11,7 +12,7 @@ type Request = RequestOf<typeof InitProducerId>
 type Reply = ResponseDraft<typeof InitProducerId>
 
 const NONE = -1
-/** Older clients do not know PRODUCER_FENCED. */
+/** The first version whose clients understand PRODUCER_FENCED. */
 const KNOWS_FENCED = 4
 
 export const initProducerId = handle(
@@ -22,7 +23,7 @@ export const initProducerId = handle(
     const { producerId, producerEpoch, transactionalId, transactionTimeoutMs: timeoutMs } = request
     const forbidden = forbiddenBy(context, transactionalId)
     if (forbidden !== errors.NONE) return refuse(forbidden)
-    // Both or neither: a producer that only knows one of them is confused.
+    // A producer must send both its ID and its epoch, or neither.
     if ((producerId === NONE) !== (producerEpoch === NONE)) return refuse(errors.INVALID_REQUEST)
     if (transactionalId === '') return refuse(errors.INVALID_REQUEST)
     if (transactionalId !== null) {
@@ -46,7 +47,10 @@ export const initProducerId = handle(
   },
 )
 
-/** Whoever may write to some topic may do so idempotently (KIP-679). */
+/**
+ * Returns the authorization error, or NONE. WRITE permission on any topic is enough for idempotent
+ * writes (KIP-679).
+ */
 function forbiddenBy(context: RequestContext<Reply>, transactionalId: string | null): number {
   if (transactionalId !== null) {
     const isAllowed = may(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)

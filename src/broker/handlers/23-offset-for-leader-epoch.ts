@@ -1,5 +1,5 @@
-// OffsetForLeaderEpoch: where an epoch ends in the leader's log, so that a consumer or follower
-// detects that its own tail was cut off (KIP-101, KIP-320).
+// OffsetForLeaderEpoch: returns the end offset of an epoch in the leader's log, so that a consumer
+// or follower can detect log truncation (KIP-101, KIP-320).
 import { OffsetForLeaderEpoch } from '../../../protocol/api/23-offset-for-leader-epoch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -15,7 +15,7 @@ export const offsetForLeaderEpoch = handle(
   OffsetForLeaderEpoch,
   '2-4',
   (context: RequestContext<Reply>, request: Request): Reply => {
-    // Brokers ask with their own right, consumers with that on each topic.
+    // Brokers need CLUSTER_ACTION on the cluster. Consumers need DESCRIBE on each topic.
     const { allowed, refused } = hasOnCluster(context, 'CLUSTER_ACTION')
       ? { allowed: request.topics, refused: [] }
       : splitTopics(context, 'DESCRIBE', request.topics, ({ topic }) => topic)

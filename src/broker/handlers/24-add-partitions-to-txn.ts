@@ -1,5 +1,6 @@
-// AddPartitionsToTxn: the partitions that a producer is going to write to. From version 4 on for
-// several transactions, asked by brokers; with `verifyOnly` they are only looked up (KIP-890).
+// AddPartitionsToTxn: adds the partitions that a producer is about to write to its transaction.
+// Versions 4 and later are sent by brokers and can cover several transactions. With `verifyOnly`,
+// the coordinator only checks that the partitions were already added (KIP-890).
 import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-txn.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -14,7 +15,7 @@ type Reply = ResponseDraft<typeof AddPartitionsToTxn>
 type Transaction = Request['transactions'][number]
 type Result = NonNullable<Reply['resultsByTransaction']>[number]
 
-/** Older clients do not know PRODUCER_FENCED. */
+/** The first version whose clients understand PRODUCER_FENCED. */
 const KNOWS_FENCED = 2
 const IN_BATCHES = 4
 
@@ -59,7 +60,7 @@ function add(
   const { node, version } = context
   const { transactionalId, producerId, producerEpoch, verifyOnly, topics } = transaction
   const finish = (outcome: MarkerOutcome): void => done(resultOf(transaction, outcome))
-  // The rights of a broker's client are the broker's to check.
+  // If the request comes from a broker, that broker has already authorized its client.
   const isClient = version < IN_BATCHES
   if (isClient && !may(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
     return finish(() => errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
@@ -93,7 +94,7 @@ function add(
   })
 }
 
-/** No client adds an internal topic by its name: AddOffsetsToTxn does that. */
+/** Clients cannot add an internal topic by name. They use AddOffsetsToTxn instead. */
 function mayAdd(context: RequestContext<Reply>, topic: string): boolean {
   return !isInternalTopic(topic) && may(context, 'WRITE', 'TOPIC', topic)
 }

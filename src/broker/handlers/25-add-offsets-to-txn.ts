@@ -1,12 +1,12 @@
-// AddOffsetsToTxn: the transaction will commit offsets of a group, so the group's partition of
-// __consumer_offsets becomes one of its partitions.
+// AddOffsetsToTxn: adds the group's partition of __consumer_offsets to a transaction, so that the
+// transaction can commit offsets for the group.
 import { AddOffsetsToTxn } from '../../../protocol/api/25-add-offsets-to-txn.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { GROUP_METADATA_TOPIC } from './internal-topics.ts'
 import { handle } from './handler.ts'
 import { may } from './rights.ts'
 
-/** Older clients do not know PRODUCER_FENCED. */
+/** The first version whose clients understand PRODUCER_FENCED. */
 const KNOWS_FENCED = 2
 
 export const addOffsetsToTxn = handle(AddOffsetsToTxn, '0-4', (context, request) => {

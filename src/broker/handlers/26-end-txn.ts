@@ -1,12 +1,13 @@
-// EndTxn: commits or aborts. Answered when the outcome is decided and committed; the partitions of
-// the transaction get their markers after that. Version 5 gives the producer a new epoch (KIP-890).
+// EndTxn: commits or aborts a transaction. The response is sent when the decision is committed to
+// the transaction log, and the markers are written to the partitions afterwards. Version 5 also
+// bumps the producer epoch (KIP-890).
 import { EndTxn } from '../../../protocol/api/26-end-txn.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { errorReply } from '../coordinator/txn/messages.ts'
 import { handle } from './handler.ts'
 import { may } from './rights.ts'
 
-/** Older clients do not know PRODUCER_FENCED. */
+/** The first version whose clients understand PRODUCER_FENCED. */
 const KNOWS_FENCED = 2
 const RAISES_EPOCH = 5
 

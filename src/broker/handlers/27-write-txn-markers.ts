@@ -1,5 +1,5 @@
-// WriteTxnMarkers: another broker's coordinator, or an administrator, ends transactions in
-// partitions that this broker leads.
+// WriteTxnMarkers: writes commit or abort markers to partitions that this broker leads. The request
+// comes from another broker's transaction coordinator or from an administrator.
 import { WriteTxnMarkers } from '../../../protocol/api/27-write-txn-markers.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'

@@ -1,5 +1,6 @@
-// TxnOffsetCommit: offsets of a group that count when the transaction is committed. The producer
-// must have its transaction reach the group's partition, as for any other write (KIP-98, KIP-890).
+// TxnOffsetCommit: stores group offsets that take effect when the transaction commits. As with any
+// transactional write, the group's offsets partition must be part of the transaction (KIP-98,
+// KIP-890).
 import { TxnOffsetCommit } from '../../../protocol/api/28-txn-offset-commit.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -16,7 +17,7 @@ type Reply = ResponseDraft<typeof TxnOffsetCommit>
 type Context = RequestContext<Reply>
 
 const BY_ID = 6
-/** Producers before it could not take COORDINATOR_LOAD_IN_PROGRESS. */
+/** The first version whose producers can handle COORDINATOR_LOAD_IN_PROGRESS. */
 const KNOWS_LOADING = 2
 
 export const txnOffsetCommit = handle(

@@ -1,4 +1,4 @@
-// DescribeAcls: the ACLs that a filter finds (KIP-140, KIP-290).
+// DescribeAcls: lists the ACLs that match a filter (KIP-140, KIP-290).
 import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -10,7 +10,7 @@ import { mayOnCluster } from './rights.ts'
 type Request = RequestOf<typeof DescribeAcls>
 type Reply = ResponseDraft<typeof DescribeAcls>
 
-/** What every request about ACLs is told where none count. */
+/** The error for any ACL request when no authorizer is configured. */
 export const NO_AUTHORIZER = {
   errorCode: errors.SECURITY_DISABLED,
   errorMessage: 'No authorizer is configured on this broker.',
@@ -18,8 +18,10 @@ export const NO_AUTHORIZER = {
 
 const UNKNOWN = 0
 
-/** Clients write this code only for something that they do not know themselves. Apache Kafka takes
- * such a request for a malformed one. */
+/**
+ * Closes the connection because an enum field is UNKNOWN. Clients send that code only for a value
+ * that they do not recognize themselves, and Apache Kafka treats such a request as malformed.
+ */
 export function closeOnUnknown<Reply>(context: RequestContext<Reply>): Later<Reply> {
   const later = context.later()
   later.close('its request about ACLs has a field of kind UNKNOWN')

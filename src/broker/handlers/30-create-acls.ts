@@ -1,4 +1,4 @@
-// CreateAcls: adds ACLs (KIP-140, KIP-290); asks the controller.
+// CreateAcls: forwards new ACLs to the controller (KIP-140, KIP-290).
 import type { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { closeOnUnknown, NO_AUTHORIZER } from './29-describe-acls.ts'

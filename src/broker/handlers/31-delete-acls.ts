@@ -1,4 +1,5 @@
-// DeleteAcls: removes the ACLs that filters find, and tells which these were; asks the controller.
+// DeleteAcls: asks the controller to remove the ACLs that match the filters, and returns the
+// removed ACLs.
 import type { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { closeOnUnknown, NO_AUTHORIZER } from './29-describe-acls.ts'

@@ -1,5 +1,5 @@
-// DescribeConfigs: values with their sources and synonyms, of topics, brokers, groups (KIP-133,
-// KIP-226, KIP-569), of subscriptions to client metrics, and of the root logger.
+// DescribeConfigs: returns configuration values with their sources and synonyms (KIP-133, KIP-226,
+// KIP-569). It covers topics, brokers, groups, client metrics subscriptions and the root logger.
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -64,7 +64,10 @@ function describe(context: Context, request: Request, resource: Resource): Resul
   return { errorCode: errors.NONE, errorMessage: '', resourceType, resourceName, configs }
 }
 
-/** Topics and groups have rights of their own, all else belongs to the cluster. */
+/**
+ * Returns the authorization error, if any. Topics and groups have their own ACLs. All other
+ * resources need permission on the cluster.
+ */
 function denialOf(context: Context, { resourceType, resourceName }: Resource): Fault | undefined {
   if (resourceType === RESOURCE_TOPIC) {
     if (may(context, 'DESCRIBE_CONFIGS', 'TOPIC', resourceName)) return undefined

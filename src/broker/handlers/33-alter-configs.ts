@@ -1,4 +1,4 @@
-// AlterConfigs: replaces all configuration values of a resource; asks the controller.
+// AlterConfigs: asks the controller to replace the whole configuration of a resource.
 import { askToAlterConfigs } from './alter-node-configs.ts'
 import { handleCall } from './call-handlers.ts'
 

@@ -1,5 +1,6 @@
-// AlterReplicaLogDirs (KIP-113): moves replicas of this broker to another of its log directories,
-// or says where one shall be that a reassignment will bring. Answers when the moves have begun.
+// AlterReplicaLogDirs: moves replicas to another log directory of this broker, or chooses the
+// directory for a replica that a reassignment will create (KIP-113). The response is sent once the
+// moves have started.
 import { isSamePath } from '../../../storage/fs/path.ts'
 import { inSlices } from '../../../base/slices.ts'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
@@ -22,7 +23,7 @@ export const alterReplicaLogDirs = handle(
     const isAllowed = mayOnCluster(context, 'ALTER')
     const later = context.later()
     const results: Result[] = []
-    // Each move makes a directory and syncs its name.
+    // The work is done in slices, because each move creates a directory and fsyncs its parent.
     function* steps(): Generator<void, void> {
       for (const { path, topics } of request.dirs) {
         for (const { name, partitions: indexes } of topics) {
@@ -47,7 +48,9 @@ export const alterReplicaLogDirs = handle(
   },
 )
 
-/** Checks in Apache Kafka's order. */
+/**
+ * Starts one move and returns its error code. The checks run in the same order as in Apache Kafka.
+ */
 function move(node: Node, asked: string, topic: string, index: number): number {
   const { partitions } = node
   const { directories } = partitions

@@ -1,5 +1,5 @@
-// DescribeLogDirs: sizes of partitions by log directory (KIP-113, KIP-827). Of thousands the reply
-// is made in slices.
+// DescribeLogDirs: returns partition sizes by log directory (KIP-113, KIP-827). The response is
+// built in slices, because there may be thousands of partitions.
 import { inSlices } from '../../../base/slices.ts'
 import { DescribeLogDirs, LogDirPartition } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -38,7 +38,7 @@ export const describeLogDirs = handle(
   },
 )
 
-/** Fills `results`, a partition in each step. */
+/** Fills `results`, one partition per step. */
 function* describe(context: Context, request: Request, results: Result[]): Generator<void, void> {
   const { node } = context
   const { directories } = node.partitions

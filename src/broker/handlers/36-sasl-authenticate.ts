@@ -1,4 +1,4 @@
-// SaslAuthenticate: one token of the client's login, and the broker's answer to it.
+// SaslAuthenticate: receives one SASL token from the client and responds with the broker's token.
 import { SaslAuthenticate } from '../../../protocol/api/36-sasl-authenticate.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { handle } from './handler.ts'

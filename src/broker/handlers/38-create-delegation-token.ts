@@ -1,5 +1,5 @@
-// CreateDelegationToken (KIP-48): a secret with which others log in as the client that asked, or as
-// the owner that it names (KIP-373). The controller makes it.
+// CreateDelegationToken: asks the controller for a token (KIP-48). Its holder can authenticate as
+// the requester, or as the owner that the request names (KIP-373).
 import type { CreateDelegationToken } from '../../../protocol/api/38-create-delegation-token.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -42,7 +42,7 @@ export const createDelegationToken = handleCall('createDelegationToken', (contex
   )
 })
 
-/** Only later versions say who asked. */
+/** Removes the requester from responses below version 3, which do not have these fields. */
 function asOf<Body extends Reply>(version: number, reply: Body): Body {
   if (version >= 3) return reply
   return { ...reply, tokenRequesterPrincipalType: '', tokenRequesterPrincipalName: '' }

@@ -1,12 +1,13 @@
-// RenewDelegationToken (KIP-48): a later end, up to that of the token's longest life. The
-// controller decides.
+// RenewDelegationToken: asks the controller to extend a token's expiry time, up to its maximum
+// lifetime (KIP-48).
 import { askController } from './ask-controller.ts'
 import { handleCall } from './call-handlers.ts'
 import { mayAskForTokens, NOT_ALLOWED } from './token-requests.ts'
 
 export const renewDelegationToken = handleCall('renewDelegationToken', (context, request) => {
   if (!mayAskForTokens(context)) return NOT_ALLOWED
-  // The request's bytes are borrowed, and the controller may be asked more than once.
+  // Copy the HMAC, because the request's buffer is reused and the call to the controller may be
+  // retried.
   const hmac = Buffer.from(request.hmac)
   const requester = context.client.principal
   return askController(context, 'renewDelegationToken', { ...request, hmac, requester })

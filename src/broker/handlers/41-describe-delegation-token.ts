@@ -1,4 +1,5 @@
-// DescribeDelegationToken (KIP-48): the tokens that concern certain people, with their secrets.
+// DescribeDelegationToken: lists the tokens that the given principals own, requested or may renew,
+// including their HMACs (KIP-48).
 import { DescribeDelegationToken } from '../../../protocol/api/41-describe-delegation-token.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'

@@ -1,4 +1,4 @@
-// DeleteGroups: removes empty groups with their offsets, each at its own coordinator.
+// DeleteGroups: deletes empty groups and their offsets, each through its own coordinator.
 import { DeleteGroups } from '../../../protocol/api/42-delete-groups.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -37,7 +37,10 @@ export const deleteGroups = handle(DeleteGroups, '0-3', (context, request) => {
   return later
 })
 
-/** A share group goes when the states of its partitions have gone. */
+/**
+ * Deletes the state of a share group's partitions, which must happen before the group itself is
+ * deleted.
+ */
 function forgetShareStates(
   node: Node,
   caller: Caller,

@@ -1,4 +1,4 @@
-// ElectLeaders: the preferred replica leads, or any that lives (KIP-460); asks the controller.
+// ElectLeaders: asks the controller for a preferred or unclean leader election (KIP-460).
 import { errors } from '../../../protocol/errors.ts'
 import { CALLS, type RequestTo } from '../controller/calls.ts'
 import { PREFERRED, UNCLEAN } from '../controller/elections.ts'

@@ -1,5 +1,5 @@
-// IncrementalAlterConfigs: sets, deletes, appends and subtracts values (KIP-339); asks the
-// controller.
+// IncrementalAlterConfigs: asks the controller to set, delete, append to or subtract from
+// configuration values (KIP-339).
 import { askToAlterConfigs } from './alter-node-configs.ts'
 import { handleCall } from './call-handlers.ts'
 

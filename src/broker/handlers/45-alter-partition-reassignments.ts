@@ -1,4 +1,4 @@
-// AlterPartitionReassignments: moves partitions to other brokers (KIP-455); asks the controller.
+// AlterPartitionReassignments: asks the controller to move partitions to other brokers (KIP-455).
 import { errors } from '../../../protocol/errors.ts'
 import { CALLS } from '../controller/calls.ts'
 import { askController, isDecidedElsewhere, mayCall } from './ask-controller.ts'

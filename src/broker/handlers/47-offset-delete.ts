@@ -1,5 +1,5 @@
-// OffsetDelete: removes committed offsets of single partitions. Topics and partitions that do not
-// exist are answered here; the group is asked in any case.
+// OffsetDelete: deletes the committed offsets of individual partitions. This handler rejects
+// unknown topics and partitions itself, but queries the group coordinator even if none remain.
 import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
@@ -30,7 +30,10 @@ export const offsetDelete = handle(OffsetDelete, '0', (context, request) => {
   return later
 })
 
-/** A topic may be in both lists, with different partitions. */
+/**
+ * Splits the topics into valid and rejected ones. A topic may be in both lists, with different
+ * partitions.
+ */
 function sortTopics(
   image: MetadataImage,
   topics: readonly Topic[],

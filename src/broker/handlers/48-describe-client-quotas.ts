@@ -1,4 +1,4 @@
-// DescribeClientQuotas: the quotas that the metadata holds, by user, client id or address
+// DescribeClientQuotas: lists the quotas in the cluster metadata by user, client ID or IP address
 // (KIP-546).
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { DescribeClientQuotas } from '../../../protocol/api/48-describe-client-quotas.ts'
@@ -73,7 +73,10 @@ function matches({ entity }: ClientQuotaImage, { components, strict }: Request):
   })
 }
 
-/** Parts and values stand in Apache Kafka's order: programs compare the lists as they come. */
+/**
+ * Describes one quota. Entity parts and values are in Apache Kafka's order, because applications
+ * compare the lists without sorting them.
+ */
 function describe({ entity, values }: ClientQuotaImage): NonNullable<Reply['entries']>[number] {
   return {
     entity: entity
@@ -83,7 +86,10 @@ function describe({ entity, values }: ClientQuotaImage): NonNullable<Reply['entr
   }
 }
 
-/** Of a map that had room for nothing and was filled from one of the usual size. */
+/**
+ * Sorts the entries in the iteration order of a Java HashMap that was created with capacity 0 and
+ * filled from one with the default capacity.
+ */
 function inMapOrder<Entry extends { readonly key: string }>(entries: readonly Entry[]): Entry[] {
   const hashOf = ({ key }: Entry): number => stringHash(key)
   return inHashMapOrder(inHashMapOrder(entries, hashOf), hashOf, 2)

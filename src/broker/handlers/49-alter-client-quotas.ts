@@ -1,5 +1,5 @@
-// AlterClientQuotas (KIP-546): asks the controller, which keeps the quotas. Names of machines are
-// resolved here before, because the controller decides without waiting for anything.
+// AlterClientQuotas: forwards quota changes to the controller (KIP-546). Host names are resolved
+// here first, because the controller must decide without waiting for I/O.
 import type { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -16,7 +16,7 @@ type Reply = ResponseDraft<typeof AlterClientQuotas>
 export const alterClientQuotas = handleCall('alterClientQuotas', (context, request) => {
   const later = context.later()
   const names = new Set(request.entries.flatMap((entry) => nameIn(entry) ?? []))
-  // A client without the right is refused by the controller, and asks no name server.
+  // An unauthorized client must not trigger DNS lookups. The controller rejects its request.
   if (names.size === 0 || !hasOnCluster(context, 'ALTER_CONFIGS')) {
     askController(context, 'alterClientQuotas', request)
     return later
@@ -33,7 +33,10 @@ export const alterClientQuotas = handleCall('alterClientQuotas', (context, reque
   return later
 })
 
-/** The name of a machine that is to get a quota. A quota can be removed from any name. */
+/**
+ * Returns the host name that must resolve for this entry to be valid, if any. Removing a quota
+ * needs no lookup.
+ */
 function nameIn({ entity, ops }: Entry): string | undefined {
   const [{ entityType, entityName } = { entityType: '', entityName: null }] = entity
   if (entity.length !== 1 || entityType !== 'ip' || !entityName) return undefined

@@ -1,4 +1,4 @@
-// DescribeUserScramCredentials: mechanisms and iterations of the users that have some (KIP-554).
+// DescribeUserScramCredentials: lists the SCRAM mechanisms and iteration counts of users (KIP-554).
 import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-user-scram-credentials.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -16,7 +16,7 @@ export const describeUserScramCredentials = handle(
   (context: RequestContext<Reply>, request: Request): Reply => {
     if (!mayOnCluster(context, 'DESCRIBE')) {
       const refusal = { errorCode: errors.CLUSTER_AUTHORIZATION_FAILED, errorMessage: null }
-      // As in Apache Kafka, the results do not say whom they are about.
+      // As in Apache Kafka, these results omit the user name.
       const results = request.users?.map(() => ({ ...refusal, user: '', credentialInfos: [] }))
       return { throttleTimeMs: 0, ...refusal, results: results ?? [] }
     }

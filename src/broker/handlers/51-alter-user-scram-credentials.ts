@@ -1,11 +1,12 @@
-// AlterUserScramCredentials: sets and deletes credentials of users (KIP-554); asks the controller.
+// AlterUserScramCredentials: asks the controller to set or delete SCRAM credentials (KIP-554).
 import { askController } from './ask-controller.ts'
 import { handleCall } from './call-handlers.ts'
 
 export const alterUserScramCredentials = handleCall(
   'alterUserScramCredentials',
   (context, request) => {
-    // The request's bytes are borrowed, and a controller may be found only after a while.
+    // Copy the bytes, because the request's buffer is reused and finding the controller may take a
+    // while.
     const upsertions = request.upsertions.map((user) => ({
       ...user,
       salt: Buffer.from(user.salt),

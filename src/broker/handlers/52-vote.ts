@@ -1,4 +1,4 @@
-// Vote: a candidate of the metadata quorum asks this voter.
+// Vote: a candidate in the metadata quorum requests this node's vote.
 import { Vote } from '../../../protocol/api/52-vote.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { handle, type RequestContext } from './handler.ts'

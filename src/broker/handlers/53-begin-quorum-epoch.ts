@@ -1,4 +1,4 @@
-// BeginQuorumEpoch: a new leader of the metadata quorum makes itself known.
+// BeginQuorumEpoch: a newly elected leader of the metadata quorum announces itself.
 import { BeginQuorumEpoch } from '../../../protocol/api/53-begin-quorum-epoch.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { handle, type RequestContext } from './handler.ts'

@@ -1,4 +1,4 @@
-// EndQuorumEpoch: a leader of the metadata quorum gives up and names who should follow.
+// EndQuorumEpoch: the leader of the metadata quorum resigns and names its preferred successors.
 import { EndQuorumEpoch } from '../../../protocol/api/54-end-quorum-epoch.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { handle, type RequestContext } from './handler.ts'

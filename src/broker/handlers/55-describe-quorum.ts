@@ -1,4 +1,5 @@
-// DescribeQuorum: voters and observers of the metadata log and how far they are (KIP-595, KIP-836).
+// DescribeQuorum: lists the voters and observers of the metadata log with their replication
+// progress (KIP-595, KIP-836).
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import type { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { errors } from '../../../protocol/errors.ts'

@@ -1,5 +1,5 @@
-// Envelope (KIP-590): a broker passes on what a client asked it. The request is served like any
-// other, with the rights of that client.
+// Envelope: carries a client's request that a broker forwards to the controller (KIP-590). The
+// enclosed request is handled like any other, with the permissions of the original client.
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { Envelope } from '../../../protocol/api/58-envelope.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -109,7 +109,7 @@ class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
 
   answer(reply: unknown): void {
     const { api } = this.#handler
-    // A broker of Apache Kafka looks for another controller only when the Envelope itself fails.
+    // An Apache Kafka broker looks for another controller only if the Envelope itself fails.
     if (api === DescribeQuorum && isNotLeader(reply as DescribeQuorumResponse)) return this.close()
     const told = this.meter === null ? reply : this.meter.tell(reply)
     const enclosed = { api, version: this.version }
@@ -117,7 +117,8 @@ class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
     try {
       responseData = encodeEnvelopeResponse(enclosed, this.#correlationId, told)
     } catch (error) {
-      // The connection also carries the requests of the broker and of its other clients.
+      // Keep the connection open, because it also carries requests of the broker and its other
+      // clients.
       this.node.unexpected(error)
       return this.#later.answer({ errorCode: errors.UNKNOWN_SERVER_ERROR })
     }
@@ -128,7 +129,10 @@ class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
     this.#later.skip()
   }
 
-  /** This node is not the active controller: the broker looks for another one. */
+  /**
+   * Responds with NOT_CONTROLLER instead of closing the connection, so that the broker looks for
+   * the active controller.
+   */
   close(): void {
     this.#later.answer({ errorCode: errors.NOT_CONTROLLER })
   }

@@ -1,4 +1,5 @@
-// FetchSnapshot: a node that is far behind takes a part of a snapshot of the metadata log.
+// FetchSnapshot: returns part of a metadata snapshot to a node that is too far behind to catch up
+// from the log.
 import { FetchSnapshot } from '../../../protocol/api/59-fetch-snapshot.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { handle, type RequestContext } from './handler.ts'

@@ -1,4 +1,5 @@
-// DescribeCluster: cluster id, brokers and controller (KIP-700, KIP-919, KIP-1073).
+// DescribeCluster: returns the cluster ID, the brokers and the controller (KIP-700, KIP-919,
+// KIP-1073).
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -42,7 +43,8 @@ export const describeCluster = handle(
       errorCode: errors.NONE,
       ...(own === CONTROLLERS ? { endpointType: CONTROLLERS } : {}),
       clusterId: context.node.clusterId,
-      // Clients may ask any broker for what the controller does, but of the controllers only one.
+      // Any broker can forward requests to the controller, but among controllers only the active
+      // one handles them.
       controllerId:
         own === CONTROLLERS ? node.quorum.raft.quorum.leaderId : (live?.nodeId ?? node.id),
       brokers,
@@ -53,7 +55,10 @@ export const describeCluster = handle(
   },
 )
 
-/** Nothing is said to those who may not see the cluster. */
+/**
+ * Returns the client's authorized operations on the cluster, or none if it lacks DESCRIBE
+ * permission.
+ */
 function ownOperations(context: RequestContext<Reply>): number {
   return mayOnCluster(context, 'DESCRIBE') ? operationsOn(context, 'CLUSTER', CLUSTER_NAME) : 0
 }

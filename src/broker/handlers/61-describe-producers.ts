@@ -1,4 +1,5 @@
-// DescribeProducers: who writes to a partition, and with which transaction open (KIP-664).
+// DescribeProducers: lists the active producers of a partition and their open transactions
+// (KIP-664).
 import { DescribeProducers } from '../../../protocol/api/61-describe-producers.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'

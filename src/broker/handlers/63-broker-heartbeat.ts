@@ -1,4 +1,5 @@
-// BrokerHeartbeat: a broker is alive, and says whether it wants to serve or to stop.
+// BrokerHeartbeat: a broker tells the controller that it is alive, and whether it wants to be
+// unfenced or to shut down.
 import { CALLS } from '../controller/calls.ts'
 import { TIMED_OUT } from '../controller/request-errors.ts'
 import { askHere, handleCall } from './call-handlers.ts'

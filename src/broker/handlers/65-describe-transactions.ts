@@ -1,4 +1,4 @@
-// DescribeTransactions: what the coordinator knows of transactional ids (KIP-664).
+// DescribeTransactions: returns the coordinator's state for the given transactional IDs (KIP-664).
 import { DescribeTransactions } from '../../../protocol/api/65-describe-transactions.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'

@@ -1,5 +1,5 @@
-// ListTransactions: the transactional ids that this broker coordinates, with filters (KIP-664,
-// KIP-994; KIP-1152 adds a regular expression of RE2, which has to match the whole id).
+// ListTransactions: lists and filters the transactional IDs that this broker coordinates (KIP-664,
+// KIP-994). KIP-1152 adds a filter with an RE2 regular expression, which must match the whole ID.
 import { runInNewContext } from 'node:vm'
 import { pushAll } from '../../../base/arrays.ts'
 import { ListTransactions } from '../../../protocol/api/66-list-transactions.ts'
@@ -55,7 +55,10 @@ function patternOf(text: string | null): TopicPattern | undefined | 'invalid' {
 const IDS_PER_TURN = 2000
 const PATIENCE_MS = 100
 
-/** A large expression takes long on many ids, and nobody else is served meanwhile. */
+/**
+ * Filters the transactions with a time limit, because a large pattern over many IDs would block all
+ * other requests.
+ */
 function matching(
   transactions: readonly ListedTransaction[],
   pattern: TopicPattern,

@@ -1,5 +1,5 @@
-// ConsumerGroupHeartbeat: members of the consumer protocol join, stay, learn their partitions,
-// leave.
+// ConsumerGroupHeartbeat: members of a consumer-protocol group join, stay alive, receive their
+// assignment and leave.
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { checkHeartbeat } from '../coordinator/group/consumer/check-heartbeat.ts'

@@ -1,4 +1,5 @@
-// ConsumerGroupDescribe: groups of the consumer protocol, with epochs and assignments (KIP-848).
+// ConsumerGroupDescribe: describes consumer-protocol groups, with their epochs and assignments
+// (KIP-848).
 import { ConsumerGroupDescribe } from '../../../protocol/api/69-consumer-group-describe.ts'
 import type { DescribedConsumerGroup } from '../coordinator/group/messages.ts'
 import { blankDescription } from '../coordinator/group/modern/description.ts'

@@ -1,12 +1,15 @@
-// GetTelemetrySubscriptions: which of its own metrics a client should push (KIP-714). Served where
-// somebody looks at them.
+// GetTelemetrySubscriptions: tells a client which metrics to push (KIP-714). The API is served only
+// if something consumes these metrics.
 import { randomUuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { GetTelemetrySubscriptions } from '../../../protocol/api/71-get-telemetry-subscriptions.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { subscriptionOf } from './client-subscription.ts'
 import { handle } from './handler.ts'
 
-/** zstd, lz4, gzip, snappy: the client takes the first that it has. */
+/**
+ * The IDs of zstd, lz4, gzip and snappy, in order of preference. The client uses the first that it
+ * supports.
+ */
 const COMPRESSION_TYPES = [4, 3, 1, 2]
 
 export const getTelemetrySubscriptions = handle(
@@ -24,7 +27,7 @@ export const getTelemetrySubscriptions = handle(
       acceptedCompressionTypes: COMPRESSION_TYPES,
       pushIntervalMs: intervalMs,
       telemetryMaxBytes: node.config.get('telemetry.max.bytes'),
-      // Sums since the start of the client: the newest push says all.
+      // Request cumulative values, so that only the latest push needs to be kept.
       deltaTemporality: false,
       requestedMetrics: metrics,
     }

@@ -1,4 +1,5 @@
-// PushTelemetry: takes the metrics of a client (KIP-714) and keeps the newest, as they came.
+// PushTelemetry: receives a client's metrics and keeps the latest push without decoding it
+// (KIP-714).
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { PushTelemetry } from '../../../protocol/api/72-push-telemetry.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -27,7 +28,7 @@ export const pushTelemetry = handle(PushTelemetry, '0', (context, request) => {
   else {
     const client = { clientId, host: connection.socket.remote.host, ...softwareOf(connection) }
     const at = node.clock.now()
-    // The frame is the connection's.
+    // Copy the metrics, because the connection reuses the request's buffer.
     kept?.add({ instanceId, ...client, at, compressionType, metrics: Uint8Array.from(metrics) })
   }
   return answer(errors.NONE)

@@ -1,5 +1,5 @@
-// ListConfigResources: what DescribeConfigs can be asked for (KIP-1142); version 0 lists client
-// metrics subscriptions only.
+// ListConfigResources: lists the resources that DescribeConfigs can describe (KIP-1142). Version 0
+// lists only client metrics subscriptions.
 import { ListConfigResources } from '../../../protocol/api/74-list-config-resources.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'

@@ -1,4 +1,5 @@
-// DescribeTopicPartitions: topics and partitions in pages, by name (KIP-966).
+// DescribeTopicPartitions: describes topics and their partitions in pages, sorted by topic name
+// (KIP-966).
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -31,12 +32,15 @@ export const describeTopicPartitions = handle(
     if (lost || (cursor !== null && cursor.partitionIndex < 0)) {
       return refuseAll(request, errors.INVALID_REQUEST)
     }
-    // Apache Kafka stumbles over the empty name and refuses the whole request.
+    // Apache Kafka fails the whole request if a topic name is empty.
     if (names.includes('')) return refuseAll(request, errors.UNKNOWN_SERVER_ERROR)
     const most = context.node.config.get('max.request.partition.size.limit')
     let left = Math.max(1, Math.min(most, request.responsePartitionLimit))
     const topics: TopicReply[] = []
-    /** Told last, as if they did not exist where all are asked for. */
+    /**
+     * Unauthorized topics come last in the response. They are omitted if the request is for all
+     * topics.
+     */
     const hidden: TopicReply[] = []
     const page = (nextCursor: Reply['nextCursor'] | null): Reply => {
       return { topics: [...topics, ...hidden], nextCursor: nextCursor ?? null }

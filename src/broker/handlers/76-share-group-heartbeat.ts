@@ -1,4 +1,5 @@
-// ShareGroupHeartbeat: members of share groups join, stay, learn their partitions, leave (KIP-932).
+// ShareGroupHeartbeat: members of a share group join, stay alive, receive their assignment and
+// leave (KIP-932).
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { checkShareHeartbeat } from '../coordinator/group/share/check-heartbeat.ts'
@@ -25,7 +26,8 @@ export const shareGroupHeartbeat = handle(ShareGroupHeartbeat, '1', (context, re
   const caller = callerOf(context)
   node.groups.submit('share-heartbeat', groupId, { caller, request }, ({ errorCode, reply }) => {
     later.answer(reply?.response ?? refused({ errorCode }))
-    // The member learns of new partitions with a later heartbeat.
+    // The member receives the new partitions in a later heartbeat, after their state is
+    // initialized.
     if (reply !== null) makeStates(node, { caller, groupId, toMake: reply.toInitialize })
   })
   return later

@@ -1,4 +1,4 @@
-// ShareGroupDescribe: share groups with their members (KIP-932).
+// ShareGroupDescribe: describes share groups and their members (KIP-932).
 import { ShareGroupDescribe } from '../../../protocol/api/77-share-group-describe.ts'
 import type { DescribedShareGroup } from '../coordinator/group/share/messages.ts'
 import { blankDescription } from '../coordinator/group/modern/description.ts'

@@ -1,5 +1,5 @@
-// ShareFetch: a member of a share group gets records that nobody else has, and says on the way what
-// became of earlier ones. Waits for records up to maxWait, as Fetch does.
+// ShareFetch: a share group member acquires records that no other member holds, and may acknowledge
+// earlier records in the same request. Like Fetch, it waits up to maxWaitMs for records.
 import { ShareFetch } from '../../../protocol/api/78-share-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -48,7 +48,8 @@ function fetchWhenThereIsRoom(context: Context, request: Request): Later<Reply> 
   waitForSession(context.node, later, {
     maxWaitMs: request.maxWaitMs,
     retry(maxWaitMs) {
-      // A later request that exceeded the limit on partitions has lost its session for good.
+      // Only a request that opens a session can be retried. A later request that exceeded the
+      // partition limit has lost its session.
       if (request.shareSessionEpoch !== FIRST_EPOCH) return false
       const session = openSession(context, request)
       if (typeof session === 'number') return false
@@ -60,12 +61,18 @@ function fetchWhenThereIsRoom(context: Context, request: Request): Later<Reply> 
   return later
 }
 
-/** Who renews locks gets no records: they could take longer than the locks last (KIP-1222). */
+/**
+ * A request that renews locks must not fetch records, because the fetch could outlast the locks
+ * (KIP-1222).
+ */
 function asksForRecords({ maxBytes, minBytes, maxRecords, maxWaitMs }: Request): boolean {
   return maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0
 }
 
-/** null for the last request of a session, which fetches nothing. */
+/**
+ * Returns the session or an error code. Returns null for the final request of a session, which
+ * fetches nothing.
+ */
 function openSession(context: Context, request: Request): ShareSession | null | number {
   const { shareSessions } = context.node
   const { shareSessionEpoch: epoch, topics, forgottenTopicsData } = request
@@ -94,12 +101,12 @@ function hasAcknowledgements({ topics }: Request): boolean {
   )
 }
 
-/** One ShareFetch until records are there and the acknowledgements are written. */
+/** Tracks one ShareFetch request until it has its records and its acknowledgements are written. */
 class PendingShareFetch {
   readonly #context: Context
   readonly #request: Request
   readonly #session: ShareSession | null
-  /** Of the session when this request came. */
+  /** The session's epoch when this request arrived. */
   readonly #epoch: number
   readonly #partitions: readonly SessionPartition[]
   #later: Later<Reply> | null = null
@@ -114,7 +121,7 @@ class PendingShareFetch {
     this.#session = session
     this.#epoch = session?.epoch ?? FINAL_EPOCH
     const partitions = [...(session?.partitions.values() ?? [])]
-    // Each partition is the first one in turn.
+    // Rotate the partitions, so that each gets its turn to be read first.
     const first = Math.max(0, request.shareSessionEpoch) % Math.max(1, partitions.length)
     this.#partitions = [...partitions.slice(first), ...partitions.slice(0, first)]
   }
@@ -159,7 +166,8 @@ class PendingShareFetch {
   }
 
   #answer(read: readonly SharedPartition[], acknowledged: readonly AcknowledgedPartition[]): Reply {
-    // The session went on while this request waited: a duplicate of it was served.
+    // The session epoch advanced while this request waited, which means that a duplicate of it was
+    // served.
     if (this.#session !== null && this.#session.epoch !== this.#epoch) {
       for (const partition of read) partition.takeBack()
       return failed(errors.INVALID_SHARE_SESSION_EPOCH)
@@ -201,7 +209,10 @@ class PendingShareFetch {
     }
   }
 
-  /** A client that has used up its quota gets nothing now, and may have the same records later. */
+  /**
+   * Returns the partitions that were read, or none if the client has exceeded its quota. The
+   * records are then released, so they can be acquired again later.
+   */
   #unthrottled(read: readonly SharedPartition[]): readonly SharedPartition[] {
     const { meter } = this.#context
     const bytes = read.reduce((sum, { records }) => sum + records.byteLength, 0)
@@ -215,7 +226,7 @@ class PendingShareFetch {
     return []
   }
 
-  /** In a session, partitions without news are left out. */
+  /** After the first response of a session, partitions with nothing new to report are omitted. */
   #mustSend({ session, errorCode, records }: SharedPartition): boolean {
     const isFirst = this.#request.shareSessionEpoch === FIRST_EPOCH
     const isDue = isFirst || session.isDue || errorCode !== errors.NONE || records.byteLength > 0

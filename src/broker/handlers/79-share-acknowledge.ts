@@ -1,4 +1,4 @@
-// ShareAcknowledge: a member of a share group says what became of records that it had acquired.
+// ShareAcknowledge: a share group member acknowledges records that it acquired earlier.
 import { ShareAcknowledge } from '../../../protocol/api/79-share-acknowledge.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'

@@ -1,4 +1,4 @@
-// UpdateRaftVoter: a voter of the metadata quorum says where it listens by now (KIP-853).
+// UpdateRaftVoter: a voter of the metadata quorum reports its current listeners (KIP-853).
 import { UpdateRaftVoter } from '../../../protocol/api/82-update-raft-voter.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'

@@ -1,4 +1,4 @@
-// InitializeShareGroupState: makes the state of share partitions (KIP-932).
+// InitializeShareGroupState: creates the persistent state of share partitions (KIP-932).
 import { InitializeShareGroupState } from '../../../protocol/api/83-initialize-share-group-state.ts'
 import { handle } from './handler.ts'
 import { askShareStates } from './share-states.ts'

@@ -1,4 +1,4 @@
-// ReadShareGroupState: the leader of a partition takes over its state (KIP-932).
+// ReadShareGroupState: a partition leader loads the state of a share partition (KIP-932).
 import { ReadShareGroupState } from '../../../protocol/api/84-read-share-group-state.ts'
 import { handle } from './handler.ts'
 import { askShareStates } from './share-states.ts'

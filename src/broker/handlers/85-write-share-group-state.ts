@@ -1,5 +1,5 @@
-// WriteShareGroupState: the leader of a partition keeps what members did with its records
-// (KIP-932).
+// WriteShareGroupState: a partition leader persists the delivery state of a share partition's
+// records (KIP-932).
 import { WriteShareGroupState } from '../../../protocol/api/85-write-share-group-state.ts'
 import { handle } from './handler.ts'
 import { askShareStates } from './share-states.ts'

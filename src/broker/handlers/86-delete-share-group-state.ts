@@ -1,5 +1,5 @@
-// DeleteShareGroupState: the state of share partitions goes with their group or its offsets
-// (KIP-932).
+// DeleteShareGroupState: deletes the state of share partitions when their group or its offsets are
+// deleted (KIP-932).
 import { DeleteShareGroupState } from '../../../protocol/api/86-delete-share-group-state.ts'
 import { handle } from './handler.ts'
 import { askShareStates } from './share-states.ts'

@@ -1,4 +1,5 @@
-// ReadShareGroupStateSummary: where a share group stands, without its batches (KIP-932).
+// ReadShareGroupStateSummary: returns the start offset and epochs of share partitions, without
+// their state batches (KIP-932).
 import { ReadShareGroupStateSummary } from '../../../protocol/api/87-read-share-group-state-summary.ts'
 import { handle } from './handler.ts'
 import { askShareStates } from './share-states.ts'

@@ -1,5 +1,6 @@
-// StreamsGroupHeartbeat: members of streams groups join, stay, learn their tasks, leave. Internal
-// topics that the group needs are made with the rights of the member that asks.
+// StreamsGroupHeartbeat: members of a streams group join, stay alive, receive their tasks and
+// leave. Missing internal topics are created with the permissions of the member that sent the
+// heartbeat.
 import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'

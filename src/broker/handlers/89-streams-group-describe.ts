@@ -1,4 +1,4 @@
-// StreamsGroupDescribe: streams groups with topology, members and tasks (KIP-1071).
+// StreamsGroupDescribe: describes streams groups with their topology, members and tasks (KIP-1071).
 import { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-describe.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { DescribedStreamsGroup } from '../coordinator/group/messages.ts'

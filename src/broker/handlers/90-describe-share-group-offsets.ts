@@ -1,5 +1,5 @@
-// DescribeShareGroupOffsets: where share groups stand in their partitions, and how many records are
-// left (KIP-932, KIP-1226).
+// DescribeShareGroupOffsets: returns the start offset and lag of share groups for each partition
+// (KIP-932, KIP-1226).
 import { gather } from '../../../base/gather.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
@@ -75,7 +75,10 @@ interface AskedTopic {
   readonly partitions: readonly number[]
 }
 
-/** Apache Kafka fails the whole group for it. */
+/**
+ * Whether the request has a negative partition of an existing, authorized topic. Apache Kafka fails
+ * the whole group in that case.
+ */
 function hasNegativePartition(
   context: Context,
   { topicName, partitions }: Omit<AskedTopic, 'groupId'>,
@@ -87,7 +90,10 @@ function hasNegativePartition(
   )
 }
 
-/** What is not there has no offset, which is no error. */
+/**
+ * The result for a partition that does not exist or has no state. It has no offset, but is not an
+ * error.
+ */
 const NOWHERE = { startOffset: -1, leaderEpoch: 0, lag: -1, errorCode: errors.NONE }
 
 function describeTopic(

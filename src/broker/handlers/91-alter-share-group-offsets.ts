@@ -1,4 +1,4 @@
-// AlterShareGroupOffsets: a share group without members starts elsewhere (KIP-932).
+// AlterShareGroupOffsets: sets the start offsets of a share group that has no members (KIP-932).
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { AlterShareGroupOffsets } from '../../../protocol/api/91-alter-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'

@@ -1,4 +1,5 @@
-// DeleteShareGroupOffsets: a share group without members forgets topics (KIP-932).
+// DeleteShareGroupOffsets: deletes the offsets of the given topics from a share group that has no
+// members (KIP-932).
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'

@@ -1,5 +1,6 @@
-// StreamsGroupTopologyDescriptionUpdate: descriptions of topologies go to a plug-in of the broker
-// (KIP-1331). Without one, as here, Apache Kafka refuses them, and members are never asked for any.
+// StreamsGroupTopologyDescriptionUpdate: sends a topology description to a broker plug-in
+// (KIP-1331). Samsa has no such plug-in. Like Apache Kafka without one, it rejects the request and
+// never asks members for a description.
 import { StreamsGroupTopologyDescriptionUpdate } from '../../../protocol/api/93-streams-group-topology-description-update.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { handle } from './handler.ts'

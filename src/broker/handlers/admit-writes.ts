@@ -1,7 +1,8 @@
-// Whether a producer may write to partitions in its transaction: asked of the coordinator, here or
-// on another broker, before the first write of the transaction to each partition. Without that a
-// late write would open a transaction that nobody ends (KIP-890). Producers of the newer protocol
-// add partitions by writing to them.
+// Verifies that a producer may write to partitions in its transaction (KIP-890). Before the
+// transaction's first write to each partition, the broker asks the transaction coordinator, which
+// may be on another broker. Without this check, a late write would open a transaction that never
+// ends. Producers that use the newer transaction protocol add a partition implicitly by writing to
+// it. Compare Apache Kafka's `AddPartitionsToTxnManager`.
 import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-txn.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { effectiveValue } from '../../config/layers.ts'
@@ -21,19 +22,27 @@ export interface TxnWrite {
     readonly index: number
     readonly baseSequence: number
   }[]
-  /** What the version of the request allows: older clients only have their partitions verified, and
-   * the oldest do not know TRANSACTION_ABORTABLE. */
+  /**
+   * What the request's version supports. With 'add', the write adds the partition to the
+   * transaction. Otherwise the partition is only verified, and with 'verify' the client also does
+   * not know TRANSACTION_ABORTABLE.
+   */
   readonly support: 'verify' | 'abortable' | 'add'
 }
 
 export interface Admission {
-  /** An error code, the check that the write has passed, or undefined where none was needed. */
+  /**
+   * Returns an error code, the verification that the write passed, or undefined if it needed none.
+   */
   of(topic: string, index: number): number | Check | undefined
 }
 
 const ADMITTED: Admission = { of: () => undefined }
 
-/** `admitted` is called once, possibly before this returns. */
+/**
+ * Verifies the write if necessary. The callback is called once, possibly before this function
+ * returns.
+ */
 export function admitWrites(
   node: Node,
   write: TxnWrite,
@@ -47,7 +56,7 @@ export function admitWrites(
   else new PendingAdmission(node, write, admitted).start(places)
 }
 
-/** Errors of a coordinator that cannot answer now: the producer sends its write again. */
+/** Transient coordinator errors, after which the producer should retry its write. */
 export const COORDINATOR_IS_BUSY: ReadonlySet<number> = new Set([
   errors.CONCURRENT_TRANSACTIONS,
   errors.NETWORK_EXCEPTION,
@@ -61,7 +70,7 @@ interface Place {
   readonly baseSequence: number
 }
 
-/** The partitions in which this write would open a transaction. */
+/** Returns the partitions in which this write would open a transaction. */
 function unopened(node: Node, write: TxnWrite): Place[] {
   const found: Place[] = []
   for (const { topic, index, baseSequence } of write.places) {
@@ -87,7 +96,9 @@ interface Leadership {
   readonly leaderEpoch: number
 }
 
-/** One write, until the coordinator has answered or a later epoch of its producer has come. */
+/**
+ * Tracks one write until the coordinator responds or a write with a newer producer epoch fences it.
+ */
 class PendingAdmission implements WaitingWrite {
   readonly producerId: number
   readonly epoch: number
@@ -95,9 +106,15 @@ class PendingAdmission implements WaitingWrite {
   readonly #node: Node
   readonly #write: TxnWrite
   readonly #admitted: (admission: Admission) => void
-  /** By the name of the partition; undefined where the write was fenced before its check began. */
+  /**
+   * The verification of each partition, by partition name. The value is undefined if the write was
+   * fenced before that verification began.
+   */
   readonly #checks = new Map<string, Check | undefined>()
-  /** Every partition of the write at the start, by name; undefined if it was not served. */
+  /**
+   * The leadership of each partition of the write when verification began, by partition name. The
+   * value is undefined if this broker was not serving the partition.
+   */
   readonly #leaderships = new Map<string, Leadership | undefined>()
   #isOver = false
 
@@ -143,16 +160,17 @@ class PendingAdmission implements WaitingWrite {
 
   #answered(places: readonly Place[], outcome: MarkerOutcome): void {
     if (this.#isOver) return
-    // The end of the last transaction came in between: the answer may be about that one. A busy
-    // coordinator is asked again by the producer, which pauses first.
+    // If the previous transaction ended in the meantime, the response may refer to that
+    // transaction. Transient coordinator errors are left to the producer, which backs off before it
+    // retries.
     const isOutdated = places.some(
       ({ partition: { name, topic, index } }) =>
         !this.#node.verifications.holds(this.#checks.get(name)!) &&
         !COORDINATOR_IS_BUSY.has(outcome(topic, index)),
     )
     this.#release()
-    // Only an epoch that changes with every transaction makes it safe to ask again. Otherwise the
-    // write could be verified against the producer's next transaction, and be committed with it.
+    // Verifying again is safe only if the epoch changes with every transaction. Otherwise the write
+    // could be verified against the producer's next transaction, and be committed with it.
     if (isOutdated && this.supportsEpochBump) admitWrites(this.#node, this.#write, this.#admitted)
     else this.#admit(outcome)
   }
@@ -235,7 +253,7 @@ function askCoordinator(
   })
 }
 
-/** The id of the broker that coordinates the transactional id, -1 while there is none. */
+/** Returns the ID of the broker that coordinates the transactional ID, or -1 if there is none. */
 function coordinatorOf(node: Node, transactionalId: string): number {
   const topic = node.metadata.image().topicsByName.get(TRANSACTION_STATE_TOPIC)
   return topic?.partitions[node.transactions.partitionOf(transactionalId)]?.leader ?? -1

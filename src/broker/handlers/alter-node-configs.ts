@@ -1,7 +1,7 @@
-// AlterConfigs and IncrementalAlterConfigs at the broker that is asked: as in Apache Kafka it
-// refuses changes to the configuration of other brokers and stores that it cannot use itself,
-// changes its own logger, and passes the rest on to the controller. The answer holds all results in
-// the order of the request.
+// Handles AlterConfigs and IncrementalAlterConfigs on the broker that receives them. As in Apache
+// Kafka, the broker rejects changes to other brokers' configuration, and keystores or truststores
+// that it cannot use. It changes its own logger and forwards the remaining resources to the
+// controller. The response lists all results in request order.
 import { errors } from '../../../protocol/errors.ts'
 import { validateBrokerConfigs } from '../../config/dynamic.ts'
 import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
@@ -25,10 +25,11 @@ export function askToAlterConfigs<K extends Kind>(
   request: RequestTo<K>,
 ): Reply | Later<Reply> {
   const { node, connection } = context
-  // A controller takes what brokers have checked.
+  // A controller listener accepts changes that a broker has already validated.
   const isChecked = node.isControllerListener(connection.listenerName)
   const faults = request.resources.map((resource) => certificateRefusal(context, kind, resource))
-  // The reason may quote a file, and only the controller knows whether this client may hear it.
+  // The error message may quote a file, and only the controller knows whether this client is
+  // authorized to see it.
   const isStranger = context.rights === null && isDecidedElsewhere(context)
   if (isStranger && faults.length === 1 && faults[0] !== undefined) {
     return tellIfEntitled(context, kind, faults[0])
@@ -67,7 +68,10 @@ export function askToAlterConfigs<K extends Kind>(
 const REASON_WITHHELD =
   'The broker cannot take this change. A request for this resource alone is told why.'
 
-/** The controller checks the client's right on a request that changes nothing. */
+/**
+ * Returns the error only if the client is authorized, which the controller checks on a request that
+ * changes nothing.
+ */
 function tellIfEntitled(context: RequestContext<Reply>, kind: Kind, fault: Result): Later<Reply> {
   const { resourceType, resourceName } = fault
   const trial = { resources: [{ resourceType, resourceName, configs: [] }], validateOnly: true }
@@ -76,8 +80,10 @@ function tellIfEntitled(context: RequestContext<Reply>, kind: Kind, fault: Resul
   )
 }
 
-/** Only the node itself has its files. They are not opened for a client of which the node knows
- * that it lacks the right. */
+/**
+ * Validates TLS changes on this node, because only this node can read its keystore and truststore
+ * files. The files are not opened for a client that the node knows to be unauthorized.
+ */
 function certificateRefusal(
   context: RequestContext<Reply>,
   kind: Kind,
@@ -103,7 +109,10 @@ function certificateRefusal(
   return fault === undefined ? undefined : refusal(errors.INVALID_REQUEST, fault)
 }
 
-/** The controller on another node does not know the settings of this one, such as its log.dirs. */
+/**
+ * Validates changes to this broker's configuration, because a controller on another node does not
+ * know its static settings, such as log.dirs.
+ */
 function ownRefusal(
   context: RequestContext<Reply>,
   kind: Kind,
@@ -119,7 +128,10 @@ function ownRefusal(
   return { errorCode: errors.INVALID_REQUEST, errorMessage, resourceType, resourceName }
 }
 
-/** As the controller will decide it; a malformed change is its to refuse. */
+/**
+ * Returns the overrides as they will be after the controller applies the change. Rejecting a
+ * malformed change is left to the controller.
+ */
 function altered(before: Overrides, configs: Resource['configs']): Overrides {
   const after = new Map(before)
   for (const config of configs) {

@@ -1,5 +1,5 @@
-// Appends that the broker makes for itself to a partition that it leads, and waits for as a client
-// with acks=all does.
+// Appends a batch that the broker itself produced to a partition that it leads, and waits for
+// replication like a client with acks=all.
 import { errors } from '../../../protocol/errors.ts'
 import type { AppendRequest } from '../partition/append.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -9,11 +9,13 @@ import type { Node } from './node.ts'
 
 export type AppendNode = Pick<Node, 'turn' | 'clock' | 'deadlines' | 'config'>
 
-/** The newest Produce version: brokers may use every codec. */
+/** The newest Produce version, so that the broker may use any compression codec. */
 const NEWEST = 13
 
-/** `written` is called once, with an error code: when the batch is on enough replicas, or never
- * will be there. */
+/**
+ * Calls the callback once with an error code, when the batch is on enough replicas or the append
+ * has failed.
+ */
 export function appendReplicated(
   node: AppendNode,
   partition: Partition,

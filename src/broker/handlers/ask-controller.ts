@@ -1,10 +1,12 @@
-// Requests that the active controller answers: passed on decoded, with the reply passed back. If no
-// controller is found in time, if it lacks room, or if the request leaves no time, everything in it
-// is refused. A request that a broker passed on is not passed on again: its connection closes.
+// Passes decoded requests to the active controller and returns its response. Every item in a
+// request fails if no controller is found in time, if the controller is out of disk space, or if
+// the request's timeout is not positive. A request that a broker has already forwarded is not
+// forwarded again. Its connection is closed instead.
 //
-// The active controller checks what the client may do, wherever the request arrived: only there
-// is an ACL known as soon as CreateAcls is answered. This file checks rights on the whole cluster;
-// what a request names is checked where it is decided (`src/broker/controller/`).
+// The active controller authorizes the client, regardless of which broker received the request,
+// because only the controller knows an ACL as soon as CreateAcls completes. This file checks
+// permissions on the cluster. Permissions on individual resources are checked in
+// `src/broker/controller/`.
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {
@@ -65,15 +67,16 @@ export function askController<Kind extends CallKind, Reply>(
   return later
 }
 
-/** The sender has the right on the cluster that the request needs, if it needs one. */
+/** Whether the sender has the cluster permission that the request requires, if it requires one. */
 export function mayCall(context: RequestContext<never>, kind: LeaderKind): boolean {
   const { right } = LEADER_CALLS[kind]
   return right === 'on what it names' || mayOnCluster(context, right)
 }
 
 /**
- * The request has no time at all, so that nothing of it is done. One that asks for nothing which
- * could be done is answered first: it is empty, names everything twice, or is forbidden.
+ * Whether the request must time out without any effect because its timeout is not positive. A
+ * request with nothing to execute gets its normal response instead: it is empty, or has only
+ * duplicate or forbidden topics.
  */
 function isOutOfTime<Kind extends CallKind>(kind: Kind, request: RequestTo<Kind>): boolean {
   if (!('timeoutMs' in request) || request.timeoutMs > 0) return false
@@ -82,8 +85,11 @@ function isOutOfTime<Kind extends CallKind>(kind: Kind, request: RequestTo<Kind>
   return [...repeats].some(([name, isRepeated]) => !isRepeated && name !== '__cluster_metadata')
 }
 
-/** The client is always named, an anonymous one too: this broker cannot know whether the controller
- * has an authorizer, and a request without a name would have the rights of the broker. */
+/**
+ * Describes the client for the controller. Even an anonymous client is identified: this broker
+ * cannot know whether the controller has an authorizer, and an unidentified request would run with
+ * the broker's own permissions.
+ */
 export function askerOf(
   context: Pick<RequestContext<unknown>, 'client' | 'rights' | 'version'>,
 ): Caller {
@@ -92,8 +98,10 @@ export function askerOf(
   return { may, has, version, client }
 }
 
-/** For topics that a broker creates because of another request of the client: the controller sees
- * a CreateTopics of that client, with its rights and its quota. */
+/**
+ * Describes the client for automatic topic creation. The controller sees a CreateTopics request
+ * from that client, and applies the client's permissions and quota.
+ */
 export function creatorOf(
   context: Pick<RequestContext<unknown>, 'client' | 'node' | 'rights'>,
 ): Caller {
@@ -106,7 +114,7 @@ export function creatorOf(
   return { ...askerOf({ client, rights, version }), mutations }
 }
 
-/** The request goes on to another node, whose settings and ACLs decide it. */
+/** Whether the request is forwarded to another node, whose configuration and ACLs then apply. */
 export function isDecidedElsewhere({
   node,
   connection,

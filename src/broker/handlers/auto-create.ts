@@ -1,6 +1,7 @@
-// Creates topics that nobody made: those that a Metadata request names, and the internal ones that
-// coordinators need. With Apache Kafka's profile the reply does not wait for it (the client asks
-// again); with samsa.auto.create.wait it does, and names the leader.
+// Automatic creation of topics that a Metadata request names, and of the internal topics that
+// coordinators need. Compare Apache Kafka's `AutoTopicCreationManager`. With Apache Kafka's
+// profile, the response does not wait for the creation and the client retries. With
+// samsa.auto.create.wait, the response waits and includes the leader.
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { ControllerCallback, Caller } from '../controller/active-controller.ts'
 import type { ReplyTo } from '../controller/calls.ts'
@@ -12,7 +13,7 @@ import type { Node } from './node.ts'
 
 type NewTopic = CreateTopicsRequest['topics'][number]
 
-/** Error codes by topic, of refusals that asking again does not change. */
+/** Non-retriable error codes by topic name. */
 export type Refusals = ReadonlyMap<string, number>
 
 const LASTING: ReadonlySet<number> = new Set([
@@ -20,8 +21,10 @@ const LASTING: ReadonlySet<number> = new Set([
   errors.TOPIC_AUTHORIZATION_FAILED,
 ])
 
-/** With the rights of the client. `done` gets no refusals when the reply does not wait for the
- * creation. */
+/**
+ * Creates topics with the client's permissions. If the response does not wait for the creation,
+ * `done` gets no errors.
+ */
 export function autoCreate(
   context: Pick<RequestContext<unknown>, 'client' | 'clientId' | 'node' | 'rights'>,
   names: readonly string[],
@@ -33,7 +36,10 @@ export function autoCreate(
   create(node, topics, done, creatorOf(context))
 }
 
-/** Makes a coordinator's topic, with the rights of this broker: a member of a group needs none. */
+/**
+ * Creates a coordinator's internal topic with the broker's own permissions, so group members do not
+ * need CREATE permission.
+ */
 export function createInternalTopic(node: Node, name: string, done: () => void): void {
   create(node, [newTopic(node, name)], done)
 }
@@ -56,7 +62,10 @@ function newTopic(node: Node, name: string): NewTopic {
   }
 }
 
-/** One voter, one broker, and a person who did not ask for Apache Kafka's rule: one replica. */
+/**
+ * Whether this is a single-node cluster with the development profile, in which internal topics get
+ * one replica.
+ */
 function isAlone({ config, metadata }: Node): boolean {
   const isForOne = config.get('controller.quorum.voters').length <= 1
   const isDevelopment = config.get('samsa.profile') === 'development'
@@ -75,7 +84,7 @@ function create(
     const results = 'refused' in reply ? [] : reply.topics
     const refusals = new Map<string, number>()
     for (const { name, errorCode, errorMessage } of results) {
-      // Somebody else asked for it as well, and was first.
+      // Another request may have created the topic first.
       if (errorCode === 0 || errorCode === errors.TOPIC_ALREADY_EXISTS) continue
       if (LASTING.has(errorCode)) refusals.set(name, errorCode)
       node.notices.once(`topic ${name} was not created: ${errorMessage ?? errorName(errorCode)}`)

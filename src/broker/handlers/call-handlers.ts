@@ -1,5 +1,5 @@
-// The handlers of requests to the controller, made from the rows of `controller/calls.ts`. A request
-// has a file of its own here only where a broker does more than pass it on.
+// Builds the handlers for controller requests from the table in `controller/calls.ts`. Such a
+// request has its own file in this folder only if the broker does more than forward it.
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { type ApiOf, type CallKind, CALLS, type RequestTo } from '../controller/calls.ts'
@@ -9,7 +9,10 @@ import { isNode } from './rights.ts'
 
 type Draft<Kind extends CallKind> = ResponseDraft<ApiOf<Kind>>
 
-/** `serve` sees a request from nodes only where a node has sent it. */
+/**
+ * Creates the handler for a controller request. If the request is reserved for nodes, `serve` is
+ * called only for senders with CLUSTER_ACTION permission.
+ */
 export function handleCall<Kind extends CallKind>(
   kind: Kind,
   serve: (
@@ -26,7 +29,10 @@ export function handleCall<Kind extends CallKind>(
   })
 }
 
-/** `written`, and a handler for each other request from these senders; in the order of API keys. */
+/**
+ * Returns the given handlers plus a default handler for every other controller request from these
+ * senders, sorted by API key.
+ */
 export function withCalls(from: 'clients' | 'nodes', written: readonly Handler[]): Handler[] {
   const ask = from === 'clients' ? askController : askHere
   const plain = (Object.keys(CALLS) as CallKind[])
@@ -38,8 +44,10 @@ export function withCalls(from: 'clients' | 'nodes', written: readonly Handler[]
   return [...written, ...plain].toSorted((one, other) => one.api.key - other.api.key)
 }
 
-/** For a request of another node. One that does not lead the metadata says so in the reply's error
- * code, and the sender looks for the one that does. */
+/**
+ * Passes another node's request to the local controller. If this node is not the active controller,
+ * the response has an error code that makes the sender look for the active one.
+ */
 export function askHere<Kind extends CallKind, Reply>(
   context: RequestContext<Reply>,
   kind: Kind,

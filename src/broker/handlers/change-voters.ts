@@ -1,5 +1,5 @@
-// AddRaftVoter and RemoveRaftVoter (KIP-853): a controller answers as it is, a broker passes the
-// request on to the one that leads, which checks what the client may do.
+// AddRaftVoter and RemoveRaftVoter (KIP-853). A controller handles the request itself. A broker
+// forwards it to the quorum leader, which authorizes the client.
 import { errors } from '../../../protocol/errors.ts'
 import { QUORUM_CALLS, type RequestTo } from '../controller/calls.ts'
 import { askerOf, mayCall } from './ask-controller.ts'

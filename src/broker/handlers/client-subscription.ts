@@ -1,5 +1,6 @@
-// Which metrics a client should push (KIP-714): those of the subscriptions whose patterns fit it.
-// Without a subscription the APIs are not advertised; a client that still asks pushes all metrics.
+// Determines which metrics a client should push: those of the subscriptions whose patterns match
+// the client (KIP-714). If no subscription exists, the telemetry APIs are not advertised, and a
+// client that asks anyway pushes all metrics.
 import { GetTelemetrySubscriptions } from '../../../protocol/api/71-get-telemetry-subscriptions.ts'
 import { PushTelemetry } from '../../../protocol/api/72-push-telemetry.ts'
 import { minOf } from '../../../base/arrays.ts'
@@ -13,14 +14,17 @@ import type { Handler } from './handler.ts'
 
 export interface Subscription {
   readonly id: number
-  /** Prefixes of names; '*' is all. */
+  /** Metric name prefixes. '*' selects all metrics. */
   readonly metrics: readonly string[]
   readonly intervalMs: number
 }
 
 const ALL = '*'
 const USUAL_INTERVAL_MS = 10_000
-/** Of interval.ms. */
+/**
+ * The upper bound for the push interval, and the interval for a client that matches no
+ * subscription.
+ */
 const LONGEST_INTERVAL_MS = 300_000
 
 /** Returns the handlers to advertise. The telemetry APIs are left out until a subscription exists,
@@ -52,7 +56,8 @@ export function subscriptionOf(
           fitting.map((each) => each.intervalMs),
           LONGEST_INTERVAL_MS,
         )
-  // Another subscription has another id, by which a client notices that it has to ask again.
+  // The ID changes with the subscription, which is how a client notices that it must fetch the
+  // subscription again.
   const text = Buffer.from(`${metrics.join()} ${intervalMs} ${instanceId}`)
   const id = crc32c(text, 0, text.length) | 0
   return { id, metrics, intervalMs }

@@ -1,6 +1,6 @@
-// The topics of an offset commit, in a transaction or not: those that exist go to the group's
-// coordinator, the others are refused, and the answers come together again. The newest versions
-// name topics by their ids; before, ids are looked up for the record.
+// Topic handling shared by OffsetCommit and TxnOffsetCommit. Existing topics go to the group
+// coordinator, the others are rejected, and both results are merged. The newest versions identify
+// topics by ID. For older versions, the ID is looked up so that it can be stored with the offset.
 import { errors } from '../../../protocol/errors.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { OffsetCommitResponseTopic } from '../coordinator/group/messages.ts'
@@ -17,8 +17,10 @@ export interface SortedTopics<Topic> {
   readonly refused: readonly OffsetCommitResponseTopic[]
 }
 
-/** A topic may be in both lists, with different partitions. Nobody learns of a topic by its name
- * without the right to read it. */
+/**
+ * Splits the topics into valid and rejected ones. A topic may be in both lists, with different
+ * partitions. A client without READ permission cannot learn whether a topic name exists.
+ */
 export function sortTopics<Topic extends CommittedTopic>(
   image: MetadataImage,
   topics: readonly Topic[],
@@ -61,7 +63,10 @@ export function refuseTopic(topic: CommittedTopic, errorCode: number): OffsetCom
   return { name, topicId, partitions }
 }
 
-/** Each topic once: what was refused first, as Apache Kafka orders it. */
+/**
+ * Merges the results into one entry per topic. Rejected topics and partitions come first, as in
+ * Apache Kafka.
+ */
 export function mergeTopics(
   refused: readonly OffsetCommitResponseTopic[],
   answered: readonly OffsetCommitResponseTopic[],

@@ -1,4 +1,4 @@
-// Whether this broker serves the consumer group protocol (KIP-848).
+// Checks whether this broker supports the consumer group protocol (KIP-848).
 import { GROUP_VERSION } from '../controller/features.ts'
 import type { Node } from './node.ts'
 

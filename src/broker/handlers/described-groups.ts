@@ -1,5 +1,6 @@
-// What ConsumerGroupDescribe, ShareGroupDescribe and StreamsGroupDescribe have in common: each
-// group comes from its own coordinator, and whoever may not see its topics does not see the group.
+// Logic shared by ConsumerGroupDescribe, ShareGroupDescribe and StreamsGroupDescribe. Each group is
+// described by its own coordinator. A group is hidden from a client that is not authorized to
+// describe all of its topics.
 import { gather } from '../../../base/gather.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Later, RequestContext } from './handler.ts'
@@ -17,7 +18,7 @@ interface Described<Group> {
   readonly groups: Group[]
 }
 
-/** `group` is null where the coordinator gave no answer. */
+/** `group` is null if the coordinator returned no description. */
 type Found<Group> = (errorCode: number, group: Group | null) => void
 
 interface GroupProtocol<Group> {

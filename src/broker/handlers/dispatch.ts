@@ -1,6 +1,7 @@
-// From a frame to a handler and from its reply to bytes: table look-up, version range, reader,
-// handler, writer. A key or version that is not advertised closes the connection, ApiVersions
-// excepted. Knows no API but that one.
+// Routes request frames to handlers and encodes their responses: looks up the API, checks the
+// version, decodes the request, calls the handler and writes the response. An unsupported API key
+// or version closes the connection, except for ApiVersions, which gets an error response. Compare
+// `KafkaApis.handle` in Apache Kafka.
 import { errors } from '../../../protocol/errors.ts'
 import { reader, writer } from '../../../protocol/schema/codec.ts'
 import { beginFrame, endFrame } from '../../../protocol/wire/frame.ts'
@@ -28,9 +29,12 @@ import type { Node } from './node.ts'
 import { failureInPlaceOf } from './whole-refusal.ts'
 
 export interface RequestTrace {
-  /** Asked for each request, because the log level can change while the node runs. */
+  /** Called for each request, because the log level can change while the node runs. */
   isEnabled(): boolean
-  /** One call per request once its reply is ready; `micros` from the first byte read to then. */
+  /**
+   * Called once per request when its response is ready. `micros` is the time since the request was
+   * decoded.
+   */
   answered(request: TracedRequest): void
 }
 
@@ -38,7 +42,7 @@ export interface TracedRequest {
   readonly api: string
   readonly version: number
   readonly clientId: string | null
-  /** Topics or groups, a few of them; undefined where the request names none. */
+  /** The first few topics or groups that the request names, or undefined if it names none. */
   readonly subject: string | undefined
   readonly connection: string
   readonly micros: number
@@ -52,9 +56,9 @@ interface Traced {
 }
 
 interface Timing {
-  /** Monotonic, milliseconds. */
+  /** Monotonic time in milliseconds. */
   readonly startedAt: number
-  /** Until the handler returned; -1 before that. */
+  /** The time until the handler returned, or -1 while it is still running. */
   workMs: number
 }
 
@@ -63,11 +67,14 @@ const API_VERSIONS_KEY = 18
 
 export class Dispatch {
   readonly #node: Node
-  /** By listener, then by API key. */
+  /** Handlers by listener name, then by API key. */
   readonly #tables = new Map<string, readonly (Handler | undefined)[]>()
   readonly #trace: RequestTrace
   readonly #interceptor: Interceptor | null
-  /** Of the request that is being started; nobody keeps them. */
+  /**
+   * The header and the reader are reused for every request, so nothing may keep a reference to
+   * them.
+   */
   readonly #head: ReusedHead = { apiKey: 0, apiVersion: 0, correlationId: 0, clientId: null }
   readonly #input = Reader.remembering()
 
@@ -86,7 +93,10 @@ export class Dispatch {
     return table
   }
 
-  /** Starts the request in frame[start..end). Throws MalformedFrame: the connection closes. */
+  /**
+   * Starts the request in frame[start..end). Throws MalformedFrame for invalid bytes, which closes
+   * the connection.
+   */
   start(slot: ReplySlot<Connection>, frame: Buffer, start: number, end: number): Started {
     const { connection } = slot
     const { session } = connection
@@ -112,8 +122,8 @@ export class Dispatch {
       if (isTold) return this.#unsupported(slot, header, handler)
       return refuse(slot, `${handler.api.name} ${header.apiVersion} is outside ${min}-${max}`)
     }
-    // Bytes behind the body are not looked at, as with Apache Kafka: librdkafka 2.16 leaves three
-    // there when it asks for all topics (Metadata 13).
+    // Like Apache Kafka, ignore bytes after the body. librdkafka 2.16 leaves three there when it
+    // requests all topics (Metadata version 13).
     const request = reader(handler.api.request, header.apiVersion)(input)
     if (refusal !== undefined) {
       return new PendingRequest(this.#node, slot, withinLogin(handler), header).serve(request)
@@ -135,7 +145,9 @@ export class Dispatch {
   }
 }
 
-/** One request between its first byte and its reply; the context that its handler sees. */
+/**
+ * Tracks one request until its response is sent. It is also the context that the handler receives.
+ */
 class PendingRequest implements RequestContext<unknown>, Later<unknown> {
   readonly node: Node
   readonly version: number
@@ -145,14 +157,17 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
   readonly #handler: Handler
   readonly #correlationId: number
   #whenSent: (() => void) | undefined = undefined
-  /** held: an interceptor keeps the reply back. */
+  /** In the state 'held', an interceptor is delaying the response. */
   #state: 'serving' | 'waiting' | 'held' | 'done' = 'serving'
   #traced: Traced | null = null
-  /** Where somebody counts. */
+  /** The statistics for this connection and API, or null if telemetry is off. */
   #asked: Asked | null = null
-  /** What a refusal may be about, where the reply does not say it. */
+  /**
+   * The request, kept for telemetry because an error response does not always name the affected
+   * topic or group.
+   */
   #request: unknown = undefined
-  /** null for the many that are not timed. */
+  /** Null for most requests, because only a sample is timed. */
   #timing: Timing | null = null
   #intervention: Intervention | null = null
   #isOrderFixed: boolean
@@ -189,15 +204,16 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     const { api } = this.#handler
     this.#asked = telemetry.asked(this.connection, api)
     if (this.#asked.begin()) this.#timing = { startedAt: this.node.clock.monotonic(), workMs: -1 }
-    // Those with records name all that they are about in their replies, and would hold memory.
+    // Do not keep Produce and Fetch requests. Their responses name every topic, and records would
+    // hold on to memory.
     if (api.key > FETCH_KEY) this.#request = request
   }
 
-  /** Quotas are set: what this client has used of them counts. */
+  /** Counts the request against the client's quotas. Called only if quotas are configured. */
   measure(bytes: number): void {
     const { quotas } = this.node
     this.meter = quotas.meter(this.connection, { apiKey: this.#handler.api.key, bytes })
-    // The next request waits until it is known for how long.
+    // The next request must wait until the throttle time of this one is known.
     if (this.meter !== null) this.#isOrderFixed = false
   }
 
@@ -213,7 +229,7 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     return this.#state === 'held' ? 'pending' : 'answered'
   }
 
-  /** As serve, unless the interceptor has something else in mind. */
+  /** Like `serve`, but lets the interceptor reject, delay or change the request first. */
   intercept(interceptor: Interceptor, request: unknown): Started {
     const { node, version, clientId, connection } = this
     const intervention = interceptor.arrived({
@@ -255,7 +271,7 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     else this.#hold(intervention.delayMs, () => this.#send(changed))
   }
 
-  /** Keeps the reply back for so long, or until the broker stops. */
+  /** Delays the response for `delayMs`, or until the broker shuts down. */
   #hold(delayMs: number, release: () => void): void {
     const { deadlines, clock, parked } = this.node
     this.#state = 'held'
@@ -282,7 +298,7 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     try {
       reply = this.#encoded(reply)
     } catch (error) {
-      // Whoever answers must not suffer from it: it may be a turn with the answers of others.
+      // Do not throw to the caller, which may be completing other requests in the same tick.
       this.node.unexpected(error)
       this.#whenSent?.()
       this.#slot.closeConnection('its reply could not be written')
@@ -296,8 +312,11 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     this.node.turn.schedule()
   }
 
-  /** Encodes the reply and returns it. A reply that cannot be encoded is replaced by an error:
-   * closing the connection would also fail its other requests, which may be those of a node. */
+  /**
+   * Encodes the response and returns it. A response that cannot be encoded is replaced by an error
+   * response, because closing the connection would also fail its other requests, which may come
+   * from another node.
+   */
   #encoded(reply: unknown): unknown {
     const { version } = this
     try {
@@ -330,7 +349,10 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     node.telemetry?.refused({ ...asker, request: this.#request, reply, topicName })
   }
 
-  /** The client is told how long it has to wait, and nothing more is read from it meanwhile. */
+  /**
+   * Adds the throttle time to the response, and starts no further request from the connection for
+   * that long.
+   */
   #throttled(meter: RequestMeter, reply: unknown): unknown {
     const told = meter.tell(reply) as { readonly throttleTimeMs?: number }
     if ((told.throttleTimeMs ?? 0) > 0) this.connection.throttle(told.throttleTimeMs!)
@@ -371,7 +393,7 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
   }
 }
 
-/** Holds the reply that was encoded last, until `fill` takes it out. */
+/** Holds the most recently encoded response until `fill` takes it. */
 const out = new Writer()
 
 function encode({ api }: Handler, version: number, correlationId: number, reply: unknown): void {
@@ -379,7 +401,7 @@ function encode({ api }: Handler, version: number, correlationId: number, reply:
   out.errorCodes = errors.NONE
   const mark = beginFrame(out)
   writeResponseHeader(out, responseHeaderVersion(api.key, version), correlationId)
-  // The handler's own type says what its reply is; here it has any.
+  // The handler's own signature checks the response type. The dispatcher treats it as unknown.
   writer(api.response, version)(out, reply as never)
   endFrame(out, mark)
 }
@@ -397,7 +419,10 @@ function refuse(slot: ReplySlot<Connection>, why: string): Started {
 
 const MOST_NAMES = 3
 
-/** What a request is about, found by the names of its fields: for people who read the log. */
+/**
+ * Returns the topics or groups that a request names, for the request log. They are found by field
+ * name.
+ */
 function subjectOf(request: unknown): string | undefined {
   const fields = request as Record<string, unknown>
   const lists = [fields['topics'], fields['topicData'], fields['groups'], fields['topicNames']]

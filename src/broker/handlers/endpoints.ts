@@ -1,6 +1,6 @@
-// Which address a client is told for a broker (architecture: advertised address). A node's own
-// listener that is bound to a wildcard answers with the address the client used; everything else is
-// what the broker registered.
+// Chooses the address that a client is given for each broker. For this node's own listener, if it
+// is bound to a wildcard address and not advertised, that is the address that the client connected
+// to. In all other cases it is the address that the broker registered.
 import { alteredAddress } from '../../config/altered-address.ts'
 import type { EndpointImage } from '../controller/image.ts'
 import { javaAddress } from '../../net/java-address.ts'
@@ -14,7 +14,9 @@ export interface BrokerEndpoint {
   readonly rack: string | null
 }
 
-/** Every live broker as this client may reach it, by ascending id; never none. */
+/**
+ * Returns the endpoint of every live broker for this client, sorted by ID. The list is never empty.
+ */
 export function liveEndpoints(context: RequestContext<unknown>): BrokerEndpoint[] {
   const brokers = [...context.node.metadata.image().brokers.values()]
   const live = brokers
@@ -24,9 +26,11 @@ export function liveEndpoints(context: RequestContext<unknown>): BrokerEndpoint[
   return live.length > 0 ? live : [answeringNode(context)]
 }
 
-/** This node, for an answer that would name no live one: clients fail on that, or have nobody to
- * ask again. The metadata has none while a cluster starts or stops, and a broker's image may learn
- * later than the broker that it is unfenced. */
+/**
+ * Returns this node's endpoint, for a response that would otherwise list no live broker. Given an
+ * empty list, clients fail or have no broker to retry with. The metadata has no live broker while a
+ * cluster starts or stops, and a broker may be unfenced before its own metadata image says so.
+ */
 export function answeringNode(context: RequestContext<unknown>): BrokerEndpoint {
   const { node, connection } = context
   const { host, port } = ownAddress(context, node.ownEndpoint(connection.listenerName))
@@ -34,7 +38,10 @@ export function answeringNode(context: RequestContext<unknown>): BrokerEndpoint 
   return { nodeId: node.id, host, port, rack: isController ? null : node.config.get('broker.rack') }
 }
 
-/** Every registered broker on this listener, fenced ones too, by ascending id. */
+/**
+ * Returns every broker that is registered with the client's listener, including fenced ones, sorted
+ * by ID.
+ */
 export function registeredEndpoints(
   context: RequestContext<unknown>,
 ): (BrokerEndpoint & { readonly isFenced: boolean })[] {
@@ -50,7 +57,7 @@ export function registeredEndpoints(
     })
 }
 
-/** Every registered controller on the listener that was used, by ascending id. */
+/** Returns every controller that is registered with the client's listener, sorted by ID. */
 export function controllerEndpoints(
   context: RequestContext<unknown>,
 ): (BrokerEndpoint & { readonly isFenced: boolean })[] {
@@ -64,7 +71,7 @@ export function controllerEndpoints(
     )
 }
 
-/** Ids of the live brokers that have the listener which was used. */
+/** Returns the IDs of the live brokers that have the client's listener. */
 export function liveIds(context: RequestContext<unknown>): ReadonlySet<number> {
   const { node, connection } = context
   const image = node.metadata.image()
@@ -78,7 +85,10 @@ export function liveIds(context: RequestContext<unknown>): ReadonlySet<number> {
   return ids
 }
 
-/** undefined when the broker is fenced, unknown, or not on the listener that was used. */
+/**
+ * Returns a broker's endpoint, or undefined if the broker is fenced, unknown or lacks the client's
+ * listener.
+ */
 export function nodeEndpoint(
   context: RequestContext<unknown>,
   id: number,
@@ -109,8 +119,11 @@ function ownAddress(
   return local
 }
 
-/** A client outside this container, at a published port, cannot always reach the address that the
- * connection has in here. Some engines let it appear as the container itself. */
+/**
+ * Whether the client connected from the container's host through a published port. Such a client
+ * cannot always reach the container's internal address. Some container engines make it appear to
+ * come from the container itself.
+ */
 function isFromHost({ socket }: Connection, host: string): boolean {
   const remote = javaAddress(socket.remote.host)
   return remote === javaAddress(host) || remote === javaAddress(socket.local.host)
@@ -120,7 +133,10 @@ function withoutMapping(host: string): string {
   return host.startsWith('::ffff:') ? host.slice('::ffff:'.length) : host
 }
 
-/** IPv4 on loopback whatever the family: clients that resolve localhost to ::1 may have no IPv6. */
+/**
+ * Returns the address that the client connected to. Loopback is always reported as IPv4, because
+ * clients that resolve localhost to ::1 may not support IPv6.
+ */
 function usedAddress(connection: Connection): { host: string; port: number } {
   const { host, port } = connection.socket.local
   const plain = withoutMapping(host)

@@ -1,4 +1,4 @@
-// Fetch on a controller's listener: voters and brokers read the metadata log.
+// Fetch on a controller listener: voters and brokers replicate the metadata log.
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'

@@ -1,11 +1,12 @@
-// The record bytes of a request that is served over several turns: its frame goes back to the
-// connection when the handler returns, so what is still needed is copied out of it, all at once.
+// Copies the record bytes of a request that is processed over several ticks. The connection reuses
+// the frame's memory when the handler returns, so the bytes that are still needed are copied out in
+// one piece.
 import { assert } from '../../../base/assert.ts'
 
-/** The same view in the copy. */
+/** Maps a view of the original frame to the same bytes in the copy. */
 export type Copied = (view: Buffer) => Buffer
 
-/** Copies what all these views of one frame lie in. */
+/** Copies the range of one frame that covers all the given views. */
 export function copyOf(views: Iterable<Buffer>): Copied {
   let frame: ArrayBufferLike | undefined
   let from = Infinity

@@ -1,5 +1,6 @@
-// Who asks the group coordinator, in Kafka's words: the client id without null, and the host as
-// Java's InetAddress prints it, which is what DescribeGroups and the group's records show.
+// Describes the caller for the group coordinator in Apache Kafka's format, as shown by
+// DescribeGroups and stored in the group's records. The client ID is never null, and the host is
+// formatted like Java's InetAddress.
 import type { Caller } from '../coordinator/group/messages.ts'
 import { javaAddress } from '../../net/java-address.ts'
 import type { RequestContext } from './handler.ts'
@@ -16,7 +17,7 @@ export function callerOf(
   }
 }
 
-/** Such as "/127.0.0.1". */
+/** Formats an address like Java's InetAddress, for example "/127.0.0.1". */
 export function javaHost(address: string): string {
   return `/${javaAddress(address)}`
 }

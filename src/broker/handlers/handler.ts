@@ -1,5 +1,6 @@
-// What a handler is: an API, the versions that work whole, and a function from request to reply.
-// `index.ts` lists them; ApiVersions, dispatch, metrics and documents derive from that list.
+// Defines a request handler: an API, its fully supported versions, and a function from request to
+// response. `index.ts` lists the handlers. ApiVersions, the dispatcher, metrics and the
+// documentation are derived from that list.
 import type { Connection } from '../../net/connection.ts'
 import { assert } from '../../../base/assert.ts'
 import type { Api, RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -8,41 +9,45 @@ import type { Client } from '../controller/envelope.ts'
 import type { RequestMeter } from '../quotas/request-meter.ts'
 import type { Node } from './node.ts'
 
-/** Who asks, and what the reply needs to know of it. Lives as long as the request. */
+/** Describes one request and its sender to the handler. It is valid until the request completes. */
 export interface RequestContext<Reply> {
   readonly node: Node
   readonly version: number
   readonly clientId: string | null
   readonly connection: Connection
-  /** Who asks; another broker may have passed the request on. */
+  /** The original client, even if another broker forwarded the request. */
   readonly client: Client
   /** Set if a broker has forwarded the request in an Envelope. */
   readonly isForwarded?: true
-  /** What the one who asks may do; null where no authorizer is configured. Handlers ask `rights.ts`,
-   * which knows both. */
+  /**
+   * The client's permissions, or null if no authorizer is configured. Handlers use helpers such as
+   * `may`, which cover both cases.
+   */
   readonly rights: Permissions | null
-  /** null: no quota is about this client. */
+  /** Measures the request against the client's quotas. Null if no quota applies to the client. */
   readonly meter: RequestMeter | null
-  /** The place of this reply in the connection's order, to be filled later. Once per request. With
-   * 'effects to come' the next request waits for the answer, also where the handler fixes the order
-   * of effects as a rule. */
+  /**
+   * Defers the response while keeping its position in the connection's response order. Call it at
+   * most once per request. With 'effects to come', the next request waits for this response even if
+   * the handler has `orderIsFixed`.
+   */
   later(order?: 'effects to come'): Later<Reply>
-  /** Runs `release` when the reply's parts are sent, or never will be. */
+  /** Runs `release` when the response's buffers have been sent or discarded. */
   whenSent(release: () => void): void
 }
 
-/** A part of a reply while a handler fills it in. */
+/** A mutable part of a response that a handler is still building. */
 export type Filling<Draft> = { -readonly [Name in keyof Draft]: Draft[Name] }
 
-/** A reply that comes after the handler returned. */
+/** A response that is completed after the handler has returned. */
 export interface Later<Reply> {
-  /** Fills the place; calls after the first, or after the connection closed, are ignored. */
+  /** Sends the response. Further calls, and calls after the connection has closed, are ignored. */
   answer(reply: Reply): void
-  /** The request gets no reply (acks=0). */
+  /** Completes the request without a response (acks=0). */
   skip(): void
-  /** Closes the connection instead of answering; `why` goes to the log. */
+  /** Closes the connection instead of responding, and logs the reason. */
   close(why: string): void
-  /** Runs `left` when the connection closes before the answer. */
+  /** Registers a callback that runs if the connection closes before the response. */
   onAbandoned(left: () => void): void
 }
 
@@ -50,12 +55,18 @@ export interface Handler {
   readonly api: Api
   readonly min: number
   readonly max: number
-  /** The order of effects is fixed when the handler returns, so the next request may start. */
+  /**
+   * True if the order of the request's effects is fixed when the handler returns, so the next
+   * request may start before the response is sent.
+   */
   readonly orderIsFixed: boolean
   serve(context: RequestContext<unknown>, request: unknown): unknown
 }
 
-/** `versions` is "min-max" or one number: what works whole, and so what is advertised. */
+/**
+ * Creates a handler. `versions` is "min-max" or a single number, and gives the fully supported
+ * versions, which are advertised.
+ */
 export function handle<A extends Api>(
   api: A,
   versions: string,
@@ -73,7 +84,7 @@ export function handle<A extends Api>(
     min,
     max,
     orderIsFixed: options.orderIsFixed === true,
-    // Dispatch hands over what this API's own reader decoded.
+    // The dispatcher passes only requests that were decoded with this API's schema.
     serve,
   }
 }

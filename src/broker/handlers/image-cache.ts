@@ -1,15 +1,15 @@
-// What the handlers derived from one image of the metadata, kept until there is another one.
+// Caches values that handlers derive from a metadata image, until the next image is published.
 import type { MetadataImage } from '../controller/image.ts'
 import { KeptTopics } from './kept-topics.ts'
 
 export interface ImageCache {
-  /** The live broker ids on one listener: Metadata asks for them once per partition. */
+  /** The live broker IDs on one listener. Metadata needs them for every partition. */
   liveIds: {
     readonly image: MetadataImage | null
     readonly listener: string
     readonly ids: ReadonlySet<number>
   }
-  /** All topics, as Metadata tells them. */
+  /** All topics, encoded for Metadata responses. */
   readonly topics: KeptTopics
 }
 

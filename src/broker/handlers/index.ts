@@ -1,4 +1,5 @@
-// The one registration of handlers: ApiVersions, dispatch, metrics and documents derive from it.
+// Registers all request handlers. ApiVersions, the dispatcher, metrics and the documentation are
+// derived from these lists.
 import { produce } from './00-produce.ts'
 import { fetch } from './01-fetch.ts'
 import { listOffsets } from './02-list-offsets.ts'
@@ -82,7 +83,7 @@ import { addRaftVoter, removeRaftVoter } from './change-voters.ts'
 import { fetchMetadata } from './fetch-metadata.ts'
 import type { Handler } from './handler.ts'
 
-/** For clients and other brokers. */
+/** The handlers on broker listeners, which serve clients and other brokers. */
 export const handlers: readonly Handler[] = withCalls('clients', [
   produce,
   fetch,
@@ -157,14 +158,20 @@ export const handlers: readonly Handler[] = withCalls('clients', [
   readShareGroupStateSummary,
 ])
 
-/** Where somebody looks at the metrics of clients; Apache Kafka has them with a plug-in only. */
+/**
+ * The broker handlers plus the client telemetry APIs, used if telemetry is on. Apache Kafka offers
+ * these APIs only with a plug-in.
+ */
 export const handlersWithMetrics: readonly Handler[] = [
   ...handlers,
   getTelemetrySubscriptions,
   pushTelemetry,
 ]
 
-/** For the listeners of controller.listener.names: voters, brokers, and tools for controllers. */
+/**
+ * The handlers on the listeners in controller.listener.names, which serve voters, brokers and admin
+ * tools.
+ */
 export const controllerHandlers: readonly Handler[] = withCalls('nodes', [
   ...handlers.filter(({ api }) => api.listeners.includes('controller') && api !== fetch.api),
   fetchMetadata,

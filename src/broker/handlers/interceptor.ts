@@ -1,6 +1,5 @@
-// What may step between a client's request and its handler: a test that makes a broker fail on
-// purpose, or asks what its client really sent. A broker without an interceptor compares with null
-// once per request.
+// A hook between a request and its handler. Tests use it to inject faults and to record what their
+// client sent. Without an interceptor, the cost is one null check per request.
 import type { Api } from '../../../protocol/schema/message.ts'
 import type { Connection } from '../../net/connection.ts'
 
@@ -9,22 +8,29 @@ export interface ArrivedRequest {
   readonly version: number
   readonly clientId: string | null
   readonly connection: Connection
-  /** Decoded, and borrowed for the call: its bytes belong to the connection. What is changed in it
-   * is what the handler gets. */
+  /**
+   * The decoded request. Its bytes belong to the connection and are valid only during the call. The
+   * handler sees any changes made to it.
+   */
   readonly request: unknown
-  /** Name of the topic with this id, for versions that name none. */
+  /**
+   * Returns the name of the topic with this ID, for request versions that identify topics by ID.
+   */
   readonly topicName: (id: string) => string | undefined
 }
 
-/** What becomes of a request. Without any field it is served as usual. */
+/** How to treat a request. If no field is set, the request is handled as usual. */
 export interface Intervention {
-  /** The request is not served. 'hang': it gets no answer as long as the connection lives. */
+  /**
+   * Skips the handler. With 'hang', the request gets no response for as long as the connection is
+   * open.
+   */
   readonly refuse?: 'hang' | 'disconnect' | { readonly reply: unknown }
-  /** Sees the reply before it is encoded, and returns the one to send. */
+  /** Receives the response before it is encoded, and returns the response to send. */
   readonly reply?: (reply: unknown) => unknown
-  /** The reply is made and the connection closed in its place. */
+  /** Handles the request, but closes the connection instead of sending the response. */
   readonly loseReply?: boolean
-  /** The reply is sent so much later. */
+  /** Delays the response by this many milliseconds. */
   readonly delayMs?: number
 }
 

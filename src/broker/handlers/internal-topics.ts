@@ -1,5 +1,5 @@
-// The topics that brokers write for themselves, and the settings that they are made with, whoever
-// asks first: a coordinator, or a client that only looks.
+// The internal topics and their settings. The same settings apply whether a coordinator or a
+// client's Metadata request triggers the creation.
 import type { BrokerConfig } from '../../config/load.ts'
 
 export const GROUP_METADATA_TOPIC = '__consumer_offsets'
@@ -23,7 +23,10 @@ export function isInternalTopic(name: string): boolean {
   return INTERNAL_TOPICS.has(name)
 }
 
-/** How Apache Kafka makes that topic; undefined for an ordinary one. */
+/**
+ * Returns the settings with which Apache Kafka creates this internal topic, or undefined for any
+ * other topic.
+ */
 export function internalTopic(config: BrokerConfig, name: string): InternalTopic | undefined {
   switch (name) {
     case GROUP_METADATA_TOPIC:

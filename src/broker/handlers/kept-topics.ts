@@ -1,6 +1,6 @@
-// The topics of a Metadata reply as bytes, kept from one image to the next: what has not changed is
-// copied, what has is encoded. Knows what a topic's bytes depend on, and not who asks: a client
-// from whom topics are hidden gets the bytes of the others.
+// Caches the encoded topics of a Metadata response across metadata images. Unchanged topics are
+// copied, and changed ones are encoded again. The cache is shared by all clients: a client that may
+// not see some topics gets the bytes of the remaining ones.
 import { MetadataTopic } from '../../../protocol/api/03-metadata.ts'
 import { writer } from '../../../protocol/schema/codec.ts'
 import type { Draft } from '../../../protocol/schema/message.ts'
@@ -13,7 +13,7 @@ export type TopicDraft = Draft<typeof MetadataTopic>
 export interface TopicsAsked {
   readonly image: MetadataImage
   readonly version: number
-  /** Everything besides the topic itself and the version that `describe` looks at. */
+  /** A cache key for every input of `describe` other than the topic and the version. */
   readonly surroundings: string
   readonly describe: (topic: TopicImage) => TopicDraft
 }
@@ -21,24 +21,27 @@ export interface TopicsAsked {
 interface Kept {
   readonly image: MetadataImage
   readonly topics: readonly TopicImage[]
-  /** Where each topic ends in `bytes`. */
+  /** The end position of each topic in `bytes`. */
   readonly ends: readonly number[]
   readonly bytes: Buffer
   readonly items: EncodedItems
 }
 
-/** Clients mix few versions and listeners; with thousands of topics each of them is megabytes. */
+/**
+ * Clients use few combinations of version and listener, and with thousands of topics each entry
+ * takes megabytes.
+ */
 const MOST_KEPT = 4
 
 export class KeptTopics {
-  /** By version and surroundings; the one used longest ago is first. */
+  /** Entries by version and cache key, least recently used first. */
   readonly #kept = new Map<string, Kept>()
 
   of(asked: TopicsAsked): EncodedItems {
     return this.#keep(asked).items
   }
 
-  /** Without the topics that are hidden from the client. */
+  /** Returns the encoded topics without those that are hidden from the client. */
   visible(asked: TopicsAsked, isVisible: (topic: TopicImage) => boolean): EncodedItems {
     const { topics, ends, bytes, items } = this.#keep(asked)
     const runs: Run[] = []
@@ -70,7 +73,7 @@ export class KeptTopics {
 
 const NOTHING = { topics: [], ends: [], bytes: Buffer.alloc(0) } as const
 
-/** Neighbours in one source of bytes. */
+/** A contiguous byte range from either the previous encoding or the new one. */
 interface Run {
   readonly isOld: boolean
   readonly from: number
@@ -114,12 +117,18 @@ function join(runs: readonly Run[], old: Buffer, fresh: Buffer, bytes: number): 
   return joined
 }
 
-/** Finds the topics of an image among those of an earlier one. Both are in nearly one order: new
- * topics come last, others keep their places. Where that is not so, some are not found. */
+/**
+ * Finds the topics of an image among those of an earlier image. It relies on both having nearly the
+ * same order: new topics come last, and the others keep their positions. If the order differs, some
+ * topics are not found and are encoded again.
+ */
 class Search {
   readonly #topics: readonly TopicImage[]
   #next = 0
-  /** Steps that may still be made in vain: so all of it takes no more than twice its length. */
+  /**
+   * The remaining budget for skipped entries, which limits all searches together to twice the
+   * length of the list.
+   */
   #patience: number
 
   constructor(topics: readonly TopicImage[]) {
@@ -127,11 +136,11 @@ class Search {
     this.#patience = topics.length
   }
 
-  /** The place of this very topic, or -1. */
+  /** Returns the index of this exact topic object, or -1. */
   find(topic: TopicImage): number {
     const topics = this.#topics
     if (topics[this.#next] === topic) return this.#next++
-    // It has changed in its place.
+    // The topic is in the same position but has changed.
     if (topics[this.#next]?.id === topic.id) {
       this.#next++
       return -1

@@ -1,5 +1,5 @@
-// The offset at which a partition's next record will lie, asked of its leader: this broker or
-// another.
+// Gets the latest offset (the high watermark) of a partition from its leader, which may be this
+// broker or another.
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Node } from './node.ts'
@@ -11,7 +11,7 @@ export interface LatestOffset {
 
 const LATEST = -1
 
-/** `found` is called once, possibly before this returns. */
+/** Calls the callback once, possibly before this function returns. */
 export function latestOffset(
   node: Node,
   topic: string,

@@ -1,4 +1,5 @@
-// What the two requests of a login share, and logins without requests: bare tokens.
+// Helpers shared by SaslHandshake and SaslAuthenticate, and handling of the raw SASL tokens that
+// follow SaslHandshake version 0.
 import { errors } from '../../../protocol/errors.ts'
 import type { Connection, Started } from '../../net/connection.ts'
 import type { ReplySlot } from '../../net/reply-slot.ts'
@@ -6,12 +7,17 @@ import type { Handler, Later, RequestContext } from './handler.ts'
 import type { Node } from './node.ts'
 import { wholeRefusal } from './whole-refusal.ts'
 
-/** A larger request within a login gets no reply. That has an element for each one of the request,
- * so anybody could hold up the node for seconds. */
+/**
+ * A larger request that arrives during SASL authentication gets no response. The error response has
+ * one element for each element of the request, so an unauthenticated client could otherwise block
+ * the node for seconds.
+ */
 export const MOST_REFUSED_BYTES = 8 * 1024
 
-/** Refuses a login: the reply leaves after connection.failed.authentication.delay.ms, so that
- * nobody can try passwords quickly, and the connection closes behind it. */
+/**
+ * Sends an authentication error and then closes the connection. The response is delayed by
+ * connection.failed.authentication.delay.ms to slow down password guessing.
+ */
 export function stopLater<Reply>(
   { node, connection }: RequestContext<Reply>,
   reply: Reply,
@@ -24,8 +30,11 @@ export function stopLater<Reply>(
   return later
 }
 
-/** Stands in for the handler of a request that came within a login: some clients take the challenge
- * that refuses their token for a success, and learn only from this reply that they are not in. */
+/**
+ * Returns a substitute handler that rejects a request sent during SASL authentication. Some clients
+ * mistake the challenge that rejects their token for success, and learn only from this response
+ * that they are not authenticated.
+ */
 export function withinLogin({ api, min, max }: Handler): Handler {
   const serve: Handler['serve'] = (context, request) => {
     const { node, connection, version } = context
@@ -43,7 +52,10 @@ export function withinLogin({ api, min, max }: Handler): Handler {
   return { api, min, max, orderIsFixed: false, serve }
 }
 
-/** One bare token (SaslHandshake version 0): it is answered with a bare token, or not at all. */
+/**
+ * Handles one raw SASL token (SaslHandshake version 0). Responds with a raw token, or closes the
+ * connection if authentication fails.
+ */
 export function takeBareToken(node: Node, slot: ReplySlot<Connection>, token: Uint8Array): Started {
   const { connection } = slot
   let isAnswered = false

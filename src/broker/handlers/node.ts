@@ -1,4 +1,5 @@
-// What a handler sees of the broker that it runs in: the parts that broker.ts put together.
+// The interface through which handlers access the components of their broker. `broker.ts` assembles
+// them.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import type { Random } from '../../../base/random.ts'
@@ -44,7 +45,7 @@ import type { ProducerIds } from './producer-ids.ts'
 import type { Handler } from './handler.ts'
 import type { Verifications } from './verifications.ts'
 
-/** A request that waits and must be answered when the node stops. */
+/** A waiting request that must be completed when the node shuts down. */
 export interface Parked {
   stop(): void
 }
@@ -55,7 +56,7 @@ export interface FeatureRange {
   readonly max: number
 }
 
-/** What this broker asks of others. */
+/** Sends requests from this broker to other brokers. */
 export interface BrokerCalls {
   /** `done` is called once, possibly before this returns. */
   call<Q extends Shape, R extends Shape>(
@@ -65,10 +66,12 @@ export interface BrokerCalls {
   ): void
 }
 
-/** What this broker asks of share coordinators, its own or another broker's. */
+/** Sends requests to share coordinators, on this broker or another. */
 export interface ShareStateQuestions {
-  /** `answered` is called once, possibly before this returns. Calls for one share partition arrive
-   * in their order. */
+  /**
+   * Calls the callback once, possibly before this method returns. Calls for the same share
+   * partition arrive in order.
+   */
   call<Kind extends ShareCallKind>(
     kind: Kind,
     of: SharePartition,
@@ -77,16 +80,18 @@ export interface ShareStateQuestions {
   ): void
 }
 
-/** What this node shows and trusts in TLS handshakes. */
+/** The keystores and truststores that this node uses in TLS handshakes. */
 export interface Certificates {
   /** Called with the configuration of each published image. */
   follow(layers: ConfigLayers): void
-  /** `renew` is told the settings of a listener with TLS now, and after each change. */
+  /** Calls the callback with a TLS listener's current settings, and again after each change. */
   watch(listener: string, renew: (tls: ServerTls) => void): void
-  /** One of these keys is about TLS of a listener that this node uses. */
+  /** Whether any of these configuration keys affects TLS on a listener that this node uses. */
   concerns(names: readonly string[]): boolean
-  /** One sentence where the node cannot go on with `after` as its own dynamic values; `names` are
-   * the keys that a request alters. Reads the stores. */
+  /**
+   * Returns an error message if the node cannot use `after` as its dynamic configuration. `names`
+   * are the keys that the request alters. Reads the keystore and truststore files.
+   */
   changeFault(after: Overrides, names: readonly string[]): string | undefined
 }
 
@@ -94,13 +99,13 @@ export interface Node {
   readonly id: number
   readonly clusterId: string
   readonly config: BrokerConfig
-  /** null: everyone may do everything. */
+  /** Null if no authorizer is configured, in which case all operations are allowed. */
   readonly authorizer: Authorizer | null
   readonly clock: Clock
   readonly random: Random
   readonly deadlines: Deadlines
   readonly turn: TickScheduler
-  /** One line for the log of an exception that must not harm anybody else. */
+  /** Logs an unexpected exception that must not affect other requests. */
   readonly unexpected: (error: unknown) => void
   readonly partitions: ReplicaManager
   readonly retention: Retention
@@ -108,9 +113,9 @@ export interface Node {
   readonly transactions: TransactionCoordinator
   /** The states of share partitions that this broker coordinates. */
   readonly shareStates: ShareCoordinatorService
-  /** Those of all brokers. */
+  /** Reads and writes share partition state through its coordinator, on any broker. */
   readonly sharePersister: SharePersister & ShareStateQuestions
-  /** What share groups do with the partitions that are led here. */
+  /** The delivery state of share groups for the partitions that this broker leads. */
   readonly shares: SharePartitionManager
   readonly shareSessions: ShareSessionCache
   readonly verifications: Verifications
@@ -119,70 +124,81 @@ export interface Node {
   readonly fetchSessions: FetchSessionCache
   readonly quotas: ClientQuotaManager
   readonly hostNames: HostNames
-  /** For a further port of this process, whose connections count with those of the listeners. */
+  /**
+   * Returns the options for an additional port of this process, whose connections count toward the
+   * same limits as the listeners.
+   */
   gateOptions(name: string): GateOptions
-  /** Connects to the listener between brokers of other nodes, with this node's TLS and login. */
+  /**
+   * Connects to the inter-broker listener of other nodes, with this node's TLS settings and SASL
+   * credentials.
+   */
   readonly toBrokers: Network
-  /** Of what followers fetch from this broker. */
+  /** Throttles the data that followers fetch from this broker. */
   readonly leaderThrottle: ReplicationQuotaManager
   readonly metadata: {
     image(): MetadataImage
-    /** Asks the active controller; `answer` is called once, when the outcome is committed. Without
-     * `by` this node asks for itself. */
+    /**
+     * Sends a request to the active controller. The callback is called once, when the outcome is
+     * committed. Without `by`, the request is made on this node's own behalf.
+     */
     call<Kind extends CallKind>(
       kind: Kind,
       request: RequestTo<Kind>,
       answer: (reply: ReplyTo<Kind> | { readonly refused: number }) => void,
       by?: Caller,
     ): void
-    /** As call, but refused with NOT_CONTROLLER where this node is not the active controller. */
+    /** Like `call`, but fails with NOT_CONTROLLER if this node is not the active controller. */
     callHere<Kind extends CallKind>(
       kind: Kind,
       request: RequestTo<Kind>,
       answer: (reply: ReplyTo<Kind> | { readonly refused: number }) => void,
       by?: Caller,
     ): void
-    /** The active controller is this node. */
+    /** Whether this node is the active controller. */
     isActive(): boolean
-    /** As the leader of the quorum sees it. */
+    /** Gets the quorum's state from its leader. */
     askQuorum(
       request: DescribeQuorumRequest,
       by: Pick<Caller, 'client' | 'version'>,
       answer: (reply: DescribeQuorumResponse | { readonly refused: number }) => void,
     ): void
-    /** Asks the leader of the quorum, wherever that is. */
+    /** Sends a voter change to the quorum leader, which may be another node. */
     changeVoters<Kind extends 'addRaftVoter' | 'removeRaftVoter'>(
       kind: Kind,
       request: RequestTo<Kind>,
       by: Pick<Caller, 'client' | 'version'>,
       answer: (reply: ReplyTo<Kind> | { readonly refused: number }) => void,
     ): void
-    /** As this node sees it. */
+    /** Returns the quorum's state as this node knows it. */
     describeQuorum(request: DescribeQuorumRequest): DescribeQuorumResponse
   }
-  /** A follower has fetched from a partition that this broker leads. */
+  /** Called when a follower has fetched from a partition that this broker leads. */
   replicaFetched(partition: Partition): void
-  /** What other nodes ask of this one's copy of the metadata log. */
+  /** Handles Raft requests from other nodes for this node's replica of the metadata log. */
   readonly quorum: RaftServer
-  /** What is served on that listener. */
+  /** Returns the handlers of a listener. */
   handlersOn(listener: string): readonly Handler[]
   isControllerListener(name: string): boolean
   readonly supportedFeatures: readonly FeatureRange[]
-  /** What the broker's keys are worth now, dynamic changes included. */
+  /** Returns the broker's current configuration, including dynamic changes. */
   configLayers(): ConfigLayers
-  /** undefined where no connection is secured. */
+  /** Undefined if the node has no secured connections. */
   readonly certificates: Certificates | undefined
-  /** The settings of a group, as they are now. */
+  /** Returns the current configuration of a group. */
   groupConfig(groupId: string): GroupConfig
   readonly parked: Set<Parked>
   readonly limits: { readonly fetchMaxBytes: number }
   readonly imageCache: ImageCache
-  /** Is the listener bound to a wildcard and not advertised, so that the client's way decides? */
+  /**
+   * Whether the listener is bound to a wildcard address and not advertised, so that each client is
+   * given the address that it connected to.
+   */
   answersByConnection(listener: string): boolean
   /** The address that this node registers for one of its listeners. */
   ownEndpoint(listener: string): EndpointImage
   readonly logger: Pick<RootLogger, 'rootLevel' | 'setRootLevel'>
   readonly notices: Notices
-  /** undefined where nobody looks at it. */
+  /** Undefined if telemetry is off. */
   readonly telemetry?: Telemetry | undefined
 }

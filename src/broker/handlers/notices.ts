@@ -1,5 +1,6 @@
-// Log lines about what clients run into, each said when it first matters: an address they may not
-// reach, a topic that comes back. Bounded, so that no client can fill the log or the memory.
+// Logs warnings about problems that clients run into, such as an address that they may be unable to
+// reach or a deleted topic that is recreated. Each warning is logged when it first applies. Their
+// number is limited, so that clients cannot fill the log or the memory.
 import type { Clock } from '../../../base/clock.ts'
 import type { EndpointImage } from '../controller/image.ts'
 import type { Connection } from '../../net/connection.ts'
@@ -11,7 +12,7 @@ export class Notices {
   readonly #clock: Clock
   readonly #warn: (line: string) => void
   readonly #said = new Set<string>()
-  /** Monotonic time of a topic's deletion by its name, oldest first. */
+  /** The monotonic time of each topic's deletion, by topic name, oldest first. */
   readonly #deletedAt = new Map<string, number>()
 
   constructor(clock: Clock, warn: (line: string) => void) {
@@ -19,14 +20,16 @@ export class Notices {
     this.#warn = warn
   }
 
-  /** Written at most once in the life of the process. */
+  /** Logs the line unless it has been logged before. */
   once(line: string): void {
     if (this.#said.has(line) || this.#said.size >= MAX_REMEMBERED) return
     this.#said.add(line)
     this.#warn(line)
   }
 
-  /** A client of another network is told an address that it may not reach. */
+  /**
+   * Warns that a client from another network was given an address that it may be unable to reach.
+   */
   foreignAddress({ socket }: Connection, told: EndpointImage): void {
     this.once(
       `client ${socket.remote.host} is told ${socket.local.host}:${told.port}, the address that it ` +
@@ -42,7 +45,7 @@ export class Notices {
     this.#deletedAt.delete(oldest!)
   }
 
-  /** A client's Metadata makes `topic`, which surprises people who have just deleted it. */
+  /** Warns if a Metadata request recreates a topic that was just deleted, which surprises users. */
   topicWanted(topic: string, clientId: string | null): void {
     const at = this.#deletedAt.get(topic)
     this.#deletedAt.delete(topic)

@@ -1,5 +1,6 @@
-// Producer ids for this broker, out of blocks that the controller hands out (KIP-730). An id is
-// given once, also across restarts: a block that was not used up is lost.
+// Hands out producer IDs from blocks that the controller allocates (KIP-730). No ID is used twice,
+// even across restarts, because the unused rest of a block is discarded. Compare Apache Kafka's
+// `ProducerIdManager`.
 import { errors } from '../../../protocol/errors.ts'
 
 export interface ProducerIdBlock {
@@ -11,7 +12,7 @@ export type ProducerIdResult = number | { readonly errorCode: number }
 
 type Waiting = (id: ProducerIdResult) => void
 
-/** Requests that wait for one block. */
+/** The maximum number of requests that may wait for a new block. */
 const MAX_WAITING = 10_000
 
 export class ProducerIds {
@@ -25,7 +26,10 @@ export class ProducerIds {
     this.#allocate = allocate
   }
 
-  /** Calls `give` with a fresh id, at once while the block lasts, or with why there is none. */
+  /**
+   * Calls the callback with a new ID or an error code. The call is synchronous while the current
+   * block lasts.
+   */
   next(give: Waiting): void {
     if (this.#next < this.#end) {
       give(this.#next++)

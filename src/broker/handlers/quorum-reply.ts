@@ -1,7 +1,10 @@
-// Replies of the metadata quorum say where its leader listens (KIP-853). Controllers before Apache
-// Kafka 3.9 ask in versions that have no place for that.
+// Responses of the metadata quorum include the leader's endpoints (KIP-853). Controllers older than
+// Apache Kafka 3.9 use request versions that lack this field.
 
-/** `since`: the first version of the API with the field. */
+/**
+ * Removes the endpoints if `version` is below `since`, the first version of the API that has the
+ * field.
+ */
 export function inVersion<Reply extends { readonly nodeEndpoints?: unknown }>(
   reply: Reply,
   version: number,

@@ -1,11 +1,14 @@
-// From which replica a consumer reads (KIP-392): with Apache Kafka's RackAwareReplicaSelector the
-// leader sends a consumer to a follower in its rack, if one is in sync and has the offset.
+// Chooses the replica that a consumer reads from (KIP-392). With Apache Kafka's
+// RackAwareReplicaSelector, the leader redirects a consumer to a follower in the consumer's rack,
+// if that follower is in sync and has the offset.
 import { selectsByRack } from '../../config/load.ts'
 import type { Partition } from '../partition/partition.ts'
 import { nodeEndpoint } from './endpoints.ts'
 import type { RequestContext } from './handler.ts'
 
-/** The follower to which the leader sends the consumer; undefined where the leader serves it. */
+/**
+ * Returns the follower that the consumer should read from, or undefined if the leader serves it.
+ */
 export function nearestFollower(
   context: RequestContext<unknown>,
   partition: Partition,

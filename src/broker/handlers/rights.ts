@@ -1,16 +1,14 @@
-// What handlers ask before they do something for a client. Where no authorizer is configured each
-// answer is yes, and costs one comparison. How a right is decided: `src/broker/controller/authorizer.ts`.
+// Authorization checks for handlers. Compare Apache Kafka's `AuthHelper`. If no authorizer is
+// configured, every check passes at the cost of one comparison.
+// `src/broker/controller/authorizer.ts` evaluates the ACLs.
 //
-//   may(context, 'READ', 'GROUP', groupId)
-//   mayOnCluster(context, 'ALTER')
-//   has(context, 'DESCRIBE', 'GROUP', groupId)             not logged when refused: a filter, or one
-//   hasOnCluster(context, 'ALTER')                         of two rights that each would do
-//   mayAny(context, 'WRITE', 'TOPIC')                      on some topic: InitProducerId
-//   const { allowed, refused } = splitTopics(context, 'READ', request.topics, ({ name }) => name)
-//   operationsOn(context, 'TOPIC', name)                   the field `topicAuthorizedOperations`
+// `may` and `mayOnCluster` log a denial. `has` and `hasOnCluster` do not, so use them to filter
+// lists, or when either of two permissions is enough. `mayAny` checks for permission on at least
+// one resource. `splitTopics` separates authorized topics from unauthorized ones. `operationsOn`
+// computes fields such as `topicAuthorizedOperations`.
 //
-// What a refusal looks like on the wire is the handler's own knowledge: TOPIC_AUTHORIZATION_FAILED,
-// GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, or a topic that is not mentioned.
+// Each handler decides how to report a denial: with TOPIC_AUTHORIZATION_FAILED,
+// GROUP_AUTHORIZATION_FAILED or CLUSTER_AUTHORIZATION_FAILED, or by omitting the topic.
 import { OPERATIONS_ON } from '../../../protocol/acls.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {
@@ -23,7 +21,7 @@ import {
 } from '../controller/authorizer.ts'
 import type { RequestContext } from './handler.ts'
 
-/** A RequestContext, or anything else that knows who asks. */
+/** A RequestContext, or any other object that has the client's permissions. */
 export interface Asker {
   readonly rights: Permissions | null
 }
@@ -50,8 +48,10 @@ export function hasOnCluster(by: Asker, operation: Operation): boolean {
   return has(by, operation, 'CLUSTER', CLUSTER_NAME)
 }
 
-/** Nodes ask each other what no client may. One that is refused waits for ever, so the log says
- * why. */
+/**
+ * Whether the sender has CLUSTER_ACTION permission, which requests between nodes require. A denial
+ * is logged, because a node that is denied would otherwise wait forever without explanation.
+ */
 export function isNode(context: RequestContext<never>): boolean {
   if (mayOnCluster(context, 'CLUSTER_ACTION')) return true
   const name = nameOf(context.client.principal)
@@ -61,10 +61,13 @@ export function isNode(context: RequestContext<never>): boolean {
   return false
 }
 
-/** What the quorum tells those who are no node of the cluster. */
+/** The quorum's response to a sender that lacks CLUSTER_ACTION permission. */
 export const NODES_ONLY = { errorCode: errors.CLUSTER_AUTHORIZATION_FAILED, topics: [] } as const
 
-/** On at least one resource of that type, whether or not it exists. */
+/**
+ * Whether the operation is allowed on at least one resource of this type, even one that does not
+ * exist.
+ */
 export function mayAny({ rights }: Asker, operation: Operation, type: ResourceType): boolean {
   return rights === null || rights.mayAny(operation, type)
 }
@@ -74,7 +77,7 @@ export interface Split<Item> {
   readonly refused: readonly Item[]
 }
 
-/** Both in the order of the request. */
+/** Splits topics into authorized and unauthorized ones, both in request order. */
 export function splitTopics<Item>(
   { rights }: Asker,
   operation: Operation,
@@ -92,8 +95,10 @@ export function splitTopics<Item>(
   return { allowed, refused }
 }
 
-/** The bits that clients get when they ask for their operations (KIP-430): those that resources of
- * that type know. */
+/**
+ * Returns the bit field of the client's authorized operations, limited to those that apply to the
+ * resource type (KIP-430).
+ */
 export function operationsOn({ rights }: Asker, type: ResourceType, name: string): number {
   const known = KNOWN[type]
   return rights === null ? known : rights.operationsOn(type, name) & known

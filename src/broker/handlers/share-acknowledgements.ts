@@ -1,5 +1,5 @@
-// The acknowledgements in ShareFetch and ShareAcknowledge: checks who sends them and their form,
-// and passes them to the share partitions.
+// Handles the acknowledgements in ShareFetch and ShareAcknowledge: authorizes the sender, validates
+// the batches and passes them to the share partitions.
 import { gather, type AsyncOperation } from '../../../base/gather.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -29,7 +29,7 @@ export interface ShareCall {
   }[]
 }
 
-/** NONE, or why nothing of the request is served. */
+/** Returns the error code that fails the whole request, or NONE. */
 export function refusedShareCall(context: RequestContext<never>, request: ShareCall): number {
   const { groupId, memberId } = request
   if (!servesShareGroups(context.node)) return errors.UNSUPPORTED_VERSION
@@ -38,7 +38,7 @@ export function refusedShareCall(context: RequestContext<never>, request: ShareC
   return isMemberId(memberId) ? errors.NONE : errors.INVALID_REQUEST
 }
 
-/** `done` is called once, possibly before this returns, when the outcomes are written. */
+/** Calls `done` once when the outcomes are persisted, possibly before this function returns. */
 export function acknowledgeRecords(
   context: RequestContext<never>,
   request: ShareCall,
@@ -65,7 +65,8 @@ export function acknowledgeRecords(
       }
     }
   }
-  // As Apache Kafka: who said nothing is answered only beside others.
+  // As in Apache Kafka, partitions without acknowledgements appear in the response only if another
+  // partition has valid ones.
   if (questions.length === 0) return done(refused)
   gather(questions, (answers) => done([...answers, ...refused, ...silent]))
 }
@@ -91,7 +92,10 @@ function refusal(
   return errors.NONE
 }
 
-/** The spans rise, and each has one type, or one for each offset. */
+/**
+ * Whether the offset ranges are in ascending order, and each has either one valid acknowledgement
+ * type or one per offset.
+ */
 function isSound(
   said: readonly Acknowledgement[],
   { mostType, isRenewAck }: { readonly mostType: number; readonly isRenewAck: boolean },

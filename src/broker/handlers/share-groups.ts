@@ -1,6 +1,6 @@
-// The way between a group's coordinator and the share coordinator, which keeps the states of its
-// partitions (KIP-932): one names what is to be made or deleted, the other does it, and the first
-// one is told.
+// Connects the group coordinator with the share coordinator, which stores the state of share
+// partitions (KIP-932). The group coordinator names the states to create or delete, the share
+// coordinator applies the change, and the result is reported back.
 import { gather } from '../../../base/gather.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { SHARE_VERSION } from '../controller/features.ts'
@@ -12,7 +12,7 @@ export function servesShareGroups({ metadata }: Pick<Node, 'metadata'>): boolean
   return (metadata.image().features.get(SHARE_VERSION) ?? 0) > 0
 }
 
-/** As long as a UUID in its text of 36 characters. */
+/** The maximum length of a member ID, which is the length of a UUID in text form. */
 const MOST_MEMBER_ID = 36
 
 export function isMemberId(text: string | null): boolean {
@@ -26,7 +26,10 @@ export interface StateResult {
   readonly errorMessage: string | null
 }
 
-/** `done` is called when the coordinator of the group knows of it, too. */
+/**
+ * Initializes share partition states. Calls `done` after the results have been reported to the
+ * group coordinator.
+ */
 export function makeStates(
   node: Node,
   asked: { readonly caller: Caller; readonly groupId: string; readonly toMake: StatesToInitialize },

@@ -1,5 +1,5 @@
-// The reading half of a ShareFetch: looks for records that the member may have, waits for them, and
-// acquires them in the moment in which they leave.
+// The fetch half of a ShareFetch request: looks for records that the member may acquire, waits for
+// them, and acquires them just before the response is sent.
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RecordParts } from '../../../protocol/wire/part.ts'
@@ -21,7 +21,7 @@ export interface ShareReadRequest {
   readonly maxBytes: number
   readonly maxRecords: number
   readonly batchSize: number
-  /** 0 whole batches, 1 a number of records. */
+  /** 0 acquires whole batches (batch_optimized), and 1 enforces `maxRecords` (record_limit). */
   readonly shareAcquireMode: number
   readonly partitions: readonly SessionPartition[]
 }
@@ -33,9 +33,9 @@ export interface SharedPartition {
   readonly errorCode: number
   readonly records: Uint8Array | RecordParts
   readonly acquiredRecords: readonly AcquiredRecords[]
-  /** The records were sent. */
+  /** Frees the buffers after the records were sent. */
   release(): void
-  /** They were not, and others may have them. */
+  /** Releases records that were not sent, so that other members can acquire them. */
   takeBack(): void
 }
 
@@ -52,9 +52,9 @@ interface Found {
 interface Look {
   readonly refused: readonly SharedPartition[]
   readonly found: readonly Found[]
-  /** Members may have more of their records, and there are none. */
+  /** Partitions from which records could be acquired, but which have none. */
   readonly idle: readonly SharedPartition[]
-  /** Members of the group may have more records of some partition. */
+  /** True if the group may acquire more records from at least one partition. */
   readonly isOpen: boolean
 }
 
@@ -64,7 +64,10 @@ export class ShareRead implements ShareWaiter, Parked {
   readonly #done: (read: readonly SharedPartition[]) => void
   readonly #mostBytes: number
   readonly #isolation: Isolation
-  /** Kept for the whole request, so that it is told why one has failed. */
+  /**
+   * The share partitions are kept for the whole request, so that it can report why one of them
+   * failed.
+   */
   readonly #leaders = new Map<SessionPartition, ShareLeader>()
   #isOver = false
   #lookScheduled = false
@@ -101,12 +104,12 @@ export class ShareRead implements ShareWaiter, Parked {
     parked.add(this)
   }
 
-  /** Nobody is there any more to get records. */
+  /** Ends the read without records, because the client has disconnected. */
   abandon(): void {
     this.#end([])
   }
 
-  /** Look again, once, when this turn's writes are all done. */
+  /** Schedules one more read after all writes of this tick. */
   readable(): void {
     if (this.#lookScheduled || this.#isOver) return
     this.#lookScheduled = true
@@ -116,7 +119,7 @@ export class ShareRead implements ShareWaiter, Parked {
     })
   }
 
-  /** The time is over, or the node stops: answer with what there is. */
+  /** Responds with whatever is available. Called when maxWaitMs expires or the node shuts down. */
   stop(): void {
     if (!this.#isOver) this.#look(true)
   }
@@ -149,7 +152,8 @@ export class ShareRead implements ShareWaiter, Parked {
     }
     const taken = this.#take(found)
     const isNothing = taken.every(({ acquiredRecords }) => acquiredRecords.length === 0)
-    // What was read is of aborted transactions, or others have it: the next look begins behind it.
+    // The records that were read are aborted or held by other members. The next read starts after
+    // them.
     if (isNothing && found.length > 0 && !isLast) return this.readable()
     this.#end([...taken, ...idle, ...refused])
   }
@@ -164,13 +168,14 @@ export class ShareRead implements ShareWaiter, Parked {
         continue
       }
       const { records } = led.leader
-      // Its state is still on its way, or members have as many records as they may.
+      // Skip the partition if its state is still loading or it has reached its limit of in-flight
+      // records.
       if (records === undefined || !records.canAcquire()) continue
       open.push({ session, ...led, fetchOffset: records.nextFetchOffset() })
     }
     const found: Found[] = []
     const idle: SharedPartition[] = []
-    // The same share for each, so that a full partition does not starve the others.
+    // Divide the bytes equally, so that a full partition does not starve the others.
     const maxBytes = Math.max(1, Math.floor(this.#mostBytes / Math.max(1, open.length)))
     for (const one of open) {
       const read = this.#readOne(one, maxBytes, found.length === 0)
@@ -181,7 +186,9 @@ export class ShareRead implements ShareWaiter, Parked {
     return { refused, found, idle, isOpen: open.length > 0 }
   }
 
-  /** Who leads this partition of the group here, or the error code that is the answer. */
+  /**
+   * Returns the partition and its share state if this broker leads it, or otherwise an error code.
+   */
   #leaderOf(
     session: SessionPartition,
   ): { readonly partition: Partition; readonly leader: ShareLeader } | number {
@@ -208,7 +215,7 @@ export class ShareRead implements ShareWaiter, Parked {
     return leader.failure === null ? { partition, leader } : leader.failure.errorCode
   }
 
-  /** undefined where there are no records. */
+  /** Returns the records, an error code, or undefined if there are no records. */
   #readOne(
     one: Omit<Found, 'records' | 'goesOn'>,
     maxBytes: number,
@@ -222,7 +229,8 @@ export class ShareRead implements ShareWaiter, Parked {
       fetchOffset = leader.records?.nextFetchOffset() ?? fetchOffset
     }
     const read = partition.read({ offset: fetchOffset, maxBytes, minOneMessage, isolation })
-    // Behind the end of a log that lost records in an unclean election: they will come again.
+    // The offset is past the end of a log that lost records in an unclean election. New records
+    // will reach it again.
     if (read.errorCode === errors.OFFSET_OUT_OF_RANGE) return undefined
     if (read.errorCode !== errors.NONE) return read.errorCode
     const { records } = read

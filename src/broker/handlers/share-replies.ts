@@ -1,15 +1,15 @@
-// What the answers of ShareFetch and ShareAcknowledge have in common.
+// Helpers shared by the responses of ShareFetch and ShareAcknowledge.
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { type BrokerEndpoint, nodeEndpoint } from './endpoints.ts'
 import type { RequestContext } from './handler.ts'
 
-/** For how long a member may keep what it acquires now. */
+/** Returns the group's current acquisition lock duration in milliseconds. */
 export function lockDurationOf({ node }: RequestContext<never>, groupId: string): number {
   return node.groupConfig(groupId)['share.record.lock.duration.ms']
 }
 
-/** One entry for each topic, in the order in which they come. */
+/** Groups partitions into one entry per topic, in order of first appearance. */
 export function byTopic<Partition>(
   partitions: readonly { readonly topicId: Uuid; readonly partition: Partition }[],
 ): { readonly topicId: Uuid; readonly partitions: Partition[] }[] {
@@ -40,7 +40,10 @@ const SENT_AWAY: ReadonlySet<number> = new Set([
   errors.FENCED_LEADER_EPOCH,
 ])
 
-/** Clients that are sent away are told where to (KIP-951). */
+/**
+ * Looks up the current leaders and their endpoints for partitions whose error sends the client to
+ * another broker (KIP-951).
+ */
 export function leadersOf(
   context: RequestContext<never>,
   outcomes: readonly Outcome[],

@@ -1,11 +1,15 @@
-// A ShareFetch that finds group.share.max.share.sessions reached. The response is delayed, because
-// the client retries at once. Meanwhile the request takes the place of a session that ends: the
-// broker may read the request before it notices that the connection of another session has closed.
+// Delays a ShareFetch request when group.share.max.share.sessions is reached, because the client
+// would retry an error immediately. If a session ends during the wait, the request takes its slot.
+// This matters because the broker may read the request before it notices that another session's
+// connection has closed.
 import type { Deadline } from '../../../base/deadlines.ts'
 import type { Later } from './handler.ts'
 import type { Node } from './node.ts'
 
-/** Longer than a connection takes to close after its peer has gone, also with a request waiting. */
+/**
+ * Longer than it takes to close a connection whose peer has disconnected, even if a request is
+ * waiting on it.
+ */
 const MIN_WAIT_MS = 250
 
 export interface SessionWait {
@@ -35,7 +39,7 @@ export function waitForSession(node: Node, later: Later<never>, wait: SessionWai
       wait.giveUp()
     },
   }
-  // Not at once: the session may end in the middle of another request.
+  // Defer the attempt, because the session may end in the middle of another request.
   const stopWatching = shareSessions.onSessionEnd(() => {
     nextAttempt ??= deadlines.set(clock.monotonic(), attempt)
   })

@@ -1,5 +1,5 @@
-// The requests between the leaders of partitions, group coordinators and share coordinators
-// (KIP-932): each names share partitions, and each of those is a question of its own.
+// Shared handling of the requests that partition leaders and group coordinators send to share
+// coordinators (KIP-932). Each share partition in a request is processed separately.
 import { gather } from '../../../base/gather.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -45,7 +45,7 @@ export function askShareStates<Kind extends ShareCallKind>(kind: Kind) {
       }))
       return { results }
     }
-    // Apache Kafka answers such a request with nothing at all.
+    // Apache Kafka responds to such a request with empty results.
     const isEmpty = groupId === '' || topics.some(({ partitions }) => partitions.length === 0)
     if (isEmpty) return { results: [] }
     const later = context.later()

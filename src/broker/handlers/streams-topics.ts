@@ -1,5 +1,5 @@
-// Internal topics of streams groups: the broker makes them when a member that may create topics
-// asks for its tasks. What went wrong is told with the next heartbeats.
+// Creates the internal topics of streams groups during a heartbeat, if the member is authorized to
+// create them. Failures are reported in the status of later heartbeats.
 import { errors } from '../../../protocol/errors.ts'
 import type { ControllerCallback, Caller } from '../controller/active-controller.ts'
 import type { ReplyTo } from '../controller/calls.ts'
@@ -17,7 +17,10 @@ export function servesStreamsGroups({ config, metadata }: Node): boolean {
   return isOn && (metadata.image().features.get(STREAMS_VERSION) ?? 0) > 0
 }
 
-/** Returns the status of the answer, with what is known of the topics. */
+/**
+ * Starts creating the topics. Returns the status for the heartbeat response, with any known
+ * creation failures added.
+ */
 export function createStreamsTopics(
   context: RequestContext<never>,
   topics: readonly NewTopic[],
@@ -57,15 +60,17 @@ function creationOf(node: Node): TopicCreation {
   return known
 }
 
-/** Topics whose failures are remembered at the same time. */
+/** The maximum number of topics whose failures are remembered. */
 const MAX_FAILURES = 1000
 
-/** Every member asks for the same topics with each heartbeat: they are made once, and a failure is
- * not repeated at once. */
+/**
+ * Deduplicates topic creation, because every member reports the same missing topics with each
+ * heartbeat. A failed creation is retried only after a backoff.
+ */
 class TopicCreation {
   readonly #node: Node
   readonly #running = new Set<string>()
-  /** By topic, oldest first. */
+  /** Recent failures by topic name, oldest first. */
   readonly #failures = new Map<string, { readonly sentence: string; readonly until: number }>()
 
   constructor(node: Node) {
@@ -102,7 +107,7 @@ class TopicCreation {
     metadata.call('createTopics', request, answered, by)
   }
 
-  /** At most three sentences, so that the answer stays short. */
+  /** Returns at most three failure messages, to keep the response short. */
   failures(topics: readonly NewTopic[]): string[] {
     const now = this.#node.clock.monotonic()
     return topics

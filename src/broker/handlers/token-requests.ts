@@ -1,5 +1,6 @@
-// Who may ask about delegation tokens (KIP-48): clients that have proved who they are by something
-// else than a token, or a token could be used to get the next one for ever.
+// Decides which clients may send delegation token requests (KIP-48). A client must have
+// authenticated with something other than a delegation token. Otherwise it could use each token to
+// get the next one, indefinitely.
 import { errors } from '../../../protocol/errors.ts'
 import { ANONYMOUS } from '../../net/session.ts'
 import type { RequestContext } from './handler.ts'
@@ -9,14 +10,14 @@ export function mayAskForTokens(context: RequestContext<never>): boolean {
   const { principal } = client
   const { listenerName } = connection
   if (principal.isTokenAuthenticated === true) return false
-  // A broker has passed it on, which knows how the client came.
+  // The request was forwarded by a broker, which has checked how the client authenticated.
   if (node.isControllerListener(listenerName)) return principal.name !== ANONYMOUS.name
   const protocol = node.config.protocols.get(listenerName.toUpperCase())
   if (protocol === 'SSL') return principal.name !== ANONYMOUS.name
   return protocol === 'SASL_PLAINTEXT' || protocol === 'SASL_SSL'
 }
 
-/** For those who want to change a token. */
+/** The response to a client that may not renew or expire tokens. */
 export const NOT_ALLOWED = {
   throttleTimeMs: 0,
   errorCode: errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED,

@@ -1,6 +1,7 @@
-// Producers whose first write of a transaction is being checked with their coordinator, partition
-// by partition (KIP-890). What a check says counts for this very write: once a marker ended the
-// transaction, an answer about it says nothing of the next one.
+// Tracks, per partition, the producers whose first write of a transaction is being verified with
+// the coordinator (KIP-890). A verification is valid only for that transaction. Once a marker has
+// ended it, the coordinator's response says nothing about the next one. Compare Apache Kafka's
+// `VerificationGuard`.
 import type { Verification } from '../../../storage/producers/producers.ts'
 import type { Partition } from '../partition/partition.ts'
 
@@ -9,7 +10,7 @@ export interface WaitingWrite {
   readonly producerId: number
   readonly epoch: number
   readonly supportsEpochBump: boolean
-  /** A write with a later epoch of its producer has come. */
+  /** Called when a write with a newer epoch of the same producer arrives. */
   fenced(): void
 }
 
@@ -19,25 +20,33 @@ export interface Check extends Verification {
   readonly guard: Guard
 }
 
-/** All checks of one producer in one partition, until it writes there or a marker does. */
+/**
+ * Groups all verifications of one producer in one partition, until the producer or a marker writes
+ * to it.
+ */
 interface Guard {
   readonly key: string
   readonly partition: Partition
   readonly waiting: Set<WaitingWrite>
-  /** Of the highest epoch; all its writes share it. */
+  /** The verification with the highest epoch. All writes with that epoch share it. */
   newest: (Check & { lowestSequence: number }) | undefined
 }
 
-/** A check that fails is kept, so that no later batch overtakes the one that is sent again. */
+/**
+ * The maximum number of failed verifications to keep. They are kept so that a later batch cannot
+ * overtake the one that is being retried.
+ */
 const MOST_FAILED = 10_000
 
 export class Verifications {
   readonly #guards = new Map<string, Guard>()
-  /** Keys of the guards without a waiting write, the oldest first. */
+  /** The keys of the guards that have no waiting write, oldest first. */
   readonly #failed = new Set<string>()
 
-  /** undefined where a later epoch is waiting. The epoch of a failed check fences no write: the
-   * coordinator may never have given it out. */
+  /**
+   * Starts a verification, or returns undefined if a write with a newer epoch is waiting. The epoch
+   * of a failed verification fences no write, because the coordinator may never have issued it.
+   */
   begin(partition: Partition, write: WaitingWrite, baseSequence: number): Check | undefined {
     const { producerId, epoch, supportsEpochBump } = write
     const guard = this.#guardOf(partition, producerId)
@@ -56,12 +65,12 @@ export class Verifications {
     return check
   }
 
-  /** No marker came in between. */
+  /** Whether the verification is still current, because no write or marker has ended its guard. */
   holds({ guard }: Check): boolean {
     return this.#guards.get(guard.key) === guard
   }
 
-  /** `write` waits no longer. */
+  /** Removes `write` from the waiting writes. */
   release(check: Check, write: WaitingWrite): void {
     const { key, waiting } = check.guard
     waiting.delete(write)
@@ -70,7 +79,7 @@ export class Verifications {
     if (this.#failed.size > MOST_FAILED) this.#forget(this.#failed.values().next().value!)
   }
 
-  /** The producer has written, or its transaction has ended. */
+  /** Ends the guard after the producer has written or its transaction has ended. */
   end(partition: Partition, producerId: number): void {
     if (this.#guards.size > 0) this.#forget(keyOf(partition, producerId))
   }

@@ -1,15 +1,17 @@
-// The reply that refuses a request of any API as a whole, where no handler may look at it. The
-// error stands where Apache Kafka puts it: once where the reply has a place for that, else for each
-// topic, partition, group or resource that the request names. Made from the schemas; knows nothing
-// of what a request means.
+// Builds an error response for a whole request of any API, without calling its handler. The
+// response is derived from the schemas alone. As in Apache Kafka, it has one top-level error code
+// if the schema has that field, and otherwise an error for each topic, partition, group or resource
+// in the request.
 import { ERROR_CODES, isPresent, type Kind, type Member } from '../../../protocol/schema/kind.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
 import { FAILED, type RequestError } from '../controller/request-errors.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** The fields by which an element of a reply says what it answers, each with the names that it has
- * in requests. */
+/**
+ * The fields that identify an element of a response, each with the names that it may have in
+ * requests.
+ */
 const NAMING: ReadonlyMap<string, readonly string[]> = new Map([
   ...alike('name', 'topic', 'topicName', 'user', 'feature'),
   ...alike('partitionIndex', 'partition', 'index', 'partitionId'),
@@ -17,7 +19,9 @@ const NAMING: ReadonlyMap<string, readonly string[]> = new Map([
   ...['resourceType', 'resourceName', 'entity'].flatMap((name) => alike(name)),
 ])
 
-/** Up to that version these replies repeat an error of the whole for each thing that was named. */
+/**
+ * Up to the given version, these responses repeat the top-level error for each item in the request.
+ */
 const REPEATING: ReadonlyMap<string, number> = new Map([
   ['Fetch', 12],
   ['Metadata', Infinity],
@@ -25,7 +29,10 @@ const REPEATING: ReadonlyMap<string, number> = new Map([
   ['AlterPartitionReassignments', Infinity],
 ])
 
-/** What the reply lists, where that is not one list of the request. */
+/**
+ * Extracts the items for APIs whose response list does not correspond to a single list in the
+ * request.
+ */
 const LISTED: ReadonlyMap<string, (request: Fields) => readonly unknown[]> = new Map([
   [
     'AlterReplicaLogDirs',
@@ -34,7 +41,7 @@ const LISTED: ReadonlyMap<string, (request: Fields) => readonly unknown[]> = new
   ['AlterUserScramCredentials', (request) => [request['deletions'], request['upsertions']].flat()],
 ])
 
-/** Numbers for which 0 would be a valid answer. */
+/** Matches numeric fields that are set to -1, because 0 would look like a valid value. */
 const UNKNOWN = /(offset|watermark|epoch|producerId|nodeId|generationId|port)$/i
 
 export function wholeRefusal(
@@ -57,7 +64,7 @@ function refusalOf(api: Api, version: number, subject: unknown, why: RequestErro
   const repeats = version <= (REPEATING.get(api.name) ?? -1)
   const answer = (struct: Kind, asked: unknown): Fields => {
     const members = struct.members()!.filter((member) => isPresent(member, version))
-    // A list of plain names or numbers is answered with one element for each.
+    // A list of plain names or numbers gets one response element for each.
     const named = isStruct(asked) ? undefined : members.find(({ name }) => NAMING.has(name))
     const fields = isStruct(asked) ? asked : { [named?.name ?? '']: asked }
     const isTold = !repeats && members.some(({ name }) => name === 'errorCode')
@@ -96,7 +103,10 @@ function hasErrors(kind: Kind, version: number): boolean {
   )
 }
 
-/** The list of that name, or else the first with elements: one of another version is empty. */
+/**
+ * Returns the list with this name or, if it is missing or empty, the first non-empty list. Lists
+ * that belong to other versions are empty.
+ */
 function listIn(asked: Fields, name: string): readonly unknown[] {
   const lists = [asked[name], ...Object.values(asked)].filter((value) => Array.isArray(value))
   return lists.find((list) => list.length > 0) ?? []

@@ -1,6 +1,6 @@
-// Ends a transaction in partitions that this broker leads: for WriteTxnMarkers, and for this
-// broker's own coordinator. The offsets of groups are ended by the group coordinator, which has to
-// know.
+// Writes transaction markers to partitions that this broker leads, for WriteTxnMarkers requests and
+// for the local transaction coordinator. Markers for __consumer_offsets go through the group
+// coordinator, which must update its pending offsets.
 import { errors } from '../../../protocol/errors.ts'
 import { txnMarkerBatch } from '../../../storage/producers/txn-marker.ts'
 import type { MarkerOutcome, SentMarker } from '../coordinator/txn/marker-channel-manager.ts'
@@ -12,7 +12,7 @@ import type { Node } from './node.ts'
 
 export type MarkerNode = AppendNode & Pick<Node, 'partitions' | 'groups' | 'verifications'>
 
-/** `done` is called once, when every partition has its marker on enough replicas, or never will. */
+/** Calls `done` once, when every marker has been replicated or has failed. */
 export function writeMarkers(
   node: MarkerNode,
   marker: SentMarker,
@@ -50,7 +50,10 @@ function writeMarker(
   appendReplicated(node, partition, { bytes, origin: 'coordinator' }, written)
 }
 
-/** Transaction coordinators do not know the errors of group coordinators. */
+/**
+ * Passes the marker to the group coordinator. Any error becomes NOT_LEADER_OR_FOLLOWER, because
+ * transaction coordinators do not handle group coordinator errors.
+ */
 function endOffsets(
   { groups }: MarkerNode,
   marker: SentMarker,

@@ -1,4 +1,4 @@
-// One request over HTTP on a connection of its own, through the network seam.
+// Sends one HTTP request on its own connection, using the `Network` interface.
 import { type OutgoingHttpHeaders, request } from 'node:http'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
@@ -20,7 +20,9 @@ export interface RestCall {
 
 const MOST_REPLY_BYTES = 64 * 1024 * 1024
 
-/** Resolves with any status. Rejects where no whole answer comes in time. */
+/**
+ * Resolves with the response, whatever its status. Rejects if no complete response arrives in time.
+ */
 export function callRest(
   { network, clock }: { readonly network: Network; readonly clock: Clock },
   call: RestCall,

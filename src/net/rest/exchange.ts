@@ -1,4 +1,4 @@
-// Requests, replies and errors of a REST port, as Confluent's servers have them. Knows no routes.
+// The requests, responses and errors of a REST port, in the format of Confluent's servers.
 import type { IncomingHttpHeaders } from 'node:http'
 
 export interface RestRequest<User = RestUser> {
@@ -11,13 +11,13 @@ export interface RestRequest<User = RestUser> {
   readonly headers: IncomingHttpHeaders
   readonly body: Buffer
   readonly user: User
-  /** The body as it comes, where the port takes it for a stream; `body` is empty then. */
+  /** The body as a stream, if the port treats this request as streaming. `body` is then empty. */
   readonly chunks?: AsyncIterable<Buffer> | undefined
-  /** Makes a signal that is aborted when the client has gone or has closed its sending side. */
+  /** Returns a signal that is aborted when the client disconnects or closes its sending side. */
   readonly gone?: () => AbortSignal
 }
 
-/** Who has sent a request, by the rights that this user has in Kafka. */
+/** The sender of a request, represented by its Kafka permissions. */
 export interface RestUser {
   mayWrite(topic: string): boolean | Promise<boolean>
 }
@@ -26,13 +26,19 @@ export interface RestReply {
   /** Default: 200. */
   readonly status?: number
   readonly body: string
-  /** Default: the port's own, or application/json for a client that accepts only that. */
+  /**
+   * The content type. The default is the port's media type, or application/json if the client
+   * accepts that but not the port's type.
+   */
   readonly type?: string
 }
 
 export interface ServedReply extends RestReply {
   readonly location?: string
-  /** Follows `body`, and is asked for its next part when the client has taken the one before. */
+  /**
+   * Further chunks to send after `body`. The next chunk is requested only when the client has
+   * accepted the previous one.
+   */
   readonly more?: AsyncIterable<string>
 }
 
@@ -41,10 +47,10 @@ export type RestHandler<User = RestUser> = (
   request: RestRequest<User>,
 ) => ServedReply | Promise<ServedReply>
 
-/** Answered as {"error_code": code, "message": message}. */
+/** An error that is sent to the client as {"error_code": code, "message": message}. */
 export class RestError extends Error {
   override readonly name = 'RestError'
-  /** A status of HTTP, or one with two more digits. */
+  /** An HTTP status, optionally followed by two more digits. */
   readonly errorCode: number
 
   constructor(errorCode: number, message: string) {
@@ -67,7 +73,7 @@ export function json(value: unknown): RestReply {
   return { body: JSON.stringify(value) }
 }
 
-/** The body of a request. Throws RestError. */
+/** Parses the request body as a JSON object. Throws RestError if it is empty or invalid. */
 export function jsonBodyOf({ body }: RestRequest): JsonObject {
   if (body.length === 0) throw new RestError(422, 'The request needs a JSON object as its body.')
   let value: unknown
@@ -80,7 +86,9 @@ export function jsonBodyOf({ body }: RestRequest): JsonObject {
   throw new RestError(400, 'The body is no JSON object.')
 }
 
-/** `?name=true`, in any case: Python writes True. */
+/**
+ * Whether the query has `name=true`. The value is case-insensitive, because Python writes `True`.
+ */
 export function flagOf({ query }: RestRequest<unknown>, name: string): boolean {
   return query.get(name)?.toLowerCase() === 'true'
 }

@@ -1,5 +1,6 @@
-// A port that speaks REST: connections, logins by Basic, limits of bodies, and the form of errors.
-// It refuses web pages of other sites, and does not know what is served.
+// An HTTP port for a REST API. It handles connections, Basic authentication, body size limits and
+// the error format, and rejects cross-origin browser requests. The routes are supplied by the
+// caller.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
@@ -16,15 +17,15 @@ import { SocketStream } from './socket-stream.ts'
 export interface Caller {
   readonly username: string | undefined
   readonly password: string | undefined
-  /** In DER. */
+  /** The client's certificate in DER. */
   readonly peerCertificate: Uint8Array | undefined
   readonly host: string
 }
 
-/** Who comes in. */
+/** Authenticates the callers of a port. */
 export interface RestGuard<User = RestUser> {
   readonly tls?: TlsListening | undefined
-  /** undefined: the caller is refused. */
+  /** Returns the caller's user, or undefined if authentication fails. */
   identify(caller: Caller): User | undefined | Promise<User | undefined>
 }
 
@@ -33,23 +34,32 @@ export interface RestPortOptions<User = RestUser> {
   readonly clock: Clock
   readonly log: Logger
   readonly address: Address
-  /** Without it everybody may do everything. A port with users of its own kind needs one. */
+  /** Without a guard, all requests are allowed. A port with a custom `User` type must have one. */
   readonly guard?: RestGuard<User> | undefined
-  /** A name of this machine that browsers may use besides localhost and its addresses. */
+  /**
+   * An additional host name that browsers may use for this machine, besides localhost and IP
+   * addresses.
+   */
   readonly ownName?: string | undefined
   readonly mediaType: string
   readonly mostBodyBytes: number
-  /** Such a request is served while its body comes, for as long as its client likes. */
+  /**
+   * Identifies streaming requests, which are handled while their body arrives and have no time
+   * limit.
+   */
   readonly isStream?: (request: IncomingMessage) => boolean
 }
 
-/** Of all bodies that are being received or served. */
+/** The maximum total size of all request bodies that are being received or processed. */
 const MOST_HELD_BYTES = 64 * 1024 * 1024
-/** Also those whose connection has closed since. */
+/** The maximum number of requests in progress, including those whose connection has closed. */
 const MOST_UNANSWERED = 4096
-/** Requests that were sent without waiting for the answers before them. */
+/** The maximum number of pipelined requests that are waiting for earlier responses. */
 const MOST_QUEUED = 4096
-/** A connection keeps its login for so long: checking a password of SCRAM takes milliseconds. */
+/**
+ * How long an authentication result is cached per connection, because verifying a SCRAM password
+ * takes milliseconds.
+ */
 const LOGIN_MS = 5000
 const EVERYBODY: RestUser = { mayWrite: () => true }
 const LOOPBACK = /^(localhost|::1|127\.[\d.]+)$/
@@ -77,14 +87,18 @@ export class RestPort<User = RestUser> {
     this.#handler = new Promise((resolve) => {
       this.#serve = resolve
     })
-    // Clients send a request on a connection that they have kept, and not all try again.
+    // Keep idle connections open, because clients reuse them and not all clients retry a request
+    // that fails.
     const { clock, isStream } = options
     this.#server = httpServer({ clock, keepsIdle: true, isStream }, (request, response) => {
       void this.#answer(request, response)
     })
   }
 
-  /** Requests wait until `serve`. Rejects with Node's own `code` (EADDRINUSE, ...). */
+  /**
+   * Opens the port. Requests wait until `serve` is called. Rejects with Node's error `code`, such
+   * as EADDRINUSE.
+   */
   static async open<User = RestUser>(options: RestPortOptions<User>): Promise<RestPort<User>> {
     const port = new RestPort(options)
     const { network, address, guard } = options
@@ -100,7 +114,7 @@ export class RestPort<User = RestUser> {
     this.#serve(handler)
   }
 
-  /** Also takes a connection that came to the port of somebody else. */
+  /** Accepts a connection, which may also have arrived at a port owned by another component. */
   accept(socket: Socket): SocketEvents {
     const stream = new SocketStream(socket)
     this.#sockets.set(stream, socket)
@@ -114,9 +128,10 @@ export class RestPort<User = RestUser> {
     await this.#listening.close()
   }
 
-  /** Never rejects. */
+  /** Handles one request. The promise never rejects. */
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    // Answers wait in memory for those before them, so none is made before its turn.
+    // Wait for the earlier requests on the connection, because a response that is built early would
+    // have to wait in memory.
     if (response.socket === null && !(await this.#hasTurn(request, response))) return
     if (this.#unanswered >= MOST_UNANSWERED) return void request.socket.destroy()
     this.#unanswered++
@@ -146,12 +161,15 @@ export class RestPort<User = RestUser> {
     } finally {
       this.#unanswered--
       this.#heldBytes -= held.bytes
-      // Discard the rest of a body that has been answered.
+      // Discard any unread part of the request body.
       request.resume()
     }
   }
 
-  /** Resolves when the earlier answers of the connection are sent. False: it has closed. */
+  /**
+   * Resolves when the connection's earlier responses have been sent. Resolves to false if the
+   * connection has closed.
+   */
   async #hasTurn(request: IncomingMessage, response: ServerResponse): Promise<boolean> {
     if (this.#queued >= MOST_QUEUED) request.socket.destroy()
     if (request.socket.destroyed) return false
@@ -165,14 +183,18 @@ export class RestPort<User = RestUser> {
   }
 
   #asRestError(error: unknown): RestError {
-    // By name: a guard may come from another built file, with a class of its own.
+    // Compare by name, because a guard may come from another bundle with its own copy of the class.
     if (isError(error) && error.name === 'RestError') return error as RestError
     const stack = isError(error) ? error.stack : String(error)
     this.#options.log.error('A request over HTTP failed', { error: stack })
     return new RestError(500, "The request failed: the server's log says why.")
   }
 
-  /** Programs of other machines know this one by names of which it has never heard. */
+  /**
+   * Rejects cross-origin requests and unexpected host names. On a non-loopback address only
+   * browsers are checked, because remote applications may use host names that this machine does not
+   * know.
+   */
   #refuseStranger(request: IncomingMessage): void {
     const { address, ownName } = this.#options
     if (!LOOPBACK.test(address.host) && !isOfBrowser(request)) return
@@ -232,12 +254,12 @@ export class RestPort<User = RestUser> {
       'content-type': type,
       ...(status !== 204 && more === undefined && { 'content-length': Buffer.byteLength(body) }),
       ...(location !== undefined && { location }),
-      // What users have stored is never taken for a page.
+      // Browsers must never render stored user data as a web page.
       'x-content-type-options': 'nosniff',
       'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
     })
     if (more !== undefined) response.write(body)
-    // The body of a stream may never end.
+    // Do not wait for the body of a streaming request, because it may never end.
     else if (this.#options.isStream?.(request) === true) response.end(body)
     else endResponse(response, body)
   }
@@ -253,7 +275,10 @@ async function sendParts(response: ServerResponse, parts: AsyncIterable<string>)
   response.end()
 }
 
-/** Not by URL, which would take the segments `.` and `..` for steps. Throws RestError. */
+/**
+ * Splits the target into path and query. It avoids `URL`, which would resolve the segments `.` and
+ * `..`. Throws RestError.
+ */
 function partsOf(target: string): { path: string[]; query: URLSearchParams } {
   const at = target.indexOf('?')
   const segments = (at === -1 ? target : target.slice(0, at)).split('/')

@@ -1,15 +1,18 @@
-// A table of routes such as 'GET /subjects/{subject}/versions', and the one that a request means.
+// Matches requests against a table of routes such as 'GET /subjects/{subject}/versions'.
 import { RestError, type RestRequest } from './exchange.ts'
 
 export interface Found<Target> {
   readonly target: Target
-  /** The segments that stand for the names in braces, in their order. */
+  /** The values of the placeholders in braces, in order. */
   readonly values: readonly string[]
 }
 
 export type Router<Target> = (request: Pick<RestRequest, 'method' | 'path'>) => Found<Target>
 
-/** The first route that fits is taken; HEAD is GET. The router throws RestError 404 or 405. */
+/**
+ * Creates a router that picks the first matching route and treats HEAD as GET. If none matches, it
+ * throws RestError 404 or 405.
+ */
 export function router<Target>(table: Readonly<Record<string, Target>>): Router<Target> {
   const routes = Object.entries(table).map(([route, target]) => {
     const [method, path] = route.split(' ') as [string, string]

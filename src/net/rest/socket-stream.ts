@@ -1,10 +1,10 @@
-// A socket of the network seam as one of Node's streams, which is what node:http reads and writes.
-// So HTTP has the TLS of Kafka's listeners, and runs through memory in tests.
+// Adapts a `Network` socket to a Node stream for node:http. This lets HTTP use the same TLS code as
+// the Kafka listeners, and run in memory in tests.
 import { Duplex } from 'node:stream'
 import type { Socket, SocketEvents } from '../network.ts'
 
 export class SocketStream extends Duplex {
-  /** For the network. */
+  /** The event receiver to pass to the network. */
   readonly events: SocketEvents = {
     bytes: (chunk) => {
       this.bytesRead += chunk.length
@@ -16,18 +16,21 @@ export class SocketStream extends Duplex {
     ended: () => void this.push(null),
     closed: () => {
       this.#socket = undefined
-      // An answer may have come with the end of its connection, and is still to be read.
+      // A response may have arrived just before the connection closed, and must still be readable.
       if (this.readableLength === 0 || this.#isServed) this.destroy()
       else this.once('end', () => this.destroy()).push(null)
     },
   }
-  /** As of Node's sockets: the server sees by it whether a body still comes. */
+  /** As on Node's sockets. The server uses it to detect whether a body is still arriving. */
   bytesRead = 0
   readonly #isServed: boolean
   #socket: Socket | undefined
   #isPaused = false
 
-  /** `accepted` came to a listener. Without it nothing is written before `connected`. */
+  /**
+   * `accepted` is a socket from a listener. Without it, the caller must call `connected` before
+   * writing.
+   */
   constructor(accepted?: Socket) {
     super()
     this.#socket = accepted
@@ -39,7 +42,7 @@ export class SocketStream extends Duplex {
     if (this.destroyed) socket.destroy()
   }
 
-  /** The network has set this itself. */
+  /** Does nothing, because the network configures keep-alive itself. */
   setKeepAlive(): this {
     return this
   }
