@@ -40,7 +40,7 @@ export class BufferPool {
   give(buffer: Buffer): void {
     if (buffer.length > LARGEST) return
     const index = classOf(buffer.length)
-    assert(buffer.length === SMALLEST << index, 'only buffers of this pool come back')
+    assert(buffer.length === SMALLEST << index, 'the returned buffer must come from this pool')
     if (this.#freeBytes + buffer.length > this.#maxFreeBytes) return
     this.#free[index]!.push(buffer)
     this.#freeBytes += buffer.length

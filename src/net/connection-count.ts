@@ -138,20 +138,25 @@ export class ConnectionCount {
     const { total, ofListeners, ofNodes, usualPerHost, exceptions } = limits
     const reserve = ofNodes?.has(listener) === true ? DESCRIPTORS_OF_NODES : 0
     if (this.#total + this.#waiting.size >= this.#descriptors + reserve) {
-      const left = `leave ${this.#descriptors}`
-      return forGood(`the open files that the process may have (ulimit -n) ${left}`)
+      const left = `allows only ${this.#descriptors} connections`
+      return forGood(`the open file limit of the process (ulimit -n) ${left}`)
     }
     const most = ofListeners?.get(listener) ?? Infinity
     if ((this.#byListener.get(listener) ?? 0) >= most) {
       const key = `listener.name.${listener.toLowerCase()}.max.connections`
-      return { reason: `${key} is ${most}`, isPassing: true }
+      return { reason: `the limit of ${most} connections (${key}) is reached`, isPassing: true }
     }
     if (this.#total >= total && ofNodes?.has(listener) !== true) {
-      return { reason: `max.connections is ${total}`, isPassing: true }
+      return {
+        reason: `the limit of ${total} connections (max.connections) is reached`,
+        isPassing: true,
+      }
     }
     const allowed = this.#names?.limitOf(host, exceptions) ?? usualPerHost
     if ((this.#byHost.get(host) ?? 0) < allowed) return undefined
-    return forGood(`max.connections.per.ip is ${allowed} for ${host}`)
+    return forGood(
+      `the limit of ${allowed} connections from ${host} (max.connections.per.ip) is reached`,
+    )
   }
 
   /**
@@ -170,7 +175,10 @@ export class ConnectionCount {
     const excess = this.#total - leaving - total
     clients.sort((one, other) => one.lastActiveMs - other.lastActiveMs)
     for (const client of clients.slice(0, Math.max(0, excess))) {
-      client.refuse(`max.connections is ${total}, and it was silent for longest`)
+      client.refuse(
+        `the limit of ${total} connections (max.connections) is exceeded, and this connection ` +
+          'was idle the longest',
+      )
     }
   }
 }

@@ -278,7 +278,9 @@ export class Connection implements SocketEvents, Holder {
   }
 
   tooSlow(): void {
-    this.refuse(`it holds ${this.#heldBytes} bytes of requests that do not finish`)
+    this.refuse(
+      `the client was too slow to complete its requests (${this.#heldBytes} bytes buffered)`,
+    )
   }
 
   /**
@@ -359,7 +361,7 @@ export class Connection implements SocketEvents, Holder {
     this.#startsInTurn++
     const started = this.#run(slot, buffer, start, end)
     if (slot.state !== 'waiting' || !this.isServing()) return
-    assert(started !== 'answered', 'an answered request has a reply')
+    assert(started !== 'answered', 'a request that is reported as answered must have a response')
     if (started === 'pending-order-fixed') {
       slot.isOrderFixed = true
       this.#fixedPending++
@@ -387,8 +389,12 @@ export class Connection implements SocketEvents, Holder {
   #reasonOf(error: unknown): string {
     if (error instanceof MalformedFrame) return error.message
     const stack = isError(error) ? (error.stack ?? error.message) : String(error)
-    this.#context.log.line('error', this.socket.remote.host, `a request failed: ${stack}`)
-    return 'its request failed'
+    this.#context.log.line(
+      'error',
+      this.socket.remote.host,
+      `unexpected error while handling a request: ${stack}`,
+    )
+    return 'an unexpected error occurred while handling the request'
   }
 
   #refuseBytes(): void {
@@ -396,8 +402,10 @@ export class Connection implements SocketEvents, Holder {
     const known = recognise(first)
     const { maxFrameBytes } = this.#context.limits
     const what =
-      known ?? `a request of ${first.readInt32BE(0)} bytes (allowed are 0 to ${maxFrameBytes})`
-    this.#logClosing(`it sent ${what}`)
+      known ??
+      `a request with an invalid size of ${first.readInt32BE(0)} bytes (expected 0 to ` +
+        `${maxFrameBytes})`
+    this.#logClosing(`the client sent ${what}`)
     this.#cutter.drop()
     this.#state = 'stopping'
     this.#enlist()

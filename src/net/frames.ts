@@ -45,7 +45,10 @@ export class FrameCutter {
 
   /** Borrows a chunk. The caller must call keep() before it reuses the chunk. */
   offer(chunk: Buffer): void {
-    assert(this.#chunkFrom === this.#chunk.length, 'the chunk before was kept')
+    assert(
+      this.#chunkFrom === this.#chunk.length,
+      'keep() must be called before the next chunk is offered',
+    )
     this.#chunk = chunk
     this.#chunkFrom = 0
   }
@@ -66,7 +69,7 @@ export class FrameCutter {
 
   /** Advances past the frame that next() found. Its bytes stay in place for the handler. */
   consume(): void {
-    assert(this.#foundEnd >= 0, 'a frame was found')
+    assert(this.#foundEnd >= 0, 'next() must find a frame before consume() is called')
     if (this.buffer === this.#held) this.#heldFrom = this.#foundEnd
     else this.#chunkFrom = this.#foundEnd
     this.#foundEnd = -1

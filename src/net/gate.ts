@@ -121,7 +121,7 @@ export class Gate {
     const { context, name } = this.#options
     context.log.turnedAway(
       { host, clientId: null, software: null, reason },
-      `connection from ${host} on ${name} refused: ${reason}`,
+      `connection from ${host} on ${name} rejected: ${reason}`,
     )
   }
 }

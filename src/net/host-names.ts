@@ -109,7 +109,10 @@ export class HostNames {
     this.#ask(name, known)
     known.waiting!.push((isFound) => {
       if (isFound || !isFirst) return
-      this.#options.warn(`${name} has no address: its limit of connections holds when it gets one`)
+      this.#options.warn(
+        `cannot resolve host name ${name}. Its connection limit will apply once the name ` +
+          'resolves.',
+      )
     })
     return known
   }

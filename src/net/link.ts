@@ -75,7 +75,7 @@ export class Link {
     else if (this.#waiting.length < maxInFlight) {
       this.#waiting.push({ send: (open) => this.#send(open, call, done), fail: done })
     } else {
-      const why = `${maxInFlight} requests wait for the connection already`
+      const why = `${maxInFlight} requests are already waiting for the connection`
       const error = new PeerError('TOO_MANY_REQUESTS', why)
       clock.endOfTurn(() => done(error))
     }
@@ -101,7 +101,7 @@ export class Link {
     if (version < Math.max(theirs?.min ?? 0, api.versions.min)) {
       const { host, port } = peer.address
       const error = new UnsupportedApi(`${host}:${port} has no version of ${api.name} in common`)
-      this.#noteOnce(api.name, `${error.message} with this node; such requests fail`)
+      this.#noteOnce(api.name, `${error.message} with this node, so these requests will fail`)
       this.#options.clock.endOfTurn(() => done(error))
       return
     }
@@ -118,8 +118,8 @@ export class Link {
       if (isOurs || !(error instanceof Unencodable)) throw error
       if (call.expectsOlder !== true) {
         const { host, port } = peer.address
-        const older = `${host}:${port} knows ${api.name} only up to version ${version}`
-        const line = `${older}; such requests fail until it is upgraded: ${error.message}`
+        const older = `${host}:${port} supports ${api.name} only up to version ${version}`
+        const line = `${older}, so these requests will fail until it is upgraded: ${error.message}`
         this.#noteOnce(`${api.name} ${version}`, line)
       }
       this.#options.clock.endOfTurn(() => done(error))
@@ -176,7 +176,9 @@ export class Link {
 
   #refused(peer: Peer, errorCode: number): void {
     const { host, port } = peer.address
-    const error = new UnsupportedApi(`${host}:${port} refused ApiVersions: ${errorName(errorCode)}`)
+    const error = new UnsupportedApi(
+      `${host}:${port} rejected the ApiVersions request: ${errorName(errorCode)}`,
+    )
     const waiting = this.#waiting
     this.#waiting = []
     for (const { fail } of waiting) fail(error)

@@ -70,7 +70,7 @@ class MemoryNetwork implements Network {
   listen(wanted: Address, accept: Accept): Promise<Listening> {
     const port = wanted.port === 0 ? this.#nextPort++ : wanted.port
     if (this.#listeners.has(port)) {
-      return Promise.reject(networkError('EADDRINUSE', `port ${port} is taken`))
+      return Promise.reject(networkError('EADDRINUSE', `port ${port} is already in use`))
     }
     const address = { host: wanted.host, port }
     this.#listeners.set(port, { address, accept })
@@ -85,7 +85,7 @@ class MemoryNetwork implements Network {
     this.#clock.endOfTurn(() => {
       const listener = this.#listeners.get(address.port)
       if (listener === undefined) {
-        connected(networkError('ECONNREFUSED', `nobody listens on port ${address.port}`))
+        connected(networkError('ECONNREFUSED', `no listener on port ${address.port}`))
         return
       }
       const { host = '127.0.0.1', peerCertificate } = this.#peer ?? {}

@@ -57,7 +57,7 @@ export class PeerLog {
     const last = window.lines === LINES_PER_WINDOW
     this.#log(
       level,
-      last ? `${line} (further lines about ${host} are left out for a minute)` : line,
+      last ? `${line} (further lines about ${host} are suppressed for up to a minute)` : line,
     )
   }
 

@@ -158,7 +158,7 @@ export class Peer implements SocketEvents {
       read: call.read ?? reader(api.response, version),
       done: done as (result: Replied<unknown>) => void,
       deadline: deadlines.set(clock.monotonic() + timeoutMs, () =>
-        this.#fail('REQUEST_TIMED_OUT', `no reply to ${what} within ${timeoutMs} ms`),
+        this.#fail('REQUEST_TIMED_OUT', `no response to ${what} within ${timeoutMs} ms`),
       ),
     })
   }
@@ -172,7 +172,7 @@ export class Peer implements SocketEvents {
   close(): void {
     // Flush first, because callers consider requests with acks=0 to be sent already.
     this.#flush()
-    this.#fail('CLOSED', 'the connection was closed on this side')
+    this.#fail('CLOSED', 'the connection was closed locally')
   }
 
   // Socket event callbacks.
@@ -182,7 +182,8 @@ export class Peer implements SocketEvents {
     this.#cutter.offer(chunk)
     for (;;) {
       const cut = this.#cutter.next()
-      if (cut === 'refused') this.#fail('MALFORMED_REPLY', 'the length of a reply is out of bounds')
+      if (cut === 'refused')
+        this.#fail('MALFORMED_REPLY', 'received a response with an invalid size')
       if (cut !== 'frame') break
       const { buffer, start, end } = this.#cutter
       this.#cutter.consume()
@@ -229,7 +230,7 @@ export class Peer implements SocketEvents {
     const { network, clock, deadlines, address, requestTimeoutMs } = this.#options
     this.#state = 'connecting'
     this.#connectDeadline = deadlines.set(clock.monotonic() + requestTimeoutMs, () =>
-      this.#fail('CONNECT_FAILED', `no connection within ${requestTimeoutMs} ms`),
+      this.#fail('CONNECT_FAILED', `the connection attempt timed out after ${requestTimeoutMs} ms`),
     )
     network.connect(address, this, (result) => {
       if (isError(result)) this.#fail('CONNECT_FAILED', result.message, result)
@@ -239,7 +240,7 @@ export class Peer implements SocketEvents {
   }
 
   #connected(socket: Socket): void {
-    assert(this.#state === 'connecting', 'a peer connects once')
+    assert(this.#state === 'connecting', 'a Peer must connect only once')
     this.#options.deadlines.cancel(this.#connectDeadline!)
     this.#state = 'open'
     this.#socket = socket
@@ -266,7 +267,7 @@ export class Peer implements SocketEvents {
   #replied(buffer: Buffer, start: number, end: number): void {
     const pending = this.#pending.shift()
     if (pending === undefined) {
-      this.#fail('MALFORMED_REPLY', 'a reply came that nobody asked for')
+      this.#fail('MALFORMED_REPLY', 'received a response while no request was pending')
       return
     }
     this.#options.deadlines.cancel(pending.deadline)
@@ -286,7 +287,9 @@ export class Peer implements SocketEvents {
       const correlationId = readResponseHeader(source, pending.headerVersion)
       if (correlationId !== pending.correlationId) {
         const wanted = pending.correlationId
-        const message = `reply ${correlationId} in place of ${wanted} (${pending.what})`
+        const message =
+          `received a response with correlation ID ${correlationId}, but expected ${wanted} ` +
+          `(${pending.what})`
         return new PeerError('MALFORMED_REPLY', message)
       }
       const reply = pending.read(source)
@@ -300,7 +303,10 @@ export class Peer implements SocketEvents {
   #refusal(): PeerError {
     if (this.#state === 'closed') return this.#error('CLOSED', 'the connection is closed')
     const { maxInFlight } = this.#options
-    return this.#error('TOO_MANY_REQUESTS', `${maxInFlight} requests are without a reply already`)
+    return this.#error(
+      'TOO_MANY_REQUESTS',
+      `${maxInFlight} requests are already waiting for a response`,
+    )
   }
 
   #fail(code: PeerErrorCode, message: string, cause?: unknown): void {

@@ -78,7 +78,7 @@ export class RegionReader {
   /** Stops reading. Calls the callback, possibly synchronously, when the region can be released. */
   abandon(ended: () => void): void {
     const isReading = this.#state === 'reading'
-    assert(this.#state !== 'abandoned', 'a reader is abandoned once')
+    assert(this.#state !== 'abandoned', 'a region reader must be abandoned only once')
     if (this.#state === 'read') this.#options.pool.give(this.#piece!.buffer)
     this.#piece = undefined
     this.#state = 'abandoned'

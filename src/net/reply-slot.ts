@@ -44,7 +44,7 @@ export class ReplySlot<Owner extends SlotOwner<Owner>> {
       release?.()
       return
     }
-    assert(this.state === 'waiting', 'a request is answered once')
+    assert(this.state === 'waiting', 'a request must be completed only once')
     this.parts = parts
     this.release = release ?? null
     this.#answer('filled')
@@ -59,7 +59,7 @@ export class ReplySlot<Owner extends SlotOwner<Owner>> {
       release?.()
       return
     }
-    assert(this.state === 'waiting', 'a request is answered once')
+    assert(this.state === 'waiting', 'a request must be completed only once')
     this.slab = slab
     this.from = from
     this.to = to
@@ -70,14 +70,14 @@ export class ReplySlot<Owner extends SlotOwner<Owner>> {
   /** Completes the request without a response (acks=0), which unblocks later requests. */
   skip(): void {
     if (this.state === 'done') return
-    assert(this.state === 'waiting', 'a request is answered once')
+    assert(this.state === 'waiting', 'a request must be completed only once')
     this.#answer('skipped')
   }
 
   /** Closes the connection instead of responding, after the earlier responses have been sent. */
   closeConnection(reason: string): void {
     if (this.state === 'done') return
-    assert(this.state === 'waiting', 'a request is answered once')
+    assert(this.state === 'waiting', 'a request must be completed only once')
     this.reason = reason
     this.#answer('refused')
   }

@@ -14,12 +14,15 @@ export function strangerIn(
 ): string | undefined {
   const { host = '', origin } = headers
   if (!isOwnName(host, ownName)) {
-    return `This port serves localhost, addresses and names without a dot, not ${host}.`
+    return (
+      `The host name ${host} is not allowed. Connect with localhost, an IP address or a host ` +
+      'name without a dot.'
+    )
   }
   const site = headers['sec-fetch-site']
   const isForeign = site !== undefined && site !== 'same-origin' && site !== 'none'
   if (isForeign || (origin !== undefined && origin !== `http://${host}`)) {
-    return 'This port does not serve web pages of other sites.'
+    return 'Cross-origin requests from other websites are not allowed.'
   }
   return undefined
 }

@@ -87,7 +87,7 @@ export function openTls(
   raw.setNoDelay(true)
   // The timeout is set here, because the caller has no socket yet that it could close.
   raw.setTimeout(SILENCE_MS, () => {
-    const error = new Error(`no TLS handshake within ${SILENCE_MS} ms`)
+    const error = new Error(`the TLS handshake timed out after ${SILENCE_MS} ms`)
     raw.destroy(Object.assign(error, { code: 'ETIMEDOUT' }))
   })
   raw.once('error', opened)

@@ -109,7 +109,7 @@ interface NodeInternals {
   readonly _sharedCreds?: { readonly context?: { setAllowPartialTrustChain?(): void } }
 }
 
-const LEFT = 'it left in the middle of the TLS handshake'
+const LEFT = 'the client disconnected during the TLS handshake'
 
 function whyOf(error: Error & { reason?: string; code?: string }, socket: TLSSocket): string {
   // Despite its declared type, this is null until a certificate has been checked.
@@ -118,7 +118,7 @@ function whyOf(error: Error & { reason?: string; code?: string }, socket: TLSSoc
 }
 
 function notAccepted(socket: TLSSocket): string {
-  return `its certificate is not accepted: ${String(socket.authorizationError)}`
+  return `the client certificate was rejected: ${String(socket.authorizationError)}`
 }
 
 function nameOf(carrier: NodeSocket): string {

@@ -121,7 +121,10 @@ export class TlsSocket implements Socket {
     if (this.#state !== 'silent' && this.#state !== 'spoken') return
     const { clock, patienceMs = HANDSHAKE_MS, shake, refused } = this.#around
     this.#patience ??= clock.at(clock.monotonic() + patienceMs, () => {
-      refused(this.remote.host, `it did not finish the TLS handshake within ${patienceMs} ms`)
+      refused(
+        this.remote.host,
+        `the client did not complete the TLS handshake within ${patienceMs} ms`,
+      )
       this.destroy()
     })
     if (this.#state === 'silent') return

@@ -53,7 +53,7 @@ function valueAt(bytes: Buffer, at: number, depth: number): { value: Value; end:
 /** Returns one element of a sequence. Throws StoreError if it is missing. */
 export function part({ parts }: Value, index: number): Value {
   const found = parts[index]
-  if (found === undefined) throw new StoreError('a part of it is missing')
+  if (found === undefined) throw new StoreError('a required ASN.1 element is missing')
   return found
 }
 
@@ -63,7 +63,8 @@ export function octets({ content, parts }: Value): Buffer {
 }
 
 export function identifier({ tag, content }: Value): string {
-  if (tag !== OBJECT_IDENTIFIER) throw new StoreError('it has something else than a name')
+  if (tag !== OBJECT_IDENTIFIER)
+    throw new StoreError('an ASN.1 element is not the expected object identifier')
   const numbers: number[] = []
   let number = 0
   for (const byte of content) {
@@ -78,10 +79,11 @@ export function identifier({ tag, content }: Value): string {
 }
 
 export function integer({ content }: Value): number {
-  if (content.length === 0 || content.length > 6) throw new StoreError('it has a number too large')
+  if (content.length === 0 || content.length > 6)
+    throw new StoreError('an ASN.1 integer is empty or too large')
   return content.readUIntBE(0, content.length)
 }
 
 function cutOff(): StoreError {
-  return new StoreError('it is cut off')
+  return new StoreError('the data is truncated or corrupt')
 }

@@ -23,16 +23,22 @@ export function nameFault(
 ): string | undefined {
   const [old, next] = [before, after].map(ownCertificate)
   if (old === undefined) return undefined
-  if (next === undefined) return 'its key store cannot be removed'
+  if (next === undefined) return 'the keystore cannot be removed'
   const [oldName, nextName] = [subjectOf(old), subjectOf(next)]
   if (!allowed.dnChanges && canonical(oldName) !== canonical(nextName)) {
     const rule = 'ssl.allow.dn.changes is false'
-    return `the new certificate is of '${nextName}' and the one in use of '${oldName}' (${rule})`
+    return (
+      `the new certificate's distinguished name '${nextName}' differs from the current one, ` +
+      `'${oldName}' (${rule})`
+    )
   }
   const kept = new Set(alternativesOf(next))
   const lost = alternativesOf(old).filter((name) => !kept.has(name))
   if (allowed.sanChanges || lost.length === 0) return undefined
-  return `the new certificate lacks ${lost.join(', ')} (ssl.allow.san.changes is false)`
+  return (
+    `the new certificate lacks the subject alternative names ${lost.join(', ')} ` +
+    '(ssl.allow.san.changes is false)'
+  )
 }
 
 /**
@@ -58,12 +64,12 @@ function trustFault(
   { purpose, now }: { readonly purpose: keyof typeof PURPOSES; readonly now: number },
 ): string | undefined {
   const [own, ...others] = parsed(chain)
-  if (own === undefined) return 'there is no certificate to show'
+  if (own === undefined) return 'no certificate is configured'
   // Node's `keyUsage` holds the extended key usages. It is undefined if the certificate is
   // unrestricted.
   const usages = own.keyUsage as readonly string[] | undefined
   if (usages?.includes(PURPOSES[purpose]) === false) {
-    return `${nameOf(own)} is not for a TLS ${purpose} (extended key usage)`
+    return `the extended key usage of ${nameOf(own)} does not allow TLS ${purpose} authentication`
   }
   const anchors = parsed(trusted ?? usualAuthorities())
   // A CA may appear twice, from before and after its renewal, so valid certificates are tried
@@ -82,13 +88,16 @@ function trustFault(
     )
     if (next !== undefined && !next.ca && !anchors.includes(next)) break
   }
-  return `the trust store lacks the authority of ${nameOf(own)}`
+  return `the truststore does not contain the CA certificate for ${nameOf(own)}`
 }
 
 /** Returns an error message if the certificate has expired or is not valid yet. */
 export function lapseOf(certificate: X509Certificate, now: number): string | undefined {
   if (isValid(certificate, now)) return undefined
-  return `${nameOf(certificate)} is valid from ${certificate.validFrom} to ${certificate.validTo}`
+  return (
+    `${nameOf(certificate)} is valid only from ${certificate.validFrom} to ` +
+    `${certificate.validTo}`
+  )
 }
 
 /** Returns the certificate that a listener presents. */

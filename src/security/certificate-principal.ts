@@ -85,10 +85,13 @@ export function principalMapping(rules: string): MapName {
       } catch (error) {
         if (!(error instanceof MatchTooCostly)) throw error
         // Do not fall through, because the next rule could give the client a different name.
-        throw new Error(`${text} of ${KEY} gives up on ${name}: ${error.message}`, { cause: error })
+        throw new Error(
+          `the rule ${text} in ${KEY} could not be evaluated for ${name}: ${error.message}`,
+          { cause: error },
+        )
       }
     }
-    throw new Error(`no rule of ${KEY} fits ${name}`)
+    throw new Error(`no rule in ${KEY} matches ${name}`)
   }
 }
 
@@ -101,7 +104,7 @@ function splitRules(rules: string): RegExpExecArray[] {
     const rule = form.exec(rest)
     if (rule === null) {
       throw usageFailure(
-        `${KEY}: '${rest}' is no rule: allowed are DEFAULT and RULE:pattern/replacement/[LU].`,
+        `Invalid rule '${rest}' in ${KEY}: expected DEFAULT or RULE:pattern/replacement/[LU].`,
       )
     }
     found.push(rule)
@@ -126,7 +129,7 @@ function compile(rule: RegExpExecArray): (name: string) => string | undefined {
     }
   } catch (error) {
     if (!(error instanceof PatternError)) throw error
-    throw usageFailure(`${KEY}: the rule ${text} cannot be used: ${error.message}.`)
+    throw usageFailure(`Invalid rule ${text} in ${KEY}: ${error.message}.`)
   }
 }
 
@@ -141,7 +144,8 @@ function replacementOf(template: string, pattern: JavaPattern): (groups: Groups)
     if (digits !== undefined) return numberedGroup(digits, pattern.groupCount)
     if (name === undefined && whole !== '$') return [escaped ?? whole]
     const index = pattern.groupNames.get(name ?? '')
-    if (index === undefined) throw new PatternError(`${whole} in its replacement names no group`)
+    if (index === undefined)
+      throw new PatternError(`${whole} in the replacement does not refer to a group`)
     return [index]
   })
   return (groups) =>
@@ -157,6 +161,7 @@ function numberedGroup(digits: string, groupCount: number): (string | number)[] 
     const index = Number(digits.slice(0, length))
     if (index <= groupCount) return [index, digits.slice(length)]
   }
-  if (groupCount === 0) throw new PatternError(`$${digits} in its replacement names no group`)
+  if (groupCount === 0)
+    throw new PatternError(`$${digits} in the replacement does not refer to a group`)
   return [`$${digits}`]
 }

@@ -31,7 +31,7 @@ export function outdatedPart(pem: string): string | undefined {
   const digest = digestOf(certificate)
   if (digest !== undefined) return `${nameOf(certificate)} is signed with ${digest}`
   const bits = keyOf(certificate).modulusLength ?? Infinity
-  return bits < BITS.usual ? `${nameOf(certificate)} has a key of ${bits} bits` : undefined
+  return bits < BITS.usual ? `${nameOf(certificate)} has a key of only ${bits} bits` : undefined
 }
 
 /** Returns the reason why Java would reject this peer certificate, if it would. */
@@ -44,7 +44,7 @@ export function tooWeakForJava(der: Buffer): string | undefined {
   const { modulusLength, namedCurve } = keyOf(certificate)
   const bits = modulusLength ?? Number(/\d{3}/.exec(namedCurve ?? '')?.[0] ?? Infinity)
   const least = modulusLength === undefined ? BITS.ofJavaCurve : BITS.ofJava
-  return bits < least ? `${nameOf(certificate)} has a key of ${bits} bits` : undefined
+  return bits < least ? `${nameOf(certificate)} has a key of only ${bits} bits` : undefined
 }
 
 /**

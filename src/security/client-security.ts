@@ -49,7 +49,10 @@ export async function clientSecurity(
 ): Promise<ClientSecurity> {
   const protocol = properties.get('security.protocol')?.trim().toUpperCase() ?? 'PLAINTEXT'
   if (!PROTOCOLS.includes(protocol)) {
-    throw new StoreError(`security.protocol is ${protocol}: allowed are ${PROTOCOLS.join(', ')}.`)
+    throw new StoreError(
+      `Invalid value '${protocol}' for security.protocol: expected one of ` +
+        `${PROTOCOLS.join(', ')}.`,
+    )
   }
   return {
     tls: protocol.endsWith('SSL') ? renewedTls(latest, read) : undefined,
@@ -87,11 +90,16 @@ function valuesOf(properties: ClientProperties): StoreValue {
 async function clientLogin(properties: ClientProperties, read: ReadFile): Promise<ClientLogin> {
   const mechanism = properties.get('sasl.mechanism')?.trim() ?? 'GSSAPI'
   if (!MECHANISMS.includes(mechanism)) {
-    throw new StoreError(`sasl.mechanism is ${mechanism}: allowed are ${MECHANISMS.join(', ')}.`)
+    throw new StoreError(
+      `Unsupported value '${mechanism}' for sasl.mechanism: expected one of ` +
+        `${MECHANISMS.join(', ')}.`,
+    )
   }
   const text = properties.get('sasl.jaas.config')
   if (text === undefined) {
-    throw new StoreError('sasl.jaas.config is not set: it names user and password.')
+    throw new StoreError(
+      'sasl.jaas.config is not set. Set it to a login module with your SASL credentials.',
+    )
   }
   const { options } = parseJaasConfig(text)
   const login = loginOf(mechanism, options)
@@ -100,7 +108,7 @@ async function clientLogin(properties: ClientProperties, read: ReadFile): Promis
   if (login.user !== '' && !(hasHandler && properties.has(TOKEN_URL))) return login
   if (!properties.has(TOKEN_URL)) {
     throw new StoreError(
-      `OAUTHBEARER needs ${TOKEN_URL}, or for an unsecured token the option ` +
+      `OAUTHBEARER requires ${TOKEN_URL}. To use an unsecured token instead, set the option ` +
         'unsecuredLoginStringClaim_sub in sasl.jaas.config.',
     )
   }

@@ -37,8 +37,9 @@ export function storeReader(fs: FileSystem): ReadFile {
   return (path) => {
     const found = fs.stat(path)
     if (found === undefined) return undefined
-    if (found.kind !== 'file') throw new StoreError('it is no file')
-    if (found.size > MOST_STORE_BYTES) throw new StoreError('it is too large for a store')
+    if (found.kind !== 'file') throw new StoreError('the path is not a regular file')
+    if (found.size > MOST_STORE_BYTES)
+      throw new StoreError('the file is too large for a keystore or truststore (limit: 16 MB)')
     return readFile(fs, path)
   }
 }
@@ -63,7 +64,7 @@ export function stampOf(value: StoreValue, read: ReadFile): string {
 export function clientTls(value: StoreValue, read: ReadFile): ClientTls {
   const [entry] = keyStore(value, read)?.keys ?? []
   if (entry?.chain.length === 0)
-    throw new StoreError('the key store lacks the certificate of its key')
+    throw new StoreError('the keystore has a private key but no certificate for it')
   const trust = trustStore(value, read)
   // As in Java, an empty truststore trusts nothing. Java trusts only the first certificate of a
   // key's chain, but setups that use one file for both stores rely on the CA certificates that
@@ -85,10 +86,11 @@ export function usable<Settings extends TlsSettings>(tls: Settings): Settings {
   const fault = contextFault(tls)
   if (fault === undefined) return tls
   if (/key (values|type) mismatch/.test(fault)) {
-    throw new StoreError('the first certificate of the key store does not belong to its key')
+    throw new StoreError('the first certificate in the keystore does not match its private key')
   }
-  if (/cipher/.test(fault)) throw new StoreError('ssl.cipher.suites names no suite that is known')
-  throw new StoreError(`OpenSSL does not take the stores: ${fault}`)
+  if (/cipher/.test(fault))
+    throw new StoreError('ssl.cipher.suites contains no supported cipher suite')
+  throw new StoreError(`OpenSSL rejected the keystore or truststore: ${fault}`)
 }
 
 function keyStore(value: StoreValue, read: ReadFile): Store | undefined {
@@ -113,7 +115,7 @@ function storeAt(
   if (path === null) return undefined
   const bytes = named(path, () => read(path))
   if (bytes === undefined) {
-    throw new StoreError(`ssl.${kind}.location is ${path}, which is not there`)
+    throw new StoreError(`the file ${path} (ssl.${kind}.location) does not exist`)
   }
   const passwords = { store: value(`ssl.${kind}.password`), key: value('ssl.key.password') }
   return named(path, () => readStore(bytes, passwords))
@@ -129,7 +131,7 @@ function named<Result>(what: string, read: () => Result): Result {
   } catch (error) {
     if (error instanceof StoreError) throw new StoreError(`${what}: ${error.message}`)
     const code = codeOf(error)
-    const why = code === 'EACCES' ? 'no permission' : code || String(error)
-    throw new StoreError(`${what}: it cannot be read (${why})`, { cause: error })
+    const why = code === 'EACCES' ? 'permission denied' : code || String(error)
+    throw new StoreError(`${what}: the store cannot be read (${why})`, { cause: error })
   }
 }

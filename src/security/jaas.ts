@@ -22,9 +22,9 @@ const FLAGS = ['required', 'requisite', 'sufficient', 'optional']
 export function parseJaasConfig(text: string): LoginModule {
   const words = tokens(text)
   const modules = readModules(words)
-  if (words.length > 0) throw new JaasError('there is more than login modules')
+  if (words.length > 0) throw new JaasError('unexpected text after the login module')
   if (modules.length !== 1) {
-    throw new JaasError(`it contains ${modules.length} login modules, should be 1 module`)
+    throw new JaasError(`expected 1 login module, but found ${modules.length}`)
   }
   return modules[0]!
 }
@@ -35,11 +35,11 @@ export function parseJaasFile(text: string): ReadonlyMap<string, readonly LoginM
   const sections = new Map<string, readonly LoginModule[]>()
   while (words.length > 0) {
     const name = take(words, 'the name of a section')
-    if (sections.has(name)) throw new JaasError(`the section ${name} is there twice`)
-    expectWord(words, '{', `behind ${name}`)
+    if (sections.has(name)) throw new JaasError(`the section ${name} is defined twice`)
+    expectWord(words, '{', `after ${name}`)
     sections.set(name, readModules(words))
     expectWord(words, '}', `at the end of ${name}`)
-    expectWord(words, ';', `behind the section ${name}`)
+    expectWord(words, ';', `after the section ${name}`)
   }
   return sections
 }
@@ -53,14 +53,14 @@ function readModules(words: Token[]): LoginModule[] {
   const modules: LoginModule[] = []
   while (words.length > 0 && !isSign(words[0], '}')) {
     const className = take(words, 'a login module')
-    const flag = take(words, `a control flag behind ${className}`)
+    const flag = take(words, `a control flag after ${className}`)
     if (!FLAGS.includes(flag.toLowerCase())) {
-      throw new JaasError(`behind ${className} one of ${FLAGS.join(', ')} is missing`)
+      throw new JaasError(`expected one of ${FLAGS.join(', ')} after ${className}`)
     }
     const options = new Map<string, string>()
     while (!isSign(words[0], ';')) {
-      const name = take(words, `a semicolon behind the options of ${className}`)
-      expectWord(words, '=', `behind the option ${name}`)
+      const name = take(words, `a semicolon after the options of ${className}`)
+      expectWord(words, '=', `after the option ${name}`)
       options.set(name, take(words, `the value of the option ${name}`))
     }
     words.shift()
@@ -93,11 +93,11 @@ function tokens(saved: string): Token[] {
   const found: Token[] = []
   while (pattern.lastIndex < text.length) {
     const match = pattern.exec(text)
-    if (match === null) throw new JaasError('a quote has no end')
+    if (match === null) throw new JaasError('a closing quote is missing')
     const [, double, single, sign, bare] = match
     const quoted = double ?? single
     if (bare !== undefined && /^[\u2018\u2019\u201c-\u201f]/.test(bare)) {
-      throw new JaasError('a text is in typographic quotes: allowed are " and \'')
+      throw new JaasError('a value is in typographic quotes. Use straight quotes (" or \')')
     }
     if (quoted !== undefined) found.push({ text: unescaped(quoted), isQuoted: true })
     else if (sign !== undefined || bare !== undefined) {

@@ -35,7 +35,7 @@ export function readJks(bytes: Buffer, { store, key }: Passwords): Store {
       const plain = unprotected(encrypted, key ?? store ?? '')
       keys.push({ key: exportedKey({ key: plain, format: 'der', type: 'pkcs8' }), chain })
     } else if (kind === CERTIFICATE) certificates.push(input.certificate(version))
-    else throw new StoreError(`it has an entry of the unknown kind ${kind}`)
+    else throw new StoreError(`the JKS store has an entry of unknown type ${kind}`)
   }
   return { keys, certificates }
 }
@@ -50,7 +50,7 @@ class Input {
 
   bytes(length: number): Buffer {
     const end = this.#at + length
-    if (end > this.#bytes.length) throw new StoreError('it is cut off')
+    if (end > this.#bytes.length) throw new StoreError('the data is truncated or corrupt')
     const view = this.#bytes.subarray(this.#at, end)
     this.#at = end
     return view
@@ -87,7 +87,7 @@ function sha1(...parts: readonly (Uint8Array | string)[]): Buffer {
 function checkDigest(bytes: Buffer, password: string): void {
   const digest = sha1(wide(password), 'Mighty Aphrodite', bytes.subarray(0, -DIGEST_BYTES))
   if (timingSafeEqual(digest, bytes.subarray(-DIGEST_BYTES))) return
-  throw new StoreError('its password is wrong, or it is damaged')
+  throw new StoreError('the store password is incorrect, or the file is corrupt')
 }
 
 /**
@@ -107,7 +107,7 @@ function unprotected(info: Buffer, password: string): Buffer {
     for (let i = 0; i < DIGEST_BYTES && from + i < key.length; i++) key[from + i]! ^= digest[i]!
   }
   if (timingSafeEqual(sha1(secret, key), encrypted.subarray(-DIGEST_BYTES))) return key
-  throw new StoreError('the password of its private key is wrong')
+  throw new StoreError('the private key password is incorrect. Check ssl.key.password')
 }
 
 /** Returns the content of the DER element at the start of `der`. */

@@ -42,7 +42,10 @@ export class Jwks {
     // After a failed load, wait only if the key is unknown. Otherwise a hanging server would delay
     // every authentication.
     if (isUnknown || !this.#isStale) await this.#loading
-    if (this.#keys.length === 0) throw new InvalidToken('there are no keys to check it with')
+    if (this.#keys.length === 0)
+      throw new InvalidToken(
+        'no JWKS keys are available to verify the token. Check sasl.oauthbearer.jwks.endpoint.url',
+      )
     return checkSigned(token, this.#keys, rules, clock.now())
   }
 
@@ -62,8 +65,9 @@ export class Jwks {
       if (this.#isStale) return
       this.#isStale = true
       warn(
-        `The keys at sasl.oauthbearer.jwks.endpoint.url cannot be loaded (${(error as Error).message}): ` +
-          'until they can, tokens are checked with the keys loaded before.',
+        'Cannot load the keys from sasl.oauthbearer.jwks.endpoint.url ' +
+          `(${(error as Error).message}). Until loading succeeds, tokens are verified with ` +
+          'the previously loaded keys.',
       )
     }
   }

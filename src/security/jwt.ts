@@ -36,7 +36,8 @@ export interface UnsecuredRules {
 
 export function parseJwt(text: string): Jwt {
   const parts = text.split('.')
-  if (parts.length !== 3) throw new InvalidToken('it is no JWT with three parts')
+  if (parts.length !== 3)
+    throw new InvalidToken('the token is not a JWT: expected three parts separated by dots')
   const [header, claims, signature] = parts as [string, string, string]
   return {
     header: jsonPart(header, 'header'),
@@ -51,7 +52,7 @@ export function parseJwt(text: string): Jwt {
 export function checkUnsecured(text: string, rules: UnsecuredRules, now: number): ValidToken {
   const { header, claims, signature } = parseJwt(text)
   if (header['alg'] !== 'none' || signature.length > 0) {
-    throw new InvalidToken('it is signed, and this listener takes unsecured tokens only')
+    throw new InvalidToken('the token is signed, but this listener accepts only unsecured tokens')
   }
   const name = textClaim(claims, rules.principalClaim)
   const expiresAt = checkTimes(claims, rules.clockSkewMs, now)
@@ -59,7 +60,7 @@ export function checkUnsecured(text: string, rules: UnsecuredRules, now: number)
   const missing = rules.requiredScope.find((scope) => !scopes.includes(scope))
   if (missing !== undefined) {
     const asked = rules.requiredScope.join(' ')
-    throw new InvalidToken(`it lacks the scope ${missing}`, asked)
+    throw new InvalidToken(`the token lacks the required scope ${missing}`, asked)
   }
   return { name, expiresAt }
 }
@@ -80,25 +81,29 @@ function jsonPart(part: string, what: string): Claims {
   } catch {
     // Discard the parser's message, because it quotes the token. The error is thrown below.
   }
-  throw new InvalidToken(`its ${what} are no JSON object`)
+  throw new InvalidToken(`the ${what} part of the token is not a JSON object`)
 }
 
 export function textClaim(claims: Claims, name: string): string {
   const value = claims[name]
   if (typeof value === 'string' && value.trim() !== '') return value.trim()
-  throw new InvalidToken(`it lacks the claim ${name}`)
+  throw new InvalidToken(`the token has no "${name}" claim with a non-empty string`)
 }
 
 /** Returns the wall time at which the token expires. Throws InvalidToken. */
 export function checkTimes(claims: Claims, skewMs: number, now: number): number {
   const { exp, iat, nbf } = claims
-  if (typeof exp !== 'number') throw new InvalidToken('it does not say how long it is valid (exp)')
-  if (now - skewMs >= exp * 1000) throw new InvalidToken('it has expired')
+  if (typeof exp !== 'number') throw new InvalidToken('the token has no numeric "exp" claim')
+  if (now - skewMs >= exp * 1000) throw new InvalidToken('the token has expired')
   for (const from of [iat, nbf]) {
     if (from === undefined) continue
-    if (typeof from !== 'number') throw new InvalidToken('one of its times is no number')
-    if (now + skewMs < from * 1000) throw new InvalidToken('it is not valid yet')
-    if (from >= exp) throw new InvalidToken('it ends before it begins')
+    if (typeof from !== 'number')
+      throw new InvalidToken('the "iat" or "nbf" claim of the token is not a number')
+    if (now + skewMs < from * 1000) throw new InvalidToken('the token is not valid yet')
+    if (from >= exp)
+      throw new InvalidToken(
+        'the "exp" claim of the token is not later than its "iat" or "nbf" claim',
+      )
   }
   return exp * 1000
 }
@@ -108,6 +113,9 @@ export function scopesOf(claims: Claims, name: string): readonly string[] {
   if (scope === undefined) return []
   if (typeof scope === 'string') return scope.trim().split(/\s+/)
   const isList = Array.isArray(scope) && scope.every((one) => typeof one === 'string')
-  if (!isList) throw new InvalidToken(`its claim ${name} is neither a text nor a list of texts`)
+  if (!isList)
+    throw new InvalidToken(
+      `the "${name}" claim of the token is not a string or an array of strings`,
+    )
   return scope
 }

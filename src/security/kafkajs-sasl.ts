@@ -12,6 +12,7 @@ const MECHANISMS = ['plain', 'scram-sha-256', 'scram-sha-512'] as const
 /** `mechanism` is Kafka's name for it, such as SCRAM-SHA-256. */
 export function kafkaJsSasl(mechanism: string, username: string, password: string): KafkaJsSasl {
   const name = MECHANISMS.find((known) => known === mechanism.toLowerCase())
-  if (name === undefined) throw new Error(`kafkajs has no ${mechanism} with a password`)
+  if (name === undefined)
+    throw new Error(`kafkajs does not support password authentication with ${mechanism}`)
   return { mechanism: name, username, password }
 }

@@ -24,11 +24,13 @@ function listenerTls(value: ListenerValue, read: ReadFile): ListenerTls {
   const versions = VERSIONS.filter((version) => value('ssl.enabled.protocols').includes(version))
   const [minVersion, maxVersion] = [versions[0], versions.at(-1)]
   if (minVersion === undefined || maxVersion === undefined) {
-    throw new StoreError(`ssl.enabled.protocols names none of ${VERSIONS.join(', ')}`)
+    throw new StoreError(
+      `ssl.enabled.protocols must include at least one of ${VERSIONS.join(', ')}`,
+    )
   }
   const hasStore = (value('ssl.keystore.key') ?? value('ssl.keystore.location')) !== null
   if (hasStore && stores.key === undefined) {
-    throw new StoreError('the key store holds no private key with its certificate')
+    throw new StoreError('the keystore does not contain a private key with a certificate')
   }
   const clientAuth = value('ssl.client.auth')
   return usable({
@@ -45,7 +47,9 @@ function listenerTls(value: ListenerValue, read: ReadFile): ListenerTls {
 export function serverTls(tls: ListenerTls): ServerTls {
   const { key, chain = [] } = tls
   if (key !== undefined) return { ...tls, key, chain }
-  throw new StoreError('ssl.keystore.location is not set: TLS needs a key and its certificate')
+  throw new StoreError(
+    'ssl.keystore.location is not set. A TLS listener requires a private key and a certificate',
+  )
 }
 
 /**

@@ -64,8 +64,8 @@ export class LoginExchange {
 
   #chosen({ errorCode, mechanisms }: ResponseOf<typeof SaslHandshake>): LoginStep {
     if (errorCode !== errors.NONE) {
-      const offered = mechanisms.length > 0 ? `: it has ${mechanisms.join(', ')}` : ''
-      throw new Error(`the broker refused ${this.#login.mechanism}${offered}`)
+      const offered = mechanisms.length > 0 ? ` (enabled mechanisms: ${mechanisms.join(', ')})` : ''
+      throw new Error(`the broker rejected the SASL mechanism ${this.#login.mechanism}${offered}`)
     }
     this.#state = 'proving'
     const first = this.#tokens.next()

@@ -55,7 +55,7 @@ function decryptedByPbes2(parameters: Value, encrypted: Buffer, password: string
   const hmac = others.find(({ parts }) => parts.length > 0)
   const hash = hmac === undefined ? 'sha1' : HMACS[identifier(part(hmac, 0))]
   if (salt === undefined || count === undefined || hash === undefined) {
-    throw new StoreError('its encryption is not known')
+    throw new StoreError('the PKCS12 store uses unsupported encryption parameters')
   }
   const key = pbkdf2Sync(password, octets(salt), iterationsOf(count), keyBytes, hash)
   return deciphered(cipher, { key, iv: octets(part(encryption, 1)) }, encrypted)
@@ -83,15 +83,17 @@ function unpadded(bytes: Buffer): Buffer {
 export function iterationsOf(value: Value): number {
   const iterations = integer(value)
   if (iterations >= 1 && iterations <= MOST_ITERATIONS) return iterations
-  throw new StoreError(`its password is hashed ${iterations} times: allowed is ${MOST_ITERATIONS}`)
+  throw new StoreError(
+    `the PKCS12 store has an iteration count of ${iterations}: expected 1 to ${MOST_ITERATIONS}`,
+  )
 }
 
 export function wrongPassword(): StoreError {
-  return new StoreError('its password is wrong')
+  return new StoreError('the store password is incorrect')
 }
 
 function unknown(name: string): never {
-  throw new StoreError(`its encryption ${name} is not known`)
+  throw new StoreError(`the PKCS12 store uses the unsupported encryption algorithm ${name}`)
 }
 
 interface Derivation {

@@ -59,7 +59,8 @@ function check(checksum: Value, content: Buffer, password: string): void {
   const digest = part(checksum, 0)
   const name = identifier(part(part(digest, 0), 0))
   const hash = HASHES[name]
-  if (hash === undefined) throw new StoreError(`its checksum ${name} is not known`)
+  if (hash === undefined)
+    throw new StoreError(`the PKCS12 store uses the unsupported MAC algorithm ${name}`)
   const expected = octets(part(digest, 1))
   const iterations = checksum.parts[2] === undefined ? 1 : iterationsOf(checksum.parts[2])
   const salt = octets(part(checksum, 1))
@@ -74,7 +75,10 @@ function safeContents(info: Value, password: string): Value {
   const content = part(part(info, 1), 0)
   if (kind === PLAIN_DATA) return parseValue(octets(content))
   if (kind !== ENCRYPTED_DATA)
-    throw new StoreError('a part of it needs another key than a password')
+    throw new StoreError(
+      'part of the PKCS12 store is protected by something other than a password, which is not ' +
+        'supported',
+    )
   const encrypted = part(content, 1)
   return parseValue(decrypted(part(encrypted, 1), octets(part(encrypted, 2)), password))
 }

@@ -18,8 +18,8 @@ const ABSENT = /^(ECONNREFUSED|EHOST|ENET|ENOTFOUND|EAI_|ETIMEDOUT|EADDRNOTAVAIL
  * rejection looks like a closed connection.
  */
 const CLOSED =
-  'it closed the connection before its first answer; if it asks for a certificate, it may not ' +
-  'accept that of this node'
+  'the remote node closed the connection before its first response. If it requires a client ' +
+  "certificate, check that it trusts this node's certificate"
 
 interface Refusals {
   /** The monotonic time of the first failure. */

@@ -185,7 +185,7 @@ export class RenewedConnection implements Socket, SocketEvents {
     this.#left = Math.max(0, this.#head.readInt32BE(0) - 4)
     const isOwn = this.#exchange !== undefined && this.#head.readInt32BE(4) === LOGIN_CORRELATION_ID
     this.#own = isOwn ? [Buffer.from(this.#head.subarray(4))] : undefined
-    if (isOwn && this.#left > MOST_REPLY_BYTES) this.#refuse('its answer is too long')
+    if (isOwn && this.#left > MOST_REPLY_BYTES) this.#refuse("the broker's response is too long")
   }
 
   #handOn(bytes: Buffer): void {
@@ -222,7 +222,7 @@ export class RenewedConnection implements Socket, SocketEvents {
   #refuse(why: string, Failure = LoginRefused): void {
     if (this.#state !== 'open') return
     this.#socket.destroy()
-    this.closed(new Failure(`the login could not be renewed: ${why}`))
+    this.closed(new Failure(`SASL re-authentication failed: ${why}`))
   }
 
   /** Releases the waiting requests, which will never be sent. */

@@ -66,7 +66,8 @@ export function saslListener(
   const unknown = mechanisms.find((mechanism) => !MECHANISMS.includes(mechanism))
   if (unknown !== undefined) {
     throw new SaslError(
-      `sasl.enabled.mechanisms is ${mechanisms.join(',')}, and Samsa has no ${unknown}: allowed are ` +
+      `Unsupported SASL mechanism ${unknown} in ` +
+        `sasl.enabled.mechanisms=${mechanisms.join(',')}: expected any of ` +
         `${MECHANISMS.join(', ')}.`,
     )
   }
@@ -78,8 +79,8 @@ export function saslListener(
     // In this case Apache Kafka would accept any self-made token, even on its controllers.
     if (options === undefined && mechanism === 'OAUTHBEARER' && handler === UNSECURED) {
       around.warn(
-        `Listener ${listener} takes no unsecured OAUTHBEARER tokens, because it has no login module ` +
-          `for them: ${keyOf(listener, mechanism)} would name one.`,
+        `Listener ${listener} does not accept unsecured OAUTHBEARER tokens, because it has ` +
+          `no login module for them. To accept them, set ${keyOf(listener, mechanism)}.`,
       )
       continue
     }
@@ -145,8 +146,8 @@ function loginModules(
   if (optionsOf(modules, mechanism) !== undefined || modules.every(isUsable)) return modules
   const foreign = modules.find((module) => !isUsable(module))!
   throw new SaslError(
-    `The login module of ${mechanism} on listener ${listener} is ${foreign.className}: allowed is ` +
-      `${MODULES[mechanism]}.`,
+    `Unsupported login module ${foreign.className} for ${mechanism} on listener ` +
+      `${listener}: expected ${MODULES[mechanism]}.`,
   )
 }
 
@@ -216,8 +217,9 @@ function exchangeMaker(
   }
   if (handler !== USUAL_HANDLERS[mechanism]) {
     throw new SaslError(
-      `sasl.server.callback.handler.class is ${handler}, a Java class that would decide who logs ` +
-        `in with ${mechanism}: Samsa cannot run it, so leave it out.`,
+      `Unsupported sasl.server.callback.handler.class ${handler} for ${mechanism}: Samsa ` +
+        'cannot run custom Java classes. Remove the setting to use the built-in ' +
+        'authentication.',
     )
   }
   if (mechanism === 'PLAIN') {
@@ -249,13 +251,15 @@ function tokenCheck(
   }
   if (!SIGNED.includes(handler)) {
     throw new SaslError(
-      `sasl.server.callback.handler.class is ${handler}, a Java class that would decide which tokens ` +
-        'are accepted: Samsa has OAuthBearerValidatorCallbackHandler of Apache Kafka only.',
+      `Unsupported sasl.server.callback.handler.class ${handler} for OAUTHBEARER: Samsa ` +
+        "cannot run custom Java classes. To validate signed tokens, use Apache Kafka's " +
+        'OAuthBearerValidatorCallbackHandler.',
     )
   }
   if (url === null) {
     throw new SaslError(
-      'sasl.oauthbearer.jwks.endpoint.url is not set: signed tokens need the keys to check them with.',
+      'sasl.oauthbearer.jwks.endpoint.url is not set. Set it to the URL of the JWKS with ' +
+        'the keys that verify signed tokens.',
     )
   }
   if (!/^(https?|file):/i.test(url)) {

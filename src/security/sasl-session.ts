@@ -76,18 +76,22 @@ export class SaslSession implements Session {
         if (apiKey === SaslHandshake.key) return undefined
         return this.#options.clock.monotonic() < this.#endsAt
           ? undefined
-          : 'its session has ended, and it did not log in again'
+          : 'the SASL session expired and the client did not re-authenticate'
       case 'new':
       case 'versions known':
         if (apiKey === SaslHandshake.key) return undefined
         if (apiKey === ApiVersions.key && this.#state === 'new') return undefined
-        return `API key ${apiKey} came before its login`
+        return (
+          `the client sent a request with API key ${apiKey} before SASL authentication. Check ` +
+          "the client's security.protocol"
+        )
       case 'logging in':
         return apiKey === SaslAuthenticate.key
           ? undefined
-          : `API key ${apiKey} came within its login`
+          : `the client sent a request with API key ${apiKey} before SASL authentication was ` +
+              'complete'
       case 'refused':
-        return 'its login failed'
+        return 'SASL authentication failed'
     }
   }
 
@@ -109,7 +113,9 @@ export class SaslSession implements Session {
       this.#renewedAt = clock.monotonic()
     }
     if (!listener.mechanisms.includes(mechanism)) {
-      this.fail(`it asked for the mechanism ${printable(mechanism)}`)
+      this.fail(
+        `the client requested the SASL mechanism ${printable(mechanism)}, which is not enabled`,
+      )
       return 'not enabled'
     }
     this.#exchange =
@@ -145,7 +151,10 @@ export class SaslSession implements Session {
     }
     const before = this.#principal
     if (before !== undefined && before.name !== step.name) {
-      this.fail(`it logged in as ${printable(step.name)} after ${printable(before.name)}`)
+      this.fail(
+        `the client re-authenticated as ${printable(step.name)}, but was authenticated as ` +
+          `${printable(before.name)}`,
+      )
       const message = `Cannot change principals during re-authentication from ${before.type}.${before.name}: User.${step.name}`
       return { kind: 'refused', message }
     }

@@ -38,12 +38,15 @@ export function scramUsers(text: string, random: Random): ScramUser[] {
 export function scramUser(text: string, random: Random): ScramUser {
   const match = /^(SCRAM-SHA-(?:256|512))=\[(.*)\]$/s.exec(text.trim())
   if (match === null) {
-    throw refused(`allowed is ${MECHANISMS.join(' or ')}=[name=NAME,password=PASSWORD]`)
+    throw refused(
+      'expected ' +
+        `${MECHANISMS.map((name) => name + '=[name=NAME,password=PASSWORD]').join(' or ')}`,
+    )
   }
   const mechanism = match[1] as ScramMechanism
   const parts = partsOf(match[2]!)
   const name = parts.get('name')
-  if (name === undefined || name === '') throw refused('it needs name=NAME')
+  if (name === undefined || name === '') throw refused('name=NAME is missing')
   const iterations = iterationsOf(parts.get('iterations'))
   const by = { salt: bytesOf(parts, 'salt') ?? random.bytes(SALT_BYTES), iterations }
   const password = parts.get('password')
@@ -54,7 +57,7 @@ export function scramUser(text: string, random: Random): ScramUser {
   if (salted === undefined)
     throw refused(`${name} needs password=PASSWORD or saltedpassword=BASE64`)
   if (password === undefined && !parts.has('salt')) {
-    throw refused(`${name} needs salt=BASE64 beside the salted password`)
+    throw refused(`${name} needs salt=BASE64 in addition to saltedpassword`)
   }
   const { salt, storedKey, serverKey } = credentialOfSalted(mechanism, salted, by)
   return {
@@ -71,7 +74,10 @@ function partsOf(text: string): Map<string, string> {
   const parts = new Map<string, string>()
   for (const part of text.split(',')) {
     const [, name = '', value = ''] = /^\s*(\w*)=(.*)$/s.exec(part) ?? []
-    if (!PARTS.includes(name)) throw refused(`between [ and ] it may have ${PARTS.join(', ')}`)
+    if (!PARTS.includes(name))
+      throw refused(
+        `expected only KEY=VALUE pairs between [ and ], with the keys ${PARTS.join(', ')}`,
+      )
     parts.set(name, /^".*"$/s.test(value) ? value.slice(1, -1) : value)
   }
   return parts
@@ -81,16 +87,18 @@ function iterationsOf(text: string | undefined): number {
   if (text === undefined) return MIN_ITERATIONS
   const iterations = /^\d{1,9}$/.test(text) ? Number(text) : 0
   if (iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS) return iterations
-  throw refused(`iterations is '${text}': allowed is ${MIN_ITERATIONS} to ${MAX_ITERATIONS}`)
+  throw refused(
+    `iterations is '${text}', but must be an integer from ${MIN_ITERATIONS} to ${MAX_ITERATIONS}`,
+  )
 }
 
 function bytesOf(parts: ReadonlyMap<string, string>, name: string): Buffer | undefined {
   const text = parts.get(name)
   if (text === undefined) return undefined
   if (BASE64.test(text)) return Buffer.from(text, 'base64')
-  throw refused(`${name} is no base64`)
+  throw refused(`${name} is not valid base64`)
 }
 
 function refused(why: string): Error {
-  return new SaslError(`A SCRAM user is not valid: ${why}.`)
+  return new SaslError(`Invalid SCRAM user: ${why}.`)
 }

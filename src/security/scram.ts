@@ -41,8 +41,8 @@ const SERVER_FIRST = new RegExp(`^r=([\\x21-\\x2b\\x2d-\\x7e]+),s=(${BASE64}),i=
 
 /** Apache Kafka has also rejected a repeated nonce since 3.8.1. */
 const OLD_NONCE =
-  'it repeats its SCRAM nonce, as librdkafka before 2.6.1 does (kcat, confluent-kafka): use a newer ' +
-  'librdkafka, or PLAIN'
+  'the client repeated its SCRAM nonce, as librdkafka before 2.6.1 does (kcat, ' +
+  'confluent-kafka). Upgrade librdkafka or use PLAIN'
 
 function hashOf(mechanism: ScramMechanism): 'sha256' | 'sha512' {
   return mechanism === 'SCRAM-SHA-256' ? 'sha256' : 'sha512'
@@ -67,13 +67,14 @@ export function scramExchange(
     const name = decodedName(saslName!)
     isOfToken = /,tokenauth=true(?:,|$)/i.test(extensions!)
     const credential = find(name, isOfToken)
-    if (credential === undefined) return failed(`no ${mechanism} credentials of that user`)
+    if (credential === undefined) return failed(`the user has no ${mechanism} credentials`)
     if (authorizationId !== '' && decodedName(authorizationId) !== name) {
       return refused(
         'Authentication failed: Client requested an authorization id that is different from username',
       )
     }
-    if (credential.iterations < MIN_ITERATIONS) return failed('its credentials have few iterations')
+    if (credential.iterations < MIN_ITERATIONS)
+      return failed("the user's SCRAM credentials have too few iterations")
     first = { credential, name }
     nonce = clientNonce! + Buffer.from(random.bytes(NONCE_BYTES)).toString('base64url')
     const salt = Buffer.from(credential.salt).toString('base64')
@@ -87,7 +88,11 @@ export function scramExchange(
     if (match === null) return failed('invalid SCRAM client final message')
     const [, withoutProof, finalNonce, proofText] = match
     if (finalNonce !== nonce)
-      return failed(finalNonce!.endsWith(nonce) ? OLD_NONCE : 'another nonce')
+      return failed(
+        finalNonce!.endsWith(nonce)
+          ? OLD_NONCE
+          : 'the SCRAM nonce in the client final message does not match',
+      )
     const { credential, name } = known
     const authMessage = `${messages},${withoutProof}`
     const signature = hmac(hash, credential.storedKey, authMessage)
@@ -142,7 +147,11 @@ export function scramClient(
       if (expected !== undefined) {
         const signature = Buffer.from(/^v=([^,]+)/.exec(text)?.[1] ?? '', 'base64')
         const isRight = signature.length === expected.length && timingSafeEqual(signature, expected)
-        if (!isRight) throw new Error('the broker does not know the credentials of this user')
+        if (!isRight)
+          throw new Error(
+            'invalid SCRAM server signature: the broker could not prove that it knows this ' +
+              "user's credentials",
+          )
         return undefined
       }
       const match = SERVER_FIRST.exec(text)

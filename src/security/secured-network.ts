@@ -96,7 +96,7 @@ class Login implements SocketEvents {
     this.#socket = result
     const { clock } = this.#by.around
     this.#patience = clock.at(clock.monotonic() + PATIENCE_MS, () => {
-      this.#fail('the broker did not answer its login in time', LoginUnanswered)
+      this.#fail("timed out waiting for the broker's SASL response", LoginUnanswered)
     })
     result.send(this.#exchange.begin())
   }
@@ -107,7 +107,11 @@ class Login implements SocketEvents {
     this.#received = Buffer.concat([this.#received, chunk])
     if (this.#received.length < 4) return
     const length = this.#received.readInt32BE(0)
-    if (length < 0 || length > MOST_REPLY_BYTES) return this.#fail('what answers is no broker')
+    if (length < 0 || length > MOST_REPLY_BYTES)
+      return this.#fail(
+        "the server's SASL response is not in the Kafka protocol. Check the address and " +
+          'security.protocol',
+      )
     if (this.#received.length < 4 + length) return
     const frame = this.#received.subarray(4, 4 + length)
     this.#received = this.#received.subarray(4 + length)
@@ -136,7 +140,7 @@ class Login implements SocketEvents {
     // With TLS 1.3, the broker rejects a client certificate only after the client's handshake has
     // finished.
     if (error !== null && tlsCodeOf(error) !== undefined) return this.#fail(error.message)
-    const why = error?.message ?? 'the broker closed the connection during its login'
+    const why = error?.message ?? 'the broker closed the connection during SASL authentication'
     this.#fail(why, LoginUnanswered)
   }
 

@@ -106,7 +106,7 @@ async function verifiedClaims(
       if (failure.code !== 'ERR_JWS_SIGNATURE_VERIFICATION_FAILED') throw rejectionOf(failure)
     }
   }
-  throw new InvalidToken(`no key of the JWKS has signed the token${skipped}`)
+  throw new InvalidToken(`the token is not signed by any key in the JWKS${skipped}`)
 }
 
 function candidateKeys(header: Claims, keys: readonly JsonWebKeyOfSet[]): KeyObject[] {
@@ -129,7 +129,7 @@ interface JoseError extends Error {
 }
 
 const FAILED_CLAIMS: Readonly<Record<string, string>> = {
-  aud: 'the "aud" claim of the token names no audience of sasl.oauthbearer.expected.audience',
+  aud: 'the "aud" claim of the token does not match sasl.oauthbearer.expected.audience',
   iss: 'the "iss" claim of the token differs from sasl.oauthbearer.expected.issuer',
   exp: 'the token has expired',
   nbf: 'the token is not valid yet',

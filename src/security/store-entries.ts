@@ -27,7 +27,7 @@ export function exportedKey(key: Parameters<typeof createPrivateKey>[0]): string
   try {
     return createPrivateKey(key).export({ type: 'pkcs8', format: 'pem' }) as string
   } catch {
-    throw new StoreError('its private key cannot be read: is its password right?')
+    throw new StoreError('the private key cannot be read. Check that its password is correct')
   }
 }
 
@@ -36,6 +36,6 @@ export function pemOf(certificate: Uint8Array): string {
   try {
     return new X509Certificate(certificate).toString()
   } catch {
-    throw new StoreError('one of its certificates cannot be read')
+    throw new StoreError('one of the certificates cannot be parsed')
   }
 }

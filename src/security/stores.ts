@@ -19,7 +19,8 @@ export function readStore(bytes: Buffer, passwords: StorePasswords): Store {
   if (isJks(bytes)) return readJks(bytes, passwords)
   const text = textOf(bytes)
   if (text?.includes('-----BEGIN ') === true) return readPem(text, passwords.key ?? passwords.store)
-  if (bytes[0] !== 0x30) throw new StoreError('it is neither PEM nor PKCS12 nor JKS')
+  if (bytes[0] !== 0x30)
+    throw new StoreError('unrecognized store format: expected PEM, PKCS12 or JKS')
   return readPkcs12(bytes, passwords.store)
 }
 
@@ -33,9 +34,9 @@ export function readPem(text: string, passphrase: string | null): Store {
     .replaceAll('\\n', '\n')
     .match(/-----BEGIN ([A-Z0-9 ]+)-----[\s\S]+?-----END \1-----/g)
     ?.map(tidied)
-  if (blocks === undefined) throw new StoreError('it holds no PEM text')
+  if (blocks === undefined) throw new StoreError('no complete PEM block was found')
   if (/-----BEGIN [A-Z0-9 ]+-----/.test(text.slice(text.lastIndexOf('-----END ')))) {
-    throw new StoreError('it is cut off')
+    throw new StoreError('the PEM data is truncated')
   }
   const certificates = blocks.filter((block) =>
     /^-----BEGIN (TRUSTED |X509 )?CERTIFICATE-/.test(block),
@@ -43,7 +44,7 @@ export function readPem(text: string, passphrase: string | null): Store {
   // Validate each certificate, because OpenSSL would silently stop at a corrupt one.
   for (const certificate of certificates) pemOf(Buffer.from(certificate))
   const keys = blocks.filter((block) => /^-----BEGIN [A-Z ]*PRIVATE KEY/.test(block))
-  if (keys.length > 1) throw new StoreError('it holds several private keys')
+  if (keys.length > 1) throw new StoreError('the PEM data contains more than one private key')
   const [key] = keys
   if (key === undefined) return { keys: [], certificates }
   return { keys: [{ key: decrypted(key, passphrase), chain: certificates }], certificates: [] }
@@ -61,7 +62,7 @@ function tidied(block: string): string {
 
 function decrypted(pem: string, passphrase: string | null): string {
   if (/ENCRYPTED/.test(pem) && passphrase === null) {
-    throw new StoreError('its private key is encrypted, and ssl.key.password is not set')
+    throw new StoreError('the private key is encrypted, but ssl.key.password is not set')
   }
   return exportedKey({ key: pem, ...(passphrase !== null && { passphrase }) })
 }

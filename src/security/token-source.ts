@@ -54,7 +54,7 @@ const RENEWAL_SHARE = 0.8
 export function tokenSource(properties: Settings, options: Settings, read: ReadFile): TokenSource {
   const text = properties.get(`${PREFIX}token.endpoint.url`)?.trim() ?? ''
   if (!/^(https?|file):/i.test(text) || !URL.canParse(text)) {
-    throw new StoreError(`${PREFIX}token.endpoint.url begins with http:, https: or file:.`)
+    throw new StoreError(`${PREFIX}token.endpoint.url must be a valid http:, https: or file: URL.`)
   }
   const url = new URL(text)
   if (url.protocol === 'file:') return async () => tokenInFile(url, read)
@@ -65,7 +65,7 @@ export function tokenSource(properties: Settings, options: Settings, read: ReadF
 
 function tokenInFile(url: URL, read: ReadFile): string {
   let path = url.pathname
-  let why = 'is not there, or is empty'
+  let why = 'does not exist or is empty'
   try {
     path = decodeURIComponent(path)
     const token = read(path)?.toString('utf8').trim()
@@ -87,12 +87,18 @@ function credentialsOf(
     properties.has(PREFIX + key),
   )
   if (assertion !== undefined) {
-    throw new StoreError(`${PREFIX}${assertion} is set: Samsa sends no assertions, but a secret.`)
+    throw new StoreError(
+      `${PREFIX}${assertion} is set, but Samsa does not support JWT assertions. Use a client ` +
+        'ID and secret instead.',
+    )
   }
   const isEncoded = properties.get(`${PREFIX}header.urlencode`)?.trim().toLowerCase() === 'true'
   const required = (key: string, option: string): string => {
     const found = value(key, option)
-    if (found === '') throw new StoreError(`${PREFIX}${key} is not set: the token server needs it.`)
+    if (found === '')
+      throw new StoreError(
+        `${PREFIX}${key} is not set. It is required to request a token from the token endpoint.`,
+      )
     return isEncoded ? new URLSearchParams({ '': found }).toString().slice(1) : found
   }
   const id = required('client.credentials.client.id', 'clientId')
@@ -140,7 +146,7 @@ function settledWithin(ms: number, promise: Promise<unknown>, clock: Clock): Pro
 }
 
 async function ask({ url, tls, authorization, body }: TokenRequest, way: Way): Promise<HeldToken> {
-  const server = `the token server at ${url.origin}`
+  const server = `the token endpoint at ${url.origin}`
   const askedAt = way.clock.now()
   const reply = await callRest(way, {
     to: {
@@ -159,18 +165,20 @@ async function ask({ url, tls, authorization, body }: TokenRequest, way: Way): P
     body,
     timeoutMs: PATIENCE_MS,
   }).catch((error: Error) => {
-    throw new LoginUnanswered(`${server} does not answer: ${error.message}`, { cause: error })
+    throw new LoginUnanswered(`${server} did not respond: ${error.message}`, { cause: error })
   })
   const { access_token: access, id_token: id, expires_in: seconds, error } = fieldsOf(reply.body)
   if (reply.status < 200 || reply.status >= 300) {
     // Show only the error code, because other parts of the response may echo the secret.
     const code = typeof error === 'string' && /^\w{1,60}$/.test(error) ? `: ${error}` : ''
     const mayPass = reply.status >= 500 || reply.status === 408 || reply.status === 429
-    throw new (mayPass ? LoginUnanswered : LoginRefused)(`${server} answers ${reply.status}${code}`)
+    throw new (mayPass ? LoginUnanswered : LoginRefused)(
+      `${server} responded with HTTP status ${reply.status}${code}`,
+    )
   }
   const given = access ?? id
   const text = typeof given === 'string' ? given.trim() : ''
-  if (text === '') throw new LoginRefused(`${server} answers without a token`)
+  if (text === '') throw new LoginRefused(`${server} responded without a token`)
   const lifetimeMs = typeof seconds === 'number' ? seconds * 1000 : 0
   const expiresAt = expiryOf(text) ?? askedAt + lifetimeMs
   return { text, expiresAt, renewAt: askedAt + (expiresAt - askedAt) * RENEWAL_SHARE }

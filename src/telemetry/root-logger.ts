@@ -37,7 +37,7 @@ export class RootLogger implements Logger {
 
   /** A target without `setLevel` receives the lines of the new level, and may still discard them. */
   setRootLevel(level: RootLevel): void {
-    this.warn(`The log level changes from ${this.rootLevel} to ${level}`)
+    this.warn(`Changing the log level from ${this.rootLevel} to ${level}`)
     this.#level = level
     this.#target.setLevel?.(LEVELS[level])
   }

@@ -171,9 +171,9 @@ function refuseWrite(reply: PartitionReply, errorCode: number): void {
   const isPassing = COORDINATOR_IS_BUSY.has(errorCode)
   reply.refuse(isPassing ? errors.NOT_ENOUGH_REPLICAS : errorCode)
   if (isPassing) {
-    reply.errorMessage = `The transaction coordinator cannot answer: ${errorName(errorCode)}.`
+    reply.errorMessage = `The transaction coordinator could not verify the transaction: ${errorName(errorCode)}.`
   } else if (errorCode === errors.INVALID_TXN_STATE) {
-    reply.errorMessage = 'The partition does not belong to the transaction.'
+    reply.errorMessage = 'The partition has not been added to the transaction.'
   }
 }
 
@@ -237,7 +237,7 @@ class PendingProduce {
       if (answer !== later) later.answer(answer as Reply)
     } catch (error) {
       node.unexpected(error)
-      later.close('its request failed')
+      later.close('an unexpected error occurred while handling the request')
     }
   }
 
@@ -299,7 +299,7 @@ class PendingProduce {
       isRunning = false
       if (error !== undefined) {
         node.unexpected(error)
-        later.close('its request failed')
+        later.close('an unexpected error occurred while handling the request')
         return
       }
       this.#open--

@@ -218,7 +218,7 @@ class PendingFetch implements ReadWaiter {
     } catch (error) {
       this.#context.node.unexpected(error)
       this.#stop()
-      later.close('its Fetch failed')
+      later.close('an unexpected error occurred while handling a Fetch request')
     }
   }
 

@@ -74,7 +74,7 @@ function* answered(
     later.answer(yield* steps)
   } catch (error) {
     node.unexpected(error)
-    later.close('its request failed')
+    later.close('an unexpected error occurred while handling the request')
   }
 }
 

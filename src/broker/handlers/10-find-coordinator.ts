@@ -90,7 +90,7 @@ function find(context: Context, keyType: number, key: string): Found {
   if (refused !== errors.NONE) return nowhere(key, refused)
   const name = TOPICS.get(keyType)
   if (name === undefined) {
-    const errorMessage = `There is no coordinator type ${keyType}.`
+    const errorMessage = `Unknown coordinator type ${keyType}.`
     return { ...nowhere(key, errors.INVALID_REQUEST), errorMessage }
   }
   const topic = context.node.metadata.image().topicsByName.get(name)

@@ -24,7 +24,7 @@ const UNKNOWN = 0
  */
 export function closeOnUnknown<Reply>(context: RequestContext<Reply>): Later<Reply> {
   const later = context.later()
-  later.close('its request about ACLs has a field of kind UNKNOWN')
+  later.close('an ACL request has a field with the value UNKNOWN')
   return later
 }
 

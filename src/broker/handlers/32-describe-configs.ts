@@ -96,7 +96,7 @@ function describeResource(
   switch (resourceType) {
     case RESOURCE_TOPIC:
       if (invalidTopicName(resourceName) !== undefined) {
-        return fault(errors.INVALID_TOPIC_EXCEPTION, `${resourceName} is not a topic name.`)
+        return fault(errors.INVALID_TOPIC_EXCEPTION, `Invalid topic name '${resourceName}'.`)
       }
       if (!image.topicsByName.has(resourceName)) {
         return { errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: '' }
@@ -108,13 +108,18 @@ function describeResource(
       if (!isOwnId(node.id, resourceName)) return wrongBroker(node.id, resourceName)
       return [describeRootLogger(node.logger.rootLevel)]
     case RESOURCE_GROUP:
-      if (resourceName === '') return fault(errors.INVALID_REQUEST, 'The group name is empty.')
+      if (resourceName === '')
+        return fault(errors.INVALID_REQUEST, 'The group name must not be empty.')
       return describeGroupConfigs(layers, image.config(RESOURCE_GROUP, resourceName))
     case RESOURCE_CLIENT_METRICS:
-      if (resourceName === '') return fault(errors.INVALID_REQUEST, 'The name is empty.')
+      if (resourceName === '')
+        return fault(
+          errors.INVALID_REQUEST,
+          'The client metrics subscription name must not be empty.',
+        )
       return describeClientMetricsConfigs(image.config(RESOURCE_CLIENT_METRICS, resourceName))
     default:
-      return fault(errors.INVALID_REQUEST, `The resource type ${resourceType} is not known.`)
+      return fault(errors.INVALID_REQUEST, `Unsupported resource type ${resourceType}.`)
   }
 }
 
@@ -152,7 +157,11 @@ function isOwnId(id: number, name: string): boolean {
 }
 
 function wrongBroker(id: number, name: string): Fault {
-  return fault(errors.INVALID_REQUEST, `This broker is ${id}, it does not know ${name}.`)
+  return fault(
+    errors.INVALID_REQUEST,
+    `Unexpected broker ID '${name}': this is broker ${id}. Send the request to the broker ` +
+      'that it describes.',
+  )
 }
 
 function fault(errorCode: number, errorMessage: string): Fault {

@@ -42,7 +42,7 @@ export const alterReplicaLogDirs = handle(
     inSlices(node.clock, steps(), (error) => {
       if (error === undefined) return later.answer({ throttleTimeMs: 0, results })
       node.unexpected(error)
-      later.close('its request failed')
+      later.close('an unexpected error occurred while handling the request')
     })
     return later
   },

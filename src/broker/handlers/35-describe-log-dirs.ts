@@ -31,7 +31,7 @@ export const describeLogDirs = handle(
       if (error === undefined) later.answer({ throttleTimeMs: 0, errorCode: errors.NONE, results })
       else {
         context.node.unexpected(error)
-        later.close('its request failed')
+        later.close('an unexpected error occurred while handling the request')
       }
     })
     return later

@@ -41,21 +41,25 @@ interface Fault {
 function faultOf(components: readonly Component[]): Fault | undefined {
   const seen = new Set<string>()
   for (const { entityType, matchType, match } of components) {
-    if (entityType === '') return invalid('An entity type is empty.')
-    if (seen.has(entityType)) return invalid(`The entity type ${entityType} is named twice.`)
+    if (entityType === '') return invalid('The entity type must not be empty.')
+    if (seen.has(entityType))
+      return invalid(`The entity type ${entityType} appears more than once in the filter.`)
     seen.add(entityType)
     if (!ENTITY_TYPES.includes(entityType)) {
-      const errorMessage = `The entity type ${entityType} is not known.`
+      const errorMessage = `Unknown entity type ${entityType}: expected user, client-id or ip.`
       return { errorCode: errors.UNSUPPORTED_VERSION, errorMessage }
     }
     if (matchType < EXACT || matchType > SPECIFIED) {
-      return invalid(`The match type ${matchType} is not known.`)
+      return invalid(`Unknown match type ${matchType}.`)
     }
     if ((matchType === EXACT) !== (match !== null)) {
-      return invalid('A name belongs to an exact match, and only there.')
+      return invalid(
+        'An exact match requires an entity name, and other match types must not have one.',
+      )
     }
   }
-  if (seen.has('ip') && seen.size > 1) return invalid('ip does not go with user or client-id.')
+  if (seen.has('ip') && seen.size > 1)
+    return invalid('The entity type ip cannot be combined with user or client-id.')
   return undefined
 }
 

@@ -51,7 +51,7 @@ function askWithout(
 ): void {
   const refused = request.entries.filter(isUnknown).map(({ entity }) => ({
     errorCode: errors.INVALID_REQUEST,
-    errorMessage: `${entity[0]!.entityName} is no address, and no name that has one.`,
+    errorMessage: `${entity[0]!.entityName} is not a valid IP address or a resolvable host name.`,
     entity,
   }))
   const entries = request.entries.filter((entry) => !isUnknown(entry))

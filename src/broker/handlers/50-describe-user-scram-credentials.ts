@@ -30,7 +30,11 @@ export const describeUserScramCredentials = handle(
     const names = asked.length === 0 ? [...known.keys()] : [...new Set(asked)]
     const results = names.map((user) => {
       if (asked.filter((name) => name === user).length > 1) {
-        return refused(user, errors.DUPLICATE_RESOURCE, 'The user is named twice.')
+        return refused(
+          user,
+          errors.DUPLICATE_RESOURCE,
+          'The user appears more than once in the request.',
+        )
       }
       const credentialInfos = known.get(user)
       return credentialInfos === undefined

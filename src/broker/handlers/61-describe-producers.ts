@@ -35,12 +35,12 @@ function describe(
   const invalid = invalidTopicName(topic)
   if (invalid !== undefined) return refuse(errors.INVALID_TOPIC_EXCEPTION, invalid)
   if (!may(context, 'READ', 'TOPIC', topic)) {
-    const why = `The right to read ${topic} is missing.`
+    const why = `Not authorized to read topic ${topic}.`
     return refuse(errors.TOPIC_AUTHORIZATION_FAILED, why)
   }
   const known = node.metadata.image().topicsByName.get(topic)
   if (known?.partitions[partitionIndex] === undefined) {
-    const why = known === undefined ? 'There is no such topic.' : null
+    const why = known === undefined ? 'The topic does not exist.' : null
     return refuse(errors.UNKNOWN_TOPIC_OR_PARTITION, why)
   }
   const partition = node.partitions.held(topic, partitionIndex)

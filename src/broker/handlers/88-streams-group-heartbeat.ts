@@ -68,11 +68,11 @@ function checkTopics(
   const topics = [...new Set([...requiredTopics(topology), ...sinks])]
   const internal = topics.filter(isInternalTopic)
   if (internal.length > 0) {
-    return invalidTopology(`A topology cannot use topics of the brokers: ${internal.join(', ')}.`)
+    return invalidTopology(`A topology cannot use Kafka's internal topics: ${internal.join(', ')}.`)
   }
   const invalid = topics.find((name) => invalidTopicName(name) !== undefined)
   if (invalid !== undefined) {
-    return invalidTopology(`A topic cannot have that name: ${invalidTopicName(invalid)}.`)
+    return invalidTopology(`The topology has an invalid topic name: ${invalidTopicName(invalid)}.`)
   }
   const { refused } = splitTopics(context, 'DESCRIBE', topics, (name) => name)
   if (refused.length === 0) return undefined

@@ -43,7 +43,7 @@ function describeGroup(
   if (topics !== null) {
     const wrong = topics.find((topic) => hasNegativePartition(context, topic))
     if (wrong !== undefined) {
-      const errorMessage = `Topic ${wrong.topicName} has no negative partitions.`
+      const errorMessage = `Invalid partition for topic ${wrong.topicName}: partition numbers must not be negative.`
       return done({ groupId, errorCode: errors.UNKNOWN_SERVER_ERROR, errorMessage, topics: [] })
     }
     const questions = topics.map((topic) => (found: (topic: Topic) => void) => {

@@ -14,7 +14,7 @@ export const streamsGroupTopologyDescriptionUpdate = handle(
     if (servesStreamsGroups(context.node) && !may(context, 'READ', 'GROUP', groupId)) {
       return { throttleTimeMs: 0, errorCode: errors.GROUP_AUTHORIZATION_FAILED }
     }
-    const errorMessage = 'The broker has no plug-in that takes descriptions of topologies.'
+    const errorMessage = 'The broker has no topology description plug-in.'
     return { throttleTimeMs: 0, errorCode: errors.UNSUPPORTED_VERSION, errorMessage }
   },
 )

@@ -66,7 +66,8 @@ export function askToAlterConfigs<K extends Kind>(
 }
 
 const REASON_WITHHELD =
-  'The broker cannot take this change. A request for this resource alone is told why.'
+  'The broker cannot apply this change. To see the reason, send a request that alters only ' +
+  'this resource.'
 
 /**
  * Returns the error only if the client is authorized, which the controller checks on a request that

@@ -87,7 +87,9 @@ function create(
       // Another request may have created the topic first.
       if (errorCode === 0 || errorCode === errors.TOPIC_ALREADY_EXISTS) continue
       if (LASTING.has(errorCode)) refusals.set(name, errorCode)
-      node.notices.once(`topic ${name} was not created: ${errorMessage ?? errorName(errorCode)}`)
+      node.notices.once(
+        `failed to create topic ${name} automatically: ${errorMessage ?? errorName(errorCode)}`,
+      )
     }
     if (waits) done(refusals)
   }

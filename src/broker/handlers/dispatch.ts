@@ -114,13 +114,17 @@ export class Dispatch {
     }
     const handler = this.#tableOf(connection.listenerName)[header.apiKey]
     if (handler === undefined) {
-      return refuse(slot, `API key ${header.apiKey} is not served here`)
+      return refuse(slot, `API key ${header.apiKey} is not supported on this listener`)
     }
     const { min, max } = handler
     if (header.apiVersion < min || header.apiVersion > max) {
       const isTold = header.apiKey === API_VERSIONS_KEY && refusal === undefined
       if (isTold) return this.#unsupported(slot, header, handler)
-      return refuse(slot, `${handler.api.name} ${header.apiVersion} is outside ${min}-${max}`)
+      return refuse(
+        slot,
+        `unsupported ${handler.api.name} version ${header.apiVersion} (supported versions: ` +
+          `${min}-${max})`,
+      )
     }
     // Like Apache Kafka, ignore bytes after the body. librdkafka 2.16 leaves three there when it
     // requests all topics (Metadata version 13).
@@ -243,8 +247,9 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     this.#intervention = intervention
     const refusal = intervention?.refuse
     if (refusal === undefined) return this.serve(request)
-    if (refusal === 'hang') this.#hold(Infinity, () => this.close('a fault rule let it hang'))
-    else if (refusal === 'disconnect') this.close('a fault rule says so')
+    if (refusal === 'hang')
+      this.#hold(Infinity, () => this.close('a fault injection rule made the request hang'))
+    else if (refusal === 'disconnect') this.close('a fault injection rule disconnected the client')
     else this.answer(refusal.reply)
     return this.#state === 'done' ? 'answered' : 'pending'
   }
@@ -266,7 +271,7 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     const changed = intervention.reply === undefined ? reply : intervention.reply(reply)
     if (intervention.loseReply === true) {
       this.#whenSent?.()
-      this.close('a fault rule loses its reply')
+      this.close('a fault injection rule dropped the response')
     } else if (intervention.delayMs === undefined) this.#send(changed)
     else this.#hold(intervention.delayMs, () => this.#send(changed))
   }
@@ -301,7 +306,7 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
       // Do not throw to the caller, which may be completing other requests in the same tick.
       this.node.unexpected(error)
       this.#whenSent?.()
-      this.#slot.closeConnection('its reply could not be written')
+      this.#slot.closeConnection('the response could not be encoded')
       this.node.turn.schedule()
       return
     }
@@ -365,7 +370,7 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     const throttleMs = this.meter?.throttleMs(false) ?? 0
     if (throttleMs > 0) this.connection.throttle(throttleMs)
     this.#slot.skip()
-    if (this.#traced !== null) this.#note(this.#traced, 'no reply')
+    if (this.#traced !== null) this.#note(this.#traced, 'no response')
     this.node.turn.schedule()
   }
 

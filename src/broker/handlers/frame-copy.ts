@@ -12,7 +12,10 @@ export function copyOf(views: Iterable<Buffer>): Copied {
   let from = Infinity
   let to = 0
   for (const view of views) {
-    assert(frame === undefined || frame === view.buffer, 'a request lies in one frame')
+    assert(
+      frame === undefined || frame === view.buffer,
+      'all records of a request must be in one frame',
+    )
     frame = view.buffer
     from = Math.min(from, view.byteOffset)
     to = Math.max(to, view.byteOffset + view.byteLength)

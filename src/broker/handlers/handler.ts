@@ -77,8 +77,14 @@ export function handle<A extends Api>(
   options: { orderIsFixed?: boolean } = {},
 ): Handler {
   const [min, max = min] = versions.split('-').map(Number)
-  assert(min !== undefined && max !== undefined && min <= max, `${api.name}: versions ${versions}`)
-  assert(max <= api.versions.max, `${api.name}: its schema ends at ${api.versions.max}`)
+  assert(
+    min !== undefined && max !== undefined && min <= max,
+    `${api.name}: invalid version range ${versions}`,
+  )
+  assert(
+    max <= api.versions.max,
+    `${api.name}: the schema has no version above ${api.versions.max}`,
+  )
   return {
     api,
     min,

@@ -38,14 +38,14 @@ export function stopLater<Reply>(
 export function withinLogin({ api, min, max }: Handler): Handler {
   const serve: Handler['serve'] = (context, request) => {
     const { node, connection, version } = context
-    const reason = `${api.name} came within its login`
+    const reason = `the client sent a ${api.name} request before SASL authentication was complete`
     connection.session!.fail(reason)
     const later = context.later()
     if ((request as { readonly acks?: number }).acks === 0) {
       afterDelay(node, () => later.close(reason))
       return later
     }
-    const errorMessage = `This client has not finished its login, so ${api.name} is not served.`
+    const errorMessage = `Unexpected ${api.name} request: the client has not completed SASL authentication.`
     const why = { errorCode: errors.ILLEGAL_SASL_STATE, errorMessage }
     return stopLater(context, wholeRefusal(api, version, request, why), later)
   }

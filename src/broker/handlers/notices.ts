@@ -32,8 +32,9 @@ export class Notices {
    */
   foreignAddress({ socket }: Connection, told: EndpointImage): void {
     this.once(
-      `client ${socket.remote.host} is told ${socket.local.host}:${told.port}, the address that it ` +
-        'reached; set advertised.listeners if it cannot use that one',
+      `advertising ${socket.local.host}:${told.port} to client ${socket.remote.host}, ` +
+        'because its connection arrived at that address. Set advertised.listeners if the ' +
+        'client cannot reach it.',
     )
   }
 
@@ -52,8 +53,9 @@ export class Notices {
     const since = at === undefined ? Infinity : this.#clock.monotonic() - at
     if (since > RECENT_MS) return
     this.#warn(
-      `topic ${topic} was deleted ${Math.round(since)} ms ago and is made again because client ` +
-        `${clientId ?? '(no client id)'} asks for it: stop that client before deleting its topics`,
+      `recreating topic ${topic}, which was deleted ${Math.round(since)} ms ago, because ` +
+        `client ${clientId ?? '(no client id)'} requested its metadata. Stop that client ` +
+        'before you delete its topics.',
     )
   }
 }

@@ -56,7 +56,9 @@ export function isNode(context: RequestContext<never>): boolean {
   if (mayOnCluster(context, 'CLUSTER_ACTION')) return true
   const name = nameOf(context.client.principal)
   context.node.notices.once(
-    `${name} may not ask what nodes ask each other: if it is a node, add it to super.users here`,
+    `denied an inter-node request from ${name}, which lacks the ClusterAction permission. ` +
+      'If this principal belongs to a broker or controller, add it to super.users on this ' +
+      'node.',
   )
   return false
 }

@@ -95,7 +95,8 @@ class TopicCreation {
       const until = clock.monotonic() + pauseMs
       const failed = (name: string, sentence: string): void => this.#failed(name, sentence, until)
       if ('refused' in reply) {
-        for (const { name } of wanted) failed(name, `the controller refused (${reply.refused})`)
+        for (const { name } of wanted)
+          failed(name, `the controller rejected the request with error code ${reply.refused}`)
       } else {
         for (const { name, errorCode, errorMessage } of reply.topics) {
           const isThere = errorCode === errors.NONE || errorCode === errors.TOPIC_ALREADY_EXISTS

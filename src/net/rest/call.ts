@@ -29,7 +29,7 @@ export function callRest(
 ): Promise<Required<RestReply>> {
   const stream = new SocketStream()
   const alarm = clock.at(clock.monotonic() + call.timeoutMs, () => {
-    stream.destroy(new Error(`no answer within ${call.timeoutMs} ms`))
+    stream.destroy(new Error(`no response within ${call.timeoutMs} ms`))
   })
   return new Promise<Required<RestReply>>((resolve, reject) => {
     stream.on('error', reject)
@@ -54,7 +54,7 @@ function exchange(stream: SocketStream, call: RestCall): Promise<Required<RestRe
       const chunks: Buffer[] = []
       response.on('data', (chunk: Buffer) => {
         chunks.push(chunk)
-        if (stream.bytesRead > MOST_REPLY_BYTES) reject(new Error('the answer is over 64 MB'))
+        if (stream.bytesRead > MOST_REPLY_BYTES) reject(new Error('the response exceeds 64 MB'))
       })
       response.once('error', reject).once('end', () => {
         resolve({

@@ -75,15 +75,16 @@ export function json(value: unknown): RestReply {
 
 /** Parses the request body as a JSON object. Throws RestError if it is empty or invalid. */
 export function jsonBodyOf({ body }: RestRequest): JsonObject {
-  if (body.length === 0) throw new RestError(422, 'The request needs a JSON object as its body.')
+  if (body.length === 0)
+    throw new RestError(422, 'The request body is empty. Expected a JSON object.')
   let value: unknown
   try {
     value = JSON.parse(body.toString())
   } catch (error) {
-    throw new RestError(400, `The body is no JSON: ${(error as Error).message}`)
+    throw new RestError(400, `The request body is not valid JSON: ${(error as Error).message}`)
   }
   if (isJsonObject(value)) return value
-  throw new RestError(400, 'The body is no JSON object.')
+  throw new RestError(400, 'The request body must be a JSON object.')
 }
 
 /**

@@ -186,8 +186,8 @@ export class RestPort<User = RestUser> {
     // Compare by name, because a guard may come from another bundle with its own copy of the class.
     if (isError(error) && error.name === 'RestError') return error as RestError
     const stack = isError(error) ? error.stack : String(error)
-    this.#options.log.error('A request over HTTP failed', { error: stack })
-    return new RestError(500, "The request failed: the server's log says why.")
+    this.#options.log.error('An HTTP request failed', { error: stack })
+    return new RestError(500, 'Internal server error. See the server log for details.')
   }
 
   /**
@@ -221,8 +221,9 @@ export class RestPort<User = RestUser> {
     if (user !== undefined) return user
     const why =
       authorization === undefined
-        ? 'Log in by Basic, with the name and password of a Kafka user.'
-        : 'The user or the password is wrong.'
+        ? 'Authentication is required. Use HTTP Basic authentication with the name and ' +
+          'password of a Kafka user.'
+        : 'Invalid username or password.'
     throw new RestError(401, why)
   }
 
@@ -234,13 +235,14 @@ export class RestPort<User = RestUser> {
     const { mostBodyBytes } = this.#options
     const body = await readBody(request, response, mostBodyBytes, (bytes) => {
       if (this.#heldBytes + bytes > MOST_HELD_BYTES) {
-        return new RestError(503, 'Too many large requests are under way: try again.')
+        return new RestError(503, 'Too many large requests are in progress. Try again later.')
       }
       held.bytes += bytes
       this.#heldBytes += bytes
       return undefined
     })
-    if (body === undefined) throw new RestError(413, `The body is over ${mostBodyBytes} bytes.`)
+    if (body === undefined)
+      throw new RestError(413, `The request body exceeds the limit of ${mostBodyBytes} bytes.`)
     return body
   }
 
@@ -288,7 +290,10 @@ function partsOf(target: string): { path: string[]; query: URLSearchParams } {
       query: new URLSearchParams(at === -1 ? '' : target.slice(at + 1)),
     }
   } catch {
-    throw new RestError(400, 'The path has a % that is no escape of UTF-8.')
+    throw new RestError(
+      400,
+      'The path contains invalid percent-encoding. Expected percent-encoded UTF-8.',
+    )
   }
 }
 

@@ -28,8 +28,11 @@ export function router<Target>(table: Readonly<Record<string, Target>>): Router<
     if (found !== undefined) {
       return { target: found.target, values: path.filter((_, i) => found.fixed[i] === null) }
     }
-    if (fitting.length === 0) throw new RestError(404, `There is no /${path.join('/')}.`)
+    if (fitting.length === 0) throw new RestError(404, `Path not found: /${path.join('/')}.`)
     const methods = [...new Set(fitting.map((route) => route.method))].join(', ')
-    throw new RestError(405, `/${path.join('/')} takes ${methods}, not ${method}.`)
+    throw new RestError(
+      405,
+      `The method ${method} is not allowed for /${path.join('/')}. Allowed methods: ${methods}.`,
+    )
   }
 }
