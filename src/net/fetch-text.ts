@@ -5,6 +5,6 @@ const PATIENCE_MS = 10_000
 /** Rejects unless the response has a 2xx status. */
 export async function fetchText(url: string): Promise<string> {
   const response = await fetch(url, { signal: AbortSignal.timeout(PATIENCE_MS) })
-  if (!response.ok) throw new Error(`${url} responded with HTTP status ${response.status}`)
+  if (!response.ok) throw new Error(`${url} responded with status ${response.status}`)
   return response.text()
 }

@@ -358,7 +358,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     }
     assert.match(await (await post({})).text(), /--read-only/)
     const stranger = await post({ origin: 'http://other.example' })
-    assert.match(await stranger.text(), /does not serve web pages of other sites/)
+    assert.match(await stranger.text(), /requests from other websites are not allowed/)
     await visitor.leave()
     await own.stop()
   },

@@ -254,14 +254,14 @@ function logsIn(bench: BrokerBench, login) {
 }
 
 test.each([
-  ['alice', /allowed is SCRAM-SHA-256 or SCRAM-SHA-512=\[name=NAME/],
-  ['SCRAM-SHA-1=[name=a,password=hidden]', /allowed is/],
-  ['SCRAM-SHA-256=[password=hidden]', /needs name=NAME/],
+  ['alice', /expected SCRAM-SHA-256=\[.*\] or SCRAM-SHA-512=\[name=NAME/],
+  ['SCRAM-SHA-1=[name=a,password=hidden]', /expected SCRAM-SHA-256/],
+  ['SCRAM-SHA-256=[password=hidden]', /name=NAME is missing/],
   ['SCRAM-SHA-256=[name=a]', /password=PASSWORD or saltedpassword=BASE64/],
   ['SCRAM-SHA-256=[name=a,saltedpassword=aaaa]', /needs salt=BASE64/],
-  ['SCRAM-SHA-256=[name=a,salt=hidden!,password=hidden]', /salt is no base64/],
-  ['SCRAM-SHA-256=[name=a,password=hidden,iterations=9]', /allowed is 4096 to 16384/],
-  ['SCRAM-SHA-256=[name=a,password=hidden,hidden]', /it may have name, password/],
+  ['SCRAM-SHA-256=[name=a,salt=hidden!,password=hidden]', /salt is not valid base64/],
+  ['SCRAM-SHA-256=[name=a,password=hidden,iterations=9]', /an integer from 4096 to 16384/],
+  ['SCRAM-SHA-256=[name=a,password=hidden,hidden]', /with the keys name, password/],
 ])('--add-scram %s is refused without its password', async (user, sentence) => {
   const formatted = storage(prepared(), [...FORMAT, '--add-scram', user])
   await expect(formatted).rejects.toThrow(sentence)

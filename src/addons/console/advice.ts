@@ -28,7 +28,7 @@ const CLOSED: readonly (readonly [pattern: RegExp, advice: string])[] = [
     'This port does not use TLS. Set security.protocol to PLAINTEXT, or connect to a TLS port.',
   ],
   [
-    /is outside/,
+    /unsupported \w+ version/,
     'The broker does not support the request version that the client uses. Use a recent ' +
       'client library.',
   ],
@@ -37,7 +37,7 @@ const CLOSED: readonly (readonly [pattern: RegExp, advice: string])[] = [
     "Close unused connections, or raise the broker's max.connections or " +
       'max.connections.per.ip limit.',
   ],
-  [/open files/, 'Raise the limit on open files with ulimit -n and restart the broker.'],
+  [/open file limit/, 'Raise the limit on open files with ulimit -n and restart the broker.'],
   [
     /acks=0/,
     'With acks=0 the producer is not told why a write failed. Set acks=1 or acks=all to see ' +
@@ -49,7 +49,7 @@ const CLOSED: readonly (readonly [pattern: RegExp, advice: string])[] = [
   ],
   [/log ?in|SASL|authenticat/i, "Check the client's username, password and sasl.mechanism."],
   [
-    /request of \d+ bytes/,
+    /invalid size of \d+ bytes/,
     'Raise socket.request.max.bytes, or send smaller batches (max.request.size).',
   ],
 ]

@@ -40,7 +40,7 @@ test('it takes the properties of a Java client', async () => {
   const wrong = { ...java, 'sasl.jaas.config': java['sasl.jaas.config'].replace('secret', 'no') }
   await expect(application(wrong).start()).rejects.toThrow(/authentication/i)
   await expect(application({ ...java, 'security.protocol': 'TLS' }).start()).rejects.toThrow(
-    'security: security.protocol is TLS: allowed are PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL.',
+    "security: Invalid value 'TLS' for security.protocol: expected one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL.",
   )
   await kafka.stop()
 })

@@ -127,7 +127,7 @@ test('a node says once why it gets no connection, and comes in when its files ar
   expect(said()).toEqual([untrusted])
   bench.put(2, { '/trust.pem': BOTH })
   await bench.pass(10_000)
-  expect(said()).toEqual([untrusted, expect.stringContaining(`${node}: it closed the connection`)])
+  expect(said()).toEqual([untrusted, expect.stringContaining(`${node}: the remote node closed the connection`)])
   bench.put(1, { '/trust.pem': BOTH })
   await bench.running(2)
 })
@@ -139,7 +139,7 @@ test('a key store that arrives before its authority waits for it', async () => {
   await bench.pass(10_000)
   expect(bench.shown(clientPort(1))).toBe(old[1].certificate)
   expect(bench.lines.filter((line) => line.includes('PLAINTEXT rejected the new'))).toEqual([
-    expect.stringContaining('the trust store lacks the authority of the certificate of CN=node 1'),
+    expect.stringContaining('the truststore does not contain the CA certificate for the certificate of CN=node 1'),
   ])
   bench.put(1, { '/trust.pem': NEW.certificate })
   await bench.pass(2100)

@@ -47,7 +47,7 @@ describe('max.connections.per.ip.overrides', () => {
     ])
     bench.advance(60_000)
     expect(staying(4)).toBe(4)
-    expect(bench.lines.filter((line) => line.includes('new.example has no address'))).toHaveLength(
+    expect(bench.lines.filter((line) => line.includes('cannot resolve host name new.example'))).toHaveLength(
       1,
     )
     names.set('new.example', ['127.0.0.1'])

@@ -38,7 +38,7 @@ test('a producer is told at once that its topic cannot be made, and the log says
     errors.INVALID_TOPIC_EXCEPTION,
   ])
   expect(bench.lines.join('\n')).toContain(
-    `topic Orders was not created: Topic 'Orders' collides with existing topic: orders ${WHY}`,
+    `failed to create topic Orders automatically: Topic 'Orders' collides with existing topic: orders ${WHY}`,
   )
 })
 

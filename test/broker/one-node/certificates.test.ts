@@ -92,22 +92,22 @@ describe('a broker without an authorizer, whose controller has one,', () => {
 describe('AlterConfigs', () => {
   const hosts = ['localhost']
   test.each([
-    ['is not there', '', { [KEY_STORE]: '/none.pem' }, '/none.pem, which is not there'],
-    ['is a directory', '', { [KEY_STORE]: '/data' }, '/data: it is no file'],
-    ['is no store', 'hello', NEW_KEY, 'neither PEM'],
-    ['has no key', OWN.certificate, NEW_KEY, 'no private key'],
+    ['is not there', '', { [KEY_STORE]: '/none.pem' }, '/none.pem (ssl.keystore.location) does not exist'],
+    ['is a directory', '', { [KEY_STORE]: '/data' }, '/data: the path is not a regular file'],
+    ['is no store', 'hello', NEW_KEY, 'unrecognized store format'],
+    ['has no key', OWN.certificate, NEW_KEY, 'does not contain a private key'],
     ['is damaged', RENEWED.store.replace(/(CERTIFICATE-+\n)..../, '$1'), NEW_KEY, 'cannot be read'],
-    ['has the key of another', keyOf(OWN) + RENEWED.chain, NEW_KEY, 'does not belong to its key'],
+    ['has the key of another', keyOf(OWN) + RENEWED.chain, NEW_KEY, 'does not match its private key'],
     ['has another name', ours({}, 'other').store, NEW_KEY, /'CN=other'.*allow\.dn\.changes/],
     ['loses a host', ours({ hosts }).store, NEW_KEY, /lacks IP Address:127.0.0.1.*allow\.san/],
-    ['is of a strange authority', ours({ by: OTHER }).store, NEW_KEY, 'lacks the authority'],
-    ['is signed by no authority', ours({ by: OWN }).store, NEW_KEY, 'lacks the authority'],
+    ['is of a strange authority', ours({ by: OTHER }).store, NEW_KEY, 'does not contain the CA certificate'],
+    ['is signed by no authority', ours({ by: OWN }).store, NEW_KEY, 'does not contain the CA certificate'],
     ['has expired', ours({ untilMs: Date.UTC(2021, 0) }).store, NEW_KEY, 'to Jan  1 00:00:00 2021'],
     [
       'is for servers only',
       ours({ isOnlyForServers: true }).store,
       NEW_KEY,
-      'not for a TLS client',
+      'does not allow TLS client',
     ],
     ['distrusts the broker', OTHER.certificate, { [TRUST_STORE]: '/new.pem' }, 'lacks the auth'],
     [
@@ -122,7 +122,7 @@ describe('AlterConfigs', () => {
       { 'listener.name.plaintext.ssl.truststore.certificates': AUTHORITY.certificate },
       'cannot both be set',
     ],
-    ['has no cipher', '', { 'listener.name.plaintext.ssl.cipher.suites': 'NONE' }, 'no suite'],
+    ['has no cipher', '', { 'listener.name.plaintext.ssl.cipher.suites': 'NONE' }, 'no supported cipher suite'],
   ])('refuses a store that %s', async (_, text, values, sentence) => {
     const bench = await start()
     bench.put(1, { '/new.pem': text, '/other.pem': OTHER.certificate })
@@ -270,7 +270,7 @@ test('a certificate that has expired is named once, at the start and when it exp
 test('a key store that OpenSSL would refuse ends the start with a sentence', async () => {
   const { failures } = await start({ own: keyOf(OWN) + RENEWED.chain })
   expect(failures).toMatchObject([
-    { name: 'StartFailure', message: expect.stringContaining('does not belong to its key') },
+    { name: 'StartFailure', message: expect.stringContaining('does not match its private key') },
   ])
 })
 

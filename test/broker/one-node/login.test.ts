@@ -66,7 +66,7 @@ describe('before its login', () => {
     expect(link.ask(ApiVersions, 3, VERSIONS).errorCode).toBe(errors.NONE)
     expect(isServed(link)).toBe(false)
     expect(link.state()).toBe('closed')
-    expect(bench.lines.join('\n')).toContain('API key 3 came before its login')
+    expect(bench.lines.join('\n')).toContain('API key 3 before SASL authentication.')
   })
 
   test('a client is closed when it takes too long or sends too much', async () => {
@@ -272,7 +272,7 @@ describe('the settings of a listener', () => {
     logIn(link, token, 'OAUTHBEARER')
     expect(isServed(link)).toBe(true)
     expect(offered()).toEqual(['PLAIN'])
-    expect(bench.lines.join('\n')).toContain('CLIENTS takes no unsecured OAUTHBEARER tokens')
+    expect(bench.lines.join('\n')).toContain('CLIENTS does not accept unsecured OAUTHBEARER tokens')
   })
 
   test('a section serves every mechanism, and all its modules count', async () => {

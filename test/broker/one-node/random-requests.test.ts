@@ -23,7 +23,7 @@ const MIXED_ROUNDS = 400
 const EXTREMES = [127, -128]
 const UUID_LENGTH = 22
 /** What the broker says when the fault is its own. */
-const FAULTS = /^ERROR|its request failed|could not be written/
+const FAULTS = /^ERROR|error occurred while handling the request|could not be (written|encoded)/
 
 interface Known {
   readonly strings: readonly string[]
