@@ -95,7 +95,7 @@ test('a client that ends its side in the middle of the handshake is closed at on
   const { world, count, peer, until } = await start()
   const client = (await peer()).end(HALF_A_HELLO)
   await until(() => isLetGo(client) && count.total() === 0)
-  expect(world.lines).toEqual(['127.0.0.1: it left in the middle of the TLS handshake'])
+  expect(world.lines).toEqual(['127.0.0.1: the client disconnected during the TLS handshake'])
 })
 
 test('a client that speaks no TLS is closed, and named', async () => {
@@ -117,7 +117,7 @@ test('the handshake has thirty seconds, however its bytes drip', async () => {
   expect(count.total()).toBe(2)
   world.clock.advance(20)
   await until(() => isLetGo(silent) && isLetGo(dripping) && count.total() === 0)
-  expect(world.lines.join()).toContain('did not finish the TLS handshake within 30000 ms')
+  expect(world.lines.join()).toContain('did not complete the TLS handshake within 30000 ms')
 })
 
 test('silent connections count against max.connections.per.ip before any handshake', async () => {
@@ -186,6 +186,6 @@ describe.each(['requested', 'required'])('where a certificate is %s', (clientCer
     const client = ask(shown)
     await until(() => client.isClosed && count.total() === 0)
     expect(client.replies).toEqual([])
-    expect(world.lines).toEqual([expect.stringMatching(/^127.0.0.1: its certificate is not acc/)])
+    expect(world.lines).toEqual([expect.stringMatching(/^127.0.0.1: the client certificate was rej/)])
   })
 })

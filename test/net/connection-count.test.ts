@@ -34,7 +34,7 @@ test('so many may wait, and no more', async () => {
   const { world, leave } = await start({ total: 1, waiting: 1 })
   const [first, second] = [world.connect(), world.connect()]
   expect(world.connect().failure).not.toBeNull()
-  expect(world.lines.join()).toContain('max.connections is 1')
+  expect(world.lines.join()).toContain('limit of 1 connections (max.connections)')
   // One that has gone is called like the others, and leaves its place at once.
   second.socket!.destroy()
   leave(first)
@@ -54,7 +54,7 @@ test('a node does not wait for clients: the one that was silent for longest goes
   ask(node, 'vote')
   expect(node.replies()).toEqual(['vote'])
   expect([silent.sawEnd, busy.sawEnd, node.sawEnd]).toEqual([true, false, false])
-  expect(world.lines.join()).toContain('max.connections is 2')
+  expect(world.lines.join()).toContain('limit of 2 connections (max.connections)')
 })
 
 test('a listener that closes lets those go that wait', async () => {

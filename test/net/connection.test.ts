@@ -162,7 +162,7 @@ describe('bounds', () => {
     expect(world.budget.bytes()).toBeGreaterThan(200_000)
     expect(world.budget.bytes()).toBeLessThan(450_000)
     world.clock.advance(31_000)
-    expect(world.lines.join('\n')).toContain('do not finish')
+    expect(world.lines.join('\n')).toContain('too slow to complete')
     for (const peer of peers) peer.send(Buffer.alloc(30_000))
     expect(peers.filter((peer) => peer.replies().length === 1).length).toBe(2)
     expect(world.budget.bytes()).toBe(0)
@@ -183,7 +183,7 @@ describe('bounds', () => {
     const { world, peer } = await start({ maxPerHost: 2 })
     const second = world.connect()
     expect(world.connect().failure).not.toBeNull()
-    expect(world.lines.join()).toContain('max.connections.per.ip is 2')
+    expect(world.lines.join()).toContain('2 connections from 127.0.0.1 (max.connections.per.ip)')
     second.socket!.destroy()
     world.clock.settle()
     expect(world.connect().failure).toBeNull()
@@ -257,7 +257,7 @@ describe('ends', () => {
     const { world } = await start()
     for (let i = 0; i < 100; i++) world.connect().send(Buffer.from([0xff, 0, 0, 0]))
     expect(world.lines).toHaveLength(10)
-    expect(world.lines.at(-1)).toContain('left out')
+    expect(world.lines.at(-1)).toContain('suppressed')
   })
 
   test('closing the listener waits for started requests, and starts no other', async () => {

@@ -35,7 +35,7 @@ test.each([
 })
 
 test('a wrong rule is refused, and a name that no rule fits', () => {
-  expect(() => principalMapping('RULE:^CN=(.*)$')).toThrow('is no rule')
+  expect(() => principalMapping('RULE:^CN=(.*)$')).toThrow('expected DEFAULT or RULE')
   expect(() => principalMapping('RULE:^x$/y/')('CN=me')).toThrow('no rule')
 })
 
@@ -64,10 +64,10 @@ test.each([
 test.each([
   ['RULE:^CN=(.*$/$1/', 'a group is not closed'],
   ['RULE:^CN=(\\p{InGreek}+)$/$1/', '\\p{InGreek} is not supported'],
-  ['RULE:^CN=.*$/$1/', '$1 in its replacement names no group'],
-  ['RULE:^CN=(.*)$/$&/', '$ in its replacement names no group'],
+  ['RULE:^CN=.*$/$1/', '$1 in the replacement does not refer to a group'],
+  ['RULE:^CN=(.*)$/$&/', '$ in the replacement does not refer to a group'],
 ])('%s ends the start with a sentence that names it', (rule, why) => {
-  const message = `ssl.principal.mapping.rules: the rule ${rule} cannot be used: ${why}.`
+  const message = `Invalid rule ${rule} in ssl.principal.mapping.rules: ${why}.`
   expect(() => principalMapping(`RULE:^O=(.*)$/$1/,${rule},DEFAULT`)).toThrow(
     expect.objectContaining({ name: 'StartFailure', message }),
   )
@@ -75,5 +75,5 @@ test.each([
 
 test('a name on which a rule gives up gets none from a later rule', () => {
   const map = principalMapping('RULE:^CN=(a+)+b$/$1/,DEFAULT')
-  expect(() => map(`CN=${'a'.repeat(60)}`)).toThrow('RULE:^CN=(a+)+b$/$1/ of ssl.principal')
+  expect(() => map(`CN=${'a'.repeat(60)}`)).toThrow('RULE:^CN=(a+)+b$/$1/ in ssl.principal')
 })

@@ -33,10 +33,10 @@ test('a file has sections, comments and several modules', () => {
 test.each([
   [`${PLAIN} required a="b"`, /a semicolon/],
   [`${PLAIN} a="secret";`, /one of required, requisite/],
-  [`${PLAIN} required a "secret";`, /'=' is missing behind the option a/],
-  [`${PLAIN} required a="secret;`, /a quote has no end/],
-  ['', /contains 0 login modules/],
-  [`${PLAIN} required; ${PLAIN} required;`, /contains 2 login modules/],
+  [`${PLAIN} required a "secret";`, /'=' is missing after the option a/],
+  [`${PLAIN} required a="secret;`, /a closing quote is missing/],
+  ['', /login module, but found 0/],
+  [`${PLAIN} required; ${PLAIN} required;`, /login module, but found 2/],
 ])('%j is refused, and its values stay secret', (text, message) => {
   expect(() => parseJaasConfig(text)).toThrow(message)
   expect(() => parseJaasConfig(text)).not.toThrow(/secret/)

@@ -68,7 +68,7 @@ describe('SCRAM', () => {
     const last = play(exchange, client.answer(first.token))
     expect(last).toMatchObject({ kind: 'done', name: 'al=ice,1' })
     expect(client.answer(last.token)).toBeUndefined()
-    expect(() => client.answer(Buffer.from('v=d3Jvbmc='))).toThrow('does not know the credentials')
+    expect(() => client.answer(Buffer.from('v=d3Jvbmc='))).toThrow('invalid SCRAM server signature')
   })
 
   test('names the old client that puts its nonce before the whole one', () => {

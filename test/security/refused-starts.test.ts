@@ -44,33 +44,33 @@ test.each([
 })
 
 test.each([
-  ['a login without mechanisms', LISTENERS, /CLIENTS .*GSSAPI, and Samsa has no GSSAPI: allowed/],
+  ['a login without mechanisms', LISTENERS, /CLIENTS .*mechanism GSSAPI in .*=GSSAPI: expected/],
   [
     'Kerberos beside others',
     [...SASL, 'sasl.enabled.mechanisms=PLAIN,GSSAPI'],
-    /Samsa has no GSSAPI/,
+    /Unsupported SASL mechanism GSSAPI/,
   ],
   [
     'a principal builder',
     ['principal.builder.class=com.x.Builder'],
-    /com\.x\.Builder, a Java class/,
+    /com\.x\.Builder, a custom Java class/,
   ],
   [
     'one for a single listener',
     [...SASL, 'listener.name.clients.principal.builder.class=com.x.Builder'],
-    /listener\.name\.clients\.principal\.builder\.class is com\.x\.Builder/,
+    /listener\.name\.clients\.principal\.builder\.class is set to com\.x\.Builder/,
   ],
-  ['a TLS engine', ['ssl.engine.factory.class=com.x.Engine'], /com\.x\.Engine, a Java class/],
-  ['an authorizer', ['authorizer.class.name=com.x.Authorizer'], /com\.x\.Authorizer, a Java class/],
+  ['a TLS engine', ['ssl.engine.factory.class=com.x.Engine'], /com\.x\.Engine, a custom Java class/],
+  ['an authorizer', ['authorizer.class.name=com.x.Authorizer'], /com\.x\.Authorizer, a custom Java authorizer/],
   [
     'somebody who checks passwords',
     [...SASL, 'listener.name.clients.plain.sasl.server.callback.handler.class=com.x.Check'],
-    /com\.x\.Check, a Java class that would decide who logs in with PLAIN/,
+    /com\.x\.Check for PLAIN: Samsa cannot run custom Java classes/,
   ],
   [
     'a login module',
     [...SASL, `listener.name.clients.plain.sasl.jaas.config=com.x.Module required a="b";`],
-    /login module of PLAIN on listener CLIENTS is com\.x\.Module: allowed is org\.apache/,
+    /login module com\.x\.Module for PLAIN on listener CLIENTS: expected org\.apache/,
   ],
 ])('%s refuses the start', async (_, set, sentence) => {
   await expect(start(set)).rejects.toThrow(sentence)

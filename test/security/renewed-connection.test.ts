@@ -121,7 +121,7 @@ test('a login that is not renewed closes the connection, and says why', () => {
   renewed.bytes(frame(OWN, 0, 33, 0, 0, 0, 0))
   expect(seen.destroyed).toBe(1)
   expect(seen.closed.map(String)).toEqual([
-    'LoginRefused: the login could not be renewed: the broker refused PLAIN',
+    'LoginRefused: SASL re-authentication failed: the broker rejected the SASL mechanism PLAIN',
   ])
   expect(told).toEqual(['two'])
   renewed.bytes(frame(1, 1))

@@ -178,7 +178,7 @@ test('while the token server fails, a token is used to its end', async () => {
   await (await settled(way.connect())).close()
   bench.advance(20_000)
   const error = await settled(way.connect()).catch((failure) => failure)
-  expect(error.message).toContain('the token server at http://localhost:8443 answers 503')
+  expect(error.message).toContain('the token endpoint at http://localhost:8443 responded with HTTP status 503')
   expect(isPassing(error)).toBe(true)
   server.answer = answer
   await (await settled(way.connect())).close()
@@ -222,10 +222,10 @@ test('a renewal without a token ends the connection, and the next one logs in', 
 })
 
 test.each([
-  [401, '{"error":"invalid_client"}', 'answers 401: invalid_client'],
-  [400, 'no JSON, and s3cr+t in it', 'answers 400'],
-  [200, '{"access_token":7}', 'answers without a token'],
-  [200, 'null', 'answers without a token'],
+  [401, '{"error":"invalid_client"}', 'responded with HTTP status 401: invalid_client'],
+  [400, 'no JSON, and s3cr+t in it', 'responded with HTTP status 400'],
+  [200, '{"access_token":7}', 'responded without a token'],
+  [200, 'null', 'responded without a token'],
 ])('the answer %i %s is a refusal', async (status, body, words) => {
   const server = await start()
   server.answer = () => [status, body]
@@ -245,14 +245,14 @@ test('a token in a file is read for each login', async () => {
   files.set('/a token', Buffer.from(signed(bench.clock.now())))
   await (await settled(way.connect())).close()
   files.clear()
-  await expect(settled(way.connect())).rejects.toThrow('/a token is not there')
+  await expect(settled(way.connect())).rejects.toThrow('/a token does not exist')
 })
 
 test.each([
-  [{ [URL_KEY]: undefined }, `OAUTHBEARER needs ${URL_KEY}`],
-  [{ [URL_KEY]: 'localhost:8443' }, 'begins with http:, https: or file:'],
+  [{ [URL_KEY]: undefined }, `OAUTHBEARER requires ${URL_KEY}`],
+  [{ [URL_KEY]: 'localhost:8443' }, 'must be a valid http:, https: or file:'],
   [{ 'sasl.oauthbearer.client.credentials.client.secret': ' ' }, 'client.secret is not set'],
-  [{ 'sasl.oauthbearer.assertion.file': '/a' }, 'Samsa sends no assertions'],
+  [{ 'sasl.oauthbearer.assertion.file': '/a' }, 'does not support JWT assertions'],
 ])('the properties %j are refused', async (changes, words) => {
   await expect(clientSecurity(propertiesOf(changes), () => undefined)).rejects.toThrow(words)
 })
@@ -292,7 +292,7 @@ test('a broker keeps checking with its keys while it cannot load them anew', asy
     await setImmediate()
   }
   // One line for each time that the server goes away.
-  expect(lines).toEqual(Array(2).fill(expect.stringMatching(/it is away.*keys loaded before/)))
+  expect(lines).toEqual(Array(2).fill(expect.stringMatching(/it is away.*previously loaded keys/)))
 })
 
 test('logins with a known key do not wait again for a key server that has failed', async () => {
@@ -318,5 +318,5 @@ test('logins with a known key do not wait again for a key server that has failed
   expect(await check()).toMatchObject({ name: 'rules' })
   answer('{"keys":[]}')
   await setImmediate()
-  await expect(check()).rejects.toThrow('there are no keys')
+  await expect(check()).rejects.toThrow('no JWKS keys are available')
 })

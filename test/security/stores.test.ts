@@ -41,7 +41,7 @@ describe('a store is read, whatever its format', () => {
   })
 
   test('what is no store is refused', () => {
-    expect(() => readStore(Buffer.from('hello'), PASSWORDS)).toThrow('neither PEM')
+    expect(() => readStore(Buffer.from('hello'), PASSWORDS)).toThrow('unrecognized store format')
   })
 })
 
@@ -62,7 +62,7 @@ describe('a PKCS12 store in other ways', () => {
 
   test.each([10, 100, 1000])('cut off after %i bytes it is refused', (length) => {
     const store = () => readStore(original.subarray(0, length), PASSWORDS)
-    expect(store).toThrow('it is cut off')
+    expect(store).toThrow('the data is truncated')
   })
 })
 

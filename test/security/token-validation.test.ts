@@ -187,7 +187,7 @@ test.each([
   [{ header: { alg: 'HS256' } }, '"alg" header'],
   [{ header: { alg: ['ES256'] } }, '"alg" header'],
   [{ header: { crit: 'tenant' } }, 'malformed'],
-  [{ pair: OTHER_EC }, 'no key of the JWKS'],
+  [{ pair: OTHER_EC }, 'not signed by any key in the JWKS'],
   [{ claims: { exp: undefined } }, 'no "exp" claim'],
   [{ claims: { iat: undefined } }, 'no "iat" claim'],
   [{ claims: { exp: 'never' } }, '"exp" claim of the token is invalid'],

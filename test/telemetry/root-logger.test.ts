@@ -15,7 +15,7 @@ test("filters for an application's logger that has no level of its own", () => {
   root.setRootLevel('FATAL')
   root.warn('dropped')
   root.error('kept')
-  expect(lines).toEqual(['unfiltered', 'The log level changes from INFO to FATAL', 'kept'])
+  expect(lines).toEqual(['unfiltered', 'Changing the log level from INFO to FATAL', 'kept'])
   root.setRootLevel('DEBUG')
   expect(root.isDebug).toBe(true)
 })

@@ -23,7 +23,7 @@ test('a topic that a client brings back within five seconds is named with that c
   notices.topicWanted('orders', 'stale-consumer')
   notices.topicWanted('orders', 'stale-consumer')
   expect(lines).toHaveLength(1)
-  expect(lines[0]).toMatch(/^topic orders was deleted 4000 ms ago .* client stale-consumer asks/)
+  expect(lines[0]).toMatch(/^recreating topic orders, .* 4000 ms ago.* client stale-consumer req/)
 })
 
 test('a topic that comes back later, or was never deleted, is nothing to talk about', () => {

@@ -115,7 +115,7 @@ describe('a REST port', () => {
     })
     expect((await call('GET', '/nothing')).body.error_code).toBe(404)
     expect((await call('POST', '/things/a')).body.message).toBe(
-      '/things/a takes GET, PUT, not POST.',
+      'The method POST is not allowed for /things/a. Allowed methods: GET, PUT.',
     )
     expect((await call('PUT', '/things/a', { body: '{' })).status).toBe(400)
     expect((await call('PUT', '/things/a')).status).toBe(422)
