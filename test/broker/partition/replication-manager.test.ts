@@ -28,7 +28,7 @@ function leading() {
     partitions: { opened: () => [partition] },
     brokerEpoch: () => 1,
     image: () => ({ topicsByName: new Map(), brokers: new Map([1, 2, 3].map((id) => [id, live])) }),
-    took: (one) => looked.push(one),
+    settleSoon: (one) => looked.push(one),
     alterPartition: (_request, answer) => answers.push(answer),
   } as never)
   return { partition, replication, looked, answers, alarms }
