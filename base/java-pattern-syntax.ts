@@ -113,7 +113,7 @@ class Parser {
     const min = sign === undefined ? Number(minText) : Number(sign === '+')
     const max = sign === undefined ? counted : sign === '?' ? 1 : Infinity
     if (max < min) throw new PatternError(`the maximum of ${text} is less than its minimum`)
-    // Whether Java fills such a group depends on which of its optimizations it chooses.
+    // Rejected because Java's capture for such a group depends on which optimization it applies.
     if (this.#groupCount > groupsBefore && lengthsOf(body)[1] === 0) {
       throw new PatternError(`${text} repeats a group that is always empty`)
     }

@@ -1,4 +1,4 @@
-// Public entry of samsa/storage: reading and checking a data directory without a broker.
+// The public entry point of samsa/storage, for reading a data directory without a broker.
 export type { FileHandle, FileStat, FileSystem, OpenMode } from './fs/fs.ts'
 export { nodeFileSystem } from './fs/node-fs.ts'
 export { Log, type LogOptions } from './log/log.ts'

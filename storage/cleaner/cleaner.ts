@@ -75,7 +75,7 @@ export class Cleaner {
   /** True while a read, write or fsync runs in the background. */
   #isWaiting = false
   #filter: BatchFilter | undefined
-  /** End of the part that the offset map covers. Segments below `#nextBase` are clean. */
+  /** The end of the range that the offset map covers. Segments below `#nextBase` are done. */
   #endOffset: number
   #nextBase: number
   #failure: Error | undefined
@@ -182,7 +182,7 @@ export class Cleaner {
   #beginKeys(): CleanerStep {
     const { log, firstDirtyOffset, upTo, limits, hashSecret, codecs } = this.#options
     const { mapBytes: bytes, mapLoadFactor: loadFactor } = limits
-    // Each offset has at most one key.
+    // Each offset contributes at most one key.
     const maxKeys = upTo - firstDirtyOffset
     const map = new OffsetMap(new KeyHash(hashSecret), { bytes, loadFactor }, maxKeys)
     const pass = new KeyPass({

@@ -24,9 +24,9 @@ export interface MemoryFileSystemOptions {
 export type Survival =
   /** Only what was synced. */
   | 'synced'
-  /** Everything: the page cache reached the disk in time. */
+  /** All written data, as if the page cache had reached the disk in time. */
   | 'written'
-  /** The new length with half of the new bytes, the rest zeros. */
+  /** The file has its new length and half of the new bytes. The rest reads as zeros. */
   | 'torn'
 
 interface FileNode {

@@ -11,7 +11,7 @@ const WINDOWS_ROOT = /^(?:[/\\]{2}[^/\\]+[/\\]+[^/\\]+[/\\]?|[a-z]:[/\\]?|[/\\])
 /** Without a separator, a drive stands for the working directory on that drive. */
 const BARE_DRIVE = /^[a-z]:$/i
 
-/** On Windows the separator is '\' if `directory` already contains one. */
+/** Joins a directory and a name. On Windows the separator is '\' if `directory` contains one. */
 export function join(directory: string, name: string, platform = HOST): string {
   const isComplete =
     isSeparator(directory.at(-1), platform) || (platform === 'win32' && BARE_DRIVE.test(directory))

@@ -88,7 +88,7 @@ class DirectoryCheck {
   readonly #directory: string
   readonly #options: DirectoryOptions
   #findings = new Findings()
-  /** By checkpoint file, then by partition. */
+  /** The checkpoint entries, by file and then by partition. */
   readonly #known = new Map<string, Map<string, Known>>()
 
   constructor(fs: FileSystem, directory: string, options: DirectoryOptions) {

@@ -7,7 +7,7 @@ import { readCheckpoint } from './text-files.ts'
 interface EpochRun {
   readonly epoch: number
   readonly firstOffset: number
-  /** Base offset of its last batch. */
+  /** The base offset of the last batch in the run. */
   lastOffset: number
 }
 

@@ -143,7 +143,7 @@ class PartitionCheck {
     return guarded(this.findings, this.path(name), use, this.options.isLive)
   }
 
-  /** Counts a sound batch. */
+  /** Adds a valid batch to the totals. */
   count(batch: BatchView): void {
     this.batches++
     this.records += batch.recordCount

@@ -70,7 +70,7 @@ export function compareSnapshot(
   }
 }
 
-/** The first field that differs, as "has X 5, not 6". */
+/** Describes the first field that differs, in the form "has X 5, not 6". */
 function differenceOf(
   entry: ProducerEntry,
   known: ProducerEntry,

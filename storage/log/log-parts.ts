@@ -13,8 +13,9 @@ import { SegmentRoller } from './segment-roller.ts'
 import { TailArena } from './tail-arena.ts'
 
 /**
- * logStartOffset <= writtenEndOffset <= logEndOffset;
- * recoveryPoint, promisedEndOffset <= writtenEndOffset
+ * The offsets of a log. These invariants hold:
+ * - logStartOffset <= writtenEndOffset <= logEndOffset
+ * - recoveryPoint and promisedEndOffset are at most writtenEndOffset
  */
 export interface LogOffsets {
   logStartOffset: number

@@ -280,7 +280,7 @@ class LogLoader {
    */
   #checkRecoveryPoint(end: number): void {
     const { cleanShutdown, recoveryPoint = 0, repair = false, logStartOffset } = this.#stop
-    // Records below logStartOffset were deleted.
+    // Records below logStartOffset were deleted on purpose, so they do not count as missing.
     if (Math.max(end, logStartOffset) >= recoveryPoint) return
     const { path, writtenSize } = this.segments.active()
     const cause = `the log was synced up to offset ${recoveryPoint} but ends at offset ${end}`

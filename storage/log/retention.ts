@@ -82,7 +82,7 @@ function expiredSegments(segments: SegmentList, log: RetainedLog, maxSegments: n
   let surplus = sizeFrom(segments, first) - retentionBytes
   for (; mayGo(end) && surplus >= segments.at(end)!.size; end++) surplus -= segments.at(end)!.size
   let ageMs = Infinity
-  // Without a limit no segment's index has to be read.
+  // Without a time limit, there is no need to read any segment's index.
   const isOld = (index: number): boolean => {
     if (retentionMs === Infinity) return false
     ageMs = log.now - newestTime(segments.at(index)!, log, log.now)

@@ -56,7 +56,7 @@ export class TailArena implements BlockOwner {
     block.used = bytes.length
   }
 
-  /** Index of the block that covers `offset`, -1 without one. */
+  /** Returns the index of the block that covers `offset`, or -1 if there is none. */
   find(offset: number): number {
     for (let i = this.#blocks.length - 1; i >= 0; i--) {
       const block = this.#blocks[i]!

@@ -18,7 +18,7 @@ const WINDOW_BYTES = 64 * 1024
 export interface TimestampOffset {
   readonly offset: number
   readonly timestamp: number
-  /** -1 when the batch has none. */
+  /** The leader epoch of the record's batch, or -1 if it has none. */
   readonly leaderEpoch: number
 }
 

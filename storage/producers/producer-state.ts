@@ -190,7 +190,7 @@ export class ProducerStateManager {
     this.snapshotAt(offset)
   }
 
-  /** Loads the newest usable snapshot and returns its offset, 0 without one. */
+  /** Loads the newest usable snapshot and returns its offset, or 0 if there is none. */
   #load(): number {
     const { fs, clock, directory, report } = this.#context
     for (const offset of this.#snapshots.toReversed()) {
@@ -309,7 +309,7 @@ export class ProducerStateManager {
   }
 }
 
-/** Offset of the producer's first batch with transactional records, from `from` on. */
+/** Returns the offset of the producer's first transactional data batch at or after `from`. */
 function firstLeft(
   segments: SegmentList,
   { producerId, batches }: ProducerEntry,

@@ -353,7 +353,7 @@ function isExpired(entry: ProducerEntry, now: number, expirationMs: number): boo
   return entry.currentTxnFirstOffset === undefined && now - entry.lastTimestamp >= expirationMs
 }
 
-/** The end of a transaction: the one record of a control batch. */
+/** A transaction marker: the single record of the control batch that ends a transaction. */
 export interface EndTxnMarker {
   readonly isAbort: boolean
   readonly coordinatorEpoch: number

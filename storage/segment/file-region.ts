@@ -55,8 +55,10 @@ export class FileRegion implements Region {
     return this.position + this.byteLength > this.#origin.cut.position
   }
 
-  /** Reads bytes [from, from + length) of the region into `buffer` at `offset`; all of them, or
-   * throws EIO when the file was truncated. */
+  /**
+   * Reads bytes [from, from + length) of the region into `buffer` at `offset`. Throws EIO if the
+   * file was truncated.
+   */
   readInto(buffer: Uint8Array, offset: number, from: number, length: number): void {
     assert(from >= 0 && from + length <= this.byteLength, 'a read stays inside its region')
     if (this.#isCut()) throw shortFile(this.handle.path, this.#origin.cut.position)

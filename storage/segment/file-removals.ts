@@ -4,7 +4,7 @@
 import type { Clock } from '../../base/clock.ts'
 
 export interface FileRemoval {
-  /** Milliseconds from now. */
+  /** The delay before the removal, in milliseconds. */
   readonly delayMs: number
   /** Unlinks the files and calls `done` once. Reports errors itself. */
   readonly remove: (done: () => void) => void
@@ -22,7 +22,7 @@ export class FileRemovals {
   readonly #clock: Clock
   /** Sorted by due time. */
   readonly #waiting: Waiting[] = []
-  /** Time of the alarm, Infinity without one. */
+  /** The time that the alarm is set for, or Infinity if none is set. */
   #armedFor = Infinity
   /** Only one runs at a time, because each occupies a pool thread that reads need too. */
   #isRemoving = false

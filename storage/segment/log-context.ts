@@ -11,8 +11,10 @@ import type { TailCache } from './tail-cache.ts'
 
 /** Settings of a log, in Kafka's names. */
 export interface LogLimits {
-  /** `cleanup.policy` contains `delete`. Without it only segments below logStartOffset are
-   * deleted. */
+  /**
+   * True if `cleanup.policy` contains `delete`. Otherwise only segments below logStartOffset are
+   * deleted.
+   */
   readonly deletes: boolean
   /** Infinity for no limit. */
   readonly retentionBytes: number
@@ -65,7 +67,8 @@ export interface LogSettings {
 export function contextOf(settings: LogSettings): LogContext {
   const { clock, random, tail, limits, directory } = settings
   const { files, indexes, names } = settings.shared ?? logShared(settings.fs)
-  // One literal: extending a spread object costs microseconds, and there are thousands of logs.
+  // Built as one literal, because extending a spread object is slow and there are thousands of
+  // logs.
   return {
     fs: files.fs,
     files,

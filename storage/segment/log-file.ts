@@ -83,7 +83,7 @@ export class LogFile implements FileOwner {
     return file
   }
 
-  /** A missing file that had bytes is a failure, not an empty segment. */
+  /** Opens the file. If a file that had data is missing, this fails instead of creating it. */
   #openFile(): SharedFile {
     const mode = this.isThere ? 'read-write' : 'create'
     const file = this.#context.files.open(this.path, mode, this)
@@ -100,8 +100,10 @@ export class LogFile implements FileOwner {
     report({ directory, file: this.path, what: 'clean-up failed', cause })
   }
 
-  /** After an unclean shutdown the file's bytes may still be in the page cache only: treats them as
-   * unsynced. */
+  /**
+   * Treats the whole file as unsynced, because after an unclean shutdown it may be only in the page
+   * cache.
+   */
   distrust(): void {
     // This applies to an empty file too, because truncated bytes may still be on disk.
     this.#synced = LENGTH_UNSYNCED
@@ -228,7 +230,7 @@ export class LogFile implements FileOwner {
     }
   }
 
-  /** Visits whole written batches from `from` on. Returns where it stopped. */
+  /** Visits whole written batches, starting at position `from`. Returns where it stopped. */
   scanWhole(from: number, window: Buffer, visit: VisitBatch): number {
     const file = this.open()
     file.retain()

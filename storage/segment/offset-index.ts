@@ -17,7 +17,7 @@ export class OffsetIndex {
   count = 0
   /** True if the entries may differ from the file. */
   changed = false
-  /** Pairs: relative offset, position. */
+  /** The entries as consecutive pairs of relative offset and position. */
   #pairs = NO_PAIRS
 
   constructor(baseOffset: number) {
@@ -107,7 +107,7 @@ export class OffsetIndex {
   }
 }
 
-/** True when only zeros follow. */
+/** Whether all bytes from index `from` to the end are zero. */
 export function isZero(bytes: Uint8Array, from: number): boolean {
   for (let i = from; i < bytes.length; i++) if (bytes[i] !== 0) return false
   return true

@@ -44,7 +44,7 @@ export class OpenFiles {
     file.release()
   }
 
-  /** Returns false when no file can be closed. */
+  /** Closes some files. Returns false if none can be closed. */
   #evict(): boolean {
     const { size } = this.#files
     return this.#files.evict(Math.max(size - this.budget + 1, Math.ceil(size / SHARE))) > 0

@@ -1,4 +1,4 @@
-// Names of a segment's files, and of what an interrupted operation leaves behind.
+// The names of a segment's files, including the suffixes used by deletion and compaction.
 
 export const LOG_SUFFIX = '.log'
 export const OFFSET_INDEX_SUFFIX = '.index'

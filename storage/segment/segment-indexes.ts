@@ -89,7 +89,7 @@ export const EMPTY_TIME_INDEX = 'the time index is empty'
 
 interface IndexedSegment {
   readonly baseOffset: number
-  /** Bytes of its log file. */
+  /** The size of the segment's `.log` file. */
   readonly writtenSize: number
   readonly hasTxnIndex: boolean
   pathOf(suffix: string): string

@@ -33,7 +33,7 @@ export class IncompleteSwapError extends Error {
 
 /** The callbacks through which a swap updates its log. */
 export interface SwappedLog {
-  /** Readers get `to` in place of `from` from now on. */
+  /** Replaces the segments `from` with the segments `to` for all further reads. */
   exchange(from: readonly Segment[], to: readonly Segment[]): void
   /**
    * Called once at the end. A cause means that the swap was rolled back, unless it is an
@@ -54,7 +54,7 @@ export class SegmentSwap {
   readonly #log: SwappedLog
   readonly #steps: Generator<PausePoint, void>
   #state: 'going' | 'syncing' | 'done' | 'undone' | 'stuck' = 'going'
-  /** The new segment, once readers get it. */
+  /** The new segment, once it is visible to readers. */
   #segment: Segment | undefined
   /** Result of the last fsync, for the next step. */
   #syncError: Error | null = null

@@ -72,9 +72,9 @@ export class Segment implements IndexOwner {
    * The largest timestamp of the first batch. undefined if the segment is empty or not read yet.
    */
   #firstTimestamp: number | undefined
-  /** undefined when not read yet; -1 when no record has a timestamp. */
+  /** The largest timestamp. undefined if not read yet, or -1 if no record has a timestamp. */
   #maxTimestamp: number | undefined
-  /** Wall time of the last write by this process; -1 without one. */
+  /** The wall-clock time of the last write by this process, or -1 if there was none. */
   arrivedMs = -1
   /** Last offset of the batch with the largest timestamp. */
   #offsetOfMaxTimestamp = -1
@@ -98,7 +98,7 @@ export class Segment implements IndexOwner {
     return segment
   }
 
-  /** A segment whose file has `bytes` bytes. */
+  /** Creates a Segment for an existing file of `bytes` bytes. */
   static existing(
     context: LogContext,
     baseOffset: number,
@@ -226,8 +226,10 @@ export class Segment implements IndexOwner {
     this.#file.syncLater(done)
   }
 
-  /** After an unclean shutdown the file's bytes may still be in the page cache only: treats them as
-   * unsynced. */
+  /**
+   * Treats the whole file as unsynced, because after an unclean shutdown it may be only in the page
+   * cache.
+   */
   distrust(): void {
     this.#file.distrust()
   }
@@ -297,7 +299,7 @@ export class Segment implements IndexOwner {
     return position
   }
 
-  /** Visits whole written batches from `from` on. Returns where it stopped. */
+  /** Visits whole written batches, starting at position `from`. Returns where it stopped. */
   scanWhole(from: number, window: Buffer, visit: VisitBatch): number {
     return this.#file.scanWhole(from, window, visit)
   }
@@ -356,8 +358,10 @@ export class Segment implements IndexOwner {
     })
   }
 
-  /** Whether the entry of a time index names a batch with its timestamp. Kafka before 3.7 writes
-   * the offset of the record, later versions the last offset of its batch. */
+  /**
+   * Whether a time index entry points to a batch with that timestamp. Kafka before 3.7 stores the
+   * record's offset, and later versions store the last offset of its batch.
+   */
   isTimeEntryTrue(time: TimeIndex, entry: number): boolean {
     const offset = time.offsetAt(entry)
     const position = this.positionOf(offset)
@@ -481,7 +485,7 @@ export class Segment implements IndexOwner {
     this.indexesDiffer = true
     try {
       this.#replay()
-      // Appended batches that are not written yet are not in the file.
+      // The scan cannot see batches that are appended but not written yet, so keep their timestamp.
       if (size > this.writtenSize && maxTimestamp > this.maxTimestamp()) {
         this.#maxTimestamp = maxTimestamp
         this.#offsetOfMaxTimestamp = offsetOfMaxTimestamp

@@ -112,7 +112,7 @@ export class TailCache {
     this.budgetBytes = budgetBytes
   }
 
-  /** A block with room for `bytes`, larger than the log's `previous` one if that was filled. */
+  /** Allocates a block with room for `bytes`, larger than `previous` if the budget allows. */
   take(
     owner: BlockOwner,
     bytes: number,

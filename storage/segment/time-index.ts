@@ -92,7 +92,7 @@ export class TimeIndex {
     return low - 1
   }
 
-  /** Drops entries that name `offset` or a later one. */
+  /** Drops the entries at or after `offset`. */
   truncateTo(offset: number): void {
     while (this.count > 0 && this.offsetAt(this.count - 1) >= offset) {
       this.count--

@@ -39,7 +39,7 @@ export interface AppendResult {
   readonly errorCode: number
   readonly errorMessage: string | null
   readonly recordErrors: readonly RecordError[]
-  /** -1 on failure. */
+  /** The offset of the batch's first record, or -1 on failure. */
   readonly baseOffset: number
   readonly lastOffset: number
   /** The append time in milliseconds, or -1 unless the topic uses LogAppendTime. */

@@ -295,7 +295,7 @@ export class PartitionDirectories {
       this.#names().delete(this.#keyOf(name))
     } catch (error) {
       if (!isFileInUse(error)) throw error
-      // The directory is not served. A claim of its name, or the next start, tries again.
+      // The directory is not served. The rename is retried when its name is claimed or at startup.
       this.#options.note('warn', `${path} could not be renamed (${why}): ${String(error)}`)
     }
   }
@@ -451,7 +451,7 @@ export class PartitionDirectories {
         this.#retryLater(next, error)
       } else {
         this.#inUse.delete(next)
-        // The next start tries again.
+        // The next startup retries the removal.
         if (error !== null) {
           this.#options.note('warn', `${next} could not be removed: ${String(error)}`)
         }

@@ -41,7 +41,7 @@ export interface FetchSessionRequest {
   readonly sessionEpoch: number
   readonly isFollower: boolean
   readonly partitions: readonly FetchPartition[]
-  /** Keys (see `fetchKey`) of partitions to drop from the session. */
+  /** The keys (see `fetchKey`) of the partitions to remove from the session. */
   readonly forgotten: readonly string[]
 }
 
@@ -58,7 +58,7 @@ export interface FetchContext {
 export interface FetchReplyFrame {
   readonly errorCode: number
   readonly sessionId: number
-  /** Positions to send, ascending. */
+  /** The positions of the partitions to include in the response, in ascending order. */
   readonly send: readonly number[]
 }
 

@@ -24,7 +24,7 @@ export interface FetcherOptions {
   readonly deadlines: Deadlines
   readonly nodeId: number
   brokerEpoch(): number
-  /** replica.fetch.wait.max.ms, .min.bytes, .response.max.bytes, .max.bytes, .backoff.ms */
+  /** The values of replica.fetch.wait.max.ms and, below, the other replica.fetch.* settings. */
   readonly maxWaitMs: number
   readonly minBytes: number
   readonly maxBytes: number
