@@ -1,7 +1,10 @@
-// Which records of a log belong to a transaction that was aborted.
+// Determines whether a record in a log belongs to an aborted transaction.
 import type { View } from './tables.ts'
 
-/** `log`: node and partition, as 1/orders-0. The next marker of the same producer decides. */
+/**
+ * Returns whether the next marker from the record's producer is an abort marker. `log` is the node
+ * and the partition, such as `1/orders-0`.
+ */
 export function isAborted(view: View, log: string, offset: number): boolean {
   const record = view.records.get(`${log}/${offset}`)
   if (record?.isTransactional !== true || record.marker !== null) return false

@@ -1,4 +1,5 @@
-// What a viewer can do to the lab, as plain data that an address can hold, and in words.
+// The actions that a user can perform in the lab, and their descriptions. Actions are plain data
+// that is stored in shared links, so their field names and values must not change.
 import { ownValue } from '../../../base/own-value.ts'
 import { t } from './language.ts'
 
@@ -7,22 +8,22 @@ export type Act =
       readonly do: 'write'
       readonly topic: string
       readonly key: string | null
-      /** null: a tombstone. */
+      /** The record value, or null for a tombstone. */
       readonly value: string | null
       readonly acks: 'all' | '1' | '0'
-      /** Of an idempotent producer: sent again, it is still stored once. */
+      /** Whether to use the idempotent producer, whose retries cause no duplicates. */
       readonly idempotent: boolean
-      /** Part of the open transaction of that name. */
+      /** The name of the open transaction that the write belongs to. */
       readonly transaction?: string
-      /** Further values with the same key, written at the same moment. */
+      /** Additional values to write with the same key at the same time. */
       readonly more?: readonly string[]
     }
-  /** The steady producer writes a record so often from now on; 0: it stops. */
+  /** Makes the steady producer write one record every `everyMs`. A value of 0 stops it. */
   | {
       readonly do: 'flow'
       readonly topic: string
       readonly everyMs: number
-      /** Nearly all records have the same key. */
+      /** Whether almost all records get the same key. */
       readonly hasHotKey: boolean
     }
   | { readonly do: 'begin' | 'commit' | 'abort'; readonly transaction: string }
@@ -33,20 +34,20 @@ export type Act =
       readonly topic: string
       readonly commits: Commits
       readonly onlyCommitted: boolean
-      /** Default: the classic one. */
+      /** The group protocol (default: classic). */
       readonly protocol?: 'classic' | 'consumer'
-      /** auto.offset.reset. Default: the oldest record. */
+      /** The value of auto.offset.reset (default: earliest). */
       readonly startsAt?: 'earliest' | 'latest'
-      /** It hands its records to another thread, and polls again at once. */
+      /** Whether the consumer hands its records to another thread and polls again immediately. */
       readonly worksAside?: boolean
     } & Partial<Pace>)
-  /** Changes the pace of all consumers of a group. */
+  /** Changes the processing time and poll limits of all consumers in a group. */
   | ({ readonly do: 'tune'; readonly group: string } & Partial<Pace>)
-  /** Sets the committed offsets of a group to the oldest records; lets all its consumers leave. */
+  /** `rewind` resets a group's offsets to the earliest. `dismiss` closes all its consumers. */
   | { readonly do: 'rewind' | 'dismiss'; readonly group: string }
-  /** Gives a topic so many partitions. */
+  /** Changes the partition count of a topic. */
   | { readonly do: 'grow'; readonly topic: string; readonly partitions: number }
-  /** Leaves its group and ends, or dies. */
+  /** `leave` closes a consumer cleanly. `crash` kills it without leaving the group. */
   | { readonly do: 'leave' | 'crash'; readonly name: string }
   | { readonly do: NodeAct; readonly node: number }
   | { readonly do: 'cut' | 'mend'; readonly from: number; readonly to: number }
@@ -59,7 +60,7 @@ export type Act =
     }
   | {
       readonly do: 'set'
-      /** null: all brokers. */
+      /** The topic to configure, or null for all brokers. */
       readonly topic: string | null
       readonly name: string
       readonly value: string
@@ -72,35 +73,37 @@ export type Act =
       readonly to: string
       readonly makes: Makes
     }
-  /** Retention and compaction of all logs, now. */
+  /** Runs retention and compaction on all logs immediately. */
   | { readonly do: 'clean' }
-  /** A `do:` line whose work is done already. */
+  /** Does nothing. A `do:` line produces this action if its work is already done. */
   | { readonly do: 'nothing' }
 
 export interface Pace {
-  /** What the application needs for one record. */
+  /** The processing time per record. */
   readonly workMs: number
-  /** max.poll.records. */
+  /** The value of max.poll.records. */
   readonly pollRecords: number
-  /** max.poll.interval.ms. */
+  /** The value of max.poll.interval.ms. */
   readonly pollIntervalMs: number
 }
 
-/** Kafka's clients take 500 records a poll and allow five minutes: too much to look at. */
+/** Kafka's defaults (500 records per poll, five minutes between polls) are too large to watch. */
 export const USUAL_PACE: Pace = { workMs: 300, pollRecords: 1, pollIntervalMs: 6000 }
 export const MOST_PARTITIONS = 6
 
-/** Of each key: how many records it has, or the sum of their values. */
+/** The aggregation per key: the number of records, or the sum of their values. */
 export type Makes = 'count' | 'sum'
 
-/** Before a record is processed (at most once), after it (at least once), every few
- * seconds (enable.auto.commit), or not at all. */
+/**
+ * When a consumer commits: before processing (at most once), after processing (at least once),
+ * periodically (enable.auto.commit), or never.
+ */
 export type Commits = 'before' | 'after' | 'by time' | 'never'
 
 const NODE_ACTS = ['kill', 'power', 'stop', 'start', 'pause', 'resume', 'fill', 'free'] as const
 export type NodeAct = (typeof NODE_ACTS)[number]
 
-/** An act, and the moment at which it was done: after so many events, at that virtual time. */
+/** An action, with the number of its event and the virtual time at which it was performed. */
 export interface Done {
   readonly event: number
   readonly at: number
@@ -257,7 +260,10 @@ const FIELDS: Record<Act['do'], Readonly<Record<string, Check>>> = {
   >),
 }
 
-/** The act that a foreign value is, with nothing else in it; undefined when it is none. */
+/**
+ * Validates an untrusted value as an action and drops unknown fields. Returns undefined if the
+ * value is invalid.
+ */
 export function readAct(value: unknown): Act | undefined {
   if (typeof value !== 'object' || value === null) return undefined
   const given = value as Record<string, unknown>

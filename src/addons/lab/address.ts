@@ -1,12 +1,11 @@
-// A run as text for the address of a page: which lesson or setup, each act with the number of its
-// event, and the moment that is shown. Whoever opens it sees the same, as long as it is played by
-// the same version of Samsa.
+// Encodes a run for a shareable link: the lesson, each action with its event number, and the
+// displayed time. The same version of Samsa replays the link identically.
 import { type Done, readAct } from './acts.ts'
 
 export interface Place {
-  /** Of Samsa. */
+  /** The version of Samsa that created the link. */
   readonly version: string
-  /** The name of a lesson; empty: the free cluster. */
+  /** The name of the lesson, or an empty string for the sandbox. */
   readonly lesson: string
   readonly step: number
   readonly acts: readonly Done[]
@@ -26,7 +25,7 @@ export function writePlace({ version, lesson, step, acts, time }: Place): string
     .replace(/=+$/, '')
 }
 
-/** undefined where the text is no place: it may have been cut on its way. */
+/** Decodes a shared run. Returns undefined if the text is invalid, for example truncated. */
 export function readPlace(text: string): Place | undefined {
   try {
     const bytes = atob(text.replaceAll('-', '+').replaceAll('_', '/'))

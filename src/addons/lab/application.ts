@@ -1,6 +1,7 @@
-// The program around a consumer of the lab, with a poll loop as on Apache Kafka's Java client: it
-// needs time for each record, commits before the work, after it or by time, and leaves its group
-// when a poll takes longer than max.poll.interval.ms. Joining and fetching are the consumer's.
+// Simulates the application around a consumer, with a poll loop like that of Apache Kafka's Java
+// client. It spends time on each record, commits before processing, after processing or
+// periodically, and leaves its group if it exceeds max.poll.interval.ms. LabConsumer handles
+// joining and fetching.
 import type { Client } from '../../client/client.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
 import { KafkaError } from '../../client/errors.ts'
@@ -10,11 +11,11 @@ import { shownText } from '../../simulation/shown-text.ts'
 import type { ClientRow } from './tables.ts'
 import type { WorkTally } from './work-tally.ts'
 
-/** auto.commit.interval.ms, as Kafka's clients have it. */
+/** The default of auto.commit.interval.ms in Kafka's clients. */
 const COMMIT_INTERVAL_MS = 5000
 export const SESSION_TIMEOUT_MS = 3000
 const MOST_SEEN = 50
-/** Records that wait for the other thread; above it the poll loop waits for one of them. */
+/** The limit of records queued for asynchronous processing. At the limit, the poll loop waits. */
 const MOST_ASIDE = 100
 
 type Consume = Extract<Act, { readonly do: 'consume' }>
@@ -22,7 +23,7 @@ type Consume = Extract<Act, { readonly do: 'consume' }>
 export interface ApplicationOptions {
   readonly client: Client
   readonly act: Consume
-  /** In the consumer protocol. */
+  /** The member ID for the consumer protocol, or undefined for the classic protocol. */
   readonly memberId: string | undefined
   readonly tally: WorkTally
   changed(what: Partial<ClientRow>): void
@@ -33,16 +34,19 @@ export class Application {
   readonly #consumer: LabConsumer
   #settings: Consume & Pace
   #member: ConsumerState = { state: 'joining', reads: {}, seen: [] }
-  /** `thrown out`: it works on its poll, and is no member any more. */
+  /**
+   * `thrown out` means that it exceeded the poll interval and left the group, but is still
+   * processing.
+   */
   #state: 'idle' | 'polling' | 'thrown out' | 'left' = 'idle'
   #inWork = 0
   #seen: readonly string[] = []
-  /** By partition: the offset behind the last record that was finished in the running poll. */
+  /** For each partition, the offset after the last record processed in the current poll. */
   readonly #progress = new Map<number, number>()
-  /** By partition: the offset behind the last poll that is over, until it is committed by time. */
+  /** For each partition, the offset after the last completed poll, pending the next auto commit. */
   readonly #uncommitted = new Map<number, number>()
   #isCommitDue = false
-  /** The work on each record that the other thread has not finished, oldest first. */
+  /** The unfinished asynchronous work, one promise per record, oldest first. */
   readonly #aside: Promise<void>[] = []
   #overruns = 0
   #refusedCommits = 0
@@ -86,11 +90,11 @@ export class Application {
     this.#consumer.refresh()
   }
 
-  /** As close() of Kafka's clients: a consumer that commits by time does so once more. */
+  /** Leaves the group. Like close() in Kafka's clients, it first commits if auto commit is on. */
   async leave(): Promise<void> {
     this.#state = 'left'
     this.#tell()
-    // The loop ends between two records, so the finished part of a poll counts too.
+    // The loop stops between two records, so the processed part of the poll is committed too.
     if (this.#settings.commits === 'by time') {
       for (const [partition, next] of this.#progress) this.#uncommitted.set(partition, next)
     }
@@ -121,7 +125,7 @@ export class Application {
     }
   }
 
-  /** Leaves the group when the work takes longer than max.poll.interval.ms, and lets it go on. */
+  /** Runs `work` to completion, and leaves the group if it exceeds max.poll.interval.ms. */
   async #within(work: () => Promise<void>): Promise<void> {
     const { clock } = this.#options.client
     const alarm = clock.at(clock.monotonic() + this.#settings.pollIntervalMs + 1, () => {
@@ -170,7 +174,7 @@ export class Application {
     this.#options.tally.finish(record, this.#settings.name)
   }
 
-  /** A commit by time happens between two polls, never during the work on one. */
+  /** Runs the auto commit timer. The commit happens between polls, never during processing. */
   async #commitByTime(): Promise<void> {
     while (!this.#hasLeft) {
       await this.#options.client.sleep(COMMIT_INTERVAL_MS)
@@ -183,7 +187,8 @@ export class Application {
     const offsets = new Map(this.#uncommitted)
     this.#uncommitted.clear()
     this.#isCommitDue = false
-    // As in Kafka's clients, a failed commit by time is dropped: the next one says more.
+    // As in Kafka's clients, a failed auto commit is not retried, because the next one supersedes
+    // it.
     if (offsets.size > 0) await this.#commit(offsets).catch(() => undefined)
   }
 

@@ -1,18 +1,17 @@
-// How far a learner has come, as it is kept between visits: in a file of `samsa learn`, or in the
-// browser.
+// A learner's saved progress. It is stored in a file by `samsa learn`, or in the browser.
 
 export interface Bookmarks {
-  /** The name of the lesson that was open. */
+  /** The name of the most recently opened lesson. */
   readonly last?: string
   readonly language?: string
-  /** By the name of the lesson: the step that was begun. */
+  /** The index of the current step, by lesson name. */
   readonly steps: Readonly<Record<string, number>>
   readonly finished: readonly string[]
 }
 
 export const NO_BOOKMARKS: Bookmarks = { steps: {}, finished: [] }
 
-/** undefined where the text is something else. */
+/** Parses saved progress. Returns undefined if the text is invalid. */
 export function readBookmarks(text: string): Bookmarks | undefined {
   let given
   try {

@@ -1,5 +1,4 @@
-// What differs between two moments, in words: for two runs that began alike and then went different
-// ways.
+// Describes the differences between two runs that branched from the same history.
 import { controllerOf } from './conditions.ts'
 import { t, translated } from './language.ts'
 import { isLost } from './loss.ts'
@@ -8,7 +7,7 @@ import { type NodeRow, type PartitionRow, type View, type WriteRow, UNREACHED } 
 
 export interface Difference {
   readonly what: string
-  /** In the one and in the other; the tone says whether it is good news. */
+  /** The state in each of the two runs. The tone marks it as good, bad or neutral. */
   readonly sides: readonly [Side, Side]
 }
 
@@ -58,7 +57,7 @@ function stateOf({ state }: NodeRow): Side {
   }
 }
 
-/** What became of a record that somebody wanted to have written. */
+/** Returns the status of a write for display, such as in flight, acknowledged or lost. */
 export function fateOf(write: WriteRow, view: View): Side {
   const { state, error } = write
   if (state === 'failed') {

@@ -1,4 +1,4 @@
-// What a lesson can check: sentences about the state of the cluster. docs/learning.md lists them.
+// Evaluates the `check:` lines of lessons against the cluster state. docs/learning.md lists them.
 import { isAborted } from './aborted.ts'
 import {
   consumersOf,
@@ -23,7 +23,7 @@ import {
 } from './tables.ts'
 import { standardCheck } from './old-spellings.ts'
 
-/** True or false, or why it is no sentence that anybody knows. */
+/** The result of a check, or an error message if the check is not recognized. */
 export type Verdict = boolean | { readonly problem: string }
 
 export function holds(sentence: string, view: View): Verdict {
@@ -364,7 +364,9 @@ function hasSetting(consumer: ClientRow, _view: View, name: string, value: strin
   return settingsOf(consumer)[name] === value
 }
 
-/** A running stream application has, for each key, the sum of the numbers in the topic. */
+/**
+ * Returns whether the running stream applications hold the correct sum for every key of the topic.
+ */
 function hasSums(view: View, topic: string): boolean {
   const sums = new Map<string, number>()
   for (const { key, value } of partitionsOf(view, topic).flatMap((name) => recordsOf(view, name))) {
@@ -377,7 +379,7 @@ function hasSums(view: View, topic: string): boolean {
   return sums.size > 0 && [...sums].every(isThere)
 }
 
-/** `more` is empty, or says that more are as good. */
+/** Compares `found` with `wanted`. If `more` is not empty, larger numbers match too. */
 function isSo(found: number, wanted: string, more: string): boolean {
   return more === '' ? found === Number(wanted) : found >= Number(wanted)
 }
@@ -400,7 +402,7 @@ export function isAnswerToProducer({ api, isRequest }: Message): boolean {
   return api === 'Produce' && !isRequest
 }
 
-/** The node that leads the quorum of the metadata, if a majority follows it. */
+/** Returns the ID of the metadata quorum's leader, if a majority of the nodes follows it. */
 export function controllerOf(view: View): string | undefined {
   const alive = [...view.nodes].filter(([, { state }]) => state === 'running')
   const found = alive
@@ -427,13 +429,13 @@ function recordsOf(view: View, name: string): RecordRow[] {
 
 interface Copy {
   readonly node: string
-  /** Of the partition. */
+  /** The name of the partition. */
   readonly name: string
   readonly offset: number
   readonly record: RecordRow
 }
 
-/** Of the records with this value that clients wrote, on all nodes. */
+/** Returns the copies of records with this value on all nodes, excluding internal topics. */
 function copiesOf(view: View, value: string): Copy[] {
   const copies: Copy[] = []
   for (const [key, record] of view.records) {

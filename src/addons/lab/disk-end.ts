@@ -1,10 +1,12 @@
-// Where a log ends on the disk of a dead node. After a power loss that is before the end that the
-// node had in memory.
+// Finds the log end offset on the disk of a stopped node. After a power loss, it can be lower than
+// the log end offset that the node had in memory.
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { batchesIn } from '../../simulation/clients/batches.ts'
 
-/** The offset behind the last whole batch in the files of a partition; 0 without any. */
+/**
+ * Returns the offset after the last complete batch in a partition's files, or 0 if there is none.
+ */
 export function endOnDisk(disk: FileSystem, partition: string): number {
   const folder = `/data/${partition}`
   if (disk.stat(folder) === undefined) return 0

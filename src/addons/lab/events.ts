@@ -1,4 +1,4 @@
-// How a run of the lab begins, and what is told of each of its events: plain data, for pages too.
+// The setup of a run and the events that it emits. Both are plain data that the page can receive.
 import type { Act } from './acts.ts'
 import type { Change } from './tables.ts'
 
@@ -9,7 +9,7 @@ export interface TopicSetup {
   readonly settings?: Readonly<Record<string, string>>
 }
 
-/** As `npm run sim` plays it. */
+/** The options of `npm run sim`. */
 export interface SimulationSetup {
   readonly seed: number
   readonly nodes?: number
@@ -23,20 +23,24 @@ export interface SimulationSetup {
 export interface Setup {
   readonly seed: number
   readonly topics: readonly TopicSetup[]
-  /** Of all brokers, as in a properties file. */
+  /** Configuration for all brokers, as key=value lines. */
   readonly settings?: readonly string[]
-  /** batch.size of the producer: records without a key stay with one partition for so many bytes.
-   * Default: they take the partitions in turn. */
+  /**
+   * The producer's batch.size. Records without a key stay on one partition for this many bytes. By
+   * default they are distributed round-robin.
+   */
   readonly batchBytes?: number
-  /** Default: the run begins when all nodes serve and the topics are there. Otherwise it begins
-   * with the first start. */
+  /**
+   * If true (the default), the run starts once all nodes are serving and the topics exist. If
+   * false, it starts when the nodes boot.
+   */
   readonly isReady?: boolean
-  /** Then this run is shown, and the rest counts for nothing. */
+  /** If set, the lab shows this simulation and ignores the other fields. */
   readonly simulation?: SimulationSetup
 }
 
 export interface LabEvent {
-  /** Counts from 1 in one run. */
+  /** The sequence number within the run, starting at 1. */
   readonly number: number
   /** Virtual milliseconds since the run began. */
   readonly at: number

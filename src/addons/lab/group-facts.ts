@@ -1,5 +1,5 @@
-// What the tables say about a consumer group: its consumers, its coordinator, its lag, and what its
-// applications have done with the records. For checks, the story and the picture alike.
+// Derives the state of a consumer group from the tables: its consumers, coordinator, lag and
+// processed records. Checks, narration and the page all use these functions.
 import { partitionFor } from '../../broker/coordinator/partition-for.ts'
 import type { ClientRow, LogRow, PartitionRow, View, WorkRow } from './tables.ts'
 
@@ -9,17 +9,17 @@ export function isAlive({ state }: ClientRow): boolean {
   return state !== 'dead' && state !== 'left'
 }
 
-/** In the order in which they came. */
+/** Returns the group names in the order of their first consumers. */
 export function groupsIn(view: View): string[] {
   return [...new Set([...view.clients.values()].flatMap(({ group }) => group ?? []))]
 }
 
-/** Also those that have ended. */
+/** Returns the consumers of a group, including those that have crashed or left. */
 export function consumersOf(view: View, group: string): ClientRow[] {
   return [...view.clients.values()].filter((client) => client.group === group)
 }
 
-/** The partition of Kafka's own in which the group is written down. Its leader coordinates. */
+/** Returns the group's partition of __consumer_offsets, whose leader is the coordinator. */
 export function homeOf(view: View, group: string): PartitionRow | undefined {
   const count = [...view.partitions.values()].filter(({ topic }) => topic === OFFSETS_TOPIC).length
   if (count === 0) return undefined
@@ -30,8 +30,10 @@ export function leadersLog(view: View, partition: string): LogRow | undefined {
   return view.logs.get(`${view.partitions.get(partition)?.leader}/${partition}`)
 }
 
-/** By partition. Where nothing is committed it counts from where a consumer stands, or else from
- * the oldest record. */
+/**
+ * Returns the lag of each partition. Without a committed offset, it counts from the position of a
+ * consumer with auto.offset.reset=latest, or else from the log start offset.
+ */
 export function lagsOf(view: View, group: string): Map<string, number> {
   const consumers = consumersOf(view, group)
   const lags = new Map<string, number>()
@@ -51,22 +53,22 @@ export function lagOf(view: View, group: string): number {
   return [...lagsOf(view, group).values()].reduce((sum, lag) => sum + lag, 0)
 }
 
-/** Numbers of records. */
+/** Counts of the records of a group by processing outcome. */
 export interface Outcome {
   readonly done: number
   readonly twice: number
-  /** Committed, never done, and the consumer that had it is gone. */
+  /** Records that were committed but never processed, and whose consumer is gone. */
   readonly missed: number
   readonly overtaken: number
-  /** Done and not committed: a crash repeats them. */
+  /** Records that are processed but not committed. A crash would cause duplicates. */
   readonly ahead: number
-  /** Committed and not done yet: a crash loses them. */
+  /** Records that are committed but not yet processed. A crash would skip them. */
   readonly owed: number
 }
 
 export type Fate = 'missed' | 'owed' | 'ahead' | 'settled' | 'held'
 
-/** `place`: a key of the table `work`. */
+/** Returns the processing status of a record. `place` is a key of the `work` table. */
 export function fateOfWork(view: View, place: string, { times, heldBy }: WorkRow): Fate {
   const cut = place.lastIndexOf('/')
   const isCommitted = Number(place.slice(cut + 1)) < (view.offsets.get(place.slice(0, cut)) ?? 0)
@@ -90,7 +92,7 @@ export function outcomeOf(view: View, group: string): Outcome {
   return counts
 }
 
-/** By the names that Kafka's clients have for them. */
+/** Returns a consumer's settings under their Kafka configuration keys. */
 export function settingsOf({ settings }: ClientRow): Readonly<Record<string, string>> {
   if (settings === undefined) return {}
   return {

@@ -1,5 +1,5 @@
-// The producer whose records the viewer types, and what becomes of each of them (the table
-// `writes`). It waits a moment for more records, so that those of one moment share a batch.
+// The producer for the records that the user types. It tracks each record in the `writes` table,
+// and lingers briefly so that records written at the same time share a batch.
 import type { Client } from '../../client/client.ts'
 import { produce } from '../../client/produce.ts'
 import { Producer, type ProducerRecord } from '../../client/producer.ts'
@@ -10,14 +10,14 @@ import type { TransactionClient } from './transaction-client.ts'
 
 type Write = Extract<Act, { readonly do: 'write' }>
 
-/** linger.ms, as in Apache Kafka's Java client. */
+/** The default of linger.ms in Apache Kafka's Java client. */
 const LINGER_MS = 5
 
 export interface HandProducerOptions {
   readonly id: number
   readonly client: Client
   readonly book: Book
-  /** batch.size; undefined: records without a key take the partitions in turn. */
+  /** The value of batch.size. If undefined, records without a key are distributed round-robin. */
   readonly batchBytes: number | undefined
 }
 
@@ -25,9 +25,9 @@ export class HandProducer {
   readonly #options: HandProducerOptions
   #producer: Producer
   #writes = 0
-  /** Writes of the idempotent producer that it has not delivered yet. */
+  /** The IDs of the writes that the idempotent producer has not delivered yet. */
   readonly #sending = new Set<string>()
-  /** By topic: the bytes of all records without a key. */
+  /** The total bytes of records without a key, by topic. */
   readonly #keyless = new Map<string, number>()
   readonly #lingering: (() => void)[] = []
 
@@ -41,7 +41,7 @@ export class HandProducer {
       this.#write({ ...act, value }, transaction)
   }
 
-  /** Asks anew how many partitions a topic has, as clients do after metadata.max.age.ms. */
+  /** Refreshes a topic's partition count, as clients do after metadata.max.age.ms. */
   refresh(topic: string): void {
     this.#options.client.forget(topic)
     this.#producer = this.#newProducer()
@@ -106,7 +106,9 @@ export class HandProducer {
     })
   }
 
-  /** The idempotent producer tells no offsets, so the logs are asked. */
+  /**
+   * Finds a write's partition and offset in the logs, because the idempotent producer omits them.
+   */
   #placeOf({ topic, key, value, timestamp }: WriteRow): Partial<WriteRow> {
     const { records, partitions } = this.#options.book.view
     for (const [place, record] of records) {
@@ -118,7 +120,7 @@ export class HandProducer {
     return {}
   }
 
-  /** Refused for now, or nobody answers: the producer tries again by itself. */
+  /** Records a retriable error on all pending writes, or clears it if `why` is null. */
   #trouble(why: Error | null): void {
     for (const id of this.#sending) this.#change(id, { error: why === null ? null : reasonOf(why) })
   }

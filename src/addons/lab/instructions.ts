@@ -1,11 +1,11 @@
-// What a lesson can ask for: its `do:` lines, as acts. docs/learning.md lists them.
+// Parses the `do:` lines of lessons into actions. docs/learning.md lists them.
 import { type Act, type NodeAct, USUAL_PACE } from './acts.ts'
 import { controllerOf, holds, isAnswerToProducer } from './conditions.ts'
 import { consumersOf, groupsIn, homeOf, isAlive } from './group-facts.ts'
 import { standardAction } from './old-spellings.ts'
 import type { View } from './tables.ts'
 
-/** undefined: not yet. */
+/** Builds an action from the matched parts, or returns undefined if it cannot be performed yet. */
 type Make = (view: View, ...parts: string[]) => Act | undefined
 
 type Options = Partial<Extract<Act, { readonly do: 'consume' }>>
@@ -20,7 +20,7 @@ const WRITE = new RegExp(
 )
 
 const ADD = /^add (a consumer|[\w.-]+) to ([\w.-]+)( with the consumer protocol)?((?:, .+)?)$/
-/** Outside of quotation marks. */
+/** Matches the last `when` or `unless` clause outside quotation marks. */
 const CONDITION = /^((?:[^"]|"[^"]*")+) (when|unless) (.+)$/
 
 const ACTS: readonly (readonly [RegExp, Make])[] = [
@@ -170,8 +170,10 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
   [/^clean the logs$/, () => ({ do: 'clean' })],
 ]
 
-/** What a `do:` line means at this moment; undefined while it cannot be done yet. Throws where it
- * is none. */
+/**
+ * Returns the action for a `do:` line in the current state, or undefined if the action must wait.
+ * Throws if the line is not recognized.
+ */
 export function actOf(line: string, view: View): Act | undefined {
   const [, rest, how, check = ''] = CONDITION.exec(line) ?? []
   const verdict = holds(check, view)
@@ -200,7 +202,7 @@ export function suggestedGroup(does: readonly string[], view: View): string {
   return unused ?? named.at(-1) ?? groupsIn(view).at(-1) ?? 'readers'
 }
 
-/** consumer-1, consumer-2 ... */
+/** Returns the first unused name of the form consumer-1, consumer-2 and so on. */
 export function nextName(kind: string, view: View): string {
   const used = new Set([...view.clients.values()].map(({ name }) => name))
   let number = 1
@@ -239,8 +241,10 @@ function firstTopic(view: View): string {
   return topics.find((topic) => !topic.startsWith('__')) ?? 'orders'
 }
 
-/** A number, `the controller`, `the leader of PARTITION` or `the coordinator of GROUP`; undefined
- * while there is none. */
+/**
+ * Resolves `node N`, `the controller`, `the leader of PARTITION` or `the coordinator of GROUP` to a
+ * node ID. Returns undefined if no node currently has that role.
+ */
 function nodeOf(text: string, view: View): number | undefined {
   if (/^node \d$/.test(text)) return Number(text.slice(5))
   if (text === 'the controller') {

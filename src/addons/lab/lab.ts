@@ -1,7 +1,7 @@
-// A cluster that somebody watches and touches: real brokers, real clients, virtual time. It plays
-// one event after the other (a timer, a message that arrives, an act of the viewer) and says what
-// each one changed. The same setup with the same acts at the same moments is the same run,
-// wherever it plays.
+// An interactive cluster of real brokers and real clients that runs on virtual time. It executes
+// one event at a time (a timer, a message delivery or a user action) and reports what each event
+// changed. It is deterministic: the same setup and the same actions at the same times produce the
+// same run on any platform.
 import { randomOf } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
 import { type Act, type Done, USUAL_PACE, wordsOf } from './acts.ts'
@@ -27,7 +27,7 @@ const STEADY_PRODUCER = 102
 const TRANSACTIONS = 150
 const CONSUMERS = 201
 const TOPIC_ADMIN = 100
-/** Clients hear of new partitions so much later; Kafka's own take up to five minutes. */
+/** The delay until clients discover new partitions. Kafka's clients take up to five minutes. */
 const METADATA_AGE_MS = 1000
 const MOST_SETUP_EVENTS = 100_000
 
@@ -64,7 +64,7 @@ export class Lab {
   readonly #processes = new Map<number, ClientProcess>()
   #producer: HandProducer | undefined
   #steady: SteadyProducer | undefined
-  /** By group and topic. */
+  /** The processing trackers, keyed by `group/topic`. */
   readonly #tallies = new Map<string, WorkTally>()
   readonly #transactions = new Map<string, TransactionClient>()
   readonly #consumers = new Map<string, Reader>()
@@ -114,24 +114,26 @@ export class Lab {
     return this.#book.view
   }
 
-  /** When the next event happens by itself. */
+  /** The virtual time of the next scheduled event. */
   get nextAt(): number {
     return this.#sinceBegin(this.#cluster.clock.nextAlarm() ?? Infinity)
   }
 
-  /** All rows there are, as changes from nothing; later ones come with the events. */
+  /**
+   * Returns the initial state as an event that creates every row. Later events carry only changes.
+   */
   begin(): LabEvent {
     this.#book.takeChanges()
     return { number: this.#events, at: this.now, changes: this.#book.everything() }
   }
 
-  /** Plays the next event. */
+  /** Executes the next event. */
   async step(): Promise<LabEvent> {
     await this.#cluster.step()
     return this.#played()
   }
 
-  /** Time passes, in which nothing happens: up to the next event at most. */
+  /** Advances the clock to `at`, unless an event is due by then. */
   passTo(at: number): void {
     const ms = Math.min(at, this.nextAt) - this.now
     if (ms > 0 && at < this.nextAt) this.#cluster.clock.advance(ms)
@@ -143,14 +145,14 @@ export class Lab {
     return this.#played(act)
   }
 
-  /** Plays up to the moment of an act, and does it. */
+  /** Replays a recorded action: executes the events before it, and then performs it. */
   async repeat({ event, at, act }: Done, played: (event: LabEvent) => void): Promise<void> {
     while (this.#events < event - 1) played(await this.step())
     this.passTo(at)
     played(await this.act(act))
   }
 
-  /** The fields of a message, also of one that has arrived. */
+  /** Returns the decoded fields of a message, even if it has already been delivered. */
   decode(message: number): ReturnType<Traffic['decode']> {
     return this.#traffic.decode(message)
   }
@@ -251,7 +253,7 @@ export class Lab {
     const cluster = this.#cluster
     const node = cluster.node(id)
     if (what === 'start') {
-      // A process that has given up may still hold its ports and its directory.
+      // A failed process may still hold its ports and its data directory.
       if (node?.state === 'failed') cluster.killNow(id)
       if (cluster.node(id) === undefined) this.#boot(id)
     } else if (node === undefined) return
@@ -276,7 +278,7 @@ export class Lab {
     }
   }
 
-  /** A node that starts again has room on its disk. */
+  /** Starts a node. A restart also clears the full-disk fault. */
   #boot(id: number): void {
     this.#cluster.boot(id)
     this.#doTo(id, 'free')
@@ -375,7 +377,7 @@ export class Lab {
     const { group, topic } = act
     const isOfConsumerProtocol = act.protocol === 'consumer'
     changed({ group, ...(isOfConsumerProtocol && { protocol: 'consumer' }) })
-    // It asks again until the cluster has taken the change.
+    // The admin client retries until the cluster has enabled the feature.
     if (isOfConsumerProtocol) void this.#administrator().serveConsumerProtocol()
     const memberId = isOfConsumerProtocol ? randomUuid(randomOf(this.#setup.seed, name)) : undefined
     const tally = this.#tallies.get(`${group}/${topic}`) ?? new WorkTally(this.#book, group, topic)
@@ -414,7 +416,7 @@ export class Lab {
     return this.#admin
   }
 
-  /** What an administrator asks for, and what became of it. */
+  /** Tracks an admin request and its result in the `requests` table. */
   #request(act: Act, answer: Promise<string | null>): void {
     const id = String(++this.#requests)
     const about = {
@@ -435,15 +437,15 @@ export class Lab {
     const node = this.#cluster.node(id)
     if (node?.state !== 'running' || node.clock.isPaused) return
     const { logs } = node.broker!
-    // Refused by a node that stops meanwhile.
+    // This fails if the node shuts down in the meantime.
     await logs.retain().catch(() => undefined)
-    // Refused for topics that are not compacted.
+    // This fails for topics that are not compacted.
     for (const { name } of this.#cluster.metadata?.topicsByName.values() ?? []) {
       await logs.compact(name).catch(() => undefined)
     }
   }
 
-  /** `name` null: one that viewers do not see. */
+  /** Returns the client process with this ID, starting it if needed. A null `name` hides it. */
   #process(id: number, name: string | null): ClientProcess {
     const known = this.#processes.get(id)
     if (known !== undefined) return known
@@ -459,7 +461,10 @@ export class Lab {
   }
 }
 
-/** The same at every moment, so that one message more does not shift others. Clients are nearer. */
+/**
+ * Returns the latency of a link. It is constant, so an extra message does not change the timing of
+ * other messages. Links to clients are faster than links between nodes.
+ */
 function delayMs(from: number, to: number): number {
   if (from > 99 || to > 99) return 40 + ((from * 7 + to * 3) % 5) * 4
   return 60 + ((from * 5 + to * 11) % 7) * 4

@@ -1,16 +1,17 @@
-// The language of the lab's sentences. English stands in the source and is the key into a
-// phrase book (languages/de.txt); a sentence that the book lacks appears in English.
+// Translates the lab's text. The English text in the source is the key into a phrase book such as
+// languages/de.txt. Text that the phrase book lacks is shown in English.
 //
-//   t`Node ${id} is dead`    a sentence, a label or a button, at the moment when it is needed.
-//                            Write whole sentences: other languages order their words differently.
-//   phrase('waits')          marks English in a constant or a row, and returns it unchanged.
-//   translated(row.error)    translates finished English: a phrase, or what t`` made in the worker.
+//   t`Node ${id} is down`    Translates a sentence or label when it is evaluated. Use whole
+//                            sentences, because word order differs between languages.
+//   phrase('running')        Marks English text in a constant or a row, and returns it unchanged.
+//   translated(row.error)    Translates complete English text, from phrase() or from the worker.
 //
-// Only the page calls speak(). The worker and the tests stay English, so rows and checks are the
-// same in every language. test/addons/lab/languages.test.ts lists the sentences that a book lacks.
+// Only the page selects a language. The worker and the tests use English, so rows and checks are
+// the same in every language. test/addons/lab/languages.test.ts lists missing translations. When
+// you reword a text, add it to renamed-phrases.ts.
 import { standardCheck } from './old-spellings.ts'
 
-/** Sentences by their English; {1} and {2} stand for the values, in the order of the English. */
+/** Translations by English text. {1} and {2} are placeholders, numbered in their English order. */
 export type PhraseBook = ReadonlyMap<string, string>
 
 type Value = string | number | null | undefined
@@ -26,10 +27,10 @@ const WITH_CODE = /^(.+)( \([A-Z_]+\))$/s
 let book: PhraseBook = new Map()
 let patterns: readonly Pattern[] = []
 
-/** A page has one language, chosen before anything is drawn. */
+/** Sets the phrase book for the whole page. Call it before rendering. */
 export function speak(phrases: PhraseBook): void {
   book = phrases
-  // The longest first: “{1} is not committed” before “{1} is {2}”.
+  // Try the most specific pattern first: “{1} is not committed” before “{1} is {2}”.
   patterns = [...phrases]
     .filter(([english]) => english.includes('{1}'))
     .toSorted(([one], [other]) => other.replace(HOLE, '').length - one.replace(HOLE, '').length)
@@ -46,7 +47,10 @@ export function phrase<const Text extends string>(english: Text): Text {
   return english
 }
 
-/** Not for text that a user has typed. An error code in brackets at the end is kept. */
+/**
+ * Translates complete English text, and keeps a trailing error code in parentheses. Do not use it
+ * for text that a user has typed.
+ */
 export function translated(english: string): string {
   const known = book.get(english)
   if (known !== undefined) return known
@@ -79,7 +83,8 @@ function filled(text: string, values: readonly Value[]): string {
 function formOf(english: string): RegExp {
   const parts = english.split(/\{\d\}/).map((part) => part.replace(/[^\w ]/g, String.raw`\$&`))
   const form = parts.reduce((head, part) => {
-    // A value is a word or a list of words, or “group {1}” would match whole sentences.
+    // Unless it is quoted or follows a colon, a value is a word or a list of words. Otherwise
+    // “group {1}” would match whole sentences.
     const isText = /("|“|: )$/.test(head)
     return `${head}${isText ? '(.+?)' : String.raw`(\S+?(?:, \S+?)*)`}${part}`
   })

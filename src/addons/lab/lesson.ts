@@ -1,5 +1,4 @@
-// Lessons as text: how a file is read, and what its lines ask the lab to do. docs/learning.md
-// describes the form for teachers.
+// Parses lesson files. docs/learning.md describes the format for teachers.
 import { isError } from '../../../base/built-in-types.ts'
 import { findTerm } from '../ui/terms.ts'
 import { holds } from './conditions.ts'
@@ -9,17 +8,19 @@ import { emptyView } from './tables.ts'
 
 export interface Step {
   readonly title: string
-  /** Paragraphs; one that begins with four spaces is a program or a command. */
+  /** The paragraphs. A paragraph that starts with four spaces is a code block. */
   readonly text: readonly string[]
-  /** How it is done, for those who want to be shown. */
+  /** The `do:` lines, which *Show me* performs. */
   readonly does: readonly string[]
-  /** True together when the step is done. */
+  /** The `check:` lines. The step is complete when all are true at the same time. */
   readonly checks: readonly string[]
-  /** Words of the glossary that can be seen here, besides those that the text marks. */
+  /** The glossary terms that this step demonstrates, in addition to those marked in its text. */
   readonly shows: readonly string[]
-  /** `ask:`, to think about before the step is done. Empty: none. */
+  /** The `ask:` question to consider before doing the step, or an empty string. */
   readonly question: string
-  /** `answer:`, hidden until the step is done or the learner asks for it. Empty: none. */
+  /**
+   * The `answer:` text, or an empty string. It is hidden until the step is done or it is requested.
+   */
   readonly answer: string
 }
 
@@ -27,7 +28,7 @@ export interface Lesson {
   readonly title: string
   readonly about: string
   readonly setup: Setup
-  /** Shows the metadata quorum from the beginning. */
+  /** Whether the metadata quorum is shown from the start. */
   readonly showsQuorum: boolean
   readonly steps: readonly Step[]
 }
@@ -36,7 +37,7 @@ export class BadLesson extends Error {
   override readonly name = 'BadLesson'
 }
 
-/** Throws BadLesson, which names the line. */
+/** Parses a lesson. Throws BadLesson, with the line number if a line is invalid. */
 export function readLesson(text: string): Lesson {
   const reader = new LessonReader()
   for (const [i, line] of text.replaceAll('\r\n', '\n').split('\n').entries()) {
@@ -61,7 +62,7 @@ class LessonReader {
   readonly #topics: TopicSetup[] = []
   readonly #settings: string[] = []
   readonly #steps: Draft[] = []
-  /** The next line begins a paragraph. */
+  /** Whether the next line starts a new paragraph. */
   #isNew = true
 
   read(line: string): void {
@@ -135,7 +136,7 @@ class LessonReader {
   }
 }
 
-/** NAME, N partitions, N replicas, key=value ... */
+/** Parses `NAME, N partitions, N replicas, key=value, ...`. */
 function topicOf(text: string): TopicSetup {
   const [name = '', ...parts] = text.split(/, */)
   const topic = { name, partitions: 1, replicas: 3, settings: {} as Record<string, string> }
@@ -155,7 +156,7 @@ function topicOf(text: string): TopicSetup {
 
 const EMPTY = emptyView()
 
-/** The first step in which a word of the glossary can be seen: `shows:` names it, or the text. */
+/** Returns the first step that lists a glossary term in `shows:`, or else marks it in its text. */
 export function whereShown(
   lessons: readonly Pick<Lesson, 'steps'>[],
   term: string,

@@ -1,12 +1,13 @@
-// What lessons.json holds, and how it is read: lessons, their translations, and the phrase books.
-// The page shows the problems found here; `samsa learn` refuses to start with one.
+// Parses lessons.json, which contains the lessons, their translations and the phrase books. The
+// page displays any problems found here, and `samsa learn` fails to start if a teacher's file has
+// one.
 import type { LabEvent, Setup } from './events.ts'
 import { BadLesson, type Lesson, readLesson } from './lesson.ts'
 import { type Language, readLanguage } from './phrase-book.ts'
 import { translate } from './translation.ts'
 
 export interface NamedText {
-  /** The file's name without its ending: `08-acks`, `08-acks.de`, or `de` for a phrase book. */
+  /** The file name without its extension: `08-acks`, `08-acks.de`, or `de` for a phrase book. */
   readonly name: string
   readonly text: string
 }
@@ -15,21 +16,23 @@ export interface LibraryFile {
   readonly version: string
   readonly files: readonly NamedText[]
   readonly languages?: readonly NamedText[]
-  /** How runs with this setup begin, so that the page need not wait for its brokers. */
+  /**
+   * The precomputed initial state for this setup, so the page can render before the brokers start.
+   */
   readonly begin?: { readonly setup: Setup; readonly event: LabEvent }
-  /** Set by `samsa learn`, which keeps the bookmarks in a file. */
+  /** Set by `samsa learn`, which saves the learner's progress in a file. */
   readonly keepsBookmarks?: boolean
 }
 
 export interface NamedLesson extends Lesson {
   readonly name: string
-  /** By the code of the language. */
+  /** The translated lessons, by language code. */
   readonly translations: ReadonlyMap<string, Lesson>
 }
 
 export interface Library extends Omit<LibraryFile, 'files' | 'languages'> {
   readonly lessons: readonly NamedLesson[]
-  /** By their codes; English is the first. */
+  /** The available languages by code, with English first. */
   readonly languages: ReadonlyMap<string, Language>
   readonly problems: readonly { readonly file: NamedText; readonly why: string }[]
 }
@@ -47,7 +50,7 @@ export function readLibrary({ files, languages: books = [], ...rest }: LibraryFi
     }
   }
   const languages = new Map<string, Language>([['en', { name: 'English', phrases: new Map() }]])
-  // Earlier files win, and those are the teacher's.
+  // Earlier files take precedence, and the teacher's files come first.
   for (const file of books.toReversed()) {
     attempt(file, () => {
       const { name, phrases } = readLanguage(file.text)
@@ -73,7 +76,7 @@ export function readLibrary({ files, languages: books = [], ...rest }: LibraryFi
   return { ...rest, lessons, languages, problems }
 }
 
-/** By its name, or by the beginning of it: `08` and `8` are `08-acks`. -1: there is none. */
+/** Finds a lesson by name or prefix (`08` and `8` match `08-acks`). Returns -1 if none matches. */
 export function indexOfLesson({ lessons }: Library, name: string): number {
   const exact = lessons.findIndex((lesson) => lesson.name === name)
   if (exact >= 0) return exact
@@ -85,13 +88,16 @@ function withoutZeros(name: string): string {
   return name.replace(/^0+(?=\d)/, '')
 }
 
-/** `intro.de` with `do:` or `check:` lines, or without an `intro`, is a lesson by itself. */
+/**
+ * Returns whether a file is a translation. `intro.de` is a standalone lesson instead if it has
+ * `do:` or `check:` lines, or if there is no `intro`.
+ */
 export function isTranslation({ name, text }: NamedText, files: readonly NamedText[]): boolean {
   const original = TRANSLATED.exec(name)?.[1]
   return files.some((file) => file.name === original) && !/^(do|check): /m.test(text)
 }
 
-/** Addresses and bookmarks know a lesson by its name. */
+/** Returns a unique name, because links and saved progress identify a lesson by its name. */
 function unusedName(name: string, lessons: readonly NamedLesson[]): string {
   return lessons.some((lesson) => lesson.name === name) ? unusedName(`${name}+`, lessons) : name
 }

@@ -1,8 +1,11 @@
-// Records that were acknowledged and that the present leader does not have: the price of acks=1,
-// of an unclean election, and of a power loss on all nodes.
+// Detects acknowledged records that the current leader does not have. Such a loss results from
+// acks=1, an unclean leader election, or a power loss on all nodes.
 import type { RecordRow, View, WriteRow } from './tables.ts'
 
-/** The log of the present leader has something else in its place, or nothing; or no log has it. */
+/**
+ * Returns whether an acknowledged write is missing from the leader's log. If there is no working
+ * leader, the write is lost only if no replica has it.
+ */
 export function isLost(write: WriteRow, view: View): boolean {
   const { topic, partition, offset, state } = write
   if (state !== 'acknowledged' || offset < 0) return false

@@ -1,4 +1,4 @@
-// What a message is about, in a few words for people who learn Kafka.
+// Summarizes a request or response in a few words for the learner.
 import type { Produce } from '../../../protocol/api/00-produce.ts'
 import type { Fetch } from '../../../protocol/api/01-fetch.ts'
 import type { Vote } from '../../../protocol/api/52-vote.ts'
@@ -22,7 +22,7 @@ export function summaryOf(apiKey: number, isRequest: boolean, body: unknown): Su
   return { text: isRequest ? words : t`response: ${words}`, isRoutine: ROUTINE.has(apiKey) }
 }
 
-/** Between brokers and controller all the time, and of clients before they do anything. */
+/** The API keys of routine traffic, such as heartbeats, metadata and client setup requests. */
 const ROUTINE = new Set([3, 10, 12, 18, 22, 63])
 
 type Say<Body> = (body: Body) => Summary

@@ -1,6 +1,6 @@
-// Looks at the nodes of a cluster and writes down what it sees (tables.ts): who leads, what each
-// log holds, how far it is replicated, what groups have committed. It looks with the eyes of the
-// brokers' own process, changes nothing, and reads only what is new.
+// Observes the nodes and records their state in the tables (tables.ts): leaders, log contents,
+// replication progress and committed offsets. It inspects the brokers in process, never modifies
+// them, and reads only new records.
 import {
   type MetadataImage,
   RESOURCE_BROKER,
@@ -14,14 +14,14 @@ import { bytesOf } from '../../simulation/checks/history.ts'
 import { type GroupChange, type LogKind, type MemberChange, rowsIn } from './record-rows.ts'
 import type { Book, LogRow, NodeRow, NodeState, PartitionRow, RecordRow } from './tables.ts'
 
-/** The metadata log stands among the others by this name. */
+/** The name of the metadata log in the tables. */
 export const METADATA = '__cluster_metadata-0'
 const GROUPS = '__consumer_offsets-'
 const READ_BYTES = 1 << 20
-/** For each log. */
+/** The maximum number of dropped records that are remembered for each log. */
 const MAX_DROPPED = 200
 
-/** A log as it was when it was read. */
+/** The state of a log when it was last read. */
 interface Known {
   start: number
   end: number
@@ -29,12 +29,12 @@ interface Known {
   signature: string
 }
 
-/** What the log of a partition and that of the metadata have in common. */
+/** The common interface of a partition's log and the metadata log. */
 interface Readable {
   readonly start: number
   readonly end: number
   readonly bytes: number
-  /** Its records are new to everybody, and not copies. */
+  /** Whether this is the leader's log, where records appear first. */
   readonly isLed: boolean
   read(offset: number): Buffer
 }
@@ -44,11 +44,11 @@ export class Observer {
   readonly #book: Book
   readonly #nodes: readonly number[]
   readonly #known = new Map<string, Known>()
-  /** By the key of the log. */
+  /** The dropped records, by log key. */
   readonly #dropped = new Map<string, Pick<LogRow, 'dropped'>>()
-  /** By member id, in the consumer protocol. */
+  /** The client IDs of consumer protocol members, by member ID. */
   readonly #clientIds = new Map<string, string>()
-  /** By node: when its present round of asking for votes ends. */
+  /** The deadline of each node's current election round. */
   readonly #rounds = new Map<number, number>()
   #image: unknown
 
@@ -63,7 +63,7 @@ export class Observer {
     for (const id of this.#nodes) this.#lookAtNode(id, this.#cluster.node(id))
   }
 
-  /** After a power loss: the logs of the node end where their files end. */
+  /** Cuts a node's logs in the tables back to what is on its disk. Call it after a power loss. */
   lookAtDisk(id: number): void {
     const disk = this.#cluster.disk(id)!
     for (const name of this.#book.view.partitions.keys()) {
@@ -160,7 +160,7 @@ export class Observer {
     for (const partition of parts?.partitions.opened() ?? []) this.#lookAtReplica(id, partition)
   }
 
-  /** The votes of the last round stay until the node has heard from a controller. */
+  /** Returns a node's election state. The last round's votes remain until it finds a controller. */
   #electionOf(
     id: number,
     role: Role,
@@ -195,13 +195,13 @@ export class Observer {
     this.#book.set('logs', `${id}/${name}`, { ...row, ...this.#dropped.get(`${id}/${name}`) })
   }
 
-  /** Reads what is new. */
+  /** Reads any new records into the tables, and returns whether the log has changed. */
   #hasChanged(key: string, signature: string, log: Readable): boolean {
     const known = this.#known.get(key) ?? { start: 0, end: 0, bytes: 0, signature: '' }
     if (known.signature === signature) return false
     this.#known.set(key, known)
     const isLonger = log.end > known.end
-    // Compacted, or cut and written anew in one event: everything may be another.
+    // If the log was compacted, or truncated and rewritten in one event, any record may differ.
     const isRewritten = log.bytes !== known.bytes && !isLonger && log.end === known.end
     const isSame = !isRewritten && this.#endsAsBefore(key, known, log)
     const from = Math.max(log.start, isSame ? known.end : 0)
@@ -223,7 +223,7 @@ export class Observer {
     this.#dropped.set(key, { dropped: [...dropped, { offset, record }].slice(-MAX_DROPPED) })
   }
 
-  /** False when the last record that was read is another one now. */
+  /** Returns false if the last record that was read has since been replaced. */
   #endsAsBefore(key: string, known: Known, log: Readable): boolean {
     if (known.end === 0 || known.end > log.end || known.end <= log.start) return true
     const last = this.#book.get('records', `${key}/${known.end - 1}`)
@@ -239,7 +239,7 @@ export class Observer {
       if (bytes.length === 0) break
       const first = next
       const rows = rowsIn(bytes, kindOf(key)).filter(({ offset }) => offset >= first)
-      // A compacted batch keeps its last offset, also without its last records.
+      // A compacted batch keeps its last offset even if its last records were removed.
       if (rows.length === 0) this.#book.set('records', `${key}/${next++}`, undefined)
       for (const { offset, row, change } of rows) {
         for (; next < offset; next++) this.#book.set('records', `${key}/${next}`, undefined)
@@ -247,7 +247,7 @@ export class Observer {
         if (before?.epoch !== row.epoch) this.#noteDropped(key, offset)
         this.#book.set('records', `${key}/${offset}`, row)
         next = offset + 1
-        // A follower that catches up would turn the groups back.
+        // Ignore followers, because one that is catching up would replay outdated group state.
         if (change === undefined || !log.isLed) continue
         if (change.kind === 'member') this.#changeMember(change)
         else this.#changeGroup(change)

@@ -1,12 +1,14 @@
-// What the page and the worker that plays a run tell each other.
+// The messages between the page and the worker that executes a run.
 import type { Act, Done } from './acts.ts'
 import type { LabEvent, Setup } from './events.ts'
 import type { Step } from './lesson.ts'
 import type { NewRow } from './tables.ts'
 
 export type Order =
-  /** First: begins a run, does again what was done in it, goes through some steps of a lesson, and
-   * plays on to `until`. */
+  /**
+   * The first command. It starts a run, replays the actions, performs the given lesson steps, and
+   * continues to `until`.
+   */
   | {
       readonly kind: 'open'
       readonly setup: Setup
@@ -14,20 +16,20 @@ export type Order =
       readonly steps: readonly Step[]
       readonly until: number
     }
-  /** Plays everything up to that virtual time. */
+  /** Executes all events up to this virtual time. */
   | { readonly kind: 'play'; readonly to: number }
-  /** Plays until something has changed that people look at. */
+  /** Executes events until something visible changes. */
   | { readonly kind: 'step' }
   | { readonly kind: 'act'; readonly act: Act }
   | { readonly kind: 'decode'; readonly message: number }
 
-/** Rows that were there before are known where it is heard. */
+/** An event as sent to the page. It omits the previous rows, which the page already has. */
 export interface Heard extends Omit<LabEvent, 'changes'> {
   readonly changes: readonly NewRow[]
 }
 
 export type Report =
-  /** `now`: nothing else happens until then. `isDone`: the order is carried out. */
+  /** No further event happens before `now`. `isDone` means that the command has finished. */
   | {
       readonly kind: 'played'
       readonly events: readonly Heard[]

@@ -1,17 +1,17 @@
-// The file of a language: its name in the first line, then each English sentence with its
-// translation in the next line, behind two spaces. Lines that begin with # are comments.
+// Parses a phrase book. The first line names the language. Each English text is followed by its
+// translation on the next line, indented by two spaces. Lines that start with # are comments.
 import type { PhraseBook } from './language.ts'
 import { BadLesson } from './lesson.ts'
 import { standardCheck } from './old-spellings.ts'
 import { RENAMED_PHRASES } from './renamed-phrases.ts'
 
 export interface Language {
-  /** As its speakers call it. */
+  /** The native name of the language. */
   readonly name: string
   readonly phrases: PhraseBook
 }
 
-/** Throws BadLesson, which names the line. */
+/** Parses a phrase book. Throws BadLesson with the number of the invalid line. */
 export function readLanguage(text: string): Language {
   const [first = '', ...lines] = text.split(/\r?\n/)
   const [, name] = /^\uFEFF?language: +(.+?) *$/.exec(first) ?? []

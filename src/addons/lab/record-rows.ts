@@ -1,5 +1,5 @@
-// The records of a batch as rows for people: keys and values as text, what the metadata log and the
-// log of consumer groups say as sentences.
+// Converts record batches to rows for display. Keys and values become text, and records of the
+// metadata log and __consumer_offsets become short descriptions.
 import { CONTROL_TYPES, controlRecords } from '../../../protocol/records/control.ts'
 import { decodeRecords, type DecodedRecord } from '../../../protocol/records/decode.ts'
 import { ConsumerProtocolAssignment } from '../../../protocol/state/blobs.ts'
@@ -13,20 +13,22 @@ import type { GroupRow, RecordRow } from './tables.ts'
 
 export type LogKind = 'clients' | 'metadata' | 'groups'
 
-/** What a record of the group log changes, besides being one. */
+/** The change to group state that a record in __consumer_offsets represents. */
 export type GroupChange =
   | { readonly kind: 'offset'; readonly key: string; readonly offset: number | undefined }
   | { readonly kind: 'group'; readonly name: string; readonly row: GroupRow | undefined }
   | MemberChange
 
-/** Of a group in the consumer protocol, which writes down each member by itself. */
+/**
+ * A change to one member in the consumer protocol, which stores each member in separate records.
+ */
 export interface MemberChange {
   readonly kind: 'member'
   readonly name: string
   readonly memberId: string
-  /** Where the record says it. */
+  /** The client ID, if the record contains it. */
   readonly clientId?: string
-  /** undefined: it has left. */
+  /** The member's assignment. It is undefined in an assignment record if the member has left. */
   readonly reads?: {
     readonly epoch: number
     readonly topics: readonly { readonly topicId: string; readonly partitions: readonly number[] }[]

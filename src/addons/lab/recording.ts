@@ -1,5 +1,5 @@
-// All that was seen of one run, and one moment of it that is shown. Moving to another moment plays
-// the differences between the two, forwards or back.
+// The recorded events of a run and the state at the displayed time. Seeking applies or reverts the
+// changes between two times.
 import type { Done } from './acts.ts'
 import type { LabEvent } from './events.ts'
 import { Book, type View } from './tables.ts'
@@ -8,9 +8,9 @@ export class Recording {
   readonly #book = new Book()
   readonly #events: LabEvent[] = []
   readonly #acts: Done[] = []
-  /** Events up to here are shown. */
+  /** The number of events that are applied to the displayed state. */
   #shown = 0
-  /** Virtual time up to which everything is known. */
+  /** The virtual time up to which the run has been recorded. */
   end = 0
 
   get events(): readonly LabEvent[] {
@@ -21,12 +21,12 @@ export class Recording {
     return this.#book.view
   }
 
-  /** Index of the first event that is not shown. */
+  /** The index of the first event that is not applied yet. */
   get shown(): number {
     return this.#shown
   }
 
-  /** Acts of the viewer, in their order. */
+  /** The user's actions, in order. */
   get acts(): readonly Done[] {
     return this.#acts
   }
@@ -40,7 +40,7 @@ export class Recording {
     this.end = Math.max(this.end, end)
   }
 
-  /** Shows the moment after everything that happened until `time`. */
+  /** Shows the state after all events up to and including `time`. */
   showTime(time: number): void {
     let low = 0
     let high = this.#events.length

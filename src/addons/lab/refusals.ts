@@ -1,9 +1,9 @@
-// Why a record is not written yet, or never will be, in words for people who learn.
+// Explains to the learner why a write is delayed or has failed.
 import { KafkaError } from '../../client/errors.ts'
 import { phrase } from './language.ts'
 import { UNREACHED } from './tables.ts'
 
-/** Answers that only send the producer elsewhere, or ask it to wait. */
+/** Errors that only redirect the producer or make it wait. */
 const ELSEWHERE: ReadonlySet<string> = new Set([
   'NOT_LEADER_OR_FOLLOWER',
   'LEADER_NOT_AVAILABLE',

@@ -1,14 +1,15 @@
-// Plays the steps of a lesson by themselves: does what their `do:` lines say, and lets time pass
-// until their checks are true. So a page can open any moment of a lesson, and a test can play all.
+// Performs lesson steps automatically: runs their `do:` lines, then advances time until their
+// checks are true. The page uses this to open a lesson at any step, and tests use it to play every
+// lesson.
 import { holds } from './conditions.ts'
 import type { LabEvent } from './events.ts'
 import type { Lab } from './lab.ts'
 import { actOf } from './instructions.ts'
 import type { Step } from './lesson.ts'
 
-/** Virtual time between two acts. */
+/** The virtual time between two actions. */
 const BETWEEN_MS = 400
-/** A step whose checks are not true by then cannot be done as it is written. */
+/** The timeout, in virtual time, for a condition or for the checks of a step to become true. */
 const MOST_MS = 90_000
 
 export class StepNeverDone extends Error {
@@ -31,7 +32,7 @@ export async function playSteps(
       }
     }
     for (const line of does) {
-      // Where it waits for something, it comes at that very moment.
+      // If the action has to wait for a condition, perform it as soon as the condition is met.
       if (actOf(line, lab.view) !== undefined) await playTo(lab, lab.now + BETWEEN_MS, played)
       await waitFor(
         () => actOf(line, lab.view) !== undefined,

@@ -10,7 +10,7 @@ export interface Label {
 export interface LabelPlace {
   /** 0 is directly under the records. */
   readonly lane: number
-  /** The text is left of its sign, because the row ends before it would. */
+  /** Whether the text is left of its marker, because it would otherwise overflow the row. */
   readonly isFlipped: boolean
 }
 

@@ -1,5 +1,5 @@
-// A run of the simulation, to look at: `npm run sim -- --seed N --open`. It stands still between
-// two events until somebody asks for the next one. Nobody can act in it.
+// A read-only view of a simulation run, for `npm run sim -- --seed N --open`. The simulation pauses
+// after each event until the next event is requested.
 import type { Cluster } from '../../simulation/cluster.ts'
 import type { LabEvent, SimulationSetup } from './events.ts'
 import { Observer } from './observer.ts'
@@ -14,7 +14,7 @@ export class SimulatedRun {
   #passed = 0
   #failure: Error | undefined
   #isOver = false
-  /** Lets the simulation go on; settles when it has played the next event. */
+  /** Resumes the simulation for one event. */
   #goOn: () => void = () => undefined
   #played: () => void = () => undefined
 
@@ -44,7 +44,7 @@ export class SimulatedRun {
     return { number: 0, at: this.now, changes: this.#book.everything() }
   }
 
-  /** Throws what the simulation holds against the cluster. */
+  /** Executes the next event. Throws if the simulation has detected a failure. */
   async step(): Promise<LabEvent> {
     await this.#next(this.#goOn)
     if (this.#failure !== undefined) throw this.#failure

@@ -1,5 +1,5 @@
-// A producer that writes by itself, a record every so often. Its keys take turns, or one of them
-// is hot. The records of each key are numbered, so that their order can be seen.
+// A producer that writes records at a fixed interval. It cycles through its keys, or favours one
+// hot key. The records of each key are numbered to make their order visible.
 import type { Alarm } from '../../../base/clock.ts'
 import type { Client } from '../../client/client.ts'
 import { Producer } from '../../client/producer.ts'
@@ -8,13 +8,13 @@ import type { ClientRow } from './tables.ts'
 
 type Flow = Extract<Act, { readonly do: 'flow' }>
 
-/** They spread evenly over two and over three partitions. */
+/** These keys spread evenly over both two and three partitions. */
 const KEYS = ['anna', 'bob', 'zoe', 'mia', 'dan', 'leo']
-/** With a hot key, only one record of so many has another. */
+/** With a hot key, only one in this many records cycles through the keys. */
 const HOT_TURNS = 10
-/** It stops by itself then: the page keeps every record. */
+/** The producer stops after this many records, because the page keeps every record in memory. */
 const MOST_RECORDS = 500
-/** Records without an answer; above it the producer skips its turn. */
+/** The limit of unacknowledged records. At the limit, the producer skips a write. */
 const MOST_SENDING = 20
 const LEAST_EVERY_MS = 100
 
@@ -44,7 +44,7 @@ export class SteadyProducer {
     this.#tell()
   }
 
-  /** Asks anew how many partitions a topic has, as clients do after metadata.max.age.ms. */
+  /** Refreshes a topic's partition count, as clients do after metadata.max.age.ms. */
   refresh(topic: string): void {
     this.#client.forget(topic)
     this.#producer = new Producer({ client: this.#client })

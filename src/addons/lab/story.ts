@@ -1,5 +1,5 @@
-// What an event means, in sentences for people who learn: who leads now and why, which record is
-// replicated, which one is lost.
+// Narrates events for the learner, such as leader changes and their causes, replicated records and
+// lost records.
 import { type Act, wordsOf } from './acts.ts'
 import { controllerOf } from './conditions.ts'
 import type { LabEvent } from './events.ts'
@@ -24,13 +24,13 @@ export interface Moment {
   readonly at: number
   readonly text: string
   readonly tone: Tone
-  /** Nobody should miss it: who leads has changed, or a record is lost. */
+  /** Whether the event is important enough to stay in the caption, such as a leader change. */
   readonly isNews: boolean
 }
 
 export type Tone = 'act' | 'good' | 'bad' | 'plain'
 
-/** `view` is as the event left it. */
+/** Returns the narration for an event. `view` is the state after the event. */
 export function momentsOf({ act, at, changes }: LabEvent, view: View): Moment[] {
   const moments: Moment[] = []
   const say: Say = (text, tone = 'plain', isNews = false) => {
@@ -44,7 +44,7 @@ export function momentsOf({ act, at, changes }: LabEvent, view: View): Moment[] 
   return moments
 }
 
-/** A write names its topic where there is a choice. */
+/** Describes an action. A write names its topic if there is more than one topic. */
 function deedOf(act: Act, view: View): string {
   const words = wordsOf(act)
   if (act.do !== 'write') return words
@@ -53,7 +53,7 @@ function deedOf(act: Act, view: View): string {
   return hasOthers ? t`${words}, to ${act.topic}` : words
 }
 
-/** Topics of Kafka's own are left out: their story is told by what they hold. */
+/** Returns whether a topic is internal. Internal topics are narrated only through their effects. */
 export function isInternal(name: string): boolean {
   return name.startsWith('__')
 }
@@ -130,7 +130,7 @@ const TELLERS: Partial<Record<keyof Tables, unknown>> = {
 function tellOfWrite(before: WriteRow | undefined, after: WriteRow, say: Say): void {
   const what = valueOf(after)
   const why = translated(after.error ?? '')
-  // Trouble passes: the producer tries again.
+  // The error is retriable, so the write is still pending.
   if (after.state === 'sending' && after.error !== null && after.error !== before?.error) {
     if (after.error === UNREACHED) say(t`The producer got no response for ${what} and is retrying`)
     else say(t`${what} was rejected: ${why}. The producer is retrying`, 'bad', true)
@@ -239,7 +239,7 @@ function tellOfNode(
   if (failedVotes > (before.failedVotes ?? 0)) {
     const [got, all] = [before.votes?.granted.length ?? 1, view.nodes.size]
     const isFirst = failedVotes === 1
-    // A candidate has won the pre-vote, so whoever refuses it now has voted otherwise.
+    // A candidate has already won the pre-vote, so a node that rejects it has voted for another.
     if (before.role === 'candidate' && (before.votes?.refused.length ?? 0) > 0) {
       say(
         t`Node ${id} got ${got} of ${all} votes. The vote was split, so this election has no winner`,
@@ -248,7 +248,8 @@ function tellOfNode(
       const text = t`Node ${id} got ${got} of ${all} votes. Without a majority, no metadata can be committed`
       say(text, 'bad', isFirst)
     } else if (isFirst) {
-      // The cluster goes on meanwhile, and the ballot of the node counts the repetitions.
+      // The cluster keeps working, so narrate only the first failure. The node's ballot counts the
+      // rest.
       say(
         t`Node ${id} got ${got} of ${all} votes. The other nodes already have a controller`,
         'bad',
@@ -256,7 +257,7 @@ function tellOfNode(
       )
     }
   }
-  // A node that starts asks too, and is told who the controller is.
+  // A starting node also requests votes until it discovers the controller, which is not news.
   const isExpected = after.state === 'starting' && controllerOf(view) !== undefined
   if (votes !== undefined && before.votes === undefined && !isExpected) {
     say(t`Node ${id} cannot reach a controller and requests votes`)
@@ -296,7 +297,7 @@ function tellOfPartition(
   }
 }
 
-/** Why `leader` does not lead any more. */
+/** Returns why `leader` is no longer the leader. */
 function reasonOf(leader: number, after: PartitionRow, view: View): string {
   if (after.isUnclean === true) {
     return t`No in-sync replica is running and unclean.leader.election.enable is true`
@@ -326,11 +327,11 @@ function tellOfLog(
     say(t`Node ${node} deleted the records of ${name} before offset ${after.start}`)
   }
   if (after.state === 'leader' && before.state !== 'leader') tellOfLost(node, name, view, say)
-  // The leader knows first; the others hear of it.
+  // Narrate only the leader's high watermark, because the followers learn it later.
   if (after.state !== 'leader' || after.highWatermark <= before.highWatermark) return
   const last = view.records.get(`${key}/${after.highWatermark - 1}`)
   if (last?.marker !== null) return
-  // The records of the steady producer would drown everything else.
+  // Skip the steady producer's records, which would flood the narration.
   if (![...view.writes.values()].some((write) => isOf(write, last))) return
   const count = view.partitions.get(name)?.inSync.length ?? 0
   const what = valueOf(last)
@@ -367,7 +368,7 @@ function hasCopy(write: WriteRow, view: View): boolean {
   })
 }
 
-/** What the last leader had acknowledged and the new one never got. */
+/** Narrates records that the previous leader acknowledged but the new leader never received. */
 function tellOfLost(node: string, name: string, view: View, say: Say): void {
   const epoch = view.logs.get(`${node}/${name}`)!.epoch
   const last = [...view.nodes.keys()].find((id) => {

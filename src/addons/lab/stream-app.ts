@@ -1,6 +1,6 @@
-// A stream application: reads a topic, keeps a table of it, and writes each change of the table to
-// another topic. Its topology runs in the driver that also tests topologies. That topic is also the
-// table's changelog: after a crash or a rebalance the table is restored from it.
+// A stream application that aggregates a topic into a table and writes each change to an output
+// topic. Its topology runs in TopologyTestDriver. The output topic is also the changelog, from
+// which the table is restored after a crash or a rebalance.
 import { StreamsBuilder } from '../streams/streams-builder.ts'
 import { Serdes } from '../streams/serdes.ts'
 import { type TestOutputTopic, TopologyTestDriver } from '../streams/test-driver.ts'
@@ -18,14 +18,14 @@ export interface StreamOptions {
   readonly from: string
   readonly to: string
   readonly makes: Makes
-  /** Told the whole table after each change. */
+  /** Called with the whole table after each change. */
   readonly changed: (rows: Readonly<Record<string, string>>) => void
 }
 
 const STORE = 'table'
 const TEXT = { key: Serdes.string, value: Serdes.string }
 
-/** What a consumer has to do to be such an application. */
+/** Returns the callbacks that turn a consumer into a stream application. */
 export function streamWork({ client, from, to, makes, changed }: StreamOptions): Work {
   let table = new StreamTable(from, to, makes)
   return {
@@ -54,7 +54,7 @@ class StreamTable {
   readonly #from: string
   readonly #driver: TopologyTestDriver
   readonly #output: TestOutputTopic<string, string>
-  /** Rows from the changelog, until a new record moves them into the driver's store. */
+  /** Rows restored from the changelog. The next record of a key moves its row into the store. */
   readonly #restored = new Map<string, number>()
 
   constructor(from: string, to: string, makes: Makes) {
@@ -79,15 +79,15 @@ class StreamTable {
     this.#output = this.#driver.createOutputTopic(to, TEXT.key, TEXT.value)
   }
 
-  /** Takes a record of the changelog. Other writers may have put text there: that is skipped. */
+  /** Applies a changelog record. Non-numeric values from other producers are skipped. */
   restore(key: string, value: string | null): void {
     if (value === null) this.#restored.delete(key)
     else if (isNumber(value)) this.#restored.set(key, Number(value))
   }
 
-  /** Returns what the record has changed. */
+  /** Processes an input record and returns the resulting changelog records. */
   take({ key, value, timestamp }: ConsumedRecord): { key: Buffer; value: Buffer }[] {
-    // Without a key it belongs to no row.
+    // A record without a key belongs to no row.
     if (key === null) return []
     this.#driver.pipeBytes(this.#from, { key, value, timestamp, headers: [] })
     return this.#output.readKeyValuesToList().map(([name, now]) => {

@@ -1,5 +1,5 @@
-// What is known of a cluster at one moment, as plain rows in a few tables, and how one moment
-// differs from the next. Differences can be taken back, so a history needs no copies.
+// The state of a cluster as plain rows in a few tables, and the changes between two states. Changes
+// are reversible, so the history needs no snapshots.
 import type { Act, Pace } from './acts.ts'
 import { phrase } from './language.ts'
 
@@ -7,16 +7,16 @@ export type NodeState = 'down' | 'starting' | 'running' | 'paused' | 'stopping' 
 
 export interface NodeRow {
   readonly state: NodeState
-  /** In the quorum of the metadata. */
+  /** The node's role in the metadata quorum. */
   readonly role: string
   readonly epoch: number
-  /** -1: knows none. */
+  /** The quorum leader that this node knows of, or -1. */
   readonly leader: number
   readonly votedFor: number
   readonly diskIsFull: boolean
-  /** While it asks for votes: the nodes that have answered, itself among the first. */
+  /** The responses to the node's vote requests. `granted` includes the node itself. */
   readonly votes?: { readonly granted: readonly number[]; readonly refused: readonly number[] }
-  /** Its rounds of asking that have ended without a majority, since it last knew a controller. */
+  /** The number of election rounds that failed since the node last knew a controller. */
   readonly failedVotes?: number
 }
 
@@ -28,7 +28,7 @@ export interface PartitionRow {
   readonly epoch: number
   readonly replicas: readonly number[]
   readonly inSync: readonly number[]
-  /** The leader was not in sync when it was chosen; set until it reports that it has recovered. */
+  /** Set after an unclean leader election, until the leader reports that it has recovered. */
   readonly isUnclean?: true
 }
 
@@ -42,24 +42,24 @@ export interface LogRow {
   readonly lastStable: number
   /** Base offsets of the segments, oldest first. */
   readonly segments: readonly number[]
-  /** After a power loss: the records from `end` on that were in memory only, by offset. */
+  /** After a power loss, the records from `end` onwards that were never flushed, by offset. */
   readonly unsynced?: Readonly<Record<number, RecordRow>>
-  /** The latest records that this log had, and lost by truncation or a power loss. */
+  /** The most recent records that this log lost through truncation or a power loss. */
   readonly dropped?: readonly { readonly offset: number; readonly record: RecordRow }[]
 }
 
 export interface RecordRow {
   readonly epoch: number
   readonly key: string | null
-  /** null: a tombstone. */
+  /** The record value. It is null for a tombstone or a transaction marker. */
   readonly value: string | null
-  /** What the broker itself wrote to end a transaction. */
+  /** The type of the transaction marker, if the record is one. */
   readonly marker: 'commit' | 'abort' | null
-  /** Of the producer, where it has one. */
+  /** The producer ID, or -1 if there is none. */
   readonly producer: number
   readonly isTransactional: boolean
   readonly timestamp: number
-  /** The offset at which its batch begins. */
+  /** The base offset of the record's batch. */
   readonly batch: number
 }
 
@@ -68,117 +68,121 @@ export interface ClientRow {
   readonly name: string
   readonly state: string
   readonly group: string | null
-  /** Of the group; the classic one where nothing is said. */
+  /** The group protocol. It is absent for the classic protocol. */
   readonly protocol?: 'consumer'
-  /** Partitions with the offset that is read next. */
+  /** The consumer's position in each assigned partition. */
   readonly reads: Readonly<Record<string, number>>
-  /** The newest last. */
+  /** The values that the consumer has processed, oldest first. */
   readonly seen: readonly string[]
-  /** Of a stream application: the value of each key. */
+  /** For a stream application, the value of each key. */
   readonly table: Readonly<Record<string, string>> | null
-  /** Of a consumer: how it was started, with its pace of now. */
+  /** For a consumer, its settings, including later changes. */
   readonly settings?: Extract<Act, { readonly do: 'consume' }> & Pace
-  /** It crashed while it had partitions. */
+  /** Whether the consumer had assigned partitions when it crashed. */
   readonly diedReading?: boolean
-  /** How often it has left its group after max.poll.interval.ms. */
+  /** How often the consumer left its group because it exceeded max.poll.interval.ms. */
   readonly overruns?: number
-  /** Its commits that the coordinator has refused. */
+  /** How many of the consumer's commits the coordinator rejected. */
   readonly refusedCommits?: number
-  /** Of the steady producer: its orders, and how many records Kafka has acknowledged. */
+  /** For the steady producer, its settings and the number of acknowledged records. */
   readonly flow?: Extract<Act, { readonly do: 'flow' }> & { readonly written: number }
 }
 
-/** What the applications of one group have done with one record. */
+/** How one group has processed one record. */
 export interface WorkRow {
-  /** How often its work was finished. */
+  /** How many times the record was processed. */
   readonly times: number
-  /** The consumer that has polled it and not finished it; that consumer may be dead. */
+  /**
+   * The consumer that has polled the record but not finished it. That consumer may have crashed.
+   */
   readonly heldBy: string | null
-  /** A younger record with its key was finished first. */
+  /** Whether a newer record with the same key was processed first. */
   readonly isOvertaken: boolean
 }
 
-/** What an administrator has asked for. */
+/** An admin request and its result. */
 export interface RequestRow {
   readonly kind: Act['do']
-  /** Whose offsets are set. */
+  /** The group whose offsets are reset. */
   readonly group?: string
-  /** It asks for fewer partitions than the topic has. */
+  /** Whether the request asks for fewer partitions than the topic has. */
   readonly shrinks?: boolean
   readonly what: string
   readonly state: 'sent' | 'done' | 'refused'
   readonly error: string | null
 }
 
-/** A record that somebody wanted to have written. */
+/** A write by the user and its status. */
 export interface WriteRow {
   readonly client: number
   readonly topic: string
   readonly key: string | null
   readonly value: string | null
   readonly acks: string
-  /** With acks=0 `acknowledged` only means sent. */
+  /** With acks=0, `acknowledged` means only that the record was sent. */
   readonly state: 'sending' | 'acknowledged' | 'failed'
-  /** Tells it from other records with the same value; a transaction's records have none. */
+  /** Distinguishes records with the same value. It is absent for transactional writes. */
   readonly timestamp?: number
   readonly partition: number
   readonly offset: number
-  /** Why it is not written; tried again while it is sending. */
+  /** Why the write has not succeeded. While the state is `sending`, the producer retries. */
   readonly error: string | null
 }
 
-/** An `error` with which nobody has refused the record: the producer looks for the leader. */
+/** The `error` of a write that was not rejected, while the producer is looking for the leader. */
 export const UNREACHED = phrase('the producer cannot reach the leader')
 
 export interface Message {
   readonly id: number
   readonly from: number
   readonly to: number
-  /** Between members of the metadata quorum. */
+  /** Whether the message is on a connection to a controller port. */
   readonly isQuorum: boolean
   readonly api: string
   readonly isRequest: boolean
   readonly sentAt: number
-  /** When it arrives if nothing holds it up. */
+  /** The expected arrival time, or null if the message is blocked. */
   readonly due: number | null
-  /** What it is about, in a few words. */
+  /** A short summary of the message. */
   readonly text: string
-  /** Values of the records that it carries; at most a few. */
+  /** The values of the first few records in the message. */
   readonly records: readonly string[]
-  /** Says only that its sender is alive, or that there is nothing new. */
+  /** Whether the message is routine traffic, such as a heartbeat or an empty fetch. */
   readonly isRoutine: boolean
-  /** Kafka's name of the first error in it. */
+  /** The name of the first Kafka error code in the message. */
   readonly error: string | null
 }
 
 export interface GroupRow {
-  /** In the consumer protocol the highest epoch of a member. */
+  /** The group generation. In the consumer protocol, it is the highest member epoch. */
   readonly generation: number
   readonly members: Readonly<Record<string, readonly string[]>>
 }
 
 export interface Tables {
-  /** By id. */
+  /** Keyed by node ID. */
   readonly nodes: NodeRow
-  /** By name, such as orders-0. */
+  /** Keyed by partition name, such as orders-0. */
   readonly partitions: PartitionRow
-  /** By node and partition: 1/orders-0. */
+  /** Keyed by node and partition, such as 1/orders-0. */
   readonly logs: LogRow
-  /** By node, partition and offset: 1/orders-0/17. */
+  /** Keyed by node, partition and offset, such as 1/orders-0/17. */
   readonly records: RecordRow
   readonly messages: Message
-  /** Messages that somebody has lost on purpose. */
+  /** The messages that the user has dropped. */
   readonly lost: Message
   readonly clients: ClientRow
   readonly writes: WriteRow
   readonly groups: GroupRow
-  /** By group and partition: billing/orders-0. */
+  /** Committed offsets, keyed by group and partition, such as billing/orders-0. */
   readonly offsets: number
-  /** By group, partition and offset: billing/orders-0/17. */
+  /** Keyed by group, partition and offset, such as billing/orders-0/17. */
   readonly work: WorkRow
-  /** Links that are cut, as 1>2. */
+  /** The links that are cut, with keys such as 1>2. */
   readonly cuts: true
-  /** What was set explicitly, by topic and key: `orders retention.ms`; `* KEY` of all brokers. */
+  /**
+   * Configuration overrides, with keys such as `orders retention.ms`, or `* KEY` for all brokers.
+   */
   readonly settings: string
   readonly requests: RequestRow
 }
@@ -190,12 +194,12 @@ export type View = { readonly [Name in TableName]: ReadonlyMap<string, Tables[Na
 export interface Change<Name extends TableName = TableName> {
   readonly table: Name
   readonly key: string
-  /** undefined: there was no such row. */
+  /** The previous row, or undefined if there was none. */
   readonly before: Tables[Name] | undefined
   readonly after: Tables[Name] | undefined
 }
 
-/** As it is sent to somebody who knows all rows that were there before. */
+/** A change without the previous row, for a receiver that already has it. */
 export type NewRow = Omit<Change, 'before'>
 
 type Stored = Record<TableName, Map<string, unknown>>
@@ -221,7 +225,7 @@ export function emptyView(): View {
   return Object.fromEntries(NAMES.map((name) => [name, new Map()])) as unknown as View
 }
 
-/** Rows that change, and what has changed since it was asked the last time. */
+/** Holds the tables and records their changes until takeChanges() collects them. */
 export class Book {
   readonly #tables = Object.fromEntries(NAMES.map((name) => [name, new Map()])) as Stored
   #changes: Change[] = []
@@ -234,7 +238,7 @@ export class Book {
     return this.view[table].get(key)
   }
 
-  /** A row that says the same as before changes nothing. */
+  /** Sets or deletes a row. No change is recorded if the row is equal to the previous one. */
   set<Name extends TableName>(table: Name, key: string, after: Tables[Name] | undefined): void {
     const before = this.get(table, key)
     if (before === after || same(before, after)) return
@@ -243,7 +247,7 @@ export class Book {
     this.#changes.push(change)
   }
 
-  /** All rows, as changes from nothing. */
+  /** Returns changes that create all current rows. */
   everything(): Change[] {
     return NAMES.flatMap((table) =>
       Array.from(this.#tables[table], ([key, after]) => {
@@ -258,12 +262,12 @@ export class Book {
     return changes
   }
 
-  /** What somebody else's book has recorded. */
+  /** Applies changes that another store has recorded. */
   play(changes: readonly Change[]): void {
     for (const change of changes) this.#apply(change, 'after')
   }
 
-  /** Plays what somebody else has sent, and returns it as changes that can be taken back. */
+  /** Applies received rows, and returns them as reversible changes. */
   learn(rows: readonly NewRow[]): Change[] {
     return rows.map(({ table, key, after }) => {
       const change = { table, key, before: this.get(table, key), after } as Change

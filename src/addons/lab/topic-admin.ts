@@ -1,5 +1,5 @@
-// What an administrator asks the cluster for: topics, partitions, settings and offsets. Asks
-// again while nobody can answer, and tells what was refused.
+// The lab's admin client for topics, partitions, configuration and offsets. It retries while the
+// cluster is unavailable, and returns an error message if a request is rejected.
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
@@ -15,12 +15,12 @@ import { phrase } from './language.ts'
 
 const TIMEOUT_MS = 4000
 const RETRY_MS = 200
-/** Kafka's numbers for what has settings. */
+/** Kafka's resource types for configuration requests. */
 const OF_TOPIC = 2
 const OF_BROKERS = 4
 
 export interface Setting {
-  /** null: all brokers. */
+  /** The topic to configure, or null for all brokers. */
   readonly topic: string | null
   readonly name: string
   readonly value: string
@@ -40,10 +40,10 @@ export class TopicAdmin {
     this.#nodes = nodes
   }
 
-  /** Resolves with why it was refused, or null when the topic is there. */
+  /** Creates a topic. Resolves with null on success, or with an error message. */
   create({ name, partitions, replicas, settings = {} }: TopicSetup): Promise<string | null> {
     const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }))
-    // Node 1 leads the first partition: what a lesson says of it holds for every seed.
+    // Node 1 always leads the first partition, so that lessons can rely on it with any seed.
     const assignments = Array.from({ length: partitions }, (_, partitionIndex) => ({
       partitionIndex,
       brokerIds: this.#nodes
@@ -58,7 +58,7 @@ export class TopicAdmin {
     })
   }
 
-  /** Resolves with why it was refused, or null when the cluster has taken it. */
+  /** Sets a configuration value. Resolves with null on success, or with an error message. */
   set({ topic, name, value }: Setting): Promise<string | null> {
     const configs = [{ name, configOperation: 0, value }]
     const resourceType = topic === null ? OF_BROKERS : OF_TOPIC
@@ -72,7 +72,7 @@ export class TopicAdmin {
     })
   }
 
-  /** Resolves with why it was refused, or null when the topic has so many partitions. */
+  /** Changes the partition count. Resolves with null on success, or with an error message. */
   grow(name: string, count: number): Promise<string | null> {
     const topics = [{ name, count, assignments: null }]
     const draft = { topics, timeoutMs: TIMEOUT_MS, validateOnly: false }
@@ -82,7 +82,7 @@ export class TopicAdmin {
     })
   }
 
-  /** Commits the oldest offsets for a group. Resolves with why it was refused, or null. */
+  /** Resets a group's offsets to the earliest. Resolves with null, or with an error message. */
   rewind(group: string, topics: readonly string[]): Promise<string | null> {
     return this.#ask(errors.NONE, async () => {
       const offsets: GroupOffsets = new Map()
@@ -104,7 +104,7 @@ export class TopicAdmin {
     })
   }
 
-  /** Groups may use the consumer protocol from now on. */
+  /** Enables the consumer protocol in the cluster. */
   serveConsumerProtocol(): Promise<string | null> {
     const featureUpdates = [{ feature: GROUP_VERSION, maxVersionLevel: 1 }]
     return this.#ask(errors.NONE, () =>
@@ -112,7 +112,9 @@ export class TopicAdmin {
     )
   }
 
-  /** `done`: what a second attempt is told when the first one had come through. */
+  /**
+   * Retries a request. `done` is the error code on a retry that means an earlier attempt succeeded.
+   */
   async #ask(done: number, ask: () => Promise<Answer>): Promise<string | null> {
     for (let isRepeated = false; ; isRepeated = true) {
       const answer = await ask().catch(() => undefined)

@@ -1,6 +1,5 @@
-// The messages between the ends of a simulated network: cuts what is sent into requests and
-// replies, says in a few words what each is about, and decodes one whole on demand. Knows no
-// broker.
+// Observes the traffic on a simulated network. It splits the bytes into requests and responses,
+// summarizes each, and decodes a message fully on demand. It does not depend on the broker.
 import { pushAll } from '../../../base/arrays.ts'
 import { apiByKey } from '../../../protocol/api/index.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
@@ -18,7 +17,7 @@ import type { Message } from './tables.ts'
 import type { Parcel, Wires, WireWatch } from '../../simulation/wires.ts'
 
 export interface TrafficWatch {
-  /** The port serves the metadata quorum. */
+  /** Returns whether the port belongs to the metadata quorum. */
   isQuorum(port: number): boolean
   sent(message: Message): void
   ended(id: number, outcome: 'arrived' | 'lost'): void
@@ -31,20 +30,22 @@ interface Kept {
   readonly version: number
 }
 
-/** The bytes of so many messages are kept for those who want to read them. */
+/** The number of recent messages whose bytes are kept for decoding. */
 const MOST_KEPT = 20_000
 
 export class Traffic implements WireWatch {
   readonly #wires: Wires
   readonly #watch: TrafficWatch
   #nextId = 1
-  /** Requests without a reply, by connection and correlation id. */
+  /** The requests that await a response, by connection and correlation ID. */
   readonly #asked = new Map<string, { readonly apiKey: number; readonly version: number }>()
   readonly #byParcel = new Map<Parcel, number[]>()
-  /** Nobody is told of messages yet: what these are about is found out when somebody is. */
+  /**
+   * The messages in flight before begin() is called. They are decoded only when they are reported.
+   */
   #untold: Map<number, () => Message> | undefined = new Map()
   readonly #kept = new Map<number, Kept>()
-  /** The beginning of a frame whose rest is not sent yet, by connection and direction. */
+  /** Incomplete frames, by connection and direction. */
   readonly #rest = new Map<string, Buffer>()
 
   constructor(wires: Wires, watch: TrafficWatch) {
@@ -69,7 +70,7 @@ export class Traffic implements WireWatch {
     if (ids.length > 0) this.#byParcel.set(parcel, ids)
   }
 
-  /** From now on every message is told, and first those that are on their way. */
+  /** Starts reporting messages, beginning with those that are already in flight. */
   begin(): void {
     const untold = this.#untold ?? new Map<number, () => Message>()
     this.#untold = undefined
@@ -84,7 +85,9 @@ export class Traffic implements WireWatch {
     this.#ended(parcel, 'lost')
   }
 
-  /** Breaks the connection that carries the message. False when it is not on its way. */
+  /**
+   * Breaks the connection that carries a message. Returns false if the message is not in flight.
+   */
   lose(id: number): boolean {
     const parcel = this.#kept.get(id)?.parcel
     if (parcel === undefined || !this.#byParcel.has(parcel)) return false
@@ -92,7 +95,7 @@ export class Traffic implements WireWatch {
     return true
   }
 
-  /** The message with all its fields, for people to read; undefined when it is forgotten. */
+  /** Returns all fields of a message for display, or undefined if its bytes are no longer kept. */
   decode(id: number): { readonly version: number; readonly body: unknown } | undefined {
     const kept = this.#kept.get(id)
     if (kept === undefined) return undefined
@@ -166,7 +169,7 @@ export class Traffic implements WireWatch {
       text,
       records: isQuorum ? [] : valuesOf(body),
       isRoutine,
-      // A member that joins is always told its id like this.
+      // MEMBER_ID_REQUIRED is a normal part of joining a group, so it is not shown as an error.
       error: code === errors.NONE || code === errors.MEMBER_ID_REQUIRED ? null : errorName(code),
     }
   }
@@ -188,7 +191,7 @@ function bodyOf(frame: Buffer, apiKey: number, version: number, isRequest: boole
   return reader(api.response, version)(source)
 }
 
-/** The first code that is not NONE, wherever it stands. */
+/** Returns the first error code other than NONE, at any depth of the message. */
 function firstError(body: unknown): number {
   if (typeof body !== 'object' || body === null || ArrayBuffer.isView(body)) return errors.NONE
   for (const [name, value] of Object.entries(body)) {
@@ -208,7 +211,7 @@ function valuesOf(body: unknown): string[] {
     if (found.length >= MOST_VALUES) break
     if (name === 'records' && ArrayBuffer.isView(value)) {
       const records = recordsIn(value as Uint8Array)
-      // What Kafka's own topics hold is no text.
+      // The values in Kafka's internal topics are not text, so they are filtered out.
       const texts = records.map(({ value }) => (value === null ? 'tombstone' : textIn(value)))
       pushAll(
         found,
@@ -223,7 +226,7 @@ function textOf(bytes: Uint8Array | null): string | null {
   return bytes === null ? null : shownText(bytes)
 }
 
-/** As JSON can hold it: bytes as text, records decoded. */
+/** Converts a message to JSON-compatible values, with bytes as text and records decoded. */
 function readable(value: unknown, name = ''): unknown {
   if (ArrayBuffer.isView(value)) {
     const bytes = value as Uint8Array

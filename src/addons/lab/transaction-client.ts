@@ -1,5 +1,5 @@
-// One transactional producer whose steps the viewer takes: begin, write, commit or abort. It
-// repeats each request until somebody answers it.
+// A transactional producer that the user controls step by step: begin, write, commit or abort. It
+// retries each request until it succeeds or fails with a non-retriable error.
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
@@ -11,7 +11,7 @@ import type { Client } from '../../client/client.ts'
 import { ClientError, KafkaError } from '../../client/errors.ts'
 import { partitionOfKey } from '../../client/partitioner.ts'
 
-/** The most that brokers allow by default: a viewer reads while a transaction is open. */
+/** The longest timeout that brokers allow by default, so the learner has time to read. */
 const TIMEOUT_MS = 900_000
 const REQUEST_MS = 3000
 const RETRY_MS = 200
@@ -28,9 +28,9 @@ export class TransactionClient {
   #producer = { producerId: -1, producerEpoch: -1 }
   readonly #sequences = new Map<string, number>()
   readonly #added = new Set<string>()
-  /** The next transaction begins with a new epoch, which also aborts an open one. */
+  /** If set, the next transaction starts with a new producer epoch, which aborts any open one. */
   #hasFailed = false
-  /** Steps wait for those before them. */
+  /** The last queued operation. Operations run one at a time, in order. */
   #last: Promise<unknown> = Promise.resolve()
 
   constructor(client: Client, id: string) {
@@ -134,7 +134,7 @@ export class TransactionClient {
     return result
   }
 
-  /** Throws what asking again does not mend. */
+  /** Retries an operation. Throws if the error is not retriable or the client is closed. */
   async #repeat<Result>(run: () => Promise<Result>): Promise<Result> {
     for (;;) {
       try {

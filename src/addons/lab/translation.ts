@@ -1,19 +1,21 @@
-// A lesson in another language: a file with the text only, laid over the lesson. Its `english:`
-// lines name the text that was translated, so a step whose English has changed since appears in
-// English and never tells a learner to do the wrong thing.
+// Applies a translation, which contains only text, to a lesson. Each `english:` line is a hash of
+// the original text. If the original of a step has changed, the step is shown untranslated, so an
+// outdated translation never gives wrong instructions.
 import { stringHash } from '../../../base/java-map.ts'
 import { type Lesson, readLesson, type Step } from './lesson.ts'
 
 export interface Translation {
   readonly lesson: Lesson
-  /** The parts that stay English, each with the line that its translation needs. */
+  /** The untranslated parts, each with the `english:` line that its translation needs. */
   readonly missing: readonly string[]
 }
 
 const MARK = /^english: *(\w+) *$/m
 const MARKS = new RegExp(MARK, 'gm')
 
-/** Throws BadLesson. Without any `english:` line the steps are taken in their order. */
+/**
+ * Translates a lesson, or throws BadLesson. Without `english:` lines, steps are matched by order.
+ */
 export function translate(lesson: Lesson, text: string): Translation {
   const own = readLesson(text.replace(MARKS, ''))
   const [headMark, ...marks] = text.split(/^## /m).map((part) => MARK.exec(part)?.[1])
@@ -33,7 +35,7 @@ export function translate(lesson: Lesson, text: string): Translation {
   return { lesson: { ...lesson, title, about, steps }, missing }
 }
 
-/** Commands are the same in every language: they keep their places between the paragraphs. */
+/** Replaces the text of a step. Code blocks are not translated and keep their positions. */
 function withWords(step: Step, { title, text, question, answer }: Step): Step {
   const worded = { ...step, title, question, answer }
   if (!text.every(isProse)) return { ...worded, text }
@@ -46,7 +48,7 @@ function isProse(paragraph: string): boolean {
   return !paragraph.startsWith('    ')
 }
 
-/** Commands in the text do not count: `samsa learn` rewrites them to `npx samsa`. */
+/** Hashes the text, ignoring inline commands because `samsa learn` rewrites them to `npx samsa`. */
 function markOf(texts: readonly string[]): string {
   const words = texts.join('\n').replaceAll(/`[^`]*`/g, (code) => (code.includes(' ') ? '' : code))
   return (stringHash(words) >>> 0).toString(36)

@@ -1,5 +1,5 @@
-// Writes down what the applications of one group do with the records of one topic: Kafka knows
-// only the committed offset, and cannot tell which record was worked on twice or never.
+// Tracks how one group processes the records of one topic. Kafka knows only the committed offset,
+// so it cannot tell which records were processed twice or skipped.
 import type { ConsumedRecord } from '../../client/consume.ts'
 import type { Book, WorkRow } from './tables.ts'
 
@@ -8,7 +8,7 @@ const UNTOUCHED: WorkRow = { times: 0, heldBy: null, isOvertaken: false }
 export class WorkTally {
   readonly #book: Book
   readonly #prefix: string
-  /** By key: the timestamp of the youngest record that was finished. */
+  /** The timestamp of the newest processed record of each key. */
   readonly #youngest = new Map<string, number>()
 
   constructor(book: Book, group: string, topic: string) {

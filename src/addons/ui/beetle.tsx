@@ -1,4 +1,4 @@
-// The sign of Samsa.
+// The Samsa logo.
 
 export function Beetle() {
   return (

@@ -1,14 +1,14 @@
-// A word of Kafka's that explains itself when the mouse or the keyboard comes to it.
+// A Kafka term that shows its definition on hover or keyboard focus.
 import type { ComponentChildren } from 'preact'
 import { TERMS, type TermName } from './terms.ts'
 
 interface TermProps {
   readonly name: TermName
-  /** Where the explanation opens; at the right edge of a page it needs the end. */
+  /** The edge at which the tooltip is aligned. Use `end` near the right edge of the page. */
   readonly side?: 'start' | 'end'
-  /** In another language. */
+  /** Overrides the definition, for example with a translation. */
   readonly meaning?: string
-  /** Default: the name. */
+  /** The text to show (default: the name of the term). */
   readonly children?: ComponentChildren
 }
 

@@ -1,4 +1,4 @@
-// Kafka's words, each with one explanation that every page shows.
+// The glossary of Kafka terms, shared by the lab and the console.
 
 export const TERMS = {
   'response time':
@@ -162,7 +162,7 @@ export function findTerm(name: string): TermName | undefined {
   return Object.hasOwn(TERMS, name) ? (name as TermName) : ALIASES.get(name)
 }
 
-/** Headings that are explained where they stand only: no lesson of the lab shows them. */
+/** Terms that appear only as tooltips in the console. The lab's glossary omits them. */
 export const HEADINGS: readonly string[] = [
   'response time',
   'share-partition start offset',

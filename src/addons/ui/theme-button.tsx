@@ -1,4 +1,4 @@
-// Goes from one theme to the next.
+// A button that cycles through the themes.
 import { useState } from 'preact/hooks'
 import { chosenTheme, showTheme, type Theme } from './theme.ts'
 
@@ -8,7 +8,7 @@ const THEMES: Readonly<Record<Theme, { readonly next: Theme; readonly sign: stri
   dark: { next: 'system', sign: '●' },
 }
 
-/** `labels`: in another language. */
+/** `labels` overrides the English labels, for example with translations. */
 export function ThemeButton({ labels }: { readonly labels?: Readonly<Record<Theme, string>> }) {
   const [theme, setTheme] = useState(chosenTheme)
   const { next, sign } = THEMES[theme]

@@ -1,4 +1,5 @@
-// Light or dark: what the machine says, until a person chooses. The choice is kept in this browser.
+// The light or dark theme. It follows the system until the user chooses one, and the choice is
+// saved in the browser.
 
 export type Theme = 'system' | 'light' | 'dark'
 
@@ -9,7 +10,7 @@ export function chosenTheme(): Theme {
   return kept === 'light' || kept === 'dark' ? kept : 'system'
 }
 
-/** Shows the theme and remembers it. Call it once with chosenTheme() before the page is drawn. */
+/** Applies and saves a theme. Call it once with chosenTheme() before the first render. */
 export function showTheme(theme: Theme): void {
   const root = document.documentElement
   if (theme === 'system') delete root.dataset['theme']
@@ -17,7 +18,7 @@ export function showTheme(theme: Theme): void {
   try {
     localStorage.setItem(KEY, theme)
   } catch {
-    // A browser that keeps nothing still shows it until the page is left.
+    // If storage is unavailable, the theme lasts only until the page is closed.
   }
 }
 

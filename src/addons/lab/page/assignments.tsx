@@ -22,7 +22,7 @@ export function Assignments({ view }: { readonly view: View }) {
   useLayoutEffect(() => {
     if (assignments.length === 0) return undefined
     const stage = layer.current!.parentElement!
-    // It also reports each element once at the start.
+    // The observer also fires once for each element when observation starts.
     const observer = new ResizeObserver(() => draw(stage, assignments))
     for (const part of [stage, ...stage.querySelectorAll('.client, .group, .node')]) {
       observer.observe(part)

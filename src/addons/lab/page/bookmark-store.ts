@@ -1,5 +1,4 @@
-// Keeps the bookmarks between visits: in the file of `samsa learn` where that serves the page, and
-// always in the browser.
+// Saves the learner's progress in the browser, and also in a file if `samsa learn` serves the page.
 import { type Bookmarks, NO_BOOKMARKS, readBookmarks } from '../bookmarks.ts'
 
 const KEY = 'samsa.lab'
@@ -8,7 +7,7 @@ const FILE = 'bookmarks.json'
 export class BookmarkStore {
   now: Bookmarks
   readonly #home: 'file' | 'browser' | 'nowhere'
-  /** One request after the other, so that the newest is written last. */
+  /** Serializes the requests, so that the newest state is written last. */
   #sent: Promise<unknown> = Promise.resolve()
 
   private constructor(home: 'file' | 'browser' | 'nowhere', now: Bookmarks | undefined) {
@@ -19,7 +18,7 @@ export class BookmarkStore {
   static async open(home: 'file' | 'browser' | 'nowhere'): Promise<BookmarkStore> {
     if (home === 'nowhere') return new BookmarkStore(home, undefined)
     const filed = home === 'file' ? await inFile() : undefined
-    // The file stays empty where it cannot be written.
+    // The file stays empty if it is not writable, so fall back to the browser's copy.
     return new BookmarkStore(home, filed?.last === undefined ? inBrowser() : filed)
   }
 
@@ -31,11 +30,11 @@ export class BookmarkStore {
     try {
       localStorage.setItem(KEY, body)
     } catch {
-      // A browser that keeps nothing still knows them until the page is left.
+      // If storage is unavailable, the progress lasts only until the page is closed.
     }
     if (this.#home !== 'file') return
     const send = (): Promise<Response> => fetch(FILE, { method: 'PUT', body, keepalive: true })
-    // The lab goes on when `samsa learn` has ended.
+    // The lab keeps working after `samsa learn` has exited.
     this.#sent = this.#sent.then(send).catch(() => undefined)
   }
 }

@@ -1,11 +1,11 @@
-// Fields of forms: one that offers a few values, and one for a whole number.
+// Form fields: a drop-down list and an integer input.
 
 interface ChoiceProps {
   readonly label: string
   readonly name: string
   readonly value: string
   readonly choose: (value: string) => void
-  /** Values, each with its text. */
+  /** The options, as pairs of value and label. */
   readonly children: readonly (readonly string[])[]
 }
 
@@ -29,7 +29,10 @@ export function Choice({ label, name, value, choose, children }: ChoiceProps) {
   )
 }
 
-/** For text fields: a phone's keyboard would turn `coffee` into `Coffee`, which no check accepts. */
+/**
+ * Attributes for text fields. Without them, a phone would change `coffee` to `Coffee`, which no
+ * check accepts.
+ */
 export const AS_TYPED = { autocapitalize: 'off', autocorrect: 'off', spellcheck: false } as const
 
 interface CountProps {

@@ -1,4 +1,4 @@
-// Producers, consumers and stream applications, beside the nodes that they talk to.
+// The cards for producers, consumers and stream applications next to the nodes.
 import { useState } from 'preact/hooks'
 import { type Act, USUAL_PACE } from '../acts.ts'
 import { groupsIn, isAlive, lagsOf, settingsOf } from '../group-facts.ts'
@@ -57,7 +57,7 @@ export function Producers({ view, act }: ClientsProps) {
   )
 }
 
-/** The newest group first, and in each the consumers that still run: those are looked at. */
+/** Renders the groups, newest first. Within each group, running consumers come first. */
 export function Consumers({ view, act }: ClientsProps) {
   const clients = [...view.clients].toSorted(
     ([, one], [, other]) => Number(isAlive(other)) - Number(isAlive(one)),
@@ -154,7 +154,7 @@ function ClientCard({ id, client, view, act }: CardProps) {
   )
 }
 
-/** In which it differs from a consumer that is added without any choice. */
+/** Returns labels for the consumer's settings that differ from the lab's defaults. */
 function habitsOf(client: ClientRow): string[] {
   const { settings, protocol } = client
   if (settings === undefined) return []

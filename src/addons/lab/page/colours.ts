@@ -1,9 +1,11 @@
-// The colour of a record: one for each key, so that the eye finds its way from log to log.
+// Gives each key a colour, so that its records are easy to follow across logs.
 
 const COLOURS = 6
 
-/** A variable of the theme; records without a key go by their value, unless the stage sets
- * --keyless. */
+/**
+ * Returns a theme colour. Records without a key are coloured by value, unless the stage sets
+ * --keyless.
+ */
 export function colourOf(key: string | null, value: string | null): string {
   const text = key ?? value ?? ''
   let hash = 0

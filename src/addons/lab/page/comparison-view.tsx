@@ -1,4 +1,4 @@
-// Two runs that began alike: what is different now.
+// The table of current differences between two runs.
 import { differencesOf } from '../comparison.ts'
 import { t } from '../language.ts'
 import type { Player } from './player.ts'

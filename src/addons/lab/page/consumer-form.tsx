@@ -1,4 +1,4 @@
-// The forms that start a consumer, and that change the pace of a whole group.
+// The forms for adding a consumer and for reconfiguring all consumers in a group.
 import { createContext } from 'preact'
 import { useContext, useState } from 'preact/hooks'
 import { type Act, type Commits, type Pace, USUAL_PACE } from '../acts.ts'
@@ -185,12 +185,12 @@ function PollLimits({ draft, change }: FieldsProps<Pace>) {
 
 interface GroupFormProps extends Omit<NewConsumerProps, 'view'> {
   readonly group: string
-  /** Of one of its running consumers; undefined: it has none. */
+  /** The settings of one running consumer in the group, or undefined if none is running. */
   readonly pace: Pace | undefined
 }
 
 export function GroupForm({ group, pace, act, close }: GroupFormProps) {
-  // Only what was changed here goes to the consumers, whose settings may differ.
+  // Send only the changed fields, because the consumers' other settings may differ.
   const [changes, setChanges] = useState<Partial<Pace>>({})
   const change = (what: Partial<Pace>): void => setChanges((now) => ({ ...now, ...what }))
   const does = (what: Act) => (event: Event) => {

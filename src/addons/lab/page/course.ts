@@ -1,5 +1,5 @@
-// Where somebody is in the lessons. A step that the cluster says is done stays done, and every step
-// has a way on: the cluster goes to its beginning or its end by playing the lesson's `do:` lines.
+// Tracks the learner's position in the lessons. A completed step stays completed. The learner can
+// always restart or skip a step, because replaying the `do:` lines reaches its start or its end.
 import { holds } from '../conditions.ts'
 import type { Setup } from '../events.ts'
 import { t } from '../language.ts'
@@ -20,31 +20,31 @@ import { inLanguage, speakOnPage } from './speech.ts'
 
 const FREE: Setup = { seed: 1, topics: [{ name: 'orders', partitions: 1, replicas: 3 }] }
 
-/** Virtual time after *Show me* or after the last act; then the page offers other ways on. */
+/** The virtual time after *Show me* or the last action until the page offers to restart or skip. */
 const PATIENCE_MS = 20_000
 
 export class Course {
   readonly library: Library
   readonly bookmarks: BookmarkStore
-  /** Of the lesson; -1: none. */
+  /** The index of the lesson, or -1 for the sandbox. */
   index = -1
   step = 0
-  /** Steps before this one are done. */
+  /** The number of completed steps. */
   reached = 0
-  /** Which checks of the step are true at this moment. */
+  /** The current result of each check of the step. */
   truths: readonly boolean[] = []
-  /** Counts the clusters that were opened: forms and selections end with theirs. */
+  /** The number of clusters opened so far. Forms and selections reset when it changes. */
   openings = 0
   language: string
-  /** Why the page shows something else than was asked for. */
+  /** Returns a message that explains why the page is not showing what was requested. */
   notice: (() => string) | undefined
-  /** undefined: the answer is open as soon as the step is done. */
+  /** Overrides the answer's visibility. If undefined, the answer appears when the step is done. */
   #showsAnswer: boolean | undefined
   #shownAt = Infinity
   #actsBeforeStep = 0
-  /** The run that is on its way to a step. */
+  /** The run that is currently replaying up to a step. */
   #jumping: Run | undefined
-  /** When it came there, or the earliest moment to which the learner has gone back since. */
+  /** The time at which the replay reached the step, or the earliest time viewed since then. */
   #arrivedAt = 0
   #checked: readonly unknown[] = []
   readonly #player: Player
@@ -65,7 +65,7 @@ export class Course {
     player.listen(() => this.#look())
   }
 
-  /** In the language of the page. */
+  /** The current lesson in the page's language. */
   get lesson(): Lesson | undefined {
     return this.#named && inLanguage(this.#named, this.language)
   }
@@ -86,12 +86,12 @@ export class Course {
     return !this.#isEmbedded && this.index + 1 < this.library.lessons.length
   }
 
-  /** *Show me* has not brought the step to its end. */
+  /** Whether *Show me* has failed to complete the step in time. */
   get seemsStuck(): boolean {
     return this.#hasWaitedSince(this.#shownAt)
   }
 
-  /** The learner's own acts have not brought the step to its end. */
+  /** Whether the learner's own actions have failed to complete the step in time. */
   get mayHaveSlipped(): boolean {
     return this.#hasActed && this.#hasWaitedSince(this.#player.lastActAt)
   }
@@ -100,8 +100,10 @@ export class Course {
     return this.#showsAnswer ?? (this.isDone && this.truths.length > 0)
   }
 
-  /** Open checks would give the answer to a question away. After the first act of the step they
-   * are needed: only they tell a learner who has slipped what is missing. */
+  /**
+   * Whether to show the unmet checks. They would reveal the answer to a question, so they stay
+   * hidden until the learner's first action. After that, they tell the learner what is missing.
+   */
   get showsOpenChecks(): boolean {
     return this.#current?.answer === '' || this.showsAnswer || this.#hasActed
   }
@@ -111,21 +113,21 @@ export class Course {
     return addressOf(this.#player, { version, lesson: this.name, step: this.step })
   }
 
-  /** Opens a lesson at the step where it was left. */
+  /** Opens a lesson at its saved step. */
   choose(index: number): void {
     const name = this.library.lessons[index]?.name ?? ''
     const { steps } = this.bookmarks.now
     this.startAt(Object.hasOwn(steps, name) ? steps[name]! : 0, index)
   }
 
-  /** A fresh cluster, as it is when the step begins. */
+  /** Opens a fresh cluster in its state at the start of the step. */
   startAt(wanted: number, index = this.index): void {
     const step = this.#within(index, wanted)
     this.#jump(index, step, step)
     this.#keepStep()
   }
 
-  /** A fresh cluster, paused at the moment at which the step has just been done. */
+  /** Opens a fresh cluster, paused just after the step is completed. */
   see(index: number, step: number): void {
     this.#jump(index, step, step + 1)
     this.#player.isPlaying = false
@@ -133,7 +135,7 @@ export class Course {
   }
 
   skip(): void {
-    // Without `do:` lines nothing can play the step: the cluster stays as it is.
+    // A step without `do:` lines cannot be replayed, so keep the current cluster.
     if (this.#current?.does.length === 0 && this.#player.run.failure === undefined) {
       this.reached = Math.max(this.reached, this.step + 1)
     } else this.#jump(this.index, this.step, this.step + 1)
@@ -161,7 +163,7 @@ export class Course {
     this.#player.changed()
   }
 
-  /** The one key of a lecture: shows the step, then its answer, then goes to the next. */
+  /** Handles the presenter's key: demonstrates the step, then shows its answer, then advances. */
   forward(): void {
     const step = this.#current
     if (step === undefined || this.#jumping !== undefined) return
@@ -183,7 +185,7 @@ export class Course {
     this.#player.changed()
   }
 
-  /** For the next learner at this machine. */
+  /** Resets the saved progress, for example for the next learner on this machine. */
   forget(): void {
     this.bookmarks.change({ steps: {}, finished: [] })
     this.startAt(0, 0)
@@ -201,13 +203,13 @@ export class Course {
     return this.#named?.steps[this.step]
   }
 
-  /** The way to a step does not count: somebody quick acts before the cluster is there. */
+  /** Replay time does not count, because a fast learner can act before the replay has finished. */
   #hasWaitedSince(time: number): boolean {
     if (this.isDone || this.#jumping !== undefined) return false
     return this.#player.time > Math.max(time, this.#arrivedAt) + PATIENCE_MS
   }
 
-  /** Opens what the address names, or else the lesson that was open last. */
+  /** Opens what the URL requests, or else the most recently opened lesson. */
   #begin(wishes: Wishes): void {
     const simulation = simulationInAddress()
     if (simulation !== undefined) {
@@ -230,7 +232,7 @@ export class Course {
     }
     const { last = '', steps } = this.bookmarks.now
     const first = this.library.lessons[0]?.name ?? ''
-    // A lesson that a teacher has just put in front is the one to see.
+    // If a teacher has added a first lesson that the learner has not seen, open that lesson.
     const name = wishes.lesson ?? (Object.hasOwn(steps, first) ? last : first)
     this.bookmarks.change({ steps: { [first]: 0, ...steps } })
     const found = indexOfLesson(this.library, name)
@@ -281,7 +283,7 @@ export class Course {
     this.#actsBeforeStep = this.#player.actCount
   }
 
-  /** A finished lesson begins at its first step the next time. */
+  /** Saves the progress. A finished lesson reopens at its first step. */
   #keepStep(): void {
     const { name, bookmarks } = this
     if (name === '') return bookmarks.change({ last: NO_LESSON })
@@ -298,7 +300,7 @@ export class Course {
   #look(): void {
     const { run, time } = this.#player
     this.#arrivedAt = Math.min(this.#arrivedAt, time)
-    // An act in the past of the way has begun another run, which will never arrive.
+    // An action during the replay has branched a new run, which will never reach the step.
     if (run !== this.#jumping) this.#jumping = undefined
     else if (!run.isComing) {
       this.#jumping = undefined
@@ -318,7 +320,7 @@ export class Course {
       this.truths = checks.map((check) => holds(check, view) === true)
     }
     const isOpen = this.step === this.reached && checks.length > 0
-    // In the past the checks may be true because the step had not begun.
+    // Checks count only at the present time. At an earlier time they may be true by coincidence.
     const isNow = events.length > 0 && !run.isComing && this.#player.isAtEnd(run)
     if (isOpen && isNow && this.truths.every(Boolean)) {
       this.reached++

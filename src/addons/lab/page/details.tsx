@@ -1,4 +1,4 @@
-// What is known of the thing that was clicked: a message with all its fields, or a record.
+// The detail panels for a selected message or record.
 import { useEffect, useState } from 'preact/hooks'
 import { t, translated } from '../language.ts'
 import type { RecordRow } from '../tables.ts'
@@ -46,7 +46,7 @@ export function MessageView({ player }: { readonly player: Player }) {
           title={t`Break the connection before this message arrives`}
           onClick={() => {
             player.act({ do: 'lose', message: message.id }, run)
-            // In the past the act has begun another run.
+            // If the message was in the past, the action has branched a new run.
             player.selected = { run: player.run, message }
             player.changed()
           }}

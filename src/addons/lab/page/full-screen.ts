@@ -1,6 +1,6 @@
-// The lab in a lecture hall: the whole screen, and everything as large as it fits.
+// Full-screen mode for lectures, which scales the page up as far as it fits.
 
-/** The smallest page that has the lesson, the clients and three nodes beside each other. */
+/** The smallest size at which the lesson, the clients and three nodes fit side by side. */
 const SMALLEST = { width: 1200, height: 720 }
 
 export function toggleFullScreen(): void {
@@ -8,11 +8,11 @@ export function toggleFullScreen(): void {
   const root = document.documentElement
   const change =
     document.fullscreenElement === null ? root.requestFullscreen() : document.exitFullscreen()
-  // The browser may refuse; the page stays as it is.
+  // The browser may deny the request, in which case nothing changes.
   change.catch(() => undefined)
 }
 
-/** Keeps `--large`, which the styles use in full screen only. */
+/** Keeps the CSS variable `--large` up to date. It is the scale factor in full-screen mode. */
 export function followScreenSize(): void {
   const measure = (): void => {
     const fits = Math.min(innerWidth / SMALLEST.width, innerHeight / SMALLEST.height)

@@ -1,18 +1,20 @@
-// Where messages fly: curves between the places of nodes and clients on the stage.
+// Computes the curves along which messages move between nodes and clients.
 
 export interface Point {
   readonly x: number
   readonly y: number
 }
 
-/** A quadratic curve. */
+/** A quadratic Bézier curve. */
 export interface Curve {
   readonly from: Point
   readonly bend: Point
   readonly to: Point
 }
 
-/** Between nodes, which stand in a column: to the left of them, one way beside the other. */
+/**
+ * Returns the curve between two nodes. It bends left, with a different depth for each direction.
+ */
 export function arc(from: Point, to: Point, room: number): Curve {
   const distance = Math.abs(to.y - from.y)
   const isDown = to.y > from.y
@@ -20,7 +22,7 @@ export function arc(from: Point, to: Point, room: number): Curve {
   return { from, to, bend: { x: Math.min(from.x, to.x) - 2 * depth, y: (from.y + to.y) / 2 } }
 }
 
-/** Between a client and a node. Answers take a lower way than questions. */
+/** Returns the curve between a client and a node. Responses pass below requests. */
 export function line(from: Point, to: Point): Curve {
   const lift = from.x < to.x ? -14 : 14
   return { from, to, bend: { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 + lift } }
@@ -55,7 +57,7 @@ export function connector(from: Point, to: Point, index: number): string {
 /** Returns the centres of the elements with the attribute `data-NAME`, by its value. */
 export function centresIn(stage: Element, name: string): Map<string, Point> {
   const origin = stage.getBoundingClientRect()
-  // Rectangles are enlarged in full screen, and lengths in styles are not.
+  // Full-screen mode scales bounding rectangles, but not CSS lengths.
   const scale = origin.width / stage.clientWidth || 1
   const centres = new Map<string, Point>()
   for (const element of stage.querySelectorAll<HTMLElement>(`[data-${name}]`)) {

@@ -1,5 +1,4 @@
-// Every word of Kafka's that the lab and the documents use, each with the moment of a lesson at
-// which it can be seen.
+// The glossary panel. Each term links to the lesson step that demonstrates it.
 import { useState } from 'preact/hooks'
 import { HEADINGS, TERMS } from '../../ui/terms.ts'
 import { t, translated } from '../language.ts'

@@ -1,4 +1,5 @@
-// A consumer group above its consumers: its coordinator, its lag, and what went wrong in its work.
+// The header of a consumer group: its coordinator, its lag, and its duplicate, skipped and
+// out-of-order records.
 import type { Act } from '../acts.ts'
 import { consumersOf, homeOf, isAlive, lagOf, lagsOf, outcomeOf } from '../group-facts.ts'
 import { t } from '../language.ts'
@@ -6,7 +7,7 @@ import type { View } from '../tables.ts'
 import { GroupForm } from './consumer-form.tsx'
 import { Popover } from './popover.tsx'
 
-/** From so many records on the lag stands out. */
+/** The lag at which the badge is highlighted. */
 const HIGH_LAG = 5
 
 interface GroupProps {

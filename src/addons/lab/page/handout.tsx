@@ -1,5 +1,5 @@
-// Lessons on paper: every step, room to answer its question, and the words that it uses. The
-// answers have the last page to themselves, so that a teacher can keep it.
+// Printable lessons with every step, space for answers, and the glossary terms used. The answers
+// are on a separate last page, so that a teacher can withhold them.
 import { TERMS } from '../../ui/terms.ts'
 import { t, translated } from '../language.ts'
 import type { Lesson, Step } from '../lesson.ts'
@@ -7,14 +7,14 @@ import './handout.css'
 import { checkText, inline, Paragraph, termsIn } from './lesson-text.tsx'
 
 export interface Sheet {
-  /** As in the list of lessons. */
+  /** The lesson's number in the lesson list. */
   readonly number: number
   readonly lesson: Lesson
 }
 
 interface HandoutProps {
   readonly sheets: readonly Sheet[]
-  /** The address names this lesson, and there is none of that name. */
+  /** The lesson name from the URL, if no such lesson exists. */
   readonly lacked: string | undefined
 }
 
@@ -75,7 +75,7 @@ function LessonSheet({ number, lesson }: Sheet) {
   )
 }
 
-/** Checks would give the answer to a question away. */
+/** Renders a step. If it has a question, its checks are omitted because they reveal the answer. */
 function StepSection({ step, at }: { readonly step: Step; readonly at: string }) {
   return (
     <section>

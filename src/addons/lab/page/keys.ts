@@ -1,5 +1,5 @@
-// The keyboard holds the time and leads through a lesson. A button that was clicked keeps the
-// focus, but not the keys: Space after *Write* pauses. One that was reached by Tab has them.
+// Keyboard shortcuts for playback and lesson steps. They also work while a clicked button has the
+// focus, so Space after *Write* pauses. A button that was focused with Tab keeps its normal keys.
 import type { Course } from './course.ts'
 import { toggleFullScreen } from './full-screen.ts'
 import type { Player } from './player.ts'
@@ -23,7 +23,7 @@ export function listenToKeys(player: Player, course: Course): void {
     if (!(target instanceof Element) || !target.matches(CONTROL)) return true
     if (!target.matches(FOR_TYPING))
       return !isTabbing || (!OF_TIME.has(key) && !target.matches('select'))
-    // Enter has written the record and emptied the field.
+    // The value field is empty after Enter has written a record, so playback keys work there.
     return OF_TIME.has(key) && target.matches('[name=value]:placeholder-shown')
   }
   addEventListener('pointerdown', () => (isTabbing = false), true)
@@ -36,13 +36,13 @@ export function listenToKeys(player: Player, course: Course): void {
     event.preventDefault()
     if (!event.repeat || key.startsWith('Arrow')) keys.get(key)!()
   })
-  // Firefox clicks a button when the key comes up.
+  // Firefox activates a button on keyup.
   addEventListener('keyup', (event) => {
     if (event.key === ' ' && isOurs(' ', event.target)) event.preventDefault()
   })
 }
 
-/** The two buttons of a presenter's remote control. */
+/** Maps the two buttons of a presentation remote to shortcuts. */
 const PRESENTER = new Map([
   ['PageDown', 'n'],
   ['PageUp', 'p'],

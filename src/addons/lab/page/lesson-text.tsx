@@ -1,4 +1,4 @@
-// The text of a lesson with its marks, for the page and for the handout.
+// Renders the markup of lesson text, for the page and the handout.
 import type { ComponentChildren } from 'preact'
 import { Term } from '../../ui/term.tsx'
 import { findTerm, TERMS, type TermName } from '../../ui/terms.ts'
@@ -30,7 +30,7 @@ function inWholeWords(code: string): ComponentChildren[] {
   )
 }
 
-/** A word of the glossary, explained in the language of the page. */
+/** Renders a glossary term with a tooltip in the page's language. */
 export function Word({ name, text }: { readonly name: TermName; readonly text?: string }) {
   return (
     <Term name={name} meaning={translated(TERMS[name])}>
@@ -43,14 +43,14 @@ export function checkText(check: string): string {
   return translatedCheck(check).replaceAll(/"(.+?)"/g, (_, text: string) => t`“${text}”`)
 }
 
-/** The words of the glossary that a text marks. */
+/** Returns the glossary terms that are marked in a text. */
 export function termsIn(text: string): TermName[] {
   return text.split(MARKED).flatMap((part) => termOf(part)?.name ?? [])
 }
 
 const MARKED = /(`[^`]+`|\*[^*]+\*|\[[^\]]+\])/
 
-/** `code`, *words that stand on the page*, and [terms] with their explanation. */
+/** Renders `code`, *UI labels*, and [terms] with their tooltips. */
 export function inline(text: string): ComponentChildren[] {
   return text.split(MARKED).map((part, i) => {
     if (i % 2 === 0) return part
@@ -61,7 +61,7 @@ export function inline(text: string): ComponentChildren[] {
   })
 }
 
-/** [record], or [Records|record] where the sentence needs another word. */
+/** Parses [record], or [Records|record] to show different text for a term. */
 function termOf(part: string): { readonly name: TermName; readonly text: string } | undefined {
   const [, text = '', name = text] = /^\[([^|]+)(?:\|(.+))?\]$/.exec(part) ?? []
   const term = findTerm(name)

@@ -1,5 +1,4 @@
-// One lesson beside the cluster: a step at a time, done when the cluster says so. On a narrow page
-// it is a strip above the cluster.
+// Shows the current step of a lesson next to the cluster, or above it on a narrow screen.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { t } from '../language.ts'
 import type { Lesson, Step } from '../lesson.ts'
@@ -25,7 +24,7 @@ export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
   useLayoutEffect(() => {
     if (showsAnswer) text.current!.querySelector('.question')?.scrollIntoView({ block: 'nearest' })
   }, [showsAnswer])
-  // The checks say what is missing, and on a small screen they lie below the text.
+  // The checks show what is missing, but on a small screen they are below the visible text.
   useLayoutEffect(() => {
     if (mayHaveSlipped) text.current!.querySelector('.checks')?.scrollIntoView({ block: 'nearest' })
   }, [mayHaveSlipped])

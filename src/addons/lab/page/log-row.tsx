@@ -1,5 +1,5 @@
-// One replica's log as a row of records. All replicas of a partition begin at the same offset, so
-// what one of them lacks is a hole under the others.
+// Renders one replica's log as a row of records. All replicas of a partition are aligned by offset,
+// so a record that one replica lacks appears as a gap.
 import { isAborted } from '../aborted.ts'
 import { groupsIn } from '../group-facts.ts'
 import { t } from '../language.ts'
@@ -17,14 +17,14 @@ interface LogProps {
   readonly view: View
   readonly node: number
   readonly name: string
-  /** The offsets that are shown. */
+  /** The range of offsets to show. */
   readonly from: number
   readonly to: number
-  /** Some node has records before them. */
+  /** Whether any node has records before that range. */
   readonly hasOlder: boolean
   /** How many records fit into the row. */
   readonly fitting: number
-  /** Narrow records, so that more of them fit. */
+  /** Whether to draw narrow records, so that more of them fit. */
   readonly isDense: boolean
   readonly isDown: boolean
   readonly select: (place: string) => void
@@ -90,7 +90,7 @@ export function LogView(props: LogProps) {
 
 interface RoleProps {
   readonly leads: boolean
-  /** undefined: of the metadata log, which has no such list. */
+  /** Whether the replica is in the ISR. It is undefined for the metadata log, which has no ISR. */
   readonly isInSync: boolean | undefined
   readonly isDown: boolean
 }
@@ -109,7 +109,7 @@ function Role({ leads, isInSync, isDown }: RoleProps) {
   return <span class="role behind badge bad">{t`out of sync`}</span>
 }
 
-/** Stands for the records that do not fit, with the consumers that are still there. */
+/** Renders a placeholder for the older records that do not fit, with any markers among them. */
 function Older({
   count,
   signs,
@@ -152,12 +152,12 @@ interface CellProps {
   readonly log: LogRow
   readonly record: RecordRow | undefined
   readonly before: RecordRow | undefined
-  /** What had this offset, and is lost. */
+  /** The lost record that used to have this offset. */
   readonly lost: Pick<RecordRow, 'key' | 'value'> | undefined
-  /** No node has a record there yet. */
+  /** Whether this is the next offset, which no node has written yet. */
   readonly isNext: boolean
   readonly isAborted: boolean
-  /** What a group has done wrong with it, in a word. */
+  /** A short label if a group duplicated, skipped or reordered this record. */
   readonly mishap: string | undefined
   readonly signs: readonly PlacedSign[]
   readonly isSelected: boolean
@@ -200,7 +200,7 @@ function Cell(props: CellProps) {
   )
 }
 
-/** A reader looks for a lost record where it was. */
+/** Renders an offset without a record. A lost record is shown at its former offset. */
 function Hole({ offset, log, lost, isNext, signs, edge }: CellProps & { readonly edge: string }) {
   const unsynced = log.unsynced?.[offset]
   const gone = lost ?? unsynced

@@ -1,5 +1,5 @@
-// What is shown at the records of a partition's leader besides the records: where each consumer
-// stands, what each group has committed, and which work went wrong.
+// Computes the annotations on a leader's log: consumer positions, committed offsets, and processing
+// problems.
 import { fateOfWork } from '../group-facts.ts'
 import { t } from '../language.ts'
 import { type LabelPlace, placeLabels } from '../sign-layout.ts'
@@ -7,7 +7,7 @@ import type { View } from '../tables.ts'
 
 export interface Sign {
   readonly kind: 'reads' | 'committed'
-  /** Of the consumer or the group. */
+  /** The name of the consumer or the group. */
   readonly name: string
   readonly offset: number
 }
@@ -56,7 +56,7 @@ function shortName(name: string): string {
   return name.replace(/^(\w)\w*-(?=\d+$)/, '$1')
 }
 
-/** The worst that one of the groups has done with a record. */
+/** Returns a label for the most serious processing problem that any group had with a record. */
 export function mishapOf(view: View, groups: readonly string[], place: string): string | undefined {
   const rows = groups.flatMap((group) => {
     const row = view.work.get(`${group}/${place}`)

@@ -1,4 +1,4 @@
-// The lab: a cluster of real brokers in this page, on a time that the viewer holds.
+// The entry point of the lab's page, which runs real brokers on virtual time in the browser.
 import { render } from 'preact'
 import '../../ui/theme.css'
 import { chosenTheme, showTheme } from '../../ui/theme.ts'
@@ -36,7 +36,7 @@ async function open(library: Library, root: HTMLElement): Promise<void> {
   render(<Page player={player} course={course} isEmbedded={wishes.form === 'embed'} />, root)
   listenToKeys(player, course)
   followScreenSize()
-  // A shared moment that is pasted into the address bar of an open lab.
+  // Reload when a shared link is pasted into the address bar of an open lab.
   addEventListener('hashchange', () => location.reload())
   player.start()
 }
@@ -49,7 +49,7 @@ async function loadLibrary(): Promise<Library> {
 
 showTheme(chosenTheme())
 const page = document.getElementById('page')!
-// Both outcomes are shown on the page.
+// Both success and failure are rendered on the page.
 void loadLibrary().then(
   (library) => open(library, page),
   (error: unknown) => {

@@ -1,4 +1,4 @@
-// Messages on their way, each at the place where it is now. A click opens one.
+// Animates the messages that are in flight. Clicking a message opens its details.
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { translated } from '../language.ts'
@@ -9,7 +9,7 @@ import { isMain } from './pace.ts'
 import { PRODUCER } from './writer.tsx'
 
 const MOST_LABEL = 26
-/** So that messages stay between the clients and the nodes. */
+/** Limits the curves, so that messages stay between the clients and the nodes. */
 const MOST_BEND_PX = 100
 
 interface MessagesProps {
@@ -33,7 +33,7 @@ export function Messages({ view, time, selected, select, ...shows }: MessagesPro
       if (message === undefined || curve === undefined) continue
       const { x, y } = pointAt(curve, partOf(message, time, view))
       element.style.transform = `translate(${x.toFixed(1)}px, ${y.toFixed(1)}px)`
-      // A label is centred on its message, unless the left edge of the stage would cut it.
+      // Centre the label on its message, unless the left edge of the stage would clip it.
       const label = element.querySelector('span')
       if (label !== null) label.style.translate = `max(${(-x).toFixed(1)}px, -50%) -50%`
     }
@@ -100,9 +100,11 @@ function isShown(
   return shows.showsAll || !message.isRoutine
 }
 
-/** Moves what is on its way, and draws the links. Where things stand is measured only after
- * something has changed its size: each time it would cost more than all the rest. `move` returns
- * false when a place is missing. */
+/**
+ * Positions the messages and draws the links. Element positions are measured only after a resize,
+ * because measuring every frame would cost more than all other work. `move` returns false if a
+ * position is missing.
+ */
 function usePlaces(
   layer: RefObject<HTMLDivElement | null>,
   move: (places: ReadonlyMap<number, Point>) => boolean,
@@ -151,12 +153,12 @@ function curveOf(
   if (start === undefined || end === undefined) return undefined
   const isBetweenNodes = from < 100 && to < 100
   if (!isBetweenNodes) return line(start, end)
-  // On a narrow stage the clients stand above the nodes, and not left of them.
+  // On a narrow stage, the clients are above the nodes instead of to their left.
   const gap = start.x - (places.get(PRODUCER)?.x ?? 0)
   return arc(start, end, Math.min(MOST_BEND_PX, gap > 0 ? gap * 0.85 : start.x * 0.8))
 }
 
-/** How much of its way a message has behind it. What is held up waits before the cut. */
+/** Returns how far a message has travelled, from 0 to 1. It stops halfway along a cut link. */
 function partOf({ from, to, sentAt, due }: Message, time: number, view: View): number {
   const part = due === null ? 1 : (time - sentAt) / Math.max(1, due - sentAt)
   const isCut = due === null || view.cuts.has(`${from}>${to}`)

@@ -1,4 +1,4 @@
-// What can be done to one node.
+// The buttons and the menu for one node.
 import type { Act, NodeAct } from '../acts.ts'
 import { phrase, t, translated } from '../language.ts'
 import type { NodeRow, View } from '../tables.ts'

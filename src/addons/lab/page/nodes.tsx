@@ -1,4 +1,4 @@
-// A lane for each node: what it is just now, and its logs.
+// Renders a lane for each node, with its state and its logs.
 import type { Act } from '../acts.ts'
 import { controllerOf } from '../conditions.ts'
 import { groupsIn, homeOf } from '../group-facts.ts'
@@ -9,12 +9,12 @@ import { Word } from './lesson-text.tsx'
 import { LogView } from './log-row.tsx'
 import { NodeMenu } from './node-menu.tsx'
 
-/** The metadata log stands among the others by this name. */
+/** The name of the metadata log in the tables. */
 const METADATA = '__cluster_metadata-0'
-/** So many gaps between segments are as wide as a record. */
+/** The number of segment gaps that add up to the width of one record. */
 const GAPS_A_CELL = 4
 
-/** How many records fit into a row, at their usual width and at the narrow one of long logs. */
+/** How many records fit into a row, at normal width and at the narrow width used for long logs. */
 interface Columns {
   readonly usual: number
   readonly dense: number
@@ -136,7 +136,7 @@ function NodeSigns({ id, node, view }: SignsProps) {
   )
 }
 
-/** Who has answered a node that asks for votes, and what it means when that is too few. */
+/** Shows the votes that a node has received in an election, and why the election failed. */
 function Ballot({ node, view }: Omit<SignsProps, 'id'>) {
   const { votes, failedVotes = 0, state } = node
   const hasController = controllerOf(view) !== undefined
@@ -169,8 +169,10 @@ function Ballot({ node, view }: Omit<SignsProps, 'id'>) {
   )
 }
 
-/** The newest records, the same offsets on every node, and the place of the next one. Where older
- * ones do not fit, the first place says so. */
+/**
+ * Returns the range of offsets to show on every node: the newest records and the next offset. If
+ * older records do not fit, the first cell is a placeholder for them.
+ */
 function rangeOf(name: string, view: View, { usual, dense }: Columns) {
   const isMetadata = name === METADATA
   const logs = [...view.nodes.keys()].flatMap((id) => view.logs.get(`${id}/${name}`) ?? [])

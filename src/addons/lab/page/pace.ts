@@ -1,8 +1,8 @@
-// Which messages people look at, and when nothing happens that is worth their time.
+// Decides which messages are important to show, and when the cluster is idle.
 import { isInternal } from '../story.ts'
 import type { Message, View } from '../tables.ts'
 
-/** Carries records, asks to write them, is a vote, or says that something is wrong. */
+/** Returns whether a message is a vote, carries records or an error, or uses an API in MAIN. */
 export function isMain(message: Message): boolean {
   const { api, records, error, isQuorum } = message
   if (isQuorum) return api === 'Vote'

@@ -1,13 +1,13 @@
-// What the address of the page asks for. Its query chooses a lesson, a language and a form; its
-// hash holds a shared moment or a run of the simulation.
+// Reads and updates the page's URL. The query selects the lesson, language and layout. The hash
+// holds a shared run or the seed of a simulation.
 import { type Place, readPlace, writePlace } from '../address.ts'
 import type { SimulationSetup } from '../events.ts'
 import type { Player } from './player.ts'
 
 export interface Wishes {
-  /** A lesson's name, or `none` for the free cluster. */
+  /** A lesson's name, or `none` for the sandbox. */
   readonly lesson: string | undefined
-  /** Counts from 0; in the address from 1. */
+  /** The zero-based step index. The URL counts from 1. */
   readonly step: number | undefined
   readonly language: string | undefined
   readonly form: 'page' | 'embed' | 'handout'
@@ -26,7 +26,7 @@ export function wishesInAddress(): Wishes {
   }
 }
 
-/** Takes a wish out of the address, so that a reload does not undo a later choice. */
+/** Removes parameters from the URL, so that a reload does not undo a later choice. */
 export function forgetWishes(...names: readonly ('lesson' | 'step' | 'lang' | '#')[]): void {
   const address = new URL(location.href)
   for (const name of names) address.searchParams.delete(name)
@@ -34,7 +34,7 @@ export function forgetWishes(...names: readonly ('lesson' | 'step' | 'lang' | '#
   if (address.href !== location.href) history.replaceState(null, '', address)
 }
 
-/** A run of `npm run sim` that the address asks for. */
+/** Returns the options of the `npm run sim` run that the URL requests, if any. */
 export function simulationInAddress(): SimulationSetup | undefined {
   const asked = new URLSearchParams(location.hash.slice(1))
   const seed = asked.get('seed')
@@ -54,13 +54,13 @@ export function simulationInAddress(): SimulationSetup | undefined {
   }
 }
 
-/** `damaged`: the address has a moment that cannot be read. */
+/** Returns the shared run in the URL, if any, or `damaged` if it cannot be decoded. */
 export function placeInAddress(): Place | 'damaged' | undefined {
   const text = new URLSearchParams(location.hash.slice(1)).get('run')
   return text === null ? undefined : (readPlace(text) ?? 'damaged')
 }
 
-/** The address of the moment that is shown, with everything that led to it. */
+/** Returns a link to the displayed moment, including all actions that led to it. */
 export function addressOf(
   player: Player,
   where: Pick<Place, 'version' | 'lesson' | 'step'>,

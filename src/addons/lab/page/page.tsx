@@ -1,4 +1,4 @@
-// The frame of the lab: the bar above, the lesson, the clusters, what a click has opened, and time.
+// The page layout: top bar, lesson, clusters, detail panels and timeline.
 import type { ComponentChild } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { t } from '../language.ts'
@@ -25,12 +25,12 @@ export function Page({ player, course, isEmbedded }: PageProps & { readonly isEm
   const [, redraw] = useState(0)
   const [showsGlossary, setShowsGlossary] = useState(false)
   useEffect(() => {
-    // The worker may have reported between the first drawing and this effect.
+    // The worker may have reported between the first render and this effect.
     redraw((count) => count + 1)
     return player.listen(() => redraw((count) => count + 1))
   }, [player])
   const { lesson, language, index, bookmarks } = course
-  // Time changes in every frame, and these parts do not depend on it.
+  // The time changes in every frame, but these parts do not depend on it.
   const bar = useMemo(
     () =>
       isEmbedded ? (

@@ -1,5 +1,6 @@
-// The time of the page: which runs are shown, at which moment, how fast they go on. An act at the
-// end of what is known continues a run; one in its past begins another, and both stay side by side.
+// Controls playback: which runs are shown, at what time, and at what speed. An action at the end of
+// a run continues that run. An action at an earlier time branches a new run, and both are shown
+// side by side.
 import type { Act, Done } from '../acts.ts'
 import type { LabEvent, Setup } from '../events.ts'
 import { actOf } from '../instructions.ts'
@@ -9,50 +10,53 @@ import type { Message } from '../tables.ts'
 import { isQuiet } from './pace.ts'
 import { Run, type RunOptions } from './run.ts'
 
-/** Virtual milliseconds for each real one. */
+/** The playback speeds, in virtual milliseconds per real millisecond. */
 export const SPEEDS = [0.02, 0.05, 0.1, 0.25, 1, 5] as const
-/** While nothing happens that people look at. */
+/** The minimum speed while the cluster is idle. */
 const QUIET_SPEED = 0.7
-/** Virtual time between two acts that are shown one after the other. */
+/** The virtual time between two actions of *Show me*. */
 const SHOWN_EVERY_MS = 400
 const LONGEST_FRAME_MS = 100
-/** Of a frame while *Show me* waits for a message, which is on its way for 40 ms or more. */
+/**
+ * The maximum virtual time per frame while *Show me* waits to drop a message. A message is in
+ * flight for at least 40 ms.
+ */
 const CATCHING_MS = 20
-/** Each of them has a worker with a cluster. */
+/** The number of runs is limited because each has a worker with its own cluster. */
 const MOST_RUNS = 6
 
 export interface Opening {
   readonly acts?: readonly Done[]
   readonly until?: number
   readonly steps?: readonly Step[]
-  /** How the run begins, where that is known before it is played. */
+  /** The initial state of the run, if it was precomputed. */
   readonly first?: LabEvent | undefined
 }
 
 export class Player {
   runs: Run[] = []
-  /** The one that lessons and addresses mean. */
+  /** The active run, which lesson checks and shared links refer to. */
   run!: Run
-  /** Shown beside it. */
+  /** The run that is shown next to the active run. */
   other: Run | undefined
   time = 0
   speed = 2
   isPlaying = true
   skipsQuiet = true
-  /** Shows messages that only keep things going, and those of the metadata quorum. */
+  /** Whether to show routine messages such as heartbeats. */
   showsAll = false
   showsQuorum = false
   selected: { readonly run: Run; readonly message: Message } | undefined
-  /** Counts the acts of the learner and of *Show me*, in all runs. */
+  /** The number of actions by the learner and by *Show me*, across all runs. */
   actCount = 0
   lastActAt = 0
   readonly #listeners = new Set<() => void>()
   #spare: Worker | undefined
   #lastFrame = 0
-  /** What a lesson asks for and is not done yet. */
+  /** The `do:` lines that *Show me* has yet to perform. */
   #shows: string[] = []
   #shownAt = 0
-  /** The moment jumps there when it is played. */
+  /** Whether the displayed time jumps to the end of the run when the worker reports. */
   #follows = false
 
   open(setup: Setup, { acts = [], until = 0, steps = [], first }: Opening = {}): void {
@@ -70,7 +74,7 @@ export class Player {
     this.#follows = steps.length > 0
   }
 
-  /** `told` is called after each change. Returns what ends that. */
+  /** Registers a listener that is called after each change. Returns a function that removes it. */
   listen(told: () => void): () => void {
     this.#listeners.add(told)
     return () => this.#listeners.delete(told)
@@ -90,12 +94,12 @@ export class Player {
     requestAnimationFrame(frame)
   }
 
-  /** In the order in which they began, so that none changes its place. */
+  /** The displayed runs in creation order, so that they never swap places. */
   get shown(): readonly Run[] {
     return this.runs.filter((run) => run === this.run || run === this.other)
   }
 
-  /** What is known of the shown runs ends there. */
+  /** The latest recorded time of the displayed runs. */
   get end(): number {
     return Math.max(...this.shown.map(({ recording }) => recording.end))
   }
@@ -132,14 +136,14 @@ export class Player {
     this.changed()
   }
 
-  /** To what was before the last thing that happened. */
+  /** Seeks to the previous narrated event. */
   back(): void {
     const { moments } = this.run
     const last = moments.findLast(({ at }) => at < this.time)
     this.seek(last?.at ?? 0)
   }
 
-  /** Does what a lesson asks for, with time to look in between. */
+  /** Performs `do:` lines one by one, with a pause between them. */
   demonstrate(lines: readonly string[]): void {
     this.#shows = [...lines]
     this.#shownAt = -Infinity
@@ -155,7 +159,9 @@ export class Player {
     return this.#shows.length > 0
   }
 
-  /** Does it now. In the past of a run this begins another one. */
+  /**
+   * Performs an action at the displayed time. If that time is in the past, it branches a new run.
+   */
   act(act: Act, run = this.run): void {
     this.actCount++
     this.lastActAt = this.time
@@ -172,7 +178,7 @@ export class Player {
     this.isPlaying = true
   }
 
-  /** Two stay side by side: the chosen one, and the one that was. */
+  /** Makes a run active. In side-by-side view, the previously active run stays visible. */
   choose(run: Run): void {
     if (run === this.run) return
     if (this.other !== undefined) this.other = this.run
@@ -181,7 +187,9 @@ export class Player {
     this.#show(Math.min(this.time, run.recording.end))
   }
 
-  /** Shows one run, or the one it left beside it. */
+  /**
+   * Turns side-by-side view on or off. The second run is the active run's parent, if it has one.
+   */
   compare(isWanted: boolean): void {
     const { run } = this
     const others = this.runs.filter((one) => one !== run)
@@ -201,7 +209,7 @@ export class Player {
     this.#show(this.time)
   }
 
-  /** The oldest one but for the run that the new one has left. */
+  /** Discards the oldest run other than the parent of the active run. */
   #forget(): void {
     const oldest = this.runs.find((run) => run !== this.run.parent)!
     this.runs = this.runs.filter((run) => run !== oldest)
@@ -209,7 +217,7 @@ export class Player {
   }
 
   #heard(run: Run): void {
-    // The next frame draws it anyway, and drawing twice costs as much again.
+    // The next frame renders this anyway, and rendering twice would double the cost.
     const isAhead = run.recording.end > this.time && run.failure === undefined
     if (isAhead && this.isPlaying && !this.#follows && !this.#isWaiting) return
     if (run === this.run) {
@@ -243,7 +251,7 @@ export class Player {
     const known = Math.min(...shown.map(({ recording }) => recording.end))
     const time = Math.min(wanted, Math.max(this.time, known))
     if (time !== this.time) this.#show(time)
-    // Before the worker plays on, so that an act meets the cluster that is shown.
+    // Act before the worker advances, so that the action applies to the displayed state.
     this.#demonstrate()
     for (const run of shown) if (wanted > run.recording.end && !run.isBusy) run.play(wanted)
   }
@@ -253,7 +261,7 @@ export class Player {
     const [next] = this.#shows
     if (next === undefined || run.isBusy) return
     const act = actOf(next, run.recording.view)
-    // Where it has to wait for something, it comes at that very moment.
+    // If the action has to wait for a condition, perform it as soon as the condition is met.
     if (act === undefined) this.#shownAt = -Infinity
     else if (this.time >= this.#shownAt + SHOWN_EVERY_MS) {
       this.#shows.shift()

@@ -1,15 +1,14 @@
-// A button with a small panel that holds what is needed now and then. Escape and a click beside it
-// close it, and so does what it was opened for.
+// A button that opens a small panel. Escape, a click outside, or the panel's content closes it.
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 
 interface PopoverProps {
   readonly label: ComponentChildren
-  /** Where the label says too little by itself. */
+  /** A tooltip and accessible name, for labels that are not self-explanatory. */
   readonly title?: string
   readonly name: string
   readonly class?: string
-  /** Which of its edges stands where the button's does. */
+  /** The edge at which the panel is aligned with the button. */
   readonly side?: 'start' | 'end'
   readonly children: (close: () => void) => ComponentChildren
 }
@@ -18,7 +17,7 @@ export function Popover({ label, title, name, side = 'start', children, ...rest 
   const [isOpen, setIsOpen] = useState(false)
   const element = useRef<HTMLDivElement>(null)
   const close = (): void => setIsOpen(false)
-  // Another kind of effect would be ended only a frame after its element has gone.
+  // A passive effect would be cleaned up one frame after its element is removed, which is too late.
   useLayoutEffect(() => {
     if (!isOpen) return undefined
     const panel = element.current!.querySelector<HTMLElement>('.panel')!
@@ -57,11 +56,11 @@ export function Popover({ label, title, name, side = 'start', children, ...rest 
 
 const MARGIN_PX = 6
 
-/** Moves a panel sideways where its button stands near the edge of a narrow page. */
+/** Shifts a panel sideways if it would extend past the edge of a narrow page. */
 function keepInside(panel: HTMLElement): void {
   const room = panel.closest<HTMLElement>('.middle, .lesson, .lab')!
   const [inner, outer] = [panel.getBoundingClientRect(), room.getBoundingClientRect()]
-  // Rectangles are enlarged in full screen, and lengths in styles are not.
+  // Full-screen mode scales bounding rectangles, but not CSS lengths.
   const scale = inner.width / panel.offsetWidth
   const roomScale = outer.width / room.offsetWidth
   const [left, width] = [(inner.left - outer.left) / scale, panel.offsetWidth]

@@ -1,4 +1,4 @@
-// One run: what is known of it, and the worker that plays it beside the page.
+// The page's side of one run: its recording, and the worker that executes it.
 import type { Act, Done } from '../acts.ts'
 import type { LabEvent, Setup } from '../events.ts'
 import { t } from '../language.ts'
@@ -13,14 +13,14 @@ export type Content = { readonly version: number; readonly body: unknown } | und
 export interface RunOptions {
   readonly name: string
   readonly setup: Setup
-  /** Repeated at first, up to this moment. */
+  /** The actions to replay first, up to the time `until`. */
   readonly acts?: readonly Done[]
   readonly until?: number
-  /** Steps of a lesson that it goes through then. */
+  /** The lesson steps to perform after those actions. */
   readonly steps?: readonly Step[]
-  /** How it begins, where that is known before it is played. */
+  /** The initial state of the run, if it was precomputed. */
   readonly first?: LabEvent | undefined
-  /** It leaves another run at `until`. */
+  /** The run that this run branches from at `until`. */
   readonly parent?: Run
 }
 
@@ -28,19 +28,22 @@ export class Run {
   readonly name: string
   readonly setup: Setup
   readonly parent: Run | undefined
-  /** When it left its parent. */
+  /** The time at which this run branched from its parent. */
   readonly forkedAt: number
-  /** It has acts or steps to play before its first moment. */
+  /** Whether actions or steps must be replayed before the run is shown. */
   readonly hasPast: boolean
   readonly recording = new Recording()
   moments: Moment[] = []
-  /** Nobody went back: what is known beyond the shown moment is a frame or two. */
+  /**
+   * Whether the display follows the end of the run. If so, the recording is at most a few frames
+   * ahead.
+   */
   isLive = true
   isBusy = true
-  /** It repeats what led to its first moment. */
+  /** Whether the run is still replaying up to its starting point. */
   isComing = true
   failure: string | undefined
-  /** undefined until the page has shown what it knows already. */
+  /** The worker. It is undefined until the page has rendered the precomputed state. */
   #worker: Worker | undefined
   readonly #waiting: Order[] = []
   readonly #closing = new AbortController()
@@ -49,7 +52,7 @@ export class Run {
   readonly #asking = new Map<number, (content: Content) => void>()
   readonly #repeated: readonly Done[]
 
-  /** `spare`: a worker that has nothing to do. */
+  /** `spare` is an idle worker to reuse. */
   constructor(options: RunOptions, spare: Worker | undefined, told: () => void) {
     const { name, setup, acts = [], until = 0, steps = [], first, parent } = options
     this.name = name
@@ -63,23 +66,23 @@ export class Run {
     if (first === undefined) this.#start(spare)
     else {
       this.#add([first], 0)
-      // Two frames: the first one is drawn by then.
+      // Wait two frames, so that the initial state has been painted.
       requestAnimationFrame(() => requestAnimationFrame(() => this.#start(spare)))
     }
   }
 
-  /** All that a viewer has done in it. */
+  /** All actions in this run, including those inherited from its parent. */
   get acts(): readonly Done[] {
     const { acts } = this.recording
     return acts.length < this.#repeated.length ? this.#repeated : acts
   }
 
-  /** What was done in it alone. */
+  /** The actions performed since this run branched. */
   get ownActs(): readonly Done[] {
     return this.recording.acts.slice(this.#repeated.length)
   }
 
-  /** From 0 to 1, while it is coming; unknown for the steps of a lesson. */
+  /** The replay progress from 0 to 1, or undefined when replaying lesson steps. */
   get progress(): number | undefined {
     return this.forkedAt === 0 ? undefined : Math.min(1, this.recording.end / this.forkedAt)
   }
@@ -106,7 +109,7 @@ export class Run {
     })
   }
 
-  /** Tells the story again, in the language that the page speaks now. */
+  /** Rebuilds the narration in the page's current language. */
   retell(): void {
     const book = new Book()
     this.moments = this.recording.events.flatMap((event) => {
@@ -115,7 +118,7 @@ export class Run {
     })
   }
 
-  /** Returns its worker where another run can have it: the program in it is warm. */
+  /** Closes the run. Returns its worker if it is idle, because reusing a warm worker is faster. */
   close(): Worker | undefined {
     this.#closing.abort()
     const isIdle = !this.isBusy && this.failure === undefined && this.#asking.size === 0
@@ -130,7 +133,7 @@ export class Run {
     const url = new URL('worker.js', import.meta.url)
     const worker = spare ?? new Worker(url, { type: 'module' })
     const hear = ({ data }: MessageEvent<Report>): void => this.#hear(data)
-    // The event has no message where the file was not loaded.
+    // The event has no message if the script failed to load.
     const fail = ({ message }: Partial<ErrorEvent>): void => {
       const why = t`Could not load worker.js. Check that the web server serves it as text/javascript.`
       this.#hear({ kind: 'failed', why: message ?? why })
@@ -168,7 +171,7 @@ export class Run {
     this.recording.add(events, now)
   }
 
-  /** What happened, told once: later the moments are only looked up. */
+  /** Applies an event from the worker and narrates it once, so later rendering is only a lookup. */
   #tell(heard: Heard): LabEvent {
     const event = { ...heard, changes: this.#book.learn(heard.changes) }
     if (event.number > 0)

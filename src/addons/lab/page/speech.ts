@@ -1,9 +1,9 @@
-// Which language the page speaks.
+// Selects the language of the page.
 import { speak } from '../language.ts'
 import type { Lesson } from '../lesson.ts'
 import type { Library, NamedLesson } from '../library.ts'
 
-/** The first that the library has: of `wanted`, then of the browser's languages. */
+/** Returns the first available language from `wanted`, then from the browser's preferences. */
 export function bestLanguage(library: Library, wanted: readonly (string | undefined)[]): string {
   const codes = [...wanted, ...navigator.languages].flatMap((code) =>
     code === undefined ? [] : [code, code.split('-')[0]!],

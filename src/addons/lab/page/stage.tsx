@@ -1,5 +1,5 @@
-// One run on the stage: clients at the left, one lane for each node with its logs, and what is on
-// its way. What nothing has changed is not drawn anew.
+// Renders one run: the clients on the left, a lane for each node, and the messages in flight.
+// Unchanged parts are not rendered again.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type Act, wordsOf } from '../acts.ts'
 import { t } from '../language.ts'
@@ -14,7 +14,7 @@ import { StoryView } from './story-view.tsx'
 import { TopicBar } from './topic-bar.tsx'
 
 const GAP_PX = 4
-/** Virtual time for which news stay. */
+/** How long an important event stays in the caption, in virtual time. */
 const NEWS_MS = 2500
 
 interface StageProps {
@@ -68,7 +68,7 @@ export function Stage({ player, run, selected, select }: StageProps) {
   )
 }
 
-/** Which of two runs this is, and what made it another. */
+/** Shows the name of a run and the action at which it branched. */
 function RunHead({ player, run }: { readonly player: Player; readonly run: Run }) {
   const { parent, forkedAt, ownActs } = run
   const [first] = ownActs
@@ -92,7 +92,7 @@ function RunHead({ player, run }: { readonly player: Player; readonly run: Run }
   )
 }
 
-/** The newest thing that people should know of, as under a film. */
+/** Shows the latest narration as a caption above the cluster. */
 function Caption({ run, time }: { readonly run: Run; readonly time: number }) {
   const last = lastOf(run.moments, time)
   if (run.isComing && run.hasPast) {
@@ -113,8 +113,10 @@ function Caption({ run, time }: { readonly run: Run; readonly time: number }) {
   )
 }
 
-/** The newest one, unless there was something just before that nobody should miss. What the viewer
- * has done since makes that old. */
+/**
+ * Returns the narration for the caption. A recent important event takes precedence over the latest
+ * one, unless the user has acted since.
+ */
 function lastOf(moments: readonly Moment[], time: number): Moment | undefined {
   let last = moments.length - 1
   while (last >= 0 && moments[last]!.at > time) last--
@@ -125,7 +127,7 @@ function lastOf(moments: readonly Moment[], time: number): Moment | undefined {
   return moments[last]
 }
 
-/** How many records of a log fit beside each other. */
+/** Measures how many records fit into a row. */
 function useColumns() {
   const field = useRef<HTMLDivElement>(null)
   const [usual, setUsual] = useState(8)
@@ -134,7 +136,7 @@ function useColumns() {
     const measure = (): void => {
       const records = field.current?.querySelector('.records') ?? null
       if (records === null) return
-      // The styles say how wide a record is.
+      // The style sheet defines the width of a record.
       const cell = Number.parseFloat(getComputedStyle(records).getPropertyValue('--cell'))
       const { paddingLeft, paddingRight } = getComputedStyle(records)
       const padding = Number.parseFloat(paddingLeft) + Number.parseFloat(paddingRight)
@@ -143,8 +145,8 @@ function useColumns() {
       setUsual(fitting(cell))
       setDense(fitting(Number.parseFloat(getComputedStyle(records).getPropertyValue('--dense'))))
     }
-    // In the next frame: other columns change the size of the stage, and a browser reports it as an
-    // error when that happens while it tells of sizes.
+    // Measure in the next frame. Changing the columns resizes the stage, and browsers report an
+    // error if that happens inside a ResizeObserver callback.
     let frame = 0
     const observer = new ResizeObserver(() => {
       cancelAnimationFrame(frame)

@@ -1,4 +1,4 @@
-// The ways out of a cluster that no longer does what the lesson says.
+// Controls for restarting or skipping when the cluster no longer matches the lesson.
 import { t } from '../language.ts'
 import type { Course } from './course.ts'
 import { MenuItem, Popover } from './popover.tsx'
@@ -27,7 +27,7 @@ export function StartOver({ course }: { readonly course: Course }) {
   )
 }
 
-/** The brokers of this run have ended with an error, or their program did not load. */
+/** Shown when the worker of a run failed with an error or could not be loaded. */
 export function Failure({ course, why }: { readonly course: Course; readonly why: string }) {
   return (
     <div class="notice bad failure" role="alert">

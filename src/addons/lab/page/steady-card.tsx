@@ -1,4 +1,4 @@
-// The steady producer: how often it writes, and with which keys.
+// The card of the steady producer, with controls for its rate and its keys.
 import { useRef } from 'preact/hooks'
 import type { Act } from '../acts.ts'
 import { t } from '../language.ts'

@@ -1,4 +1,4 @@
-// What happened up to now, the newest first.
+// Lists the narrated events up to the displayed time, newest first.
 import { useMemo } from 'preact/hooks'
 import { t } from '../language.ts'
 import type { Player } from './player.ts'

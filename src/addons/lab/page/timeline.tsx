@@ -1,4 +1,4 @@
-// The time of the viewer: play, pause, one step, how fast, and every moment that was seen.
+// The playback controls: play, pause, step, speed and the time slider.
 import { useMemo, useRef } from 'preact/hooks'
 import { phrase, t, translated } from '../language.ts'
 import { Popover } from './popover.tsx'
@@ -43,13 +43,15 @@ export function Timeline({ player }: { readonly player: Player }) {
   )
 }
 
-/** Real time between two changes of the clock and the slider, while time runs. */
+/** The real time between updates of the clock and the slider during playback. */
 const CLOCK_MS = 100
-/** Virtual time that the clock may be behind. */
+/** How far the displayed clock may fall behind, in virtual time. */
 const MOST_BEHIND_MS = 1000
 
-/** Each change of the slider has the whole page laid out, and leaves that layout as garbage. On
- * the way to a moment and in a step the time leaps, and the clock must not stay behind. */
+/**
+ * Throttles updates of the clock and the slider, because each one causes a page layout and creates
+ * garbage. Jumps in time, such as a replay or a single step, update them immediately.
+ */
 function useClock({ time, end, isPlaying, run }: Player) {
   const shown = useRef({ time, end: 1, run, isComing: true, at: -Infinity })
   const now = performance.now()
@@ -62,7 +64,7 @@ function useClock({ time, end, isPlaying, run }: Player) {
   return shown.current
 }
 
-/** The end of the slider: it moves in small steps, because all marks have to be laid out anew. */
+/** Rounds up the end of the slider, because every change requires a new layout of all marks. */
 function scaleOf(end: number): number {
   const step = 2 ** Math.floor(Math.log2(Math.max(1, end)) - 6)
   return Math.max(1, Math.ceil(end / step) * step)
@@ -198,10 +200,10 @@ interface MarksProps {
   readonly isAlone: boolean
 }
 
-/** Acts and turns of fate, above the slider. */
+/** Marks actions and failures above the slider. */
 function Marks({ run, end, isAlone }: MarksProps) {
   const { moments, parent, forkedAt } = run
-  // The end moves all the time, and the marks stay as they are.
+  // The end changes constantly, but the marks do not depend on it.
   const marks = useMemo(() => {
     const important = moments.filter(({ tone }) => tone === 'act' || tone === 'bad')
     return important

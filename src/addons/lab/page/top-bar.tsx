@@ -1,4 +1,4 @@
-// Which lesson is shown, the glossary, an address of this moment for others, and the page's menu.
+// The top bar: lesson selector, glossary, share button and menu.
 import { useState } from 'preact/hooks'
 import { Beetle } from '../../ui/beetle.tsx'
 import { ThemeButton } from '../../ui/theme-button.tsx'
@@ -65,7 +65,7 @@ export function TopBar({ course, toggleGlossary }: BarProps) {
   )
 }
 
-/** An embedded lab has one lesson, and a way to the whole page. */
+/** The top bar of an embedded lab, with the lesson title and a link to the full page. */
 export function EmbeddedBar({ course }: Pick<BarProps, 'course'>) {
   return (
     <header class="top">
@@ -130,7 +130,7 @@ function Menu({ course, close }: Pick<BarProps, 'course'> & { readonly close: ()
   )
 }
 
-/** A lesson has this button beside its steps. */
+/** The sandbox's restart button. Lessons have their own, next to the steps. */
 function FreshCluster({ course }: Pick<BarProps, 'course'>) {
   if (course.index >= 0) return null
   return (
@@ -146,7 +146,7 @@ function Share({ course }: Pick<BarProps, 'course'>) {
     const { address } = course
     history.replaceState(null, '', address)
     setShared(t`Link is in the address bar`)
-    // Absent without https, and refused where the user says so.
+    // The clipboard is unavailable without HTTPS, and the user may deny access to it.
     navigator.clipboard?.writeText(address).then(
       () => setShared(t`Copied`),
       () => undefined,

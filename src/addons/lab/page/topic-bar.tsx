@@ -1,4 +1,4 @@
-// The topics of the cluster and its settings: what an administrator does, while everything runs.
+// Admin controls for creating topics and changing topic and broker configuration at runtime.
 import { useState } from 'preact/hooks'
 import { type Act, MOST_PARTITIONS } from '../acts.ts'
 import { partitionsOf } from '../conditions.ts'
@@ -77,7 +77,7 @@ function TopicName({ topic, view }: { readonly topic: string; readonly view: Vie
 }
 
 interface SettingsProps extends BarProps {
-  /** null: all brokers. */
+  /** The topic to configure, or null for all brokers. */
   readonly owner: string | null
   readonly close: () => void
 }

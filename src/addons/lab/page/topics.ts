@@ -1,4 +1,4 @@
-// The topics that people see: Kafka's own are left out.
+// Lists the topics to display, excluding Kafka's internal topics.
 import { isInternal } from '../story.ts'
 import type { View } from '../tables.ts'
 

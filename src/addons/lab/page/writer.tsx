@@ -1,4 +1,4 @@
-// The producer: what it is to write, and what became of the last records.
+// The producer's form, and the status of its latest records.
 import { useState } from 'preact/hooks'
 import type { Act } from '../acts.ts'
 import { fateOf } from '../comparison.ts'
@@ -29,7 +29,8 @@ export function Writer({ view, act }: WriterProps) {
   const [topics, transactions] = [topicsOf(view), openTransactions(view)]
   const write = (event: Event): void => {
     event.preventDefault()
-    // A space at the end cannot be seen, and would make it another key or value than a lesson's.
+    // A trailing space is invisible, but would stop the key or value from matching a lesson's
+    // check.
     const [key, value] = [draft.key.trim(), draft.value.trim() || example]
     act(writeOf({ ...draft, key, value }, topics, transactions))
     change({ value: '', deletes: false })
@@ -79,7 +80,7 @@ interface OptionsProps {
   readonly transactions: readonly string[]
 }
 
-/** What there is nothing to choose for is left out. */
+/** Renders the write options. Fields with only one possible choice are omitted. */
 function Options({ draft, change, topics, transactions }: OptionsProps) {
   return (
     <div class="options">

@@ -1,5 +1,5 @@
-// Plays one run beside the page, so that the page never stands still. Orders are carried out one
-// after the other.
+// The web worker that executes one run, so that the page stays responsive. It handles commands one
+// at a time.
 import type { Change, Message } from '../tables.ts'
 import type { LabEvent } from '../events.ts'
 import { Lab } from '../lab.ts'
@@ -18,7 +18,7 @@ const scope = globalThis as unknown as WorkerScope
 const REPORT_MS = 30
 const MOST_STEPS = 2000
 
-/** What is played: a lab that can be touched, or a simulation. */
+/** The current run: an interactive lab or a read-only simulation. */
 let run: Lab | SimulatedRun | undefined
 let last: Promise<void> = Promise.resolve()
 let events: Heard[] = []
@@ -63,7 +63,7 @@ async function open(order: Extract<Order, { readonly kind: 'open' }>): Promise<v
     const lab = await Lab.start(setup)
     run = lab
     add(lab.begin())
-    // Seen before anything is repeated.
+    // Report the initial state before the replay starts.
     report(lab.now, false)
     for (const done of acts) await lab.repeat(done, add)
     await playSteps(lab, steps, add)

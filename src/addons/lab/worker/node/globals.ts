@@ -1,4 +1,4 @@
-// What Node offers everywhere and browsers do not: the bundle takes these where it names them.
+// Browser replacements for Node.js globals. The bundler injects them wherever they are used.
 import { Buffer as Polyfill } from 'buffer/'
 
 type Call = (this: unknown, ...values: unknown[]) => unknown
@@ -8,7 +8,7 @@ const toPlainText = plain.toString
 const writePlain = plain.write
 const { from: plainFrom } = Polyfill as unknown as Readonly<Record<'from', Call>>
 
-/** The polyfill does not know base64url, in which Kafka writes ids. */
+/** The polyfill does not support base64url, which Kafka uses for IDs. */
 const BASE64_URL = 'base64url'
 const toBase64 = (text: string): string => text.replaceAll('-', '+').replaceAll('_', '/')
 

@@ -1,4 +1,5 @@
-// node:module: optional native parts do not load here, and their callers have a form of their own.
+// A browser replacement for node:module. Optional native modules fail to load, so their callers use
+// their fallbacks.
 
 export function createRequire(): () => never {
   return () => {

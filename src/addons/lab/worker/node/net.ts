@@ -1,6 +1,6 @@
-// node:net, as far as the configuration of a broker needs it.
+// A browser replacement for the part of node:net that the broker configuration needs.
 
-/** 4, 6, or 0 for what is no address. */
+/** Returns 4 or 6 for an IP address, and 0 otherwise. */
 export function isIP(text: string): number {
   if (/^\d+\.\d+\.\d+\.\d+$/.test(text)) return 4
   return text.includes(':') ? 6 : 0

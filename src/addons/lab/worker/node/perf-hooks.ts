@@ -1,3 +1,3 @@
-// node:perf_hooks.
+// A browser replacement for node:perf_hooks.
 const { performance } = globalThis
 export { performance }

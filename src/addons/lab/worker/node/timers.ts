@@ -1,4 +1,5 @@
-// node:timers. Nothing in a lab waits for them: its time is virtual.
+// A browser replacement for node:timers. The lab never waits for these, because its time is
+// virtual.
 const timers = {
   setTimeout: globalThis.setTimeout,
   clearTimeout: globalThis.clearTimeout,
