@@ -8,17 +8,17 @@ import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-s
 import { errors } from '../../../protocol/errors.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../protocol/acls.ts'
 import { MIN_ITERATIONS, saltedPassword, SCRAM_TYPES } from '../../security/scram.ts'
-import type { Around } from './around.ts'
-import type { Acl, AclsFacts, Mechanism, NewPassword, UserFacts } from './contract.ts'
-import { Refused, refused } from './sentences.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { Acl, AclsInfo, Mechanism, NewPassword, UserInfo } from './contract.ts'
+import { ConsoleError, kafkaFailure } from './errors.ts'
 
 /** The code that matches everything in an ACL filter. It is the same for all filter fields. */
 const ANY = 1
 const SALT_BYTES = 32
 const MECHANISMS = Object.keys(SCRAM_TYPES) as readonly Mechanism[]
 
-export async function listAcls(around: Around): Promise<AclsFacts> {
-  const client = await around.client()
+export async function listAcls(session: ClusterSession): Promise<AclsInfo> {
+  const client = await session.client()
   const { errorCode, errorMessage, resources } = await client.send(DescribeAcls, {
     resourceTypeFilter: ANY,
     resourceNameFilter: null,
@@ -29,7 +29,8 @@ export async function listAcls(around: Around): Promise<AclsFacts> {
     permissionType: ANY,
   })
   if (errorCode === errors.SECURITY_DISABLED) return { acls: null }
-  if (errorCode !== errors.NONE) throw refused('Could not list the ACLs', errorCode, errorMessage)
+  if (errorCode !== errors.NONE)
+    throw kafkaFailure('Could not list the ACLs', errorCode, errorMessage)
   const acls = resources.flatMap(({ resourceType, resourceName, patternType, acls: entries }) =>
     entries.map(({ principal, host, operation, permissionType }): Acl => ({
       principal,
@@ -47,11 +48,11 @@ export async function listAcls(around: Around): Promise<AclsFacts> {
 }
 
 export async function createAcls(
-  around: Around,
+  session: ClusterSession,
   { acls }: { readonly acls: readonly Acl[] },
 ): Promise<void> {
   const creations = acls.map(codesOf)
-  const { results } = await (await around.client()).send(CreateAcls, { creations })
+  const { results } = await (await session.client()).send(CreateAcls, { creations })
   const failures = results.filter(({ errorCode }) => errorCode !== errors.NONE)
   const [first] = failures
   if (first === undefined) return
@@ -59,11 +60,11 @@ export async function createAcls(
     failures.length === acls.length
       ? 'No ACL was added'
       : `${failures.length} of ${acls.length} ACLs were not added`
-  throw refused(what, first.errorCode, first.errorMessage)
+  throw kafkaFailure(what, first.errorCode, first.errorMessage)
 }
 
 /** Deletes exactly one ACL. Rejects with status 404 if the ACL does not exist. */
-export async function deleteAcl(around: Around, acl: Acl): Promise<void> {
+export async function deleteAcl(session: ClusterSession, acl: Acl): Promise<void> {
   const { operation, permissionType, ...codes } = codesOf(acl)
   const filter = {
     resourceTypeFilter: codes.resourceType,
@@ -74,12 +75,12 @@ export async function deleteAcl(around: Around, acl: Acl): Promise<void> {
     operation,
     permissionType,
   }
-  const { filterResults } = await (await around.client()).send(DeleteAcls, { filters: [filter] })
+  const { filterResults } = await (await session.client()).send(DeleteAcls, { filters: [filter] })
   const result = filterResults[0]!
   const failed = [result, ...result.matchingAcls].find(({ errorCode }) => errorCode !== errors.NONE)
   if (failed !== undefined)
-    throw refused('Could not delete the ACL', failed.errorCode, failed.errorMessage)
-  if (result.matchingAcls.length === 0) throw new Refused('The ACL no longer exists.', 404)
+    throw kafkaFailure('Could not delete the ACL', failed.errorCode, failed.errorMessage)
+  if (result.matchingAcls.length === 0) throw new ConsoleError('The ACL no longer exists.', 404)
 }
 
 /**
@@ -90,12 +91,12 @@ function codesOf(acl: Acl) {
   const text = (field: keyof Acl): string => {
     const value: unknown = acl[field]
     if (typeof value === 'string' && value !== '') return value
-    throw new Refused(`Invalid ACL: ${field} must be a non-empty string.`, 400)
+    throw new ConsoleError(`Invalid ACL: ${field} must be a non-empty string.`, 400)
   }
   const code = (field: keyof Acl, names: readonly string[]): number => {
     const allowed = names.filter((name) => !['UNKNOWN', 'ANY', 'MATCH'].includes(name))
     if (allowed.includes(text(field))) return names.indexOf(text(field))
-    throw new Refused(
+    throw new ConsoleError(
       `Invalid value '${text(field)}' for ${field}: expected one of ${allowed.join(', ')}.`,
       400,
     )
@@ -111,12 +112,12 @@ function codesOf(acl: Acl) {
   }
 }
 
-export async function listUsers(around: Around): Promise<UserFacts[]> {
-  const client = await around.client()
+export async function listUsers(session: ClusterSession): Promise<UserInfo[]> {
+  const client = await session.client()
   const reply = await client.send(DescribeUserScramCredentials, { users: null })
   const { errorCode, errorMessage, results } = reply
   if (errorCode !== errors.NONE)
-    throw refused('Could not list the SCRAM users', errorCode, errorMessage)
+    throw kafkaFailure('Could not list the SCRAM users', errorCode, errorMessage)
   return results
     .map(({ user, credentialInfos }) => ({
       user,
@@ -132,17 +133,17 @@ export async function listUsers(around: Around): Promise<UserFacts[]> {
  * deleted, so that an old password stops working.
  */
 export async function setPassword(
-  around: Around,
+  session: ClusterSession,
   { user: name, password, mechanisms }: NewPassword,
 ): Promise<void> {
-  if (password === '') throw new Refused('The password must not be empty.', 400)
+  if (password === '') throw new ConsoleError('The password must not be empty.', 400)
   if (mechanisms.length === 0 || mechanisms.some((each) => !MECHANISMS.includes(each))) {
-    throw new Refused(`Choose at least one SCRAM mechanism: ${MECHANISMS.join(' or ')}.`, 400)
+    throw new ConsoleError(`Choose at least one SCRAM mechanism: ${MECHANISMS.join(' or ')}.`, 400)
   }
-  const before = await mechanismsOf(around, name)
+  const before = await mechanismsOf(session, name)
   // Kafka allows only one change per user in a request, so each mechanism needs its own request.
   for (const mechanism of mechanisms) {
-    const salt = around.options.random.bytes(SALT_BYTES)
+    const salt = session.options.random.bytes(SALT_BYTES)
     const upsertion = {
       name,
       mechanism: SCRAM_TYPES[mechanism],
@@ -151,28 +152,28 @@ export async function setPassword(
       saltedPassword: saltedPassword(mechanism, password, salt, MIN_ITERATIONS),
     }
     const draft = { deletions: [], upsertions: [upsertion] }
-    const { results } = await (await around.client()).send(AlterUserScramCredentials, draft)
+    const { results } = await (await session.client()).send(AlterUserScramCredentials, draft)
     check(`Could not set the ${mechanism} password`, results)
   }
-  for (const old of before) if (!mechanisms.includes(old)) await remove(around, name, old)
+  for (const old of before) if (!mechanisms.includes(old)) await remove(session, name, old)
 }
 
 export async function deleteUser(
-  around: Around,
+  session: ClusterSession,
   { user }: { readonly user: string },
 ): Promise<void> {
-  const mechanisms = await mechanismsOf(around, user)
-  if (mechanisms.length === 0) throw new Refused(`User ${user} does not exist.`, 404)
-  for (const mechanism of mechanisms) await remove(around, user, mechanism)
+  const mechanisms = await mechanismsOf(session, user)
+  if (mechanisms.length === 0) throw new ConsoleError(`User ${user} does not exist.`, 404)
+  for (const mechanism of mechanisms) await remove(session, user, mechanism)
 }
 
-async function mechanismsOf(around: Around, name: string): Promise<readonly Mechanism[]> {
-  return (await listUsers(around)).find(({ user }) => user === name)?.mechanisms ?? []
+async function mechanismsOf(session: ClusterSession, name: string): Promise<readonly Mechanism[]> {
+  return (await listUsers(session)).find(({ user }) => user === name)?.mechanisms ?? []
 }
 
-async function remove(around: Around, name: string, mechanism: Mechanism): Promise<void> {
+async function remove(session: ClusterSession, name: string, mechanism: Mechanism): Promise<void> {
   const draft = { deletions: [{ name, mechanism: SCRAM_TYPES[mechanism] }], upsertions: [] }
-  const { results } = await (await around.client()).send(AlterUserScramCredentials, draft)
+  const { results } = await (await session.client()).send(AlterUserScramCredentials, draft)
   check(`Could not delete the ${mechanism} password`, results)
 }
 
@@ -181,5 +182,5 @@ function check(
   results: readonly { readonly errorCode: number; readonly errorMessage: string | null }[],
 ): void {
   const failed = results.find(({ errorCode }) => errorCode !== errors.NONE)
-  if (failed !== undefined) throw refused(what, failed.errorCode, failed.errorMessage)
+  if (failed !== undefined) throw kafkaFailure(what, failed.errorCode, failed.errorMessage)
 }

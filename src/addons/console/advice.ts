@@ -3,16 +3,16 @@
 import type { ErrorName } from '../../../protocol/errors.ts'
 import type { ClientRefusal } from './contract.ts'
 
-export function adviceOn({ error, message, api, isUsual }: ClientRefusal): string {
-  if (error === null) return closed(message ?? '')
+export function adviceFor({ error, message, api, isUsual }: ClientRefusal): string {
+  if (error === null) return adviceForClosedConnection(message ?? '')
   const known = BY_API[`${api} ${error}`] ?? ADVICE[error as ErrorName]
   if (known !== undefined) return known
-  return isUsual ? BY_ITSELF : 'Check the log of the client to see which operation failed.'
+  return isUsual ? NO_ACTION_NEEDED : 'Check the log of the client to see which operation failed.'
 }
 
-const BY_ITSELF = 'No action is needed. Clients expect this error and recover automatically.'
+const NO_ACTION_NEEDED = 'No action is needed. Clients expect this error and recover automatically.'
 
-function closed(reason: string): string {
+function adviceForClosedConnection(reason: string): string {
   const found = CLOSED.find(([pattern]) => pattern.test(reason))
   return found?.[1] ?? "The broker's log has the same message with a timestamp."
 }
@@ -54,13 +54,13 @@ const CLOSED: readonly (readonly [pattern: RegExp, advice: string])[] = [
   ],
 ]
 
-const MEMBERS =
+const MEMBER_REMOVED =
   'The consumer was replaced or removed from the group after being inactive for too long. ' +
   'Poll more often, or raise max.poll.interval.ms.'
 const FENCED =
   'A newer producer uses the same transactional.id. Give each running instance its own ' +
   'transactional.id.'
-const ALLOW =
+const MISSING_ACL =
   'No ACL allows this operation. Add one on the Access page or with kafka-acls.sh --add.'
 
 /** Advice for errors that have a special meaning in one API, keyed by API name and error name. */
@@ -106,21 +106,21 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
   NOT_ENOUGH_REPLICAS_AFTER_APPEND:
     'A replica fell out of sync during the write. The client must retry the write.',
   INVALID_REQUIRED_ACKS: 'Set acks to 0, 1 or all.',
-  ILLEGAL_GENERATION: MEMBERS,
+  ILLEGAL_GENERATION: MEMBER_REMOVED,
   INCONSISTENT_GROUP_PROTOCOL:
     'All members of a group must use the same protocol and have an assignment strategy in ' +
     'common (partition.assignment.strategy).',
   INVALID_GROUP_ID: "Set group.id in the consumer's configuration.",
-  UNKNOWN_MEMBER_ID: MEMBERS,
+  UNKNOWN_MEMBER_ID: MEMBER_REMOVED,
   INVALID_SESSION_TIMEOUT:
     "Set session.timeout.ms between the broker's group.min.session.timeout.ms and " +
     'group.max.session.timeout.ms.',
   INVALID_COMMIT_OFFSET_SIZE: 'Commit fewer offsets at once.',
-  TOPIC_AUTHORIZATION_FAILED: ALLOW,
-  GROUP_AUTHORIZATION_FAILED: ALLOW,
-  CLUSTER_AUTHORIZATION_FAILED: ALLOW,
-  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: ALLOW,
-  DELEGATION_TOKEN_AUTHORIZATION_FAILED: ALLOW,
+  TOPIC_AUTHORIZATION_FAILED: MISSING_ACL,
+  GROUP_AUTHORIZATION_FAILED: MISSING_ACL,
+  CLUSTER_AUTHORIZATION_FAILED: MISSING_ACL,
+  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: MISSING_ACL,
+  DELEGATION_TOKEN_AUTHORIZATION_FAILED: MISSING_ACL,
   INVALID_TIMESTAMP:
     "A record's timestamp is too far from the broker's time. Check the client's clock, or " +
     "the topic's message.timestamp.* settings.",
@@ -172,7 +172,7 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
   UNRELEASED_INSTANCE_ID:
     'Another member still uses this group.instance.id. Stop that member, or wait for its ' +
     'session to time out.',
-  FENCED_MEMBER_EPOCH: MEMBERS,
+  FENCED_MEMBER_EPOCH: MEMBER_REMOVED,
   UNSUPPORTED_ASSIGNOR:
     "Choose an assignor that is listed in the broker's group.consumer.assignors.",
   INVALID_REGULAR_EXPRESSION: 'The subscription pattern is not a valid RE2 regular expression.',

@@ -1,13 +1,13 @@
 // Maps each API call to its handler. The request and response types are in contract.ts.
 import { createAcls, deleteAcl, deleteUser, listAcls, listUsers, setPassword } from './access.ts'
-import { addressOf, type Around } from './around.ts'
-import type { AnswerOf, Calls, ClusterFacts, LineOf } from './contract.ts'
+import { addressOf, type ClusterSession } from './cluster-session.ts'
+import type { ResponseOf, Calls, ClusterInfo, LineOf } from './contract.ts'
 import { describeClients } from './clients.ts'
 import { describeSchema, describeSchemaFile, listSubjects } from './encoding.ts'
 import { keepDecoders } from './export.ts'
 import {
   describeGroup,
-  figuresOfGroups,
+  getGroupStats,
   groupEntries,
   groupsOfTopic,
   missingCoordinators,
@@ -25,7 +25,7 @@ import {
   deleteTopic,
   describeTopic,
   emptyTopic,
-  figuresOfTopics,
+  getTopicStats,
   listTopics,
 } from './topics.ts'
 import { abortOpenTransaction, openTransactions } from './transactions.ts'
@@ -36,21 +36,21 @@ import { abortOpenTransaction, openTransactions } from './transactions.ts'
  */
 type Answer<Name extends keyof Calls> = Calls[Name] extends { line: unknown }
   ? AsyncIterable<LineOf<Name>>
-  : Promise<AnswerOf<Name> | void>
+  : Promise<ResponseOf<Name> | void>
 
 export type CallTable = {
   readonly [Name in keyof Calls]: (
-    around: Around,
+    session: ClusterSession,
     asked: Calls[Name]['asked'],
     signal: AbortSignal,
   ) => Answer<Name>
 }
 
 export const calls: CallTable = {
-  clusters: (around) => Promise.resolve(around.options.clusters ?? []),
+  clusters: (session) => Promise.resolve(session.options.clusters ?? []),
   cluster: describeCluster,
   topics: listTopics,
-  topicFigures: figuresOfTopics,
+  topicFigures: getTopicStats,
   topic: describeTopic,
   createTopic,
   deleteTopic,
@@ -65,7 +65,7 @@ export const calls: CallTable = {
   write: writeRecords,
   missingCoordinators,
   groups: groupEntries,
-  groupFigures: figuresOfGroups,
+  groupFigures: getGroupStats,
   group: describeGroup,
   groupsOfTopic,
   previewReset,
@@ -93,13 +93,13 @@ export const calls: CallTable = {
   keepDecoders,
 }
 
-async function describeCluster(around: Around): Promise<ClusterFacts> {
-  const client = await around.client()
+async function describeCluster(session: ClusterSession): Promise<ClusterInfo> {
+  const client = await session.client()
   const [{ clusterId, brokers, controllerId }, reports] = await Promise.all([
     client.metadata([]),
-    around.reports({ about: 'refused' }),
+    session.reports({ about: 'refused' }),
   ])
-  const { bootstrap, version, firstRecord, isReadOnly, registry } = around.options
+  const { bootstrap, version, firstRecord, isReadOnly, registry } = session.options
   return {
     clusterId: clusterId ?? '',
     address: addressOf(bootstrap),

@@ -4,23 +4,23 @@
 import { isBytes } from '../../../base/built-in-types.ts'
 import { minOf } from '../../../base/arrays.ts'
 import type { ConnectionReport, PushedReport } from '../../telemetry/report.ts'
-import { adviceOn } from './advice.ts'
-import type { Around } from './around.ts'
-import type { AskedFacts, ClientFacts, ClientMetric, ClientsFacts } from './contract.ts'
+import { adviceFor } from './advice.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { ApiUsage, ClientInfo, ClientMetric, ClientsInfo } from './contract.ts'
 import { metricsIn } from './otlp.ts'
 
-export async function describeClients(around: Around): Promise<ClientsFacts> {
-  const reports = await around.reports({ about: 'clients' })
-  const at = around.options.clock.monotonic()
+export async function describeClients(session: ClusterSession): Promise<ClientsInfo> {
+  const reports = await session.reports({ about: 'clients' })
+  const at = session.options.clock.monotonic()
   if (reports === undefined) return { clients: null, at, refusals: [], since: 0 }
   const refusals = reports
     .flatMap((each) => each.refusals)
-    .map((refusal) => ({ ...refusal, advice: adviceOn(refusal) }))
+    .map((refusal) => ({ ...refusal, advice: adviceFor(refusal) }))
   const pushed = reports.flatMap((each) => each.pushed)
   return {
     clients: grouped(
       reports.flatMap((each) => each.connections),
-      (client) => metricsOf(around, pushed, client),
+      (client) => metricsOf(session, pushed, client),
     ),
     at,
     refusals: refusals.toSorted((one, other) => other.lastAt - one.lastAt),
@@ -32,7 +32,7 @@ export async function describeClients(around: Around): Promise<ClientsFacts> {
 function grouped(
   connections: readonly ConnectionReport[],
   metrics: (client: ConnectionReport) => ClientMetric[],
-): ClientFacts[] {
+): ClientInfo[] {
   const groups = new Map<string, ConnectionReport[]>()
   for (const connection of connections) {
     const { clientId, software, host, user } = connection
@@ -41,7 +41,7 @@ function grouped(
     if (known === undefined) groups.set(key, [connection])
     else known.push(connection)
   }
-  const clients = Array.from(groups, ([key, all]): ClientFacts => {
+  const clients = Array.from(groups, ([key, all]): ClientInfo => {
     const { clientId, software, host, user } = all[0]!
     const asked = summed(all.flatMap((each) => each.asked))
     const facts = { key, clientId, software, host, user, asked }
@@ -50,8 +50,8 @@ function grouped(
   return clients.toSorted((one, other) => ((one.clientId ?? '') < (other.clientId ?? '') ? -1 : 1))
 }
 
-function summed(all: readonly AskedFacts[]): AskedFacts[] {
-  const byApi = new Map<string, AskedFacts>()
+function summed(all: readonly ApiUsage[]): ApiUsage[] {
+  const byApi = new Map<string, ApiUsage>()
   for (const one of all) {
     const before = byApi.get(one.api)
     if (before === undefined) {
@@ -69,10 +69,10 @@ function summed(all: readonly AskedFacts[]): AskedFacts[] {
 }
 
 /** The limit for decompressed client metrics. Real clients send a few hundred kilobytes at most. */
-const MOST_METRIC_BYTES = 16 * 1024 * 1024
+const MAX_METRIC_BYTES = 16 * 1024 * 1024
 
 function metricsOf(
-  around: Around,
+  session: ClusterSession,
   pushed: readonly PushedReport[],
   { clientId, host }: ConnectionReport,
 ): ClientMetric[] {
@@ -80,7 +80,7 @@ function metricsOf(
     .filter((each) => each.clientId === clientId && each.host === host)
     .flatMap(({ compressionType, metrics }) => {
       const bytes = Buffer.from(metrics, 'base64')
-      const plain = around.codecs.decompress(compressionType, bytes, MOST_METRIC_BYTES)
+      const plain = session.codecs.decompress(compressionType, bytes, MAX_METRIC_BYTES)
       if (!isBytes(plain)) return []
       try {
         return metricsIn(plain)

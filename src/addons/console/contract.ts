@@ -11,49 +11,49 @@ export type { ClientRefusal, ResetTarget }
  * has `line` instead of `answer`, and sends one JSON value per line until either side stops.
  */
 export interface Calls {
-  readonly clusters: { asked: Nothing; answer: readonly ClusterEntry[] }
-  readonly cluster: { asked: Nothing; answer: ClusterFacts }
-  readonly topics: { asked: Nothing; answer: readonly TopicEntry[] }
-  readonly topicFigures: { asked: { topics: readonly string[] }; answer: TopicFigures }
-  readonly topic: { asked: { topic: string }; answer: TopicFacts }
-  readonly createTopic: { asked: NewTopic; answer: Nothing }
-  readonly deleteTopic: { asked: { topic: string }; answer: Nothing }
-  readonly emptyTopic: { asked: { topic: string }; answer: Nothing }
+  readonly clusters: { asked: EmptyBody; answer: readonly ClusterEntry[] }
+  readonly cluster: { asked: EmptyBody; answer: ClusterInfo }
+  readonly topics: { asked: EmptyBody; answer: readonly TopicEntry[] }
+  readonly topicFigures: { asked: { topics: readonly string[] }; answer: TopicStatsResponse }
+  readonly topic: { asked: { topic: string }; answer: TopicInfo }
+  readonly createTopic: { asked: NewTopic; answer: EmptyBody }
+  readonly deleteTopic: { asked: { topic: string }; answer: EmptyBody }
+  readonly emptyTopic: { asked: { topic: string }; answer: EmptyBody }
   readonly copyRecords: { asked: { from: string; to: string }; line: CopyLine }
-  readonly records: { asked: RecordsWish; answer: RecordsPage }
-  readonly record: { asked: RecordPlace & WithDecoders; answer: WholeRecord }
-  readonly outcomes: { asked: OutcomesWish; answer: readonly TransactionOutcome[] }
-  readonly live: { asked: LiveWish; line: LiveLine }
-  readonly search: { asked: SearchWish; line: SearchLine }
-  readonly produce: { asked: ProduceWish; answer: readonly ProducedTo[] }
-  readonly write: { asked: ProduceWish; answer: Written }
+  readonly records: { asked: RecordsRequest; answer: RecordsPage }
+  readonly record: { asked: RecordLocation & WithDecoders; answer: FullRecord }
+  readonly outcomes: { asked: OutcomesRequest; answer: readonly TransactionOutcome[] }
+  readonly live: { asked: LiveRequest; line: LiveLine }
+  readonly search: { asked: SearchRequest; line: SearchLine }
+  readonly produce: { asked: ProduceRequest; answer: readonly ProducedTo[] }
+  readonly write: { asked: ProduceRequest; answer: WriteResult }
   readonly missingCoordinators: { asked: { of: 'groups' | 'transactions' }; answer: number }
-  readonly groups: { asked: Nothing; answer: readonly GroupEntry[] }
-  readonly groupFigures: { asked: { groups: readonly string[] }; answer: readonly GroupFigures[] }
-  readonly group: { asked: { group: string }; answer: GroupFacts }
+  readonly groups: { asked: EmptyBody; answer: readonly GroupEntry[] }
+  readonly groupFigures: { asked: { groups: readonly string[] }; answer: readonly GroupStats[] }
+  readonly group: { asked: { group: string }; answer: GroupInfo }
   readonly groupsOfTopic: { asked: { topic: string }; answer: readonly GroupOfTopic[] }
-  readonly previewReset: { asked: ResetWish; answer: readonly OffsetChange[] }
-  readonly planReset: { asked: ResetWish; answer: ResetPlan }
-  readonly reset: { asked: ResetOrder; answer: Nothing }
-  readonly deleteGroup: { asked: { group: string }; answer: Nothing }
-  readonly segments: { asked: { topic: string }; answer: SegmentFacts }
-  readonly clients: { asked: Nothing; answer: ClientsFacts }
-  readonly transactions: { asked: Nothing; answer: readonly TransactionFacts[] }
-  readonly abortTransaction: { asked: { transactionalId: string }; answer: Nothing }
-  readonly nodes: { asked: Nothing; answer: NodesFacts }
+  readonly previewReset: { asked: ResetRequest; answer: readonly OffsetChange[] }
+  readonly planReset: { asked: ResetRequest; answer: ResetPlan }
+  readonly reset: { asked: CommitResetRequest; answer: EmptyBody }
+  readonly deleteGroup: { asked: { group: string }; answer: EmptyBody }
+  readonly segments: { asked: { topic: string }; answer: SegmentsInfo }
+  readonly clients: { asked: EmptyBody; answer: ClientsInfo }
+  readonly transactions: { asked: EmptyBody; answer: readonly TransactionInfo[] }
+  readonly abortTransaction: { asked: { transactionalId: string }; answer: EmptyBody }
+  readonly nodes: { asked: EmptyBody; answer: NodesInfo }
   readonly settings: { asked: SettingsOf; answer: readonly Setting[] }
-  readonly changeSetting: { asked: SettingChange; answer: Nothing }
-  readonly topicKeys: { asked: Nothing; answer: readonly TopicKey[] }
-  readonly addPartitions: { asked: { topic: string; partitions: number }; answer: Nothing }
-  readonly acls: { asked: Nothing; answer: AclsFacts }
-  readonly createAcls: { asked: { acls: readonly Acl[] }; answer: Nothing }
-  readonly deleteAcl: { asked: Acl; answer: Nothing }
-  readonly users: { asked: Nothing; answer: readonly UserFacts[] }
-  readonly setPassword: { asked: NewPassword; answer: Nothing }
-  readonly deleteUser: { asked: { user: string }; answer: Nothing }
-  readonly subjects: { asked: Nothing; answer: readonly string[] }
-  readonly schema: { asked: SchemaName; answer: SchemaFacts }
-  readonly schemaFile: { asked: SchemaFile; answer: Pick<SchemaFacts, 'messages'> }
+  readonly changeSetting: { asked: SettingChange; answer: EmptyBody }
+  readonly topicKeys: { asked: EmptyBody; answer: readonly TopicKey[] }
+  readonly addPartitions: { asked: { topic: string; partitions: number }; answer: EmptyBody }
+  readonly acls: { asked: EmptyBody; answer: AclsInfo }
+  readonly createAcls: { asked: { acls: readonly Acl[] }; answer: EmptyBody }
+  readonly deleteAcl: { asked: Acl; answer: EmptyBody }
+  readonly users: { asked: EmptyBody; answer: readonly UserInfo[] }
+  readonly setPassword: { asked: NewPassword; answer: EmptyBody }
+  readonly deleteUser: { asked: { user: string }; answer: EmptyBody }
+  readonly subjects: { asked: EmptyBody; answer: readonly string[] }
+  readonly schema: { asked: SchemaName; answer: SchemaInfo }
+  readonly schemaFile: { asked: SchemaFile; answer: Pick<SchemaInfo, 'messages'> }
   /**
    * Stores decoders on the server for `/export?decoders=ID`, because a schema file does not fit
    * into a URL.
@@ -62,7 +62,7 @@ export interface Calls {
 }
 
 /** The response type of a call, or `never` for a streaming call. */
-export type AnswerOf<Name extends keyof Calls> = Calls[Name] extends { answer: infer Answer }
+export type ResponseOf<Name extends keyof Calls> = Calls[Name] extends { answer: infer Answer }
   ? Answer
   : never
 /** The line type of a streaming call, or `never` for other calls. */
@@ -71,7 +71,7 @@ export type LineOf<Name extends keyof Calls> = Calls[Name] extends { line: infer
   : never
 
 /** The calls that change the cluster. A read-only console rejects them. */
-export const CHANGES: ReadonlySet<keyof Calls> = new Set<keyof Calls>([
+export const MUTATING_CALLS: ReadonlySet<keyof Calls> = new Set<keyof Calls>([
   'createTopic',
   'deleteTopic',
   'emptyTopic',
@@ -89,10 +89,10 @@ export const CHANGES: ReadonlySet<keyof Calls> = new Set<keyof Calls>([
   'deleteUser',
 ])
 
-export type Nothing = Readonly<Record<string, never>>
+export type EmptyBody = Readonly<Record<string, never>>
 
 /** The body of every error response (HTTP status 400 or higher). */
-export interface Refusal {
+export interface ErrorResponse {
   readonly error: string
 }
 
@@ -102,7 +102,7 @@ export interface ClusterEntry {
   readonly address: string
 }
 
-export interface ClusterFacts {
+export interface ClusterInfo {
   readonly clusterId: string
   /** The bootstrap addresses that the console connects to. */
   readonly address: string
@@ -136,7 +136,7 @@ export interface TopicEntry {
  * Topic statistics as parallel arrays, in the order of `topics` in the request. An element is null
  * if the cluster did not report the value.
  */
-export interface TopicFigures {
+export interface TopicStatsResponse {
   /** The server's monotonic time in milliseconds. The page calculates rates from two responses. */
   readonly at: number
   /**
@@ -151,7 +151,7 @@ export interface TopicFigures {
   readonly policies: readonly (string | null)[]
 }
 
-export interface PartitionFacts {
+export interface PartitionInfo {
   readonly partition: number
   readonly leader: number
   readonly leaderEpoch: number
@@ -163,11 +163,11 @@ export interface PartitionFacts {
   readonly bytes: number | null
 }
 
-export interface TopicFacts {
+export interface TopicInfo {
   readonly name: string
   readonly id: string
   readonly isInternal: boolean
-  readonly partitions: readonly PartitionFacts[]
+  readonly partitions: readonly PartitionInfo[]
   /** The settings that are overridden for this topic. */
   readonly settings: Readonly<Record<string, string>>
   readonly policy: string
@@ -182,7 +182,7 @@ export interface NewTopic {
 }
 
 /** A preview of a key, value or header for the record list. */
-export interface Shown {
+export interface ContentPreview {
   /** The content as text, possibly truncated. If `isBinary` is set, it is hexadecimal. */
   readonly text: string
   readonly bytes: number
@@ -244,7 +244,7 @@ export interface Encoders {
   readonly value?: Encoder
 }
 
-export interface SchemaFacts {
+export interface SchemaInfo {
   readonly id: number
   readonly text: string
   /** The names of the message types in a Protobuf schema. */
@@ -257,9 +257,9 @@ export interface RecordRow {
   readonly partition: number
   readonly offset: number
   readonly timestamp: number
-  readonly key: Shown | null
-  readonly value: Shown | null
-  readonly headers: readonly { readonly name: string; readonly value: Shown | null }[]
+  readonly key: ContentPreview | null
+  readonly value: ContentPreview | null
+  readonly headers: readonly { readonly name: string; readonly value: ContentPreview | null }[]
   /** Set if `headers` contains only the record's first headers. */
   readonly hasMoreHeaders?: true
   /** Only set for records of idempotent producers. */
@@ -269,16 +269,16 @@ export interface RecordRow {
 
 export type Offsets = Readonly<Record<number, number>>
 
-export type Place =
+export type StartPosition =
   | { readonly at: 'newest' | 'oldest' }
   | { readonly at: 'offset'; readonly offset: number }
   | { readonly at: 'time'; readonly time: number }
 
-export interface RecordsWish extends WithDecoders {
+export interface RecordsRequest extends WithDecoders {
   readonly topic: string
   /** The partitions to read, or null for all. */
   readonly partitions: readonly number[] | null
-  readonly place: Place
+  readonly place: StartPosition
   /** The `next` value of the previous page. */
   readonly next?: Offsets
   readonly count: number
@@ -294,7 +294,7 @@ export interface RecordsPage {
   readonly leaderless: readonly number[]
 }
 
-export interface RecordPlace {
+export interface RecordLocation {
   readonly topic: string
   readonly partition: number
   readonly offset: number
@@ -303,7 +303,7 @@ export interface RecordPlace {
 /** A key, value or header value: text if the bytes are valid UTF-8, and base64 otherwise. */
 export type Content = { readonly text: string } | { readonly base64: string } | null
 
-export interface WholeRecord {
+export interface FullRecord {
   readonly partition: number
   readonly offset: number
   readonly timestamp: number
@@ -314,7 +314,7 @@ export interface WholeRecord {
 }
 
 /** Asks for the current transaction state of some records in one partition. */
-export interface OutcomesWish {
+export interface OutcomesRequest {
   readonly topic: string
   readonly partition: number
   readonly offsets: readonly number[]
@@ -325,7 +325,7 @@ export interface TransactionOutcome {
   readonly transaction: TransactionMark
 }
 
-export interface LiveWish extends WithDecoders {
+export interface LiveRequest extends WithDecoders {
   readonly topic: string
   readonly from: Offsets
 }
@@ -337,7 +337,7 @@ export interface LiveLine {
   readonly skipped: number
 }
 
-export interface SearchWish extends WithDecoders {
+export interface SearchRequest extends WithDecoders {
   readonly topic: string
   readonly partitions: readonly number[] | null
   readonly text?: string
@@ -376,7 +376,7 @@ export interface RecordDraft {
   readonly timestamp: number | null
 }
 
-export interface ProduceWish {
+export interface ProduceRequest {
   readonly topic: string
   readonly records: readonly RecordDraft[]
   /** The serializers that convert the text of keys and values to bytes. */
@@ -390,7 +390,7 @@ export interface ProducedTo {
 }
 
 /** The result of writing records, including a write that partly failed. */
-export interface Written {
+export interface WriteResult {
   readonly written: readonly ProducedTo[]
   /** The indexes of the records that were not acknowledged. */
   readonly left: readonly number[]
@@ -438,7 +438,7 @@ export interface GroupLag {
   readonly isHeld?: true
 }
 
-export interface GroupFigures extends GroupLag {
+export interface GroupStats extends GroupLag {
   readonly group: string
   readonly members: number | null
   readonly topics: readonly string[]
@@ -449,7 +449,7 @@ interface ReadTopic {
   readonly partitions: readonly number[]
 }
 
-export interface GroupMemberFacts {
+export interface GroupMemberInfo {
   readonly id: string
   readonly instanceId: string | null
   readonly clientId: string
@@ -486,11 +486,11 @@ export interface GroupOffset {
    * The client ID and host of the member that reads the partition. A share group can have several.
    */
   readonly member: string | null
-  readonly heldBy?: Hold
+  readonly heldBy?: BlockingTransaction
 }
 
 /** An open transaction that blocks read_committed consumers. */
-export interface Hold {
+export interface BlockingTransaction {
   /** The last stable offset. */
   readonly offset: number
   /**
@@ -501,7 +501,7 @@ export interface Hold {
   readonly startedAt: number | null
 }
 
-export interface GroupFacts extends GroupEntry, GroupLag {
+export interface GroupInfo extends GroupEntry, GroupLag {
   readonly coordinator: number
   readonly assignor: string
   /**
@@ -510,7 +510,7 @@ export interface GroupFacts extends GroupEntry, GroupLag {
   readonly epoch: number | null
   /** The group epoch for which the current target assignment was computed. */
   readonly assignmentEpoch: number | null
-  readonly members: readonly GroupMemberFacts[]
+  readonly members: readonly GroupMemberInfo[]
   /** All partitions of the topics that the group is assigned or has offsets for. */
   readonly offsets: readonly GroupOffset[]
 }
@@ -521,7 +521,7 @@ export interface GroupOfTopic extends GroupLag {
   readonly committed: Offsets
 }
 
-export interface ResetWish {
+export interface ResetRequest {
   readonly group: string
   readonly topic: string
   /** The partitions to reset, or null for all. */
@@ -550,7 +550,7 @@ export interface ResetPlan {
 }
 
 /** A request to commit exactly the offsets that the preview showed. */
-export interface ResetOrder {
+export interface CommitResetRequest {
   readonly group: string
   readonly topic: string
   readonly offsets: Offsets
@@ -558,7 +558,7 @@ export interface ResetOrder {
 
 export type Segment = SegmentReport
 
-export interface SegmentFacts {
+export interface SegmentsInfo {
   /**
    * The segments of each partition, oldest first, or null if the console has no access to this
    * cluster's segments.
@@ -566,22 +566,22 @@ export interface SegmentFacts {
   readonly partitions: Readonly<Record<number, readonly Segment[]>> | null
 }
 
-export interface ClientsFacts {
+export interface ClientsInfo {
   /**
    * Null unless the console was started together with its brokers, because other brokers do not
    * report their clients.
    */
-  readonly clients: readonly ClientFacts[] | null
+  readonly clients: readonly ClientInfo[] | null
   /** The server's monotonic time in milliseconds. The page calculates rates from two responses. */
   readonly at: number
   /** The recorded client errors, newest first. */
-  readonly refusals: readonly RefusalFacts[]
+  readonly refusals: readonly ClientErrorInfo[]
   /** The wall-clock time at which the brokers started to record errors. */
   readonly since: number
 }
 
 /** A client, with all its connections from one host combined. */
-export interface ClientFacts {
+export interface ClientInfo {
   readonly key: string
   readonly clientId: string | null
   /** The library name and version that the client reported. */
@@ -589,12 +589,12 @@ export interface ClientFacts {
   readonly host: string
   readonly user: string | null
   readonly connections: number
-  readonly asked: readonly AskedFacts[]
+  readonly asked: readonly ApiUsage[]
   /** The metrics that the client pushed to the broker (KIP-714). */
   readonly metrics: readonly ClientMetric[]
 }
 
-export interface AskedFacts {
+export interface ApiUsage {
   readonly api: string
   readonly count: number
   readonly refused: number
@@ -608,21 +608,21 @@ export interface ClientMetric {
   readonly value: number
 }
 
-export interface RefusalFacts extends ClientRefusal {
+export interface ClientErrorInfo extends ClientRefusal {
   readonly advice: string
 }
 
-export interface TransactionFacts {
+export interface TransactionInfo {
   readonly transactionalId: string
   /** Kafka's name for the transaction state: Ongoing, PrepareCommit or PrepareAbort. */
   readonly state: string
   readonly producerId: number
   readonly startedAt: number
   readonly timeoutMs: number
-  readonly places: readonly TransactionPlace[]
+  readonly places: readonly TransactionPartition[]
 }
 
-export interface TransactionPlace {
+export interface TransactionPartition {
   readonly topic: string
   readonly partition: number
   /**
@@ -632,12 +632,12 @@ export interface TransactionPlace {
   readonly startOffset: number | null
 }
 
-export interface NodesFacts {
-  readonly nodes: readonly NodeFacts[]
-  readonly quorum: QuorumFacts | null
+export interface NodesInfo {
+  readonly nodes: readonly NodeInfo[]
+  readonly quorum: QuorumInfo | null
 }
 
-export interface NodeFacts {
+export interface NodeInfo {
   readonly id: number
   /** The address for clients, or '' for a controller-only node. */
   readonly address: string
@@ -654,7 +654,7 @@ export interface NodeFacts {
   readonly bytes: number | null
 }
 
-export interface QuorumFacts {
+export interface QuorumInfo {
   readonly leader: number
   readonly epoch: number
   readonly highWatermark: number
@@ -714,18 +714,18 @@ export interface Acl {
   readonly patternType: string
 }
 
-export interface AclsFacts {
+export interface AclsInfo {
   /** Null if the cluster has no authorizer. */
   readonly acls: readonly Acl[] | null
 }
 
 export type Mechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
 
-export interface UserFacts {
+export interface UserInfo {
   readonly user: string
   readonly mechanisms: readonly Mechanism[]
 }
 
-export interface NewPassword extends UserFacts {
+export interface NewPassword extends UserInfo {
   readonly password: string
 }

@@ -7,7 +7,7 @@ import { schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wir
 import type { Decoded, Decoders } from './contract.ts'
 import { bufferOf } from './plain-codecs.ts'
 import type { Codec, Schemas } from './schemas.ts'
-import { isAboutSchemas } from './sentences.ts'
+import { isSchemaError } from './errors.ts'
 
 export type Part = 'key' | 'value'
 
@@ -30,22 +30,22 @@ const FORMATS = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' } as c
  * Other binary data can also start with a zero byte and look like a schema ID. After this many
  * unknown IDs in keys (or in values), no more schemas are fetched for that part.
  */
-const MOST_UNKNOWN = 50
+const MAX_UNKNOWN_SCHEMAS = 50
 /**
  * Without a registry, data is reported as needing one only if its apparent schema ID does not
  * exceed this value.
  */
-const MOST_LIKELY_ID = 1_000_000
+const MAX_LIKELY_ID = 1_000_000
 const LONG_BYTES = 8
 const IN_HEADER_NAMES = Buffer.from('_schema_id')
 
-export class Decoding {
+export class RecordDecoder {
   readonly #schemas: Schemas
-  readonly #isWanted: boolean
+  readonly #isEnabled: boolean
   /** The codec for each part. A part without one is decoded through the registry. */
   readonly #codecs: { readonly [Name in Part]: Codec | undefined }
   /** Every schema that has been requested, with the error message if the request failed. */
-  readonly #asked = new Map<SchemaKey, string | undefined>()
+  readonly #requested = new Map<SchemaKey, string | undefined>()
   readonly #missing = new Map<SchemaKey, Part>()
   readonly #unknown = { key: 0, value: 0 }
   /**
@@ -58,7 +58,7 @@ export class Decoding {
   constructor(schemas: Schemas, decoders: Decoders | undefined) {
     const { key, value } = decoders ?? {}
     this.#schemas = schemas
-    this.#isWanted = decoders !== undefined
+    this.#isEnabled = decoders !== undefined
     this.#codecs = { key: key && schemas.codec(key), value: value && schemas.codec(value) }
   }
 
@@ -93,7 +93,7 @@ export class Decoding {
    */
   prepare(records: Uint8Array, count: number): Promise<Uint8Array> | undefined {
     let isDecoded = this.#codecs.key !== undefined || this.#codecs.value !== undefined
-    if (this.#isWanted && this.#schemas.records !== undefined) {
+    if (this.#isEnabled && this.#schemas.records !== undefined) {
       const hasHeaders = bufferOf(records).includes(IN_HEADER_NAMES)
       const cursor = new RecordCursor().at(records, 0, records.length, count)
       while (cursor.next()) {
@@ -102,7 +102,7 @@ export class Decoding {
         for (const part of PARTS) {
           const bytes = this.#codecs[part] === undefined ? bytesAt(cursor, part) : null
           const key = bytes === null ? undefined : schemaKeyOf(bytes, schemaHeader(headers, part))
-          if (key !== undefined && !this.#asked.has(key)) this.#missing.set(key, part)
+          if (key !== undefined && !this.#requested.has(key)) this.#missing.set(key, part)
           isDecoded ||= key !== undefined
         }
       }
@@ -113,7 +113,7 @@ export class Decoding {
   }
 
   #part(part: Part, bytes: Uint8Array | null, headers: Headers): Decoded | undefined {
-    if (bytes === null || !this.#isWanted) return undefined
+    if (bytes === null || !this.#isEnabled) return undefined
     const codec = this.#codecs[part]
     if (codec !== undefined) {
       const { format, isJson } = codec
@@ -137,16 +137,16 @@ export class Decoding {
   ): Decoded | undefined {
     const { records } = this.#schemas
     if (records === undefined) {
-      if (typeof key === 'number' && key > MOST_LIKELY_ID) return undefined
+      if (typeof key === 'number' && key > MAX_LIKELY_ID) return undefined
       const how = 'To decode it, start samsa console with --schema-registry URL.'
       return { problem: `This data seems to use schema ${key} from a schema registry. ${how}` }
     }
-    const failure = this.#asked.get(key)
+    const failure = this.#requested.get(key)
     if (failure !== undefined) return { problem: failure }
     const found = records.decodeKnown(bytes, header)
     if (found === undefined) {
-      const problem = this.#hopeless(part)
-      if (problem === undefined && !this.#asked.has(key)) this.#missing.set(key, part)
+      const problem = this.#fetchBlockedReason(part)
+      if (problem === undefined && !this.#requested.has(key)) this.#missing.set(key, part)
       return {
         problem:
           problem ??
@@ -163,14 +163,15 @@ export class Decoding {
    * Returns the reason why no more schemas are fetched for this part, or undefined if fetching
    * continues.
    */
-  #hopeless(part: Part): string | undefined {
-    if (this.#unknown[part] < MOST_UNKNOWN) return this.#outage
+  #fetchBlockedReason(part: Part): string | undefined {
+    if (this.#unknown[part] < MAX_UNKNOWN_SCHEMAS) return this.#outage
     return `The registry does not have most of the schemas that these ${part}s seem to refer to.`
   }
 
   async #fetch(): Promise<void> {
     for (const [key, part] of this.#missing) {
-      if (this.#hopeless(part) === undefined) this.#asked.set(key, await this.#failureOf(key, part))
+      if (this.#fetchBlockedReason(part) === undefined)
+        this.#requested.set(key, await this.#failureOf(key, part))
     }
     this.#missing.clear()
   }
@@ -180,7 +181,7 @@ export class Decoding {
       await this.#schemas.registry().registry.schema(key)
       return undefined
     } catch (error) {
-      if (!isAboutSchemas(error)) throw error
+      if (!isSchemaError(error)) throw error
       if (error instanceof RegistryError && error.status === 404) {
         this.#unknown[part]++
         return `The data refers to schema ${key}, which is not in the registry.`
@@ -195,7 +196,7 @@ function attempt(decode: () => Decoded | undefined): Decoded | undefined {
   try {
     return decode()
   } catch (error) {
-    if (isAboutSchemas(error)) return { problem: error.message }
+    if (isSchemaError(error)) return { problem: error.message }
     throw error
   }
 }

@@ -4,16 +4,16 @@ import type { OutgoingRecord } from '../../client/index.ts'
 import { InvalidRecord, messagesOfFile, type RegisteredSchema } from '../registry/serde/index.ts'
 import { messagesOf } from '../registry/serde/record-codec.ts'
 import { SCHEMA_HEADERS } from '../registry/serde/wire.ts'
-import type { Around } from './around.ts'
-import type { Encoder, Encoders, SchemaFacts, SchemaFile, SchemaName } from './contract.ts'
-import { Refused } from './sentences.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { Encoder, Encoders, SchemaInfo, SchemaFile, SchemaName } from './contract.ts'
+import { ConsoleError } from './errors.ts'
 
 /**
  * Serializes the keys and values of all records. If one of them is invalid, rejects with a
  * ConsoleError that identifies the record, so nothing is written.
  */
 export async function encoded(
-  around: Around,
+  session: ClusterSession,
   records: readonly OutgoingRecord[],
   encoders: Encoders,
 ): Promise<readonly OutgoingRecord[]> {
@@ -21,7 +21,7 @@ export async function encoded(
   for (const part of ['key', 'value'] as const) {
     const encoder = encoders[part]
     if (encoder === undefined) continue
-    const writer = await writerOf(around, encoder)
+    const writer = await writerOf(session, encoder)
     all = all.map((record, index) => {
       const text = record[part]
       if (text === null) return record
@@ -33,7 +33,7 @@ export async function encoded(
       } catch (error) {
         if (!(error instanceof InvalidRecord)) throw error
         const which = records.length === 1 || part === 'key' ? '' : ` of record ${index + 1}`
-        throw new Refused(`Could not serialize the ${part}${which}. ${error.message}`, 400)
+        throw new ConsoleError(`Could not serialize the ${part}${which}. ${error.message}`, 400)
       }
     })
   }
@@ -41,26 +41,29 @@ export async function encoded(
 }
 
 async function writerOf(
-  around: Around,
+  session: ClusterSession,
   encoder: Encoder,
 ): Promise<{ encode(text: string): Buffer }> {
-  if (encoder.as !== 'registry') return around.schemas.codec(encoder)
-  return around.schemas.registry().writer(await schemaNamed(around, encoder), encoder.message)
+  if (encoder.as !== 'registry') return session.schemas.codec(encoder)
+  return session.schemas.registry().writer(await schemaNamed(session, encoder), encoder.message)
 }
 
-function schemaNamed({ schemas }: Around, name: SchemaName): Promise<RegisteredSchema> {
+function schemaNamed({ schemas }: ClusterSession, name: SchemaName): Promise<RegisteredSchema> {
   const { registry } = schemas.registry()
   if ('subject' in name) return registry.version(name.subject)
   if (Number.isInteger(name.id)) return registry.schema(name.id)
-  throw new Refused('Specify the schema by a subject or by an integer ID.', 400)
+  throw new ConsoleError('Specify the schema by a subject or by an integer ID.', 400)
 }
 
-export async function listSubjects({ schemas }: Around): Promise<readonly string[]> {
+export async function listSubjects({ schemas }: ClusterSession): Promise<readonly string[]> {
   return (await schemas.records?.registry.subjects())?.toSorted() ?? []
 }
 
-export async function describeSchema(around: Around, name: SchemaName): Promise<SchemaFacts> {
-  const { id, schema } = await schemaNamed(around, name)
+export async function describeSchema(
+  session: ClusterSession,
+  name: SchemaName,
+): Promise<SchemaInfo> {
+  const { id, schema } = await schemaNamed(session, name)
   const messages = schema.type === 'PROTOBUF' ? messagesOf(schema.model) : []
   return { id, text: schema.canonical, messages: messages.map(({ type }) => type.fullName) }
 }
@@ -70,9 +73,9 @@ export async function describeSchema(around: Around, name: SchemaName): Promise<
  * usable schema.
  */
 export async function describeSchemaFile(
-  { schemas }: Around,
+  { schemas }: ClusterSession,
   file: SchemaFile,
-): Promise<Pick<SchemaFacts, 'messages'>> {
+): Promise<Pick<SchemaInfo, 'messages'>> {
   if (file.as === 'protobuf') {
     const messages = messagesOfFile(Buffer.from(file.base64, 'base64'))
     if (messages.length > 0) return { messages }

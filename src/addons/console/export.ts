@@ -6,24 +6,27 @@ import {
   RecordCursor,
 } from '../../../protocol/records/index.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
-import type { Around } from './around.ts'
-import type { Content, Decoded, Decoders, SearchWish, WholeRecord } from './contract.ts'
-import { Decoding } from './decoding.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { Content, Decoded, Decoders, SearchRequest, FullRecord } from './contract.ts'
+import { RecordDecoder } from './decoding.ts'
 import { partitionsOf } from './leaders.ts'
 import { type Matcher, matcherFor, timestampOf } from './matcher.ts'
-import { IN_ONE_STEP, type Piece, readNewestFirst } from './newest-first.ts'
+import { IN_ONE_STEP, type BatchChunk, readNewestFirst } from './newest-first.ts'
 import { recordsOf } from './search.ts'
-import { contentOf } from './shown.ts'
+import { contentOf } from './previews.ts'
 import { CSV_HEAD, csvLineOf, jsonLineOf, type TransferFormat } from './transfer.ts'
 
 /**
  * If `isDecoded` is set, keys and values are exported as decoded text instead of their original
  * bytes.
  */
-type ExportWish = SearchWish & { readonly format: TransferFormat; readonly isDecoded?: boolean }
+type ExportRequest = SearchRequest & {
+  readonly format: TransferFormat
+  readonly isDecoded?: boolean
+}
 
 export function keepDecoders(
-  { schemas, options }: Around,
+  { schemas, options }: ClusterSession,
   decoders: Decoders,
 ): Promise<{ id: string }> {
   const id = Buffer.from(options.random.bytes(8)).toString('hex')
@@ -35,14 +38,20 @@ export function keepDecoders(
  * Yields the export one partition at a time, oldest record first, up to the end offsets at the
  * start of the export.
  */
-export async function* exportRecords(around: Around, wish: ExportWish): AsyncGenerator<string> {
-  const { topic, format, since = -Infinity, until = Infinity } = wish
-  const isAll = wish.text === undefined && wish.expression === undefined
-  const matcher = isAll ? undefined : matcherFor(wish)
-  const { isDecoded = false } = wish
-  const decoding = new Decoding(around.schemas, isAll && !isDecoded ? undefined : wish.decoders)
-  const client = await around.client()
-  const partitions = await partitionsOf(client, topic, wish.partitions)
+export async function* exportRecords(
+  session: ClusterSession,
+  request: ExportRequest,
+): AsyncGenerator<string> {
+  const { topic, format, since = -Infinity, until = Infinity } = request
+  const isAll = request.text === undefined && request.expression === undefined
+  const matcher = isAll ? undefined : matcherFor(request)
+  const { isDecoded = false } = request
+  const decoding = new RecordDecoder(
+    session.schemas,
+    isAll && !isDecoded ? undefined : request.decoders,
+  )
+  const client = await session.client()
+  const partitions = await partitionsOf(client, topic, request.partitions)
   const starts = await listOffsets(client, topic, partitions, EARLIEST)
   const ends = await listOffsets(client, topic, partitions, LATEST)
   const ranges = partitions.map((partition) => {
@@ -50,10 +59,10 @@ export async function* exportRecords(around: Around, wish: ExportWish): AsyncGen
   })
   const lineOf = format === 'csv' ? csvLineOf : jsonLineOf
   if (format === 'csv') yield `${CSV_HEAD}\n`
-  yield* around.stream(async function* (own): AsyncGenerator<string> {
+  yield* session.stream(async function* (own): AsyncGenerator<string> {
     for await (const piece of readNewestFirst(own, topic, ranges, IN_ONE_STEP)) {
       const lines: string[] = []
-      for (const record of await recordsIn(around, piece, { matcher, decoding, isDecoded })) {
+      for (const record of await recordsIn(session, piece, { matcher, decoding, isDecoded })) {
         const { timestamp } = record
         if (timestamp >= since && timestamp < until) lines.push(`${lineOf(record)}\n`)
       }
@@ -64,30 +73,30 @@ export async function* exportRecords(around: Around, wish: ExportWish): AsyncGen
 
 interface Reading {
   readonly matcher: Matcher | undefined
-  readonly decoding: Decoding
+  readonly decoding: RecordDecoder
   readonly isDecoded: boolean
 }
 
 async function recordsIn(
-  { codecs }: Around,
-  { bytes, partition, from, to, isAborted }: Piece,
+  { codecs }: ClusterSession,
+  { bytes, partition, from, to, isAborted }: BatchChunk,
   { matcher, decoding, isDecoded }: Reading,
-): Promise<WholeRecord[]> {
-  const found: WholeRecord[] = []
+): Promise<FullRecord[]> {
+  const found: FullRecord[] = []
   const batch = new BatchView(bytes)
   const cursor = new RecordCursor()
   for (let at = 0; at < bytes.length; at += nextBatch(bytes, at, bytes.length)) {
     batch.at(bytes, at)
     if (batch.isControl || isAborted(batch.baseOffset)) continue
-    const lent = recordsOf(batch, codecs)
-    const prepared = decoding.prepare(lent, batch.recordCount)
-    const records = prepared === undefined ? lent : await prepared
+    const borrowed = recordsOf(batch, codecs)
+    const prepared = decoding.prepare(borrowed, batch.recordCount)
+    const records = prepared === undefined ? borrowed : await prepared
     cursor.at(records, 0, records.length, batch.recordCount)
     while (cursor.next()) {
       const offset = batch.baseOffset + cursor.offsetDelta
       if (offset < from || offset >= to) continue
       const decoded = prepared && decoding.at(cursor)
-      if (matcher !== undefined && !matcher.fits(cursor, batch, partition, decoded)) continue
+      if (matcher !== undefined && !matcher.matches(cursor, batch, partition, decoded)) continue
       const shown = isDecoded ? decoded : undefined
       const { key, value, headers } = decodeRecord(batch, cursor)
       found.push({

@@ -4,11 +4,11 @@
 import { type Node, parse } from 'acorn'
 import { isLongInteger, textOfExact } from './exact-json.ts'
 import { CALLABLE, callMethod } from './expression-methods.ts'
-import { Refused } from './sentences.ts'
+import { ConsoleError } from './errors.ts'
 import { comparable } from './zoned-time.ts'
 
 /** The record fields that an expression can refer to. */
-export interface Subject {
+export interface RecordFields {
   /** JSON objects and arrays are parsed. Other content is a string. */
   readonly key: unknown
   readonly value: unknown
@@ -22,7 +22,7 @@ export interface Subject {
 }
 
 export interface Expression {
-  matches(subject: Subject): boolean
+  matches(subject: RecordFields): boolean
   /** Returns the fields that the expression has accessed but that no record has had so far. */
   unknown(): string[]
 }
@@ -31,7 +31,7 @@ const NAMES = ['key', 'value', 'headers', 'partition', 'offset', 'timestamp', 't
 
 /** The variables in scope: the record, and the parameters of the enclosing arrow functions. */
 interface Scope {
-  readonly subject: Subject
+  readonly subject: RecordFields
   readonly locals: Readonly<Record<string, unknown>>
 }
 type Evaluate = (scope: Scope) => unknown
@@ -45,47 +45,51 @@ export function compileExpression(text: string): Expression {
   const whole = `(${text}\n)`
   let tree
   try {
-    tree = parse(whole, { ecmaVersion: 2023 }).body[0] as Parts
+    tree = parse(whole, { ecmaVersion: 2023 }).body[0] as SyntaxNode
   } catch (error) {
     const { pos = 0 } = error as { readonly pos?: number }
-    throw wrong(whole, pos, text.trim() === '' ? 'the expression is empty' : 'syntax error')
+    throw expressionError(
+      whole,
+      pos,
+      text.trim() === '' ? 'the expression is empty' : 'syntax error',
+    )
   }
   const compiler = new Compiler(whole)
-  const evaluate = compiler.compile(tree.expression as Parts, [])
+  const evaluate = compiler.compile(tree.expression as SyntaxNode, [])
   return {
     matches: (subject) => Boolean(evaluate({ subject, locals: {} })),
     unknown: () => [...compiler.fields].filter(([, isKnown]) => !isKnown).map(([path]) => path),
   }
 }
 
-function wrong(text: string, at: number, why: string): Refused {
+function expressionError(text: string, at: number, why: string): ConsoleError {
   const rest = text.slice(at, -1).slice(0, 20).trim()
   const place = rest === '' ? 'at the end' : `at '${rest}'`
-  return new Refused(`Invalid expression ${place}: ${why}.`, 400)
+  return new ConsoleError(`Invalid expression ${place}: ${why}.`, 400)
 }
 
 /** The union of the syntax node fields that the compiler uses. */
-interface Parts extends Node {
+interface SyntaxNode extends Node {
   readonly name: string
   readonly value: unknown
   readonly raw: string
   readonly operator: string
-  readonly left: Parts
-  readonly right: Parts
-  readonly argument: Parts
-  readonly test: Parts
-  readonly consequent: Parts
-  readonly alternate: Parts
-  readonly expression: Parts | boolean
-  readonly object: Parts
-  readonly property: Parts
+  readonly left: SyntaxNode
+  readonly right: SyntaxNode
+  readonly argument: SyntaxNode
+  readonly test: SyntaxNode
+  readonly consequent: SyntaxNode
+  readonly alternate: SyntaxNode
+  readonly expression: SyntaxNode | boolean
+  readonly object: SyntaxNode
+  readonly property: SyntaxNode
   readonly computed: boolean
-  readonly callee: Parts
-  readonly arguments: readonly Parts[]
-  readonly elements: readonly (Parts | null)[]
-  readonly params: readonly Parts[]
-  readonly body: Parts
-  readonly expressions: readonly Parts[]
+  readonly callee: SyntaxNode
+  readonly arguments: readonly SyntaxNode[]
+  readonly elements: readonly (SyntaxNode | null)[]
+  readonly params: readonly SyntaxNode[]
+  readonly body: SyntaxNode
+  readonly expressions: readonly SyntaxNode[]
   readonly quasis: readonly { readonly value: { readonly cooked: string } }[]
 }
 
@@ -99,8 +103,8 @@ class Compiler {
   }
 
   compile(tree: Node, locals: readonly string[]): Evaluate {
-    const node = tree as Parts
-    const part = (each: Parts): Evaluate => this.compile(each, locals)
+    const node = tree as SyntaxNode
+    const part = (each: SyntaxNode): Evaluate => this.compile(each, locals)
     switch (node.type) {
       case 'Literal':
         return literal(node)
@@ -109,7 +113,7 @@ class Compiler {
       case 'Identifier':
         return this.#name(node, locals)
       case 'ChainExpression':
-        return part(node.expression as Parts)
+        return part(node.expression as SyntaxNode)
       case 'MemberExpression':
         return this.#member(node, locals)
       case 'CallExpression':
@@ -138,10 +142,10 @@ class Compiler {
   }
 
   #fail(at: number, why: string): never {
-    throw wrong(this.#text, at, why)
+    throw expressionError(this.#text, at, why)
   }
 
-  #name({ name, start }: Parts, locals: readonly string[]): Evaluate {
+  #name({ name, start }: SyntaxNode, locals: readonly string[]): Evaluate {
     if (locals.includes(name)) return ({ locals: values }) => values[name]
     if (name === 'undefined') return () => undefined
     const known = NAMES.find((each) => each === name)
@@ -152,7 +156,7 @@ class Compiler {
     )
   }
 
-  #member(node: Parts, locals: readonly string[]): Evaluate {
+  #member(node: SyntaxNode, locals: readonly string[]): Evaluate {
     const object = this.compile(node.object, locals)
     const { name } = node.property
     const property = node.computed ? this.compile(node.property, locals) : () => name
@@ -170,7 +174,7 @@ class Compiler {
     }
   }
 
-  #call({ callee, arguments: given, start }: Parts, locals: readonly string[]): Evaluate {
+  #call({ callee, arguments: given, start }: SyntaxNode, locals: readonly string[]): Evaluate {
     if (callee.type !== 'MemberExpression' || callee.computed) {
       return this.#fail(start, "only methods can be called, as in key.startsWith('a')")
     }
@@ -191,7 +195,7 @@ class Compiler {
       )
   }
 
-  #unary({ operator, start }: Parts, of: Evaluate): Evaluate {
+  #unary({ operator, start }: SyntaxNode, of: Evaluate): Evaluate {
     if (operator === '!') return (scope) => !of(scope)
     if (operator === '-') return (scope) => minus(of(scope))
     if (operator === '+') return (scope) => Number(of(scope))
@@ -199,7 +203,7 @@ class Compiler {
     return this.#fail(start, `the operator ${operator} is not supported in a search`)
   }
 
-  #binary({ operator, left }: Parts, one: Evaluate, other: Evaluate): Evaluate {
+  #binary({ operator, left }: SyntaxNode, one: Evaluate, other: Evaluate): Evaluate {
     const calculate = OPERATORS[operator]
     if (calculate === undefined)
       return this.#fail(left.end, `the operator ${operator} is not supported in a search`)
@@ -209,7 +213,7 @@ class Compiler {
   }
 
   /** Compiles a comparison with `time`. Returns undefined for any other binary expression. */
-  #ofTime({ operator, left, right }: Parts, locals: readonly string[]): Evaluate | undefined {
+  #ofTime({ operator, left, right }: SyntaxNode, locals: readonly string[]): Evaluate | undefined {
     const compare = CALCULATIONS.has(operator) ? undefined : OPERATORS[operator]
     const time = [left, right].find(({ type, name }) => type === 'Identifier' && name === 'time')
     if (compare === undefined || time === undefined || locals.includes('time')) return undefined
@@ -224,14 +228,14 @@ class Compiler {
     }
   }
 
-  #template({ quasis, expressions }: Parts, locals: readonly string[]): Evaluate {
+  #template({ quasis, expressions }: SyntaxNode, locals: readonly string[]): Evaluate {
     const texts = quasis.map(({ value }) => value.cooked)
     const values = expressions.map((each) => this.compile(each, locals))
     return (scope) =>
       texts.reduce((all, text, i) => `${all}${textOf(values[i - 1]!(scope))}${text}`)
   }
 
-  #arrow({ params, body, expression, start }: Parts, locals: readonly string[]): Evaluate {
+  #arrow({ params, body, expression, start }: SyntaxNode, locals: readonly string[]): Evaluate {
     if (expression !== true || params.some(({ type }) => type !== 'Identifier')) {
       return this.#fail(start, 'only arrow functions such as x => x.price > 3 are supported')
     }
@@ -249,7 +253,7 @@ class Compiler {
  * Returns a field path such as value.order.id as text, or undefined if the node is not a constant
  * path into the key, value or headers.
  */
-function pathOf(node: Parts): string | undefined {
+function pathOf(node: SyntaxNode): string | undefined {
   if (node.type === 'Identifier') {
     return ['key', 'value', 'headers'].includes(node.name) ? node.name : undefined
   }
@@ -274,7 +278,7 @@ function fieldOf(of: unknown, name: unknown): unknown {
 }
 
 /** Large integer literals become bigint, like large integers in records (see exact-json.ts). */
-function literal({ value, raw }: Parts): Evaluate {
+function literal({ value, raw }: SyntaxNode): Evaluate {
   const exact = isLongInteger(raw) ? BigInt(raw) : value
   return () => exact
 }

@@ -7,10 +7,10 @@ import {
   type TopicMetadata,
   topicOffsets,
 } from '../../client/index.ts'
-import type { Around } from './around.ts'
-import type { GroupLag, GroupOffset, Hold } from './contract.ts'
-import type { GroupPlace, GroupPlaces } from './group-places.ts'
-import { holdsIn } from './held-groups.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { GroupLag, GroupOffset, BlockingTransaction } from './contract.ts'
+import type { GroupPosition, GroupPositions } from './group-positions.ts'
+import { findBlockingTransactions } from './blocking-transactions.ts'
 import { countReadable } from './readable-records.ts'
 
 /** Counting records means fetching them, and pages refresh often. A larger lag is a difference of
@@ -29,11 +29,11 @@ export interface Logs {
   readonly starts: GroupOffsets
   readonly ends: GroupOffsets
   /** The blocking transactions, keyed by `topic partition`. */
-  readonly holds: ReadonlyMap<string, Hold>
+  readonly holds: ReadonlyMap<string, BlockingTransaction>
 }
 
-export async function logsOf(around: Around, names: readonly string[]): Promise<Logs> {
-  const client = await around.client()
+export async function logsOf(session: ClusterSession, names: readonly string[]): Promise<Logs> {
+  const client = await session.client()
   const topics = names.length === 0 ? [] : (await client.metadata([...new Set(names)])).topics
   const [starts, ends] = await Promise.all([
     topicOffsets(client, topics, EARLIEST),
@@ -43,7 +43,13 @@ export async function logsOf(around: Around, names: readonly string[]): Promise<
     return errorCode === errors.NONE || errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
   })
   const partitionCounts = new Map(told.map(({ name, partitions }) => [name!, partitions.length]))
-  return { topics, partitionCounts, starts, ends, holds: await holdsIn(around, topics, ends) }
+  return {
+    topics,
+    partitionCounts,
+    starts,
+    ends,
+    holds: await findBlockingTransactions(session, topics, ends),
+  }
 }
 
 export type PartitionLag = Omit<GroupOffset, 'member'>
@@ -53,14 +59,14 @@ export type PartitionLag = Omit<GroupOffset, 'member'>
  * read.
  */
 export async function lagsIn(
-  around: Around,
+  session: ClusterSession,
   topics: readonly string[],
-  places: GroupPlaces,
+  places: GroupPositions,
   logs: Logs,
 ): Promise<PartitionLag[]> {
   const lags = topics.map(async (topic) => {
     const rows = offsetLagsIn(topic, places, logs)
-    const counts = await smallLagsOf(around, rows, places, logs)
+    const counts = await smallLagsOf(session, rows, places, logs)
     return rows.map((row) => {
       const count = counts?.get(row.partition)
       return count === undefined ? row : { ...row, lag: Math.min(count, row.lag!) }
@@ -71,9 +77,9 @@ export async function lagsIn(
 
 /** Counts the readable records in the partitions of one topic that have a small lag. */
 async function smallLagsOf(
-  around: Around,
+  session: ClusterSession,
   rows: readonly PartitionLag[],
-  places: GroupPlaces,
+  places: GroupPositions,
   logs: Logs,
 ): Promise<Map<number, number> | undefined> {
   const ranges = rows.flatMap(({ topic, partition, committed, start, end, lag }) => {
@@ -86,8 +92,8 @@ async function smallLagsOf(
   })
   const topic = logs.topics.find(({ name }) => name === rows[0]?.topic)
   if (topic === undefined || ranges.length === 0) return undefined
-  const counting = countReadable(await around.client(), topic, ranges, {
-    codecs: around.codecs,
+  const counting = countReadable(await session.client(), topic, ranges, {
+    codecs: session.codecs,
     fetchBytes: MAX_COUNTED_BYTES,
     isEnough: ({ bytes }) => bytes >= MAX_COUNTED_BYTES,
   })
@@ -95,9 +101,9 @@ async function smallLagsOf(
   return counting.catch(() => undefined)
 }
 
-function offsetLagsIn(topic: string, places: GroupPlaces, logs: Logs): PartitionLag[] {
+function offsetLagsIn(topic: string, places: GroupPositions, logs: Logs): PartitionLag[] {
   const count = logs.partitionCounts.get(topic)
-  const own = places.get(topic) ?? new Map<number, GroupPlace>()
+  const own = places.get(topic) ?? new Map<number, GroupPosition>()
   const partitions = new Set([...Array.from({ length: count ?? 0 }).keys(), ...own.keys()])
   return [...partitions]
     .toSorted((one, other) => one - other)
@@ -120,7 +126,7 @@ function offsetLagsIn(topic: string, places: GroupPlaces, logs: Logs): Partition
  * Returns the lag of one partition. Records before the log start offset are excluded, because they
  * can no longer be read.
  */
-function lagAt({ offset, lag }: GroupPlace, start: number, end: number): number | null {
+function lagAt({ offset, lag }: GroupPosition, start: number, end: number): number | null {
   const readable = Math.max(0, end - Math.max(offset, start))
   return lag === null ? null : Math.min(readable, lag ?? readable)
 }

@@ -8,7 +8,7 @@ import {
   type GroupType,
   type TopicPartitions,
 } from '../../client/index.ts'
-import type { GroupMemberFacts } from './contract.ts'
+import type { GroupMemberInfo } from './contract.ts'
 
 interface Coordinated {
   readonly group: string
@@ -20,24 +20,24 @@ export async function describeGroups(
   client: Client,
   groups: readonly Coordinated[],
 ): Promise<Map<string, DescribedGroup>> {
-  const lots = new Map<string, Coordinated[]>()
+  const batches = new Map<string, Coordinated[]>()
   for (const each of groups) {
-    const lot = `${each.type} ${each.node}`
-    const known = lots.get(lot)
-    if (known === undefined) lots.set(lot, [each])
+    const batch = `${each.type} ${each.node}`
+    const known = batches.get(batch)
+    if (known === undefined) batches.set(batch, [each])
     else known.push(each)
   }
   const found = await Promise.all(
-    Array.from(lots.values(), (lot) => {
-      const { type, node } = lot[0]!
-      const names = lot.map(({ group }) => group)
+    Array.from(batches.values(), (batch) => {
+      const { type, node } = batch[0]!
+      const names = batch.map(({ group }) => group)
       return describeAt(client, type, names, node)
     }),
   )
   return new Map(found.flat().map((group) => [group.groupId, group]))
 }
 
-export function memberFacts(member: DescribedMember, group: DescribedGroup): GroupMemberFacts {
+export function toMemberInfo(member: DescribedMember, group: DescribedGroup): GroupMemberInfo {
   const { assigned, target, epoch } = member
   return {
     id: member.memberId,

@@ -1,20 +1,20 @@
 // Lists and describes groups of all types: their members, assignments and lag.
 import { listGroups } from '../../client/admin.ts'
 import { type Client, type DescribedMember, groupTypeOf } from '../../client/index.ts'
-import type { Around } from './around.ts'
+import type { ClusterSession } from './cluster-session.ts'
 import type {
   GroupEntry,
-  GroupFacts,
-  GroupFigures,
-  GroupMemberFacts,
+  GroupInfo,
+  GroupStats,
+  GroupMemberInfo,
   GroupOffset,
   GroupOfTopic,
 } from './contract.ts'
 import { lagsIn, logsOf, totalOf } from './group-lag.ts'
-import { describeGroups, memberFacts } from './group-members.ts'
-import { type GroupPlaces, placesOf } from './group-places.ts'
+import { describeGroups, toMemberInfo } from './group-members.ts'
+import { type GroupPositions, fetchPositions } from './group-positions.ts'
 import { coordinatorsDown, partitionsByLeader } from './leaders.ts'
-import { Refused } from './sentences.ts'
+import { ConsoleError } from './errors.ts'
 
 /** A group, with the node ID of its coordinator. */
 export interface ListedGroup extends GroupEntry {
@@ -33,8 +33,8 @@ export async function listedGroups(client: Client): Promise<ListedGroup[]> {
     .toSorted((one, other) => (one.group < other.group ? -1 : 1))
 }
 
-export async function groupEntries(around: Around): Promise<GroupEntry[]> {
-  const listed = await listedGroups(await around.client())
+export async function groupEntries(session: ClusterSession): Promise<GroupEntry[]> {
+  const listed = await listedGroups(await session.client())
   return listed.map(({ group, type, state, protocol }) => ({ group, type, state, protocol }))
 }
 
@@ -43,12 +43,12 @@ export async function groupNamed(client: Client, group: string): Promise<ListedG
   const found = (await listedGroups(client)).find((each) => each.group === group)
   if (found !== undefined) return found
   if ((await coordinatorsDown(client, 'groups')) > 0) {
-    throw new Refused(
+    throw new ConsoleError(
       `Group ${group} was not found on any running broker. Its coordinator may be down.`,
       503,
     )
   }
-  throw new Refused(
+  throw new ConsoleError(
     `Group ${group} does not exist. A group is removed when it has no members and no ` +
       'committed offsets.',
     404,
@@ -56,64 +56,64 @@ export async function groupNamed(client: Client, group: string): Promise<ListedG
 }
 
 export async function missingCoordinators(
-  around: Around,
+  session: ClusterSession,
   { of }: { readonly of: 'groups' | 'transactions' },
 ): Promise<number> {
-  return coordinatorsDown(await around.client(), of)
+  return coordinatorsDown(await session.client(), of)
 }
 
 /**
  * Returns the member count, topics and lag of the given groups. The page requests only the groups
  * it needs, because a cluster may have thousands.
  */
-export async function figuresOfGroups(
-  around: Around,
+export async function getGroupStats(
+  session: ClusterSession,
   { groups: names }: { readonly groups: readonly string[] },
-): Promise<GroupFigures[]> {
-  const client = await around.client()
+): Promise<GroupStats[]> {
+  const client = await session.client()
   const wanted = new Set(names)
   const groups = (await listedGroups(client)).filter(({ group }) => wanted.has(group))
   const [places, described] = await Promise.all([
-    placesOf(client, groups),
+    fetchPositions(client, groups),
     describeGroups(client, groups),
   ])
   const found = groups.map(({ group }) => {
-    const own: GroupPlaces = places.get(group) ?? new Map()
+    const own: GroupPositions = places.get(group) ?? new Map()
     const members = described.get(group)?.members
     return { group, own, members: members?.length ?? null, topics: topicsOf(own, members) }
   })
   const logs = await logsOf(
-    around,
+    session,
     found.flatMap(({ topics }) => topics),
   )
   const figures = found.map(async ({ own, ...group }) => ({
     ...group,
-    ...totalOf(await lagsIn(around, group.topics, own, logs)),
+    ...totalOf(await lagsIn(session, group.topics, own, logs)),
   }))
   return Promise.all(figures)
 }
 
-function topicsOf(places: GroupPlaces, members: readonly DescribedMember[] = []): string[] {
+function topicsOf(places: GroupPositions, members: readonly DescribedMember[] = []): string[] {
   const read = members.flatMap(({ assigned }) => assigned.map(({ topic }) => topic))
   return [...new Set([...places.keys(), ...read])].toSorted()
 }
 
 export async function describeGroup(
-  around: Around,
+  session: ClusterSession,
   { group: name }: { readonly group: string },
-): Promise<GroupFacts> {
-  const client = await around.client()
+): Promise<GroupInfo> {
+  const client = await session.client()
   const listed = await groupNamed(client, name)
   const [found, described] = await Promise.all([
-    placesOf(client, [listed]),
+    fetchPositions(client, [listed]),
     describeGroups(client, [listed]),
   ])
   const about = described.get(name)
-  const members = about?.members.map((member) => memberFacts(member, about)) ?? []
-  const own: GroupPlaces = found.get(name) ?? new Map()
+  const members = about?.members.map((member) => toMemberInfo(member, about)) ?? []
+  const own: GroupPositions = found.get(name) ?? new Map()
   const readers = readersOf(members)
   const topics = topicsOf(own, about?.members)
-  const lags = await lagsIn(around, topics, own, await logsOf(around, topics))
+  const lags = await lagsIn(session, topics, own, await logsOf(session, topics))
   const offsets = lags.map((row): GroupOffset => {
     return { ...row, member: readers.get(`${row.topic} ${row.partition}`)?.join(', ') ?? null }
   })
@@ -134,7 +134,7 @@ export async function describeGroup(
 }
 
 /** Returns the clients that are assigned each partition, keyed by `topic partition`. */
-function readersOf(members: readonly GroupMemberFacts[]): Map<string, string[]> {
+function readersOf(members: readonly GroupMemberInfo[]): Map<string, string[]> {
   const readers = new Map<string, string[]>()
   for (const { clientId, host, reads } of members) {
     for (const { topic, partitions } of reads) {
@@ -148,22 +148,22 @@ function readersOf(members: readonly GroupMemberFacts[]): Map<string, string[]> 
 }
 
 export async function groupsOfTopic(
-  around: Around,
+  session: ClusterSession,
   { topic: name }: { readonly topic: string },
 ): Promise<GroupOfTopic[]> {
-  const client = await around.client()
+  const client = await session.client()
   const { count } = await partitionsByLeader(client, name, null)
   const partitions = Array.from({ length: count }, (_, each) => each)
   const groups = await listedGroups(client)
   const [places, logs] = await Promise.all([
-    placesOf(client, groups, { name, partitions }),
-    logsOf(around, [name]),
+    fetchPositions(client, groups, { name, partitions }),
+    logsOf(session, [name]),
   ])
   const rows = groups.map(async ({ group, state }) => {
     const here = places.get(group)?.get(name)
     if (here === undefined || here.size === 0) return []
     const committed = Object.fromEntries(Array.from(here, ([index, { offset }]) => [index, offset]))
-    const lags = await lagsIn(around, [name], new Map([[name, here]]), logs)
+    const lags = await lagsIn(session, [name], new Map([[name, here]]), logs)
     return [{ group, state, committed, ...totalOf(lags) }]
   })
   return (await Promise.all(rows)).flat()

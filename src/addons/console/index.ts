@@ -3,5 +3,5 @@
 export { searchHere, searchInThread } from './start-search.ts'
 export { runSearchThread } from './search-thread.ts'
 export { ConsoleServer } from './server.ts'
-export type { ConsoleOptions } from './around.ts'
+export type { ConsoleOptions } from './cluster-session.ts'
 export { problemWith } from './schemas.ts'

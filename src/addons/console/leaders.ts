@@ -2,7 +2,7 @@
 // for a broker that is down.
 import { errors } from '../../../protocol/errors.ts'
 import { type Client, KafkaError, type TopicMetadata } from '../../client/index.ts'
-import { Refused } from './sentences.ts'
+import { ConsoleError } from './errors.ts'
 
 interface Readable {
   readonly partitions: number[]
@@ -23,7 +23,7 @@ export async function readablePartitions(
   const all = wanted ?? Array.from({ length: count }, (_, each) => each)
   const isLed = new Set(led)
   const partitions = all.filter((each) => isLed.has(each))
-  if (partitions.length === 0) throw withoutLeader(topic, all)
+  if (partitions.length === 0) throw noLeaderError(topic, all)
   return { partitions, leaderless: all.filter((each) => !isLed.has(each)) }
 }
 
@@ -39,7 +39,7 @@ export async function partitionsByLeader(
   // This also refreshes the metadata that the client uses for the following requests.
   const found = (await client.metadata([topic])).topics[0]!
   if (found.errorCode !== errors.NONE) throw new KafkaError(found.errorCode, `topic ${topic}`)
-  known(topic, found, wanted)
+  validatePartitions(topic, found, wanted)
   const led = found.partitions.filter(({ leaderId }) => leaderId >= 0)
   return { count: found.partitions.length, led: led.map(({ partitionIndex }) => partitionIndex) }
 }
@@ -49,27 +49,34 @@ export async function partitionsOf(
   topic: string,
   wanted: readonly number[] | null,
 ): Promise<number[]> {
-  return known(topic, await client.topic(topic), wanted)
+  return validatePartitions(topic, await client.topic(topic), wanted)
 }
 
-export function withoutLeader(topic: string, partitions: readonly number[]): Refused {
+export function noLeaderError(topic: string, partitions: readonly number[]): ConsoleError {
   const [what, its] =
     partitions.length === 1
       ? [`Partition ${partitions[0]} of ${topic} has`, 'its']
       : [`${partitions.length} partitions of ${topic} have`, 'their']
-  return new Refused(`${what} no leader: no running broker has ${its} records.`, 503)
+  return new ConsoleError(`${what} no leader: no running broker has ${its} records.`, 503)
 }
 
 /**
  * Returns the requested partitions, or all of them if `wanted` is null. Throws ConsoleError if one
  * does not exist.
  */
-function known(topic: string, found: TopicMetadata, wanted: readonly number[] | null): number[] {
+function validatePartitions(
+  topic: string,
+  found: TopicMetadata,
+  wanted: readonly number[] | null,
+): number[] {
   const all = found.partitions.map(({ partitionIndex }) => partitionIndex)
   const missing = wanted?.find((each) => !all.includes(each))
   if (missing !== undefined) {
     const last = all.length - 1
-    throw new Refused(`Topic ${topic} has no partition ${missing}: expected 0 to ${last}.`, 404)
+    throw new ConsoleError(
+      `Topic ${topic} has no partition ${missing}: expected 0 to ${last}.`,
+      404,
+    )
   }
   return [...(wanted ?? all)]
 }

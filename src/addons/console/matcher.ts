@@ -5,7 +5,7 @@ import { addTimestamp, decodeHeaders } from '../../../protocol/records/index.ts'
 import type { Decoded } from './contract.ts'
 import type { DecodedAt, Part } from './decoding.ts'
 import { parseExact } from './exact-json.ts'
-import { compileExpression, type Expression, type Subject } from './expression.ts'
+import { compileExpression, type Expression, type RecordFields } from './expression.ts'
 import { bufferOf } from './plain-codecs.ts'
 import { timesIn } from './zoned-time.ts'
 
@@ -16,19 +16,19 @@ export interface Matcher {
    * Returns whether the cursor's current record matches. A decoded key or value is matched instead
    * of its bytes, so `mayHave` must not be used for decoded records.
    */
-  fits(cursor: RecordCursor, batch: BatchView, partition: number, decoded?: DecodedAt): boolean
+  matches(cursor: RecordCursor, batch: BatchView, partition: number, decoded?: DecodedAt): boolean
   /** Returns the fields of the expression that no record had. */
   unknown(): string[]
 }
 
-export interface Sought {
+export interface SearchCriteria {
   readonly text?: string
   readonly expression?: string
   readonly zone?: string
 }
 
 /** Throws ConsoleError if the expression is invalid. */
-export function matcherFor({ text, expression, zone = 'UTC' }: Sought): Matcher {
+export function matcherFor({ text, expression, zone = 'UTC' }: SearchCriteria): Matcher {
   if (expression === undefined) return new TextMatcher(text ?? '')
   return new ExpressionMatcher(compileExpression(expression), timesIn(zone))
 }
@@ -63,7 +63,12 @@ class TextMatcher implements Matcher {
     return this.#isIn(records, 0, records.length)
   }
 
-  fits(cursor: RecordCursor, _batch: BatchView, _partition: number, decoded?: DecodedAt): boolean {
+  matches(
+    cursor: RecordCursor,
+    _batch: BatchView,
+    _partition: number,
+    decoded?: DecodedAt,
+  ): boolean {
     const { bytes, keyStart, keyLength, valueStart, valueLength, headerCount } = cursor
     if (this.#isInText(decoded?.('value')) ?? this.#isIn(bytes, valueStart, valueLength))
       return true
@@ -119,9 +124,9 @@ class ExpressionMatcher implements Matcher {
     return true
   }
 
-  fits(cursor: RecordCursor, batch: BatchView, partition: number, decoded?: DecodedAt): boolean {
+  matches(cursor: RecordCursor, batch: BatchView, partition: number, decoded?: DecodedAt): boolean {
     const place = { cursor, batch, partition }
-    return this.#expression.matches(new RecordSubject(place, this.#timeOf, decoded))
+    return this.#expression.matches(new LazyRecordFields(place, this.#timeOf, decoded))
   }
 
   unknown(): string[] {
@@ -129,14 +134,14 @@ class ExpressionMatcher implements Matcher {
   }
 }
 
-interface Place {
+interface CursorPosition {
   readonly cursor: RecordCursor
   readonly batch: BatchView
   readonly partition: number
 }
 
 /** Exposes a record to an expression, and decodes only the fields that the expression reads. */
-class RecordSubject implements Subject {
+class LazyRecordFields implements RecordFields {
   readonly partition: number
   readonly #cursor: RecordCursor
   readonly #batch: BatchView
@@ -145,7 +150,11 @@ class RecordSubject implements Subject {
   #value: unknown
   #key: unknown
 
-  constructor({ cursor, batch, partition }: Place, timeOf: TimeOf, decoded: DecodedAt | undefined) {
+  constructor(
+    { cursor, batch, partition }: CursorPosition,
+    timeOf: TimeOf,
+    decoded: DecodedAt | undefined,
+  ) {
     this.#decoded = decoded
     this.partition = partition
     this.#timeOf = timeOf
@@ -155,12 +164,12 @@ class RecordSubject implements Subject {
 
   get key(): unknown {
     const { keyStart, keyLength } = this.#cursor
-    return (this.#key ??= this.#opened('key', keyStart, keyLength))
+    return (this.#key ??= this.#parse('key', keyStart, keyLength))
   }
 
   get value(): unknown {
     const { valueStart, valueLength } = this.#cursor
-    return (this.#value ??= this.#opened('value', valueStart, valueLength))
+    return (this.#value ??= this.#parse('value', valueStart, valueLength))
   }
 
   get headers(): Record<string, string | null> {
@@ -182,7 +191,7 @@ class RecordSubject implements Subject {
     return this.#timeOf(this.timestamp)
   }
 
-  #opened(part: Part, start: number, length: number): unknown {
+  #parse(part: Part, start: number, length: number): unknown {
     if (length < 0) return null
     const decoded = this.#decoded?.(part)
     if (decoded !== undefined && 'text' in decoded) {

@@ -1,20 +1,20 @@
 // Serves the brokers' metrics in the Prometheus text format.
 import type { Labels, MetricFamily, MetricsReport } from '../../telemetry/report.ts'
-import type { Around } from './around.ts'
-import { Refused } from './sentences.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import { ConsoleError } from './errors.ts'
 
 export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
-export async function metricsText(around: Around): Promise<string> {
-  const reports = await around.reports({ about: 'metrics' })
+export async function metricsText(session: ClusterSession): Promise<string> {
+  const reports = await session.reports({ about: 'metrics' })
   if (reports === undefined) {
-    throw new Refused(
+    throw new ConsoleError(
       'Metrics are available only in the console of samsa start or samsa cluster start. For ' +
         'Apache Kafka, use the JMX exporter.',
       404,
     )
   }
-  const client = await around.client()
+  const client = await session.client()
   const { brokers } = await client.metadata([])
   const addresses = new Map(brokers.map(({ nodeId, host, port }) => [nodeId, `${host}:${port}`]))
   return textOf(reports, (id) => addresses.get(id) ?? `node-${id}`)

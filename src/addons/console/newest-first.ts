@@ -21,7 +21,7 @@ export interface Range {
 }
 
 /** A chunk of record batches. Only the records with offsets in [from, to) belong to it. */
-export interface Piece {
+export interface BatchChunk {
   readonly partition: number
   readonly bytes: Uint8Array
   readonly from: number
@@ -43,7 +43,7 @@ interface Step {
   isUndecided: boolean
 }
 
-interface Lane {
+interface PartitionScan {
   readonly partition: number
   start: number
   /** All offsets from this one upward have been read. */
@@ -55,7 +55,7 @@ interface Lane {
 
 const STEP_BYTES = 32 * 1024 * 1024
 const PIECE_BYTES = 4 * 1024 * 1024
-const LEAST_PIECE_BYTES = 64 * 1024
+const MIN_PIECE_BYTES = 64 * 1024
 /** The initial estimate of bytes per offset. */
 const FIRST_GUESS = 1024
 const MAX_GROWTH = 8
@@ -70,55 +70,59 @@ export async function* readNewestFirst(
   topic: string,
   ranges: readonly Range[],
   stepBytes = STEP_BYTES,
-): AsyncGenerator<Piece> {
-  const lanes = ranges
+): AsyncGenerator<BatchChunk> {
+  const scans = ranges
     .filter(({ start, end }) => start < end)
-    .map(({ partition, start, end }): Lane => {
+    .map(({ partition, start, end }): PartitionScan => {
       return { partition, start, top: end, step: null, bytesPerOffset: FIRST_GUESS }
     })
-  let reading = nextAnswer(client, { topic, lanes, stepBytes })
+  let reading = startNextFetch(client, { topic, lanes: scans, stepBytes })
   while (reading !== undefined) {
     const answer = await reading
-    const lane = lanes[0]!
-    let piece: Piece | undefined
-    if (answer.errorCode === errors.NONE) piece = advance(lane, answer)
-    else await recover(client, topic, lane, answer)
-    if (lane.step === null) {
+    const scan = scans[0]!
+    let piece: BatchChunk | undefined
+    if (answer.errorCode === errors.NONE) piece = advance(scan, answer)
+    else await recover(client, topic, scan, answer)
+    if (scan.step === null) {
       // Rotate through the partitions, so that the newest records of all partitions come first.
-      lanes.shift()
-      if (lane.top > lane.start) lanes.push(lane)
+      scans.shift()
+      if (scan.top > scan.start) scans.push(scan)
     }
-    reading = nextAnswer(client, { topic, lanes, stepBytes })
+    reading = startNextFetch(client, { topic, lanes: scans, stepBytes })
     // Avoid an unhandled rejection if the caller stops iterating before the prefetch is awaited.
     reading?.catch(() => undefined)
     if (piece !== undefined) yield piece
   }
 }
 
-function nextAnswer(
+function startNextFetch(
   client: Client,
-  { topic, lanes, stepBytes }: { topic: string; lanes: readonly Lane[]; stepBytes: number },
+  {
+    topic,
+    lanes: scans,
+    stepBytes,
+  }: { topic: string; lanes: readonly PartitionScan[]; stepBytes: number },
 ): Promise<FetchedBatches> | undefined {
-  const lane = lanes[0]
-  if (lane === undefined) return undefined
-  if (lane.step === null) {
-    const offsets = Math.max(1, Math.floor(stepBytes / lane.bytesPerOffset))
-    const from = Math.max(lane.start, lane.top - offsets)
-    lane.step = { from, at: from, to: lane.top, bytes: 0, isUndecided: false }
+  const scan = scans[0]
+  if (scan === undefined) return undefined
+  if (scan.step === null) {
+    const offsets = Math.max(1, Math.floor(stepBytes / scan.bytesPerOffset))
+    const from = Math.max(scan.start, scan.top - offsets)
+    scan.step = { from, at: from, to: scan.top, bytes: 0, isUndecided: false }
   }
-  return fetchNext(client, topic, lane, lane.step)
+  return fetchNext(client, topic, scan, scan.step)
 }
 
 async function fetchNext(
   client: Client,
   topic: string,
-  { partition, bytesPerOffset }: Lane,
+  { partition, bytesPerOffset }: PartitionScan,
   { at, to, isUndecided }: Step,
 ): Promise<FetchedBatches> {
   const found = await client.topic(topic)
   const leader = found.partitions.find((each) => each.partitionIndex === partition)?.leaderId ?? -1
   const expected = Math.ceil((to - at) * bytesPerOffset)
-  const maxBytes = Math.max(LEAST_PIECE_BYTES, Math.min(PIECE_BYTES, expected))
+  const maxBytes = Math.max(MIN_PIECE_BYTES, Math.min(PIECE_BYTES, expected))
   const limits = { maxWaitMs: 0, maxBytes, partitionMaxBytes: maxBytes, committed: !isUndecided }
   const wanted = new Map([[partition, at]])
   const answers = await fetchBatches(client, { leader, topic: found, wanted }, limits)
@@ -129,10 +133,10 @@ async function fetchNext(
  * Advances the partition's scan past the fetched batches, and returns them as a chunk if there are
  * any.
  */
-function advance(lane: Lane, answer: FetchedBatches): Piece | undefined {
-  const step = lane.step!
+function advance(scan: PartitionScan, answer: FetchedBatches): BatchChunk | undefined {
+  const step = scan.step!
   const { bytes, aborted, highWatermark, lastStableOffset } = answer
-  const { partition } = lane
+  const { partition } = scan
   const batch = new BatchView(bytes)
   let end = 0
   let next = step.at
@@ -141,7 +145,7 @@ function advance(lane: Lane, answer: FetchedBatches): Piece | undefined {
     // The first batch may start before the step. Extend the step to include it, so that the batch
     // is processed only once.
     if (end === 0 && step.at === step.from) {
-      step.from = Math.max(lane.start, Math.min(step.from, batch.baseOffset))
+      step.from = Math.max(scan.start, Math.min(step.from, batch.baseOffset))
       step.at = step.from
     }
     next = Math.max(next, batch.nextOffset)
@@ -153,17 +157,17 @@ function advance(lane: Lane, answer: FetchedBatches): Piece | undefined {
   step.bytes += end
   const isOver = end === 0 && next >= highWatermark
   if (end === 0 && !isOver && next >= lastStableOffset) step.isUndecided = true
-  if (isOver || next >= to) finish(lane, step)
+  if (isOver || next >= to) finish(scan, step)
   if (end === 0) return undefined
   const whole = bytes.subarray(0, end)
   return { partition, bytes: whole, from, to, isUndecided, isAborted: abortedAmong(whole, aborted) }
 }
 
-function finish(lane: Lane, { from, to, bytes }: Step): void {
-  lane.top = from
-  lane.step = null
+function finish(scan: PartitionScan, { from, to, bytes }: Step): void {
+  scan.top = from
+  scan.step = null
   const measured = Math.max(1, bytes / Math.max(1, to - from))
-  lane.bytesPerOffset = Math.max(measured, lane.bytesPerOffset / MAX_GROWTH)
+  scan.bytesPerOffset = Math.max(measured, scan.bytesPerOffset / MAX_GROWTH)
 }
 
 /**
@@ -173,17 +177,17 @@ function finish(lane: Lane, { from, to, bytes }: Step): void {
 async function recover(
   client: Client,
   topic: string,
-  lane: Lane,
+  scan: PartitionScan,
   { partition, errorCode }: FetchedBatches,
 ): Promise<void> {
-  const step = lane.step!
+  const step = scan.step!
   if (errorCode === errors.OFFSET_OUT_OF_RANGE) {
     const start = (await listOffsets(client, topic, [partition], EARLIEST)).get(partition)!
     if (start > step.at) {
-      lane.start = start
+      scan.start = start
       step.from = Math.max(step.from, start)
       step.at = start
-      if (start >= step.to) finish(lane, step)
+      if (start >= step.to) finish(scan, step)
       return
     }
   }

@@ -6,11 +6,11 @@ import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
-import type { Around } from './around.ts'
-import type { NodeFacts, NodesFacts, QuorumFacts } from './contract.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { NodeInfo, NodesInfo, QuorumInfo } from './contract.ts'
 
-export async function describeNodes(around: Around): Promise<NodesFacts> {
-  const client = await around.client()
+export async function describeNodes(session: ClusterSession): Promise<NodesInfo> {
+  const client = await session.client()
   const [{ brokers }, { topics }, quorum, reports = []] = await Promise.all([
     client.send(DescribeCluster, {
       includeClusterAuthorizedOperations: false,
@@ -18,14 +18,14 @@ export async function describeNodes(around: Around): Promise<NodesFacts> {
     }),
     client.metadata(null),
     quorumOf(client),
-    around.reports({ about: 'programs' }),
+    session.reports({ about: 'programs' }),
   ])
   const programs = reports.flatMap((report) => report.nodes)
   const partitions = topics.flatMap((topic) => topic.partitions)
   const count = (isCounted: (partition: (typeof partitions)[number]) => boolean): number =>
     partitions.reduce((sum, each) => sum + (isCounted(each) ? 1 : 0), 0)
   const nodes = await Promise.all(
-    brokers.map(async ({ brokerId: id, host, port, rack, isFenced }): Promise<NodeFacts> => ({
+    brokers.map(async ({ brokerId: id, host, port, rack, isFenced }): Promise<NodeInfo> => ({
       id,
       address: `${host}:${port}`,
       rack,
@@ -57,7 +57,7 @@ const METADATA_LOG = {
 /**
  * Returns null if the cluster uses ZooKeeper or this user is not authorized to describe the quorum.
  */
-async function quorumOf(client: Client): Promise<QuorumFacts | null> {
+async function quorumOf(client: Client): Promise<QuorumInfo | null> {
   const reply = await client.send(DescribeQuorum, METADATA_LOG).catch(() => undefined)
   const found = reply?.topics[0]?.partitions[0]
   if (found === undefined || found.errorCode !== errors.NONE) return null

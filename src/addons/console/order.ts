@@ -4,7 +4,7 @@ import type { RecordRow } from './contract.ts'
 type Placed = Pick<RecordRow, 'timestamp' | 'partition' | 'offset'>
 
 /** The maximum number of matches that a search keeps. It keeps the newest ones. */
-export const MOST_FOUND = 1000
+export const MAX_SEARCH_RESULTS = 1000
 
 /** Sorts by descending timestamp, then by ascending partition, then by descending offset. */
 export function newestFirst(one: Placed, other: Placed): number {
@@ -20,11 +20,11 @@ export function newestFirst(one: Placed, other: Placed): number {
 export function insertNewest<Row extends Placed>(
   into: Row[],
   rows: readonly Row[],
-  most: number,
+  max: number,
 ): Row[] {
   const stayed: Row[] = []
   for (const row of rows) {
-    if (into.length === most && newestFirst(into.at(-1)!, row) <= 0) continue
+    if (into.length === max && newestFirst(into.at(-1)!, row) <= 0) continue
     let [low, high] = [0, into.length]
     while (low < high) {
       const middle = (low + high) >>> 1
@@ -32,7 +32,7 @@ export function insertNewest<Row extends Placed>(
       else high = middle
     }
     into.splice(low, 0, row)
-    if (into.length > most) into.pop()
+    if (into.length > max) into.pop()
     stayed.push(row)
   }
   return stayed

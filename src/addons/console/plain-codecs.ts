@@ -68,8 +68,8 @@ function bytesOfHex(text: string): Buffer {
 function bytesOfInteger(text: string, bits: 32 | 64): Buffer {
   const number = /^\s*-?\d{1,20}\s*$/.test(text) ? BigInt(text) : undefined
   if (number === undefined || BigInt.asIntN(bits, number) !== number) {
-    const most = 2n ** BigInt(bits - 1)
-    throw new InvalidRecord(`Expected an integer from -${most} to ${most - 1n}.`)
+    const max = 2n ** BigInt(bits - 1)
+    throw new InvalidRecord(`Expected an integer from -${max} to ${max - 1n}.`)
   }
   const bytes = Buffer.alloc(8)
   bytes.writeBigInt64BE(number)

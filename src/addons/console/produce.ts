@@ -1,19 +1,19 @@
 // Writes the records that a user produces, resends, imports or copies.
 import { consume, type Client, type OutgoingRecord } from '../../client/index.ts'
-import type { Around } from './around.ts'
-import type { CopyLine, ProducedTo, ProduceWish, RecordDraft, Written } from './contract.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { CopyLine, ProducedTo, ProduceRequest, RecordDraft, WriteResult } from './contract.ts'
 import { encoded } from './encoding.ts'
 import { partitionsOf } from './leaders.ts'
-import { Refused } from './sentences.ts'
-import { bytesOf } from './shown.ts'
+import { ConsoleError } from './errors.ts'
+import { bytesOf } from './previews.ts'
 import { writeInOrder } from './write-in-order.ts'
 
 export async function writeRecords(
-  around: Around,
-  { topic, records, encoders = {} }: ProduceWish,
-): Promise<Written> {
-  const all = await encoded(around, records.map(outgoing), encoders)
-  return writeInOrder(await around.client(), topic, all)
+  session: ClusterSession,
+  { topic, records, encoders = {} }: ProduceRequest,
+): Promise<WriteResult> {
+  const all = await encoded(session, records.map(outgoing), encoders)
+  return writeInOrder(await session.client(), topic, all)
 }
 
 /**
@@ -21,16 +21,16 @@ export async function writeRecords(
  * as an HTTP error.
  */
 export async function produceRecords(
-  around: Around,
-  wish: ProduceWish,
+  session: ClusterSession,
+  request: ProduceRequest,
 ): Promise<readonly ProducedTo[]> {
-  await partitionsOf(await around.client(), wish.topic, null)
-  const { written, left, failure } = await writeRecords(around, wish)
+  await partitionsOf(await session.client(), request.topic, null)
+  const { written, left, failure } = await writeRecords(session, request)
   if (failure === null) return written
-  const { length } = wish.records
+  const { length } = request.records
   const done = length > 1 ? `${length - left.length} of ${length} records were written. ` : ''
   const unsure = failure.unsure === 0 ? '' : ` ${failure.unsure} more may have been written.`
-  throw new Refused(`${done}${failure.error}${unsure}`, failure.unsure === 0 ? 409 : 502)
+  throw new ConsoleError(`${done}${failure.error}${unsure}`, failure.unsure === 0 ? 409 : 502)
 }
 
 function outgoing({ key, value, headers, partition, timestamp }: RecordDraft): OutgoingRecord {
@@ -48,12 +48,12 @@ function outgoing({ key, value, headers, partition, timestamp }: RecordDraft): O
  * partition count).
  */
 export async function* copyRecords(
-  around: Around,
+  session: ClusterSession,
   { from, to }: { readonly from: string; readonly to: string },
   signal: AbortSignal,
 ): AsyncGenerator<CopyLine> {
-  const { codecs } = around
-  yield* around.stream(async function* (client: Client): AsyncGenerator<CopyLine> {
+  const { codecs } = session
+  yield* session.stream(async function* (client: Client): AsyncGenerator<CopyLine> {
     const { partitions } = await client.topic(to)
     let copied = 0
     for await (const records of consume(client, from, { codecs, committed: true, signal })) {
@@ -63,7 +63,7 @@ export async function* copyRecords(
       const { left, failure } = await writeInOrder(client, to, kept)
       copied += kept.length - left.length
       if (failure !== null)
-        throw new Refused(`The copy stopped after ${copied} records. ${failure.error}`)
+        throw new ConsoleError(`The copy stopped after ${copied} records. ${failure.error}`)
       yield { copied, isDone: false }
     }
     yield { copied, isDone: true }

@@ -12,49 +12,52 @@ import {
   type PlacedRecord,
   readMerged,
 } from '../../client/index.ts'
-import type { Around } from './around.ts'
+import type { ClusterSession } from './cluster-session.ts'
 import type {
   LiveLine,
-  LiveWish,
+  LiveRequest,
   Offsets,
-  OutcomesWish,
-  Place,
-  RecordPlace,
+  OutcomesRequest,
+  StartPosition,
+  RecordLocation,
   RecordRow,
   RecordsPage,
-  RecordsWish,
+  RecordsRequest,
   TransactionOutcome,
-  WholeRecord,
+  FullRecord,
   WithDecoders,
 } from './contract.ts'
-import { Decoding } from './decoding.ts'
+import { RecordDecoder } from './decoding.ts'
 import { readablePartitions } from './leaders.ts'
-import { Refused } from './sentences.ts'
-import { contentOf, rowOf } from './shown.ts'
+import { ConsoleError } from './errors.ts'
+import { contentOf, rowOf } from './previews.ts'
 
 /**
  * The maximum page size. The web page asks for fewer rows, so this only limits direct API calls.
  */
-const MOST_ROWS = 1000
+const MAX_ROWS = 1000
 
-export async function recordsPage(around: Around, wish: RecordsWish): Promise<RecordsPage> {
-  const client = await around.client()
-  const { topic, place } = wish
-  const { partitions, leaderless } = await readablePartitions(client, topic, wish.partitions)
+export async function recordsPage(
+  session: ClusterSession,
+  request: RecordsRequest,
+): Promise<RecordsPage> {
+  const client = await session.client()
+  const { topic, place } = request
+  const { partitions, leaderless } = await readablePartitions(client, topic, request.partitions)
   const [starts, ends] = await Promise.all([
     listOffsets(client, topic, partitions, EARLIEST),
     listOffsets(client, topic, partitions, LATEST),
   ])
   const isNewest = place.at === 'newest'
   const begin = isNewest ? ends : await beginning(client, topic, place, { starts, ends })
-  const decoding = new Decoding(around.schemas, wish.decoders)
+  const decoding = new RecordDecoder(session.schemas, request.decoders)
   const found = await decoding.complete(() =>
     readMerged(client, topic, {
-      codecs: around.codecs,
+      codecs: session.codecs,
       towards: isNewest ? 'older' : 'newer',
-      from: wish.next === undefined ? begin : mapOf(wish.next),
+      from: request.next === undefined ? begin : mapOf(request.next),
       until: isNewest ? starts : ends,
-      count: Math.min(MOST_ROWS, wish.count),
+      count: Math.min(MAX_ROWS, request.count),
       row: (record) => rowOf(record, decoding),
     }),
   )
@@ -71,7 +74,7 @@ export async function recordsPage(around: Around, wish: RecordsWish): Promise<Re
 async function beginning(
   client: Client,
   topic: string,
-  place: Exclude<Place, { readonly at: 'newest' }> | { readonly at: 'newest' | 'oldest' },
+  place: Exclude<StartPosition, { readonly at: 'newest' }> | { readonly at: 'newest' | 'oldest' },
   { starts, ends }: Record<'starts' | 'ends', ReadonlyMap<number, number>>,
 ): Promise<Map<number, number>> {
   if (place.at === 'time') {
@@ -117,15 +120,15 @@ async function withOutcomes(
 }
 
 export async function wholeRecord(
-  around: Around,
-  { topic, partition, offset, decoders }: RecordPlace & WithDecoders,
-): Promise<WholeRecord> {
-  const client = await around.client()
+  session: ClusterSession,
+  { topic, partition, offset, decoders }: RecordLocation & WithDecoders,
+): Promise<FullRecord> {
+  const client = await session.client()
   await readablePartitions(client, topic, [partition])
-  const decoding = new Decoding(around.schemas, decoders)
+  const decoding = new RecordDecoder(session.schemas, decoders)
   const { rows } = await decoding.complete(() =>
     readMerged(client, topic, {
-      codecs: around.codecs,
+      codecs: session.codecs,
       towards: 'newer',
       from: new Map([[partition, offset]]),
       until: new Map([[partition, offset + 1]]),
@@ -139,10 +142,13 @@ export async function wholeRecord(
   const found = rows[0]
   if (found !== undefined) return found
   const why = 'Retention or compaction has deleted it, or the offset never held a data record.'
-  throw new Refused(`There is no record at offset ${offset} of partition ${partition}. ${why}`, 404)
+  throw new ConsoleError(
+    `There is no record at offset ${offset} of partition ${partition}. ${why}`,
+    404,
+  )
 }
 
-function whole(record: PlacedRecord): WholeRecord {
+function whole(record: PlacedRecord): FullRecord {
   const { partition, offset, timestamp, key, value, headers } = record
   return {
     partition,
@@ -155,13 +161,13 @@ function whole(record: PlacedRecord): WholeRecord {
 }
 
 export async function outcomes(
-  around: Around,
-  { topic, partition, offsets }: OutcomesWish,
+  session: ClusterSession,
+  { topic, partition, offsets }: OutcomesRequest,
 ): Promise<TransactionOutcome[]> {
-  const client = await around.client()
+  const client = await session.client()
   const wanted = new Set(offsets)
   const { rows } = await readMerged(client, topic, {
-    codecs: around.codecs,
+    codecs: session.codecs,
     towards: 'newer',
     from: new Map([[partition, minOf(offsets)]]),
     until: new Map([[partition, maxOf(offsets) + 1]]),
@@ -179,18 +185,18 @@ export async function outcomes(
  * The maximum number of rows per live update. In a larger burst, the newest records are sent and
  * the rest are only counted.
  */
-const MOST_LIVE_ROWS = 2000
+const MAX_LIVE_ROWS = 2000
 const LIVE_WAIT_MS = 1000
 const LEADERLESS_MS = 5000
 
 export async function* live(
-  around: Around,
-  { topic, from, decoders }: LiveWish,
+  session: ClusterSession,
+  { topic, from, decoders }: LiveRequest,
   signal: AbortSignal,
 ): AsyncGenerator<LiveLine> {
-  const { codecs } = around
+  const { codecs } = session
   const wanted = mapOf(from)
-  yield* around.stream(async function* (client: Client): AsyncGenerator<LiveLine> {
+  yield* session.stream(async function* (client: Client): AsyncGenerator<LiveLine> {
     const { partitions, leaderless } = await readablePartitions(client, topic, [...wanted.keys()])
     await listOffsets(client, topic, partitions, LATEST)
     // An empty first line tells the page that the stream works, which clears any earlier error.
@@ -206,8 +212,8 @@ export async function* live(
     const reading = { codecs, from: led, follow: true, maxWaitMs: LIVE_WAIT_MS }
     for await (const records of consume(client, topic, { ...reading, signal: end.signal })) {
       // Use a new decoder for each update, so that a registry that was down is tried again.
-      const decoding = new Decoding(around.schemas, decoders)
-      const newest = records.slice(-MOST_LIVE_ROWS)
+      const decoding = new RecordDecoder(session.schemas, decoders)
+      const newest = records.slice(-MAX_LIVE_ROWS)
       const rows = await decoding.complete(() =>
         newest.map((record) => rowOf({ ...record, transaction: outcomeOf(record) }, decoding)),
       )

@@ -4,20 +4,23 @@
 import { errors } from '../../../protocol/errors.ts'
 import { deleteGroup } from '../../client/admin.ts'
 import { type Client, commitOffsets, moveShareGroup, targetOffsets } from '../../client/index.ts'
-import type { Around } from './around.ts'
-import type { OffsetChange, ResetOrder, ResetPlan, ResetWish } from './contract.ts'
-import { placesOf } from './group-places.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { OffsetChange, CommitResetRequest, ResetPlan, ResetRequest } from './contract.ts'
+import { fetchPositions } from './group-positions.ts'
 import { groupNamed, type ListedGroup } from './groups.ts'
-import { partitionsOf, readablePartitions, withoutLeader } from './leaders.ts'
+import { partitionsOf, readablePartitions, noLeaderError } from './leaders.ts'
 import { mapOf } from './records.ts'
-import { Refused, refused } from './sentences.ts'
+import { ConsoleError, kafkaFailure } from './errors.ts'
 
-export async function planReset(around: Around, wish: ResetWish): Promise<ResetPlan> {
-  const client = await around.client()
-  const { topic, target } = wish
-  const group = await idleGroup(client, wish.group)
-  const { partitions, leaderless } = await readablePartitions(client, topic, wish.partitions)
-  const places = (await placesOf(client, [group])).get(group.group)?.get(topic) ?? new Map()
+export async function planReset(
+  session: ClusterSession,
+  request: ResetRequest,
+): Promise<ResetPlan> {
+  const client = await session.client()
+  const { topic, target } = request
+  const group = await idleGroup(client, request.group)
+  const { partitions, leaderless } = await readablePartitions(client, topic, request.partitions)
+  const places = (await fetchPositions(client, [group])).get(group.group)?.get(topic) ?? new Map()
   const committed = new Map(Array.from(places, ([partition, { offset }]) => [partition, offset]))
   const canMove = (partition: number): boolean => target.to !== 'shift' || committed.has(partition)
   const all = partitions.toSorted((one, other) => one - other)
@@ -38,19 +41,24 @@ export async function planReset(around: Around, wish: ResetWish): Promise<ResetP
  * instead of skipping their partitions.
  */
 export async function previewReset(
-  around: Around,
-  wish: ResetWish,
+  session: ClusterSession,
+  request: ResetRequest,
 ): Promise<readonly OffsetChange[]> {
-  await partitionsOf(await around.client(), wish.topic, null)
-  const { changes, withoutOffset, leaderless } = await planReset(around, wish)
-  if (leaderless.length > 0) throw withoutLeader(wish.topic, leaderless)
+  await partitionsOf(await session.client(), request.topic, null)
+  const { changes, withoutOffset, leaderless } = await planReset(session, request)
+  if (leaderless.length > 0) throw noLeaderError(request.topic, leaderless)
   if (changes.length > 0) return changes
-  const where = `partition ${withoutOffset.join(', ')} of ${wish.topic}`
-  throw new Refused(`Group ${wish.group} has no committed offset to shift from in ${where}.`)
+  const where = `partition ${withoutOffset.join(', ')} of ${request.topic}`
+  throw new ConsoleError(
+    `Group ${request.group} has no committed offset to shift from in ${where}.`,
+  )
 }
 
-export async function reset(around: Around, { group, topic, offsets }: ResetOrder): Promise<void> {
-  const client = await around.client()
+export async function reset(
+  session: ClusterSession,
+  { group, topic, offsets }: CommitResetRequest,
+): Promise<void> {
+  const client = await session.client()
   const { type } = await idleGroup(client, group)
   const places = new Map([[topic, mapOf(offsets)]])
   await (type === 'share' ? moveShareGroup : commitOffsets)(client, group, places)
@@ -59,7 +67,7 @@ export async function reset(around: Around, { group, topic, offsets }: ResetOrde
 async function idleGroup(client: Client, name: string): Promise<ListedGroup> {
   const group = await groupNamed(client, name)
   if (group.state === 'Empty' || group.state === 'Dead') return group
-  throw new Refused(
+  throw new ConsoleError(
     `Cannot reset offsets while group ${name} has active members (state: ${group.state}). ` +
       'Stop its consumers first. A consumer that was killed leaves the group after its ' +
       'session timeout.',
@@ -67,11 +75,12 @@ async function idleGroup(client: Client, name: string): Promise<ListedGroup> {
 }
 
 export async function deleteIdleGroup(
-  around: Around,
+  session: ClusterSession,
   { group }: { readonly group: string },
 ): Promise<void> {
-  const client = await around.client()
+  const client = await session.client()
   await groupNamed(client, group)
   const { errorCode, errorMessage } = await deleteGroup(client, group)
-  if (errorCode !== errors.NONE) throw refused('The group was not deleted', errorCode, errorMessage)
+  if (errorCode !== errors.NONE)
+    throw kafkaFailure('The group was not deleted', errorCode, errorMessage)
 }

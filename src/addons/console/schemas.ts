@@ -5,15 +5,15 @@ import type { RecordCodec, RegistryOptions } from '../registry/serde/index.ts'
 import { codecOfFile, RegistryClient, SchemaRecords } from '../registry/serde/index.ts'
 import type { Decoder, Decoders, SchemaFile } from './contract.ts'
 import { PLAIN_CODECS } from './plain-codecs.ts'
-import { Refused, sentenceOf } from './sentences.ts'
+import { ConsoleError, errorMessageOf } from './errors.ts'
 
 /**
  * The timeout for registry requests, which limits how long a hung registry can delay a page of
  * records.
  */
-const PATIENCE_MS = 4000
+const REQUEST_TIMEOUT_MS = 4000
 /** The maximum number of cached schema files, and of decoder settings stored for downloads. */
-const MOST_KEPT = 8
+const MAX_CACHE_ENTRIES = 8
 
 /** A codec that needs no registry. */
 export interface Codec extends RecordCodec {
@@ -32,14 +32,14 @@ export class Schemas {
 
   /** Throws RegistryError if the registry's URL is invalid. */
   constructor(registry: RegistryOptions | undefined) {
-    const client = registry && new RegistryClient({ timeoutMs: PATIENCE_MS, ...registry })
+    const client = registry && new RegistryClient({ timeoutMs: REQUEST_TIMEOUT_MS, ...registry })
     this.records = client && new SchemaRecords(client)
   }
 
   /** Throws ConsoleError if no registry is configured. */
   registry(): SchemaRecords {
     if (this.records !== undefined) return this.records
-    throw new Refused(
+    throw new ConsoleError(
       'No schema registry is configured. Start the console with --schema-registry URL.',
     )
   }
@@ -48,7 +48,7 @@ export class Schemas {
   codec(decoder: Decoder): Codec {
     if (decoder.as === 'avro' || decoder.as === 'protobuf') return this.#ofFile(decoder)
     const codec = ownValue<Codec>(PLAIN_CODECS, decoder.as)
-    if (codec === undefined) throw new Refused(`Unknown decoder '${decoder.as}'.`, 400)
+    if (codec === undefined) throw new ConsoleError(`Unknown decoder '${decoder.as}'.`, 400)
     return codec
   }
 
@@ -60,7 +60,7 @@ export class Schemas {
   kept(id: string): Decoders {
     const found = this.#kept.get(id)
     if (found !== undefined) return found
-    throw new Refused('This download link has expired. Open the export dialog again.', 404)
+    throw new ConsoleError('This download link has expired. Open the export dialog again.', 404)
   }
 
   #ofFile({ as, base64, message }: SchemaFile): Codec {
@@ -82,11 +82,11 @@ export function problemWith(registry: RegistryOptions): string | undefined {
     void new RegistryClient(registry)
     return undefined
   } catch (error) {
-    return sentenceOf(error)
+    return errorMessageOf(error)
   }
 }
 
 function remember<Value>(map: Map<string, Value>, key: string, value: Value): void {
-  if (map.size === MOST_KEPT) map.delete(map.keys().next().value!)
+  if (map.size === MAX_CACHE_ENTRIES) map.delete(map.keys().next().value!)
   map.set(key, value)
 }

@@ -10,7 +10,7 @@ import { CONSOLE_CLIENT_ID } from '../../telemetry/own-clients.ts'
 import type { SearchLine } from './contract.ts'
 import { Schemas } from './schemas.ts'
 import { runSearch, type SearchJob } from './search.ts'
-import { sentenceOf } from './sentences.ts'
+import { errorMessageOf } from './errors.ts'
 
 export interface ThreadData {
   /** The path of the bundle that exports runSearchThread. */
@@ -26,10 +26,10 @@ export type ThreadMessage = SearchLine | { readonly error: string }
 /** The worker's entry point. It connects to the cluster and waits for a single search job. */
 export function runSearchThread(): void {
   const { bootstrap, registry: url } = workerData as ThreadData
-  const seams = { network: tcpNetwork(), clock: systemClock() }
-  const schemas = new Schemas(url === undefined ? undefined : { ...seams, url })
+  const system = { network: tcpNetwork(), clock: systemClock() }
+  const schemas = new Schemas(url === undefined ? undefined : { ...system, url })
   const connecting = connectClient({
-    ...seams,
+    ...system,
     bootstrap,
     clientId: CONSOLE_CLIENT_ID,
   })
@@ -44,12 +44,12 @@ async function search(
   job: SearchJob,
   schemas: Schemas,
 ): Promise<void> {
-  const tell = (message: ThreadMessage): void => parentPort?.postMessage(message)
+  const post = (message: ThreadMessage): void => parentPort?.postMessage(message)
   try {
     const client = await connecting
-    for await (const line of runSearch(client, job, schemas)) tell(line)
+    for await (const line of runSearch(client, job, schemas)) post(line)
     await client.close()
   } catch (error) {
-    tell({ error: sentenceOf(error) })
+    post({ error: errorMessageOf(error) })
   }
 }

@@ -10,18 +10,18 @@ import {
   RecordCursor,
 } from '../../../protocol/records/index.ts'
 import { type Client, ClientError, EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
-import type { Around } from './around.ts'
-import type { RecordRow, SearchLine, SearchWish } from './contract.ts'
-import { Decoding } from './decoding.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { RecordRow, SearchLine, SearchRequest } from './contract.ts'
+import { RecordDecoder } from './decoding.ts'
 import { readablePartitions } from './leaders.ts'
 import { type Matcher, matcherFor, timestampOf } from './matcher.ts'
-import { type Piece, type Range, readNewestFirst } from './newest-first.ts'
-import { insertNewest, MOST_FOUND, newestFirst } from './order.ts'
+import { type BatchChunk, type Range, readNewestFirst } from './newest-first.ts'
+import { insertNewest, MAX_SEARCH_RESULTS, newestFirst } from './order.ts'
 import { Schemas } from './schemas.ts'
-import { rowOf } from './shown.ts'
+import { rowOf } from './previews.ts'
 
 /** The input of a search. It is plain data, because it is sent to a worker thread. */
-export interface SearchJob extends Omit<SearchWish, 'partitions'> {
+export interface SearchJob extends Omit<SearchRequest, 'partitions'> {
   readonly ranges: readonly Range[]
   readonly leaderless: readonly number[]
 }
@@ -31,15 +31,15 @@ export interface SearchJob extends Omit<SearchWish, 'partitions'> {
  * others.
  */
 export async function* search(
-  around: Around,
-  wish: SearchWish,
+  session: ClusterSession,
+  request: SearchRequest,
   signal: AbortSignal,
 ): AsyncGenerator<SearchLine> {
   // Reject an invalid expression before starting any work.
-  matcherFor(wish)
-  const client = await around.client()
-  const { topic, since } = wish
-  const { partitions, leaderless } = await readablePartitions(client, topic, wish.partitions)
+  matcherFor(request)
+  const client = await session.client()
+  const { topic, since } = request
+  const { partitions, leaderless } = await readablePartitions(client, topic, request.partitions)
   const [starts, ends] = await Promise.all([
     listOffsets(client, topic, partitions, since ?? EARLIEST),
     listOffsets(client, topic, partitions, LATEST),
@@ -48,10 +48,10 @@ export async function* search(
     const [start, end] = [starts.get(partition)!, ends.get(partition)!]
     return { partition, start: start < 0 ? end : start, end }
   })
-  yield* around.options.startSearch({ ...wish, ranges, leaderless }, signal)
+  yield* session.options.startSearch({ ...request, ranges, leaderless }, signal)
 }
 
-const TELL_MS = 100
+const PROGRESS_INTERVAL_MS = 100
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
 /** Rejects with KafkaError, PeerError, ClientError. */
@@ -60,14 +60,14 @@ export async function* runSearch(
   job: SearchJob,
   schemas = new Schemas(undefined),
 ): AsyncGenerator<SearchLine> {
-  const finder = new Finder(job, new Decoding(schemas, job.decoders))
+  const finder = new SearchScanner(job, new RecordDecoder(schemas, job.decoders))
   // Load the current leaders first, so that the client does not wait for leaderless partitions.
   await client.metadata([job.topic])
-  let toldAt = client.clock.monotonic()
+  let reportedAt = client.clock.monotonic()
   for await (const piece of readNewestFirst(client, job.topic, job.ranges)) {
-    await finder.look(piece)
-    if (client.clock.monotonic() - toldAt < TELL_MS) continue
-    toldAt = client.clock.monotonic()
+    await finder.scan(piece)
+    if (client.clock.monotonic() - reportedAt < PROGRESS_INTERVAL_MS) continue
+    reportedAt = client.clock.monotonic()
     yield finder.line(false)
   }
   yield finder.line(true)
@@ -83,9 +83,9 @@ export function recordsOf(batch: BatchView, codecs: Codecs): Uint8Array {
   return records
 }
 
-class Finder {
+class SearchScanner {
   readonly #matcher: Matcher
-  readonly #decoding: Decoding
+  readonly #decoding: RecordDecoder
   readonly #codecs = new Codecs()
   readonly #cursor = new RecordCursor()
   readonly #since: number
@@ -98,7 +98,7 @@ class Finder {
   #found = 0
   #done = 0
 
-  constructor(job: SearchJob, decoding: Decoding) {
+  constructor(job: SearchJob, decoding: RecordDecoder) {
     this.#decoding = decoding
     this.#matcher = matcherFor(job)
     this.#since = job.since ?? -Infinity
@@ -107,7 +107,7 @@ class Finder {
     this.#total = job.ranges.reduce((sum, { start, end }) => sum + end - start, 0)
   }
 
-  async look(piece: Piece): Promise<void> {
+  async scan(piece: BatchChunk): Promise<void> {
     const { bytes, to } = piece
     const batch = new BatchView(bytes)
     let last = piece.from
@@ -117,8 +117,8 @@ class Finder {
       if (!batch.isControl) {
         const records = recordsOf(batch, this.#codecs)
         const prepared = this.#decoding.prepare(records, batch.recordCount)
-        if (prepared !== undefined) this.#lookInto(batch, await prepared, piece, this.#decoding)
-        else if (this.#matcher.mayHave(records)) this.#lookInto(batch, records, piece)
+        if (prepared !== undefined) this.#scanBatch(batch, await prepared, piece, this.#decoding)
+        else if (this.#matcher.mayHave(records)) this.#scanBatch(batch, records, piece)
       }
       at += nextBatch(bytes, at, bytes.length)
     }
@@ -139,12 +139,17 @@ class Finder {
     }
   }
 
-  #lookInto(batch: BatchView, records: Uint8Array, piece: Piece, decoding?: Decoding): void {
+  #scanBatch(
+    batch: BatchView,
+    records: Uint8Array,
+    piece: BatchChunk,
+    decoding?: RecordDecoder,
+  ): void {
     const cursor = this.#cursor.at(records, 0, records.length, batch.recordCount)
     while (cursor.next()) {
       const offset = batch.baseOffset + cursor.offsetDelta
       if (offset < piece.from || offset >= piece.to) continue
-      if (!this.#matcher.fits(cursor, batch, piece.partition, decoding?.at(cursor))) continue
+      if (!this.#matcher.matches(cursor, batch, piece.partition, decoding?.at(cursor))) continue
       const timestamp = timestampOf(batch, cursor)
       if (timestamp < this.#since || timestamp >= this.#until) continue
       this.#found++
@@ -152,11 +157,15 @@ class Finder {
     }
   }
 
-  #keep(batch: BatchView, { partition, isAborted, isUndecided }: Piece, timestamp: number): void {
+  #keep(
+    batch: BatchView,
+    { partition, isAborted, isUndecided }: BatchChunk,
+    timestamp: number,
+  ): void {
     const offset = batch.baseOffset + this.#cursor.offsetDelta
     const place = { partition, offset, timestamp }
     // For a common search term, most matches are older than all kept rows. They are only counted.
-    const oldest = this.#kept.length < MOST_FOUND ? undefined : this.#kept.at(-1)
+    const oldest = this.#kept.length < MAX_SEARCH_RESULTS ? undefined : this.#kept.at(-1)
     if (oldest !== undefined && newestFirst(oldest, place) <= 0) return
     const outcome = isUndecided ? 'undecided' : isAborted(offset) ? 'aborted' : 'committed'
     const transaction = batch.isTransactional ? outcome : null
@@ -165,6 +174,6 @@ class Finder {
       { ...decodeRecord(batch, this.#cursor), partition, producerId, transaction },
       this.#decoding,
     )
-    this.#fresh.push(...insertNewest(this.#kept, [row], MOST_FOUND))
+    this.#fresh.push(...insertNewest(this.#kept, [row], MAX_SEARCH_RESULTS))
   }
 }

@@ -2,19 +2,19 @@
 // the brokers that were started with the console, or from the data directories given with --logs.
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { PartitionSegments } from '../../telemetry/report.ts'
-import type { Around } from './around.ts'
-import type { Segment, SegmentFacts } from './contract.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { Segment, SegmentsInfo } from './contract.ts'
 import { partitionsOf } from './leaders.ts'
 
 export async function segmentsOf(
-  around: Around,
+  session: ClusterSession,
   { topic }: { readonly topic: string },
-): Promise<SegmentFacts> {
-  const reports = await around.reports({ about: 'segments', topic })
+): Promise<SegmentsInfo> {
+  const reports = await session.reports({ about: 'segments', topic })
   if (reports !== undefined) return { partitions: ofLeaders(reports) }
-  const { fs, dataDirectories } = around.options
+  const { fs, dataDirectories } = session.options
   if (dataDirectories.length === 0) return { partitions: null }
-  const partitions = await partitionsOf(await around.client(), topic, null)
+  const partitions = await partitionsOf(await session.client(), topic, null)
   const found = partitions.map((partition) => {
     // Several nodes may have a replica. Use the longest log, which is normally the leader's.
     const copies = dataDirectories.map((each) => segmentsIn(fs, `${each}/${topic}-${partition}`))

@@ -4,19 +4,19 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { endResponse, goneSignal, HALF_CLOSED, readBody } from '../../net/http-messages.ts'
 import { mayBeJson, strangerIn } from '../../net/stranger.ts'
-import { addressOf, Around, type ConsoleOptions } from './around.ts'
+import { addressOf, ClusterSession, type ConsoleOptions } from './cluster-session.ts'
 import { calls } from './calls.ts'
-import { type Calls, CHANGES } from './contract.ts'
+import { type Calls, MUTATING_CALLS } from './contract.ts'
 import { exportRecords } from './export.ts'
 import { METRICS_TYPE, metricsText } from './metrics.ts'
-import { Refused, sentenceOf, statusOf } from './sentences.ts'
+import { ConsoleError, errorMessageOf, statusOf } from './errors.ts'
 
 const FILES: Readonly<Record<string, string>> = {
   'index.html': 'text/html; charset=utf-8',
   'page.js': 'text/javascript; charset=utf-8',
   'page.css': 'text/css; charset=utf-8',
 }
-const MOST_BODY_BYTES = 256 * 1024 * 1024
+const MAX_BODY_BYTES = 256 * 1024 * 1024
 /** Splits any path into an optional cluster name and the rest. */
 const OF_CLUSTER = /^(?:\/clusters\/([^/]+))?(\/.*)?$/s
 
@@ -38,8 +38,8 @@ export class ConsoleServer {
    * The clusters by name. A single unnamed cluster has the name ''. Paths without a cluster name
    * refer to the first one.
    */
-  readonly #clusters: ReadonlyMap<string, Around>
-  readonly #first: Around
+  readonly #clusters: ReadonlyMap<string, ClusterSession>
+  readonly #first: ClusterSession
   /** The directory with the page's files. */
   readonly #page: string
 
@@ -47,7 +47,10 @@ export class ConsoleServer {
     const named = [...clusters].filter(([name]) => name !== '')
     const entries = named.map(([name, { bootstrap }]) => ({ name, address: addressOf(bootstrap) }))
     this.#clusters = new Map(
-      Array.from(clusters, ([name, own]) => [name, new Around({ ...own, clusters: entries })]),
+      Array.from(clusters, ([name, own]) => [
+        name,
+        new ClusterSession({ ...own, clusters: entries }),
+      ]),
     )
     this.#first = [...this.#clusters.values()][0]!
     this.#page = page
@@ -58,9 +61,9 @@ export class ConsoleServer {
     try {
       const url = new URL(request.url ?? '/', 'http://localhost')
       const [, name, pathname = '/'] = OF_CLUSTER.exec(url.pathname)!
-      const isPage = isVisit(request, pathname)
-      const stranger = strangerIn(isPage ? hostOf(request) : request)
-      if (stranger !== undefined) throw new Refused(stranger, 403)
+      const isPage = isPageNavigation(request, pathname)
+      const rejection = strangerIn(isPage ? hostOf(request) : request)
+      if (rejection !== undefined) throw new ConsoleError(rejection, 403)
       // Serve the page even for an unknown cluster. It shows the error and lets the user choose
       // another cluster.
       if (isPage && name !== undefined && pathname !== '/metrics') return this.#file('', response)
@@ -72,29 +75,29 @@ export class ConsoleServer {
         })
         return void response.end()
       }
-      const around = this.#named(name)
+      const session = this.#named(name)
       const exchange = { request, response }
       if (pathname.startsWith('/api/'))
-        await answer(around, pathname.slice('/api/'.length), exchange)
+        await handleApiCall(session, pathname.slice('/api/'.length), exchange)
       else if (request.method !== 'GET' && request.method !== 'HEAD') {
-        throw new Refused(`${pathname} supports only GET and HEAD requests.`, 405)
-      } else if (pathname === '/export') await download(around, url.searchParams, exchange)
-      else if (pathname === '/metrics') await metrics(around, response)
+        throw new ConsoleError(`${pathname} supports only GET and HEAD requests.`, 405)
+      } else if (pathname === '/export') await download(session, url.searchParams, exchange)
+      else if (pathname === '/metrics') await metrics(session, response)
       else this.#file(pathname.slice(1), response)
     } catch (error) {
       if (response.headersSent) response.destroy()
-      else if (!response.destroyed) refuse(response, error)
+      else if (!response.destroyed) sendError(response, error)
     }
   }
 
   async close(): Promise<void> {
-    await Promise.all(Array.from(this.#clusters.values(), (around) => around.close()))
+    await Promise.all(Array.from(this.#clusters.values(), (session) => session.close()))
   }
 
-  #named(name: string | undefined): Around {
+  #named(name: string | undefined): ClusterSession {
     const found = name === undefined ? this.#first : this.#clusters.get(name)
     if (found !== undefined) return found
-    throw new Refused(
+    throw new ConsoleError(
       `Unknown cluster '${name}': the console was not started with a cluster of this name.`,
       404,
     )
@@ -107,7 +110,10 @@ export class ConsoleServer {
     const file = Object.hasOwn(FILES, name) ? name : 'index.html'
     const bytes = readFile(this.#first.options.fs, `${this.#page}/${file}`)
     if (bytes === undefined) {
-      throw new Refused(`${this.#page}/${file} is missing. Run npm run build to create it.`, 500)
+      throw new ConsoleError(
+        `${this.#page}/${file} is missing. Run npm run build to create it.`,
+        500,
+      )
     }
     response.writeHead(200, { ...HEADERS, 'content-type': FILES[file] })
     response.end(bytes)
@@ -119,21 +125,22 @@ interface Exchange {
   readonly response: ServerResponse
 }
 
-async function metrics(around: Around, response: ServerResponse): Promise<void> {
-  const text = await metricsText(around)
+async function metrics(session: ClusterSession, response: ServerResponse): Promise<void> {
+  const text = await metricsText(session)
   response.writeHead(200, { ...HEADERS, 'content-type': METRICS_TYPE })
   response.end(text)
 }
 
-async function answer(
-  around: Around,
+async function handleApiCall(
+  session: ClusterSession,
   name: string,
   { request, response }: Exchange,
 ): Promise<void> {
-  if (!Object.hasOwn(calls, name)) throw new Refused(`Unknown endpoint /api/${name}.`, 404)
-  if (request.method !== 'POST') throw new Refused(`/api/${name} supports only POST requests.`, 405)
-  if (around.options.isReadOnly && CHANGES.has(name as keyof Calls)) {
-    throw new Refused(
+  if (!Object.hasOwn(calls, name)) throw new ConsoleError(`Unknown endpoint /api/${name}.`, 404)
+  if (request.method !== 'POST')
+    throw new ConsoleError(`/api/${name} supports only POST requests.`, 405)
+  if (session.options.isReadOnly && MUTATING_CALLS.has(name as keyof Calls)) {
+    throw new ConsoleError(
       'This console is read-only (--read-only), so it cannot change the cluster.',
       403,
     )
@@ -141,12 +148,12 @@ async function answer(
   const asked = await bodyOf(request, response)
   const signal = goneSignal(request, response)
   const call = calls[name as keyof Calls] as (
-    around: Around,
+    session: ClusterSession,
     asked: unknown,
     signal: AbortSignal,
   ) => Promise<unknown> | AsyncIterable<unknown>
-  const result = call(around, asked, signal)
-  if (Symbol.asyncIterator in result) await answerLines(response, result, signal)
+  const result = call(session, asked, signal)
+  if (Symbol.asyncIterator in result) await streamLines(response, result, signal)
   else {
     const text = JSON.stringify((await result) ?? {})
     response.writeHead(200, { ...HEADERS, 'content-type': 'application/json' })
@@ -155,15 +162,15 @@ async function answer(
 }
 
 async function download(
-  around: Around,
+  session: ClusterSession,
   query: URLSearchParams,
   { response }: Exchange,
 ): Promise<void> {
   const topic = query.get('topic') ?? ''
   const format = query.get('format') === 'csv' ? 'csv' : 'jsonl'
   const kept = query.get('decoders')
-  const pieces = exportRecords(around, {
-    ...(kept !== null && { decoders: around.schemas.kept(kept) }),
+  const pieces = exportRecords(session, {
+    ...(kept !== null && { decoders: session.schemas.kept(kept) }),
     isDecoded: query.get('decoded') === 'yes',
     topic,
     format,
@@ -195,7 +202,7 @@ async function download(
  * Returns whether the request is a browser navigation to the page. Other sites may link to the
  * console, because the HTML itself contains no cluster data.
  */
-function isVisit({ method, headers }: IncomingMessage, pathname: string): boolean {
+function isPageNavigation({ method, headers }: IncomingMessage, pathname: string): boolean {
   const isPage = !pathname.startsWith('/api/') && pathname !== '/export'
   return isPage && method === 'GET' && headers['sec-fetch-mode'] === 'navigate'
 }
@@ -217,24 +224,28 @@ function numberIn(text: string | null): number | null {
 
 async function bodyOf(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
   if (!mayBeJson(request)) {
-    throw new Refused('The request body must be JSON, with Content-Type: application/json.', 415)
+    throw new ConsoleError(
+      'The request body must be JSON, with Content-Type: application/json.',
+      415,
+    )
   }
-  const bytes = await readBody(request, response, MOST_BODY_BYTES)
-  if (bytes === undefined) throw new Refused('The request body exceeds the limit of 256 MB.', 413)
+  const bytes = await readBody(request, response, MAX_BODY_BYTES)
+  if (bytes === undefined)
+    throw new ConsoleError('The request body exceeds the limit of 256 MB.', 413)
   try {
     const body = JSON.parse(bytes.toString()) as unknown
     if (typeof body === 'object' && body !== null) return body
   } catch {
     // The error is thrown below.
   }
-  throw new Refused('The request body must be a JSON object.', 400)
+  throw new ConsoleError('The request body must be a JSON object.', 400)
 }
 
 /**
  * Streams one JSON value per line. The headers are sent first, because the first line can take a
  * long time, so an error is reported as the last line.
  */
-async function answerLines(
+async function streamLines(
   response: ServerResponse,
   lines: AsyncIterable<unknown>,
   signal: AbortSignal,
@@ -249,7 +260,7 @@ async function answerLines(
     signal.throwIfAborted()
     response.end()
   } catch (error) {
-    const message = signal.aborted ? HALF_CLOSED : sentenceOf(error)
+    const message = signal.aborted ? HALF_CLOSED : errorMessageOf(error)
     if (!response.destroyed) response.end(`${JSON.stringify({ error: message })}\n`)
   }
 }
@@ -263,8 +274,8 @@ async function write(response: ServerResponse, text: string): Promise<void> {
   })
 }
 
-function refuse(response: ServerResponse, error: unknown): void {
-  const body = JSON.stringify({ error: sentenceOf(error) })
+function sendError(response: ServerResponse, error: unknown): void {
+  const body = JSON.stringify({ error: errorMessageOf(error) })
   response.writeHead(statusOf(error), {
     ...HEADERS,
     'content-type': 'application/json',

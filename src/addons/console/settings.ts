@@ -3,9 +3,9 @@ import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { topicKeys } from '../../config/keys/topic.ts'
-import type { Around } from './around.ts'
+import type { ClusterSession } from './cluster-session.ts'
 import type { Setting, SettingChange, SettingsOf, SettingSource, TopicKey } from './contract.ts'
-import { refused } from './sentences.ts'
+import { kafkaFailure } from './errors.ts'
 
 const TOPIC = 2
 const BROKER = 4
@@ -30,14 +30,14 @@ function toNode({ node }: SettingsOf): { readonly to?: number } {
   return node === undefined ? {} : { to: node }
 }
 
-export async function settingsOf(around: Around, of: SettingsOf): Promise<Setting[]> {
-  const client = await around.client()
+export async function settingsOf(session: ClusterSession, of: SettingsOf): Promise<Setting[]> {
+  const client = await session.client()
   const resources = [{ ...resourceOf(of), configurationKeys: null }]
-  const wish = { resources, includeSynonyms: true, includeDocumentation: true }
-  const { results } = await client.send(DescribeConfigs, wish, toNode(of))
+  const request = { resources, includeSynonyms: true, includeDocumentation: true }
+  const { results } = await client.send(DescribeConfigs, request, toNode(of))
   const { errorCode, errorMessage, configs } = results[0]!
   if (errorCode !== errors.NONE)
-    throw refused('Could not read the settings', errorCode, errorMessage)
+    throw kafkaFailure('Could not read the settings', errorCode, errorMessage)
   return configs
     .map(({ name, value, readOnly, configSource, isSensitive, synonyms, documentation }) => ({
       name,
@@ -68,14 +68,15 @@ function plain(html: string): string {
 }
 
 export async function changeSetting(
-  around: Around,
+  session: ClusterSession,
   { name, value, ...of }: SettingChange,
 ): Promise<void> {
-  const client = await around.client()
+  const client = await session.client()
   const configs = [{ name, configOperation: value === null ? DELETE : SET, value }]
   const resources = [{ ...resourceOf(of), configs }]
   const draft = { resources, validateOnly: false }
   const { responses } = await client.send(IncrementalAlterConfigs, draft, toNode(of))
   const { errorCode, errorMessage } = responses[0]!
-  if (errorCode !== errors.NONE) throw refused(`Could not change ${name}`, errorCode, errorMessage)
+  if (errorCode !== errors.NONE)
+    throw kafkaFailure(`Could not change ${name}`, errorCode, errorMessage)
 }

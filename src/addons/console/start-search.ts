@@ -4,12 +4,12 @@ import type { Clock } from '../../../base/clock.ts'
 import { type ClientOptions, connectClient } from '../../client/client.ts'
 import type { RegistryOptions } from '../registry/serde/index.ts'
 import { CONSOLE_CLIENT_ID } from '../../telemetry/own-clients.ts'
-import type { StartSearch } from './around.ts'
+import type { StartSearch } from './cluster-session.ts'
 import type { SearchLine } from './contract.ts'
 import { Schemas } from './schemas.ts'
 import type { ThreadData, ThreadMessage } from './search-thread.ts'
 import { runSearch } from './search.ts'
-import { Refused } from './sentences.ts'
+import { ConsoleError } from './errors.ts'
 
 /**
  * Runs searches in the current thread. Such a search can be aborted only when it reports progress.
@@ -56,7 +56,7 @@ export function searchInThread(workerData: ThreadData, clock: Clock | undefined)
     const worker = spare ?? prepare()
     spare = undefined
     worker.postMessage(job)
-    const said: ThreadMessage[] = []
+    const messages: ThreadMessage[] = []
     let wake: () => void = () => undefined
     let isOver = false
     const end = (): void => {
@@ -64,20 +64,20 @@ export function searchInThread(workerData: ThreadData, clock: Clock | undefined)
       wake()
     }
     worker.on('message', (message: ThreadMessage) => {
-      said.push(message)
+      messages.push(message)
       wake()
     })
     worker.on('error', (error) => {
-      said.push({ error: `The search failed: ${error.message}.` })
+      messages.push({ error: `The search failed: ${error.message}.` })
       end()
     })
     worker.on('exit', end)
     signal.addEventListener('abort', end)
     try {
       while (!signal.aborted) {
-        const next = said.shift()
+        const next = messages.shift()
         if (next !== undefined) {
-          if ('error' in next) throw new Refused(next.error)
+          if ('error' in next) throw new ConsoleError(next.error)
           yield next
         } else if (isOver) return
         else {

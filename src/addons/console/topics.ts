@@ -15,16 +15,16 @@ import {
   topicOffsets,
   type TopicMetadata,
 } from '../../client/index.ts'
-import type { Around } from './around.ts'
-import type { NewTopic, TopicEntry, TopicFacts, TopicFigures } from './contract.ts'
-import { readablePartitions, withoutLeader } from './leaders.ts'
-import { Refused, refused } from './sentences.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { NewTopic, TopicEntry, TopicInfo, TopicStatsResponse } from './contract.ts'
+import { readablePartitions, noLeaderError } from './leaders.ts'
+import { ConsoleError, kafkaFailure } from './errors.ts'
 
 const TOPIC_RESOURCE = 2
 const SET_FOR_TOPIC = 1
 
-export async function listTopics(around: Around): Promise<TopicEntry[]> {
-  const client = await around.client()
+export async function listTopics(session: ClusterSession): Promise<TopicEntry[]> {
+  const client = await session.client()
   const { topics } = await client.metadata(null)
   return topics
     .filter(({ name }) => name !== null)
@@ -42,11 +42,11 @@ export async function listTopics(around: Around): Promise<TopicEntry[]> {
     .toSorted((one, other) => (one.name < other.name ? -1 : 1))
 }
 
-export async function figuresOfTopics(
-  around: Around,
+export async function getTopicStats(
+  session: ClusterSession,
   { topics: names }: { readonly topics: readonly string[] },
-): Promise<TopicFigures> {
-  const client = await around.client()
+): Promise<TopicStatsResponse> {
+  const client = await session.client()
   const { topics } = await client.metadata(names)
   const [starts, ends, sizes, policies] = await Promise.all([
     topicOffsets(client, topics, EARLIEST),
@@ -60,7 +60,7 @@ export async function figuresOfTopics(
     return start === null || end === null ? null : end - start
   })
   return {
-    at: around.options.clock.monotonic(),
+    at: session.options.clock.monotonic(),
     records,
     ends: names.map((name) => {
       return ends.get(name)?.size === counts.get(name) ? sumOf(ends.get(name)) : null
@@ -127,10 +127,10 @@ async function policiesOf(client: Client, names: readonly string[]): Promise<Map
 }
 
 export async function describeTopic(
-  around: Around,
+  session: ClusterSession,
   { topic: name }: { readonly topic: string },
-): Promise<TopicFacts> {
-  const client = await around.client()
+): Promise<TopicInfo> {
+  const client = await session.client()
   const { topics } = await client.metadata([name])
   const topic = topics[0]!
   if (topic.errorCode !== errors.NONE) throw new KafkaError(topic.errorCode, `Topic ${name}`)
@@ -167,69 +167,73 @@ export async function describeTopic(
 }
 
 export async function createTopic(
-  around: Around,
+  session: ClusterSession,
   { topic: name, partitions, replicas, settings }: NewTopic,
 ): Promise<void> {
-  const client = await around.client()
+  const client = await session.client()
   const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }))
   const counts = { numPartitions: partitions ?? -1, replicationFactor: replicas ?? -1 }
   const outcomes = await createTopics(client, [{ name, ...counts, configs }])
   const { errorCode, errorMessage } = outcomes[0]!
-  if (errorCode !== errors.NONE) throw refused('The topic was not created', errorCode, errorMessage)
-  await known(client, name, 1)
+  if (errorCode !== errors.NONE)
+    throw kafkaFailure('The topic was not created', errorCode, errorMessage)
+  await waitForLeaders(client, name, 1)
 }
 
 export async function addPartitions(
-  around: Around,
+  session: ClusterSession,
   { topic: name, partitions }: { readonly topic: string; readonly partitions: number },
 ): Promise<void> {
   if (!Number.isInteger(partitions) || partitions >= 2 ** 31) {
-    throw new Refused(
+    throw new ConsoleError(
       `Invalid value '${partitions}' for partitions: expected an integer below 2^31.`,
       400,
     )
   }
-  const client = await around.client()
+  const client = await session.client()
   const { errorCode, errorMessage } = (await growTopics(client, [name], partitions))[0]!
-  if (errorCode !== errors.NONE) throw refused('No partitions were added', errorCode, errorMessage)
-  await known(client, name, partitions)
+  if (errorCode !== errors.NONE)
+    throw kafkaFailure('No partitions were added', errorCode, errorMessage)
+  await waitForLeaders(client, name, partitions)
 }
 
-const LOOK_MS = 50
-const MOST_LOOKS = 100
+const POLL_INTERVAL_MS = 50
+const MAX_POLLS = 100
 
 /**
  * Waits a limited time until the new partitions have leaders. Brokers learn of them shortly after
  * the controller creates them.
  */
-async function known(client: Client, name: string, least: number): Promise<void> {
-  for (let looks = 0; looks < MOST_LOOKS; looks++) {
+async function waitForLeaders(client: Client, name: string, minPartitions: number): Promise<void> {
+  for (let polls = 0; polls < MAX_POLLS; polls++) {
     const { topics } = await client.metadata([name])
     const partitions = topics[0]?.partitions ?? []
-    if (partitions.length >= least && partitions.every(({ leaderId }) => leaderId >= 0)) return
-    await client.sleep(LOOK_MS)
+    if (partitions.length >= minPartitions && partitions.every(({ leaderId }) => leaderId >= 0))
+      return
+    await client.sleep(POLL_INTERVAL_MS)
   }
 }
 
 export async function deleteTopic(
-  around: Around,
+  session: ClusterSession,
   { topic: name }: { readonly topic: string },
 ): Promise<void> {
-  const client = await around.client()
+  const client = await session.client()
   const { errorCode, errorMessage } = (await deleteTopics(client, [name]))[0]!
-  if (errorCode !== errors.NONE) throw refused('The topic was not deleted', errorCode, errorMessage)
+  if (errorCode !== errors.NONE)
+    throw kafkaFailure('The topic was not deleted', errorCode, errorMessage)
 }
 
 const TO_HIGH_WATERMARK = -1
 
 /** Deletes all records of a topic. New records continue from the current end offsets. */
 export async function emptyTopic(
-  around: Around,
+  session: ClusterSession,
   { topic: name }: { readonly topic: string },
 ): Promise<void> {
-  const client = await around.client()
+  const client = await session.client()
   const { leaderless } = await readablePartitions(client, name, null)
-  if (leaderless.length > 0) throw withoutLeader(name, leaderless)
+  if (leaderless.length > 0) throw noLeaderError(name, leaderless)
   const { partitions } = await client.topic(name)
   const leaders = new Set(partitions.map(({ leaderId }) => leaderId))
   for (const to of leaders) {
@@ -242,6 +246,6 @@ export async function emptyTopic(
     const failed = reply.topics[0]?.partitions.find(({ errorCode }) => errorCode !== errors.NONE)
     if (failed === undefined) continue
     const what = `The records of partition ${failed.partitionIndex} were not deleted`
-    throw refused(what, failed.errorCode, null)
+    throw kafkaFailure(what, failed.errorCode, null)
   }
 }

@@ -8,16 +8,16 @@ import {
   listTransactions,
 } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
-import type { Around } from './around.ts'
-import type { TransactionFacts } from './contract.ts'
-import { Refused, refused } from './sentences.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import type { TransactionInfo } from './contract.ts'
+import { ConsoleError, kafkaFailure } from './errors.ts'
 
-export async function openTransactions(around: Around): Promise<TransactionFacts[]> {
-  const client = await around.client()
+export async function openTransactions(session: ClusterSession): Promise<TransactionInfo[]> {
+  const client = await session.client()
   const all = await listTransactions(client, 'open', 'partial')
   const starts = await startOffsets(client, all)
   return all
-    .map((one): TransactionFacts => ({
+    .map((one): TransactionInfo => ({
       transactionalId: one.transactionalId,
       state: one.transactionState,
       producerId: one.producerId,
@@ -72,15 +72,16 @@ async function startOffsets(
 }
 
 export async function abortOpenTransaction(
-  around: Around,
+  session: ClusterSession,
   { transactionalId }: { readonly transactionalId: string },
 ): Promise<void> {
-  const client = await around.client()
+  const client = await session.client()
   const open = await listTransactions(client, 'open', 'partial')
   const found = open.find((each) => each.transactionalId === transactionalId)
   if (found?.transactionState !== 'Ongoing') {
-    throw new Refused(`Transactional ID ${transactionalId} no longer has an open transaction.`)
+    throw new ConsoleError(`Transactional ID ${transactionalId} no longer has an open transaction.`)
   }
   const errorCode = await abortTransaction(client, found)
-  if (errorCode !== errors.NONE) throw refused('The transaction was not aborted', errorCode, null)
+  if (errorCode !== errors.NONE)
+    throw kafkaFailure('The transaction was not aborted', errorCode, null)
 }

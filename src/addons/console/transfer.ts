@@ -1,12 +1,12 @@
 // Formats records for export, either as JSON in the format of `samsa consume --json` or as CSV.
 // Importing the result (page/import-lines.ts) restores the same bytes.
-import type { Content, WholeRecord } from './contract.ts'
+import type { Content, FullRecord } from './contract.ts'
 
 export type TransferFormat = 'jsonl' | 'csv'
 
 export const CSV_HEAD = 'partition,offset,timestamp,key,value,headers'
 
-export function jsonLineOf(record: WholeRecord): string {
+export function jsonLineOf(record: FullRecord): string {
   const { partition, offset, timestamp, key, value, headers } = record
   const shown = {
     partition,
@@ -28,7 +28,7 @@ function plainOf(content: Content): string | { base64: string } | null {
  * Formats a record as a CSV row. An empty cell means null, and a quoted empty cell means an empty
  * string.
  */
-export function csvLineOf(record: WholeRecord): string {
+export function csvLineOf(record: FullRecord): string {
   const { partition, offset, timestamp, key, value, headers } = record
   const shown = headers.map(([name, content]) => [name, plainOf(content)])
   const cells = [

@@ -11,9 +11,9 @@ import {
   produce,
   type Produced,
 } from '../../client/index.ts'
-import type { ProducedTo, WriteFailure, Written } from './contract.ts'
-import { partitionsByLeader, withoutLeader } from './leaders.ts'
-import { sentenceOf } from './sentences.ts'
+import type { ProducedTo, WriteFailure, WriteResult } from './contract.ts'
+import { partitionsByLeader, noLeaderError } from './leaders.ts'
+import { errorMessageOf } from './errors.ts'
 
 /**
  * This is less than `produce` puts into one batch, so the broker accepts or rejects these records
@@ -35,7 +35,7 @@ export async function writeInOrder(
   client: Client,
   topic: string,
   records: readonly OutgoingRecord[],
-): Promise<Written> {
+): Promise<WriteResult> {
   const wanted = [...new Set(records.flatMap(({ partition }) => partition ?? []))]
   const { count, led } = await partitionsByLeader(client, topic, wanted)
   const queues = new Map<number, Numbered[]>()
@@ -50,9 +50,9 @@ export async function writeInOrder(
     queue.push({ index, record: { ...record, partition } })
   }
   const outcomes = await Promise.all(
-    Array.from(queues, async ([partition, queue]): Promise<Written> => {
+    Array.from(queues, async ([partition, queue]): Promise<WriteResult> => {
       if (led.includes(partition)) return writeQueue(client, topic, queue)
-      const error = withoutLeader(topic, [partition]).message
+      const error = noLeaderError(topic, [partition]).message
       return stopped([], queue, { error, isOfRecord: false, unsure: 0 })
     }),
   )
@@ -70,11 +70,11 @@ export async function writeInOrder(
  * Writes one partition's records. A rejected batch is halved repeatedly to find the record that
  * caused the error, if there is one.
  */
-async function writeQueue(client: Client, topic: string, queue: Numbered[]): Promise<Written> {
+async function writeQueue(client: Client, topic: string, queue: Numbered[]): Promise<WriteResult> {
   const written: ProducedTo[] = []
-  let most = queue.length
+  let max = queue.length
   for (let at = 0; at < queue.length;) {
-    const batch = batchAt(queue, at, most)
+    const batch = batchAt(queue, at, max)
     try {
       const [{ partition, baseOffset: offset, count }] = (await produce(client, topic, batch)) as [
         Produced,
@@ -85,18 +85,22 @@ async function writeQueue(client: Client, topic: string, queue: Numbered[]): Pro
       const isOfRecord = isAboutRecord(error)
       if (!isOfRecord || batch.length === 1) {
         const unsure = mayBeWritten(error) ? batch.length : 0
-        return stopped(written, queue.slice(at), { error: sentenceOf(error), isOfRecord, unsure })
+        return stopped(written, queue.slice(at), {
+          error: errorMessageOf(error),
+          isOfRecord,
+          unsure,
+        })
       }
-      most = Math.ceil(batch.length / 2)
+      max = Math.ceil(batch.length / 2)
     }
   }
   return { written, left: [], failure: null }
 }
 
-function batchAt(queue: readonly Numbered[], at: number, most: number): OutgoingRecord[] {
+function batchAt(queue: readonly Numbered[], at: number, max: number): OutgoingRecord[] {
   const batch: OutgoingRecord[] = []
   let bytes = 0
-  for (let i = at; i < queue.length && batch.length < most; i++) {
+  for (let i = at; i < queue.length && batch.length < max; i++) {
     const { record } = queue[i]!
     bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0) + RECORD_OVERHEAD_BYTES
     if (batch.length > 0 && bytes > BATCH_BYTES) break
@@ -109,7 +113,7 @@ function stopped(
   written: readonly ProducedTo[],
   rest: readonly Numbered[],
   why: Omit<WriteFailure, 'index'>,
-): Written {
+): WriteResult {
   const left = rest.map(({ index }) => index)
   return { written, left, failure: { ...why, index: left[0]! } }
 }

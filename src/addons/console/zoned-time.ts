@@ -1,10 +1,10 @@
 // Formats timestamps in a time zone, and compares them with the times in a search expression.
 import { isoTime, timeOfIso } from '../../../base/clock.ts'
-import { Refused } from './sentences.ts'
+import { ConsoleError } from './errors.ts'
 
 /** Time zones change their UTC offset only at multiples of 15 minutes. */
 const QUARTER_MS = 15 * 60_000
-const MOST_TIME = 8.64e15 - 86_400_000
+const MAX_TIME = 8.64e15 - 86_400_000
 
 /**
  * Returns a function that formats a timestamp as ISO 8601 with the zone's offset, or as '' if it is
@@ -16,7 +16,7 @@ export function timesIn(zone: string): (timestamp: number) => string {
   // the same offset.
   let known = { quarter: NaN, ms: 0, text: 'Z' }
   return (timestamp) => {
-    if (Math.abs(timestamp) > MOST_TIME) return ''
+    if (Math.abs(timestamp) > MAX_TIME) return ''
     const quarter = Math.floor(timestamp / QUARTER_MS)
     if (quarter !== known.quarter) {
       const [text = 'Z', sign, hours = 0, minutes = 0] =
@@ -32,7 +32,7 @@ function formatOf(timeZone: string): Intl.DateTimeFormat {
   try {
     return new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' })
   } catch (error) {
-    throw new Refused(`Unknown time zone '${timeZone}'.`, 400, error)
+    throw new ConsoleError(`Unknown time zone '${timeZone}'.`, 400, error)
   }
 }
 

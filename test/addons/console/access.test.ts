@@ -1,7 +1,7 @@
 // ACLs and users in the console, and the ACLs that its form stands for.
 import { expect, test } from 'vitest'
 import { calls } from '../../../src/addons/console/calls.ts'
-import { CHANGES } from '../../../src/addons/console/contract.ts'
+import { MUTATING_CALLS } from '../../../src/addons/console/contract.ts'
 import { aclsOf, NEW_ACL, resourceText } from '../../../src/addons/console/page/acl-form.ts'
 import { ConsoleBench } from './console-bench.ts'
 
@@ -71,5 +71,5 @@ test('every call whose name says that it changes something is refused with --rea
       name,
     )
   })
-  expect(new Set(changing)).toEqual(CHANGES)
+  expect(new Set(changing)).toEqual(MUTATING_CALLS)
 })

@@ -2,9 +2,9 @@
 import { seededRandom } from '../../../base/random.ts'
 import { connectClient, produce } from '../../../src/client/index.ts'
 import type { OutgoingRecord, ProduceOptions } from '../../../src/client/index.ts'
-import { Around } from '../../../src/addons/console/around.ts'
+import { ClusterSession } from '../../../src/addons/console/cluster-session.ts'
 import { calls } from '../../../src/addons/console/calls.ts'
-import type { AnswerOf, Calls, LineOf } from '../../../src/addons/console/contract.ts'
+import type { ResponseOf, Calls, LineOf } from '../../../src/addons/console/contract.ts'
 import { Schemas } from '../../../src/addons/console/schemas.ts'
 import { runSearch } from '../../../src/addons/console/search.ts'
 import type { RegistryOptions } from '../../../src/addons/registry/serde/index.ts'
@@ -15,13 +15,13 @@ const BOOTSTRAP = [{ host: '127.0.0.1', port: 9092 }]
 
 export class ConsoleBench {
   readonly broker: BrokerBench
-  readonly around: Around
+  readonly around: ClusterSession
 
   /** With `isWatched` it belongs to the broker, as that of `samsa start`. */
   constructor(broker: BrokerBench, isWatched = false, registry?: RegistryOptions) {
     this.broker = broker
     const { network, clock } = broker
-    this.around = new Around({
+    this.around = new ClusterSession({
       bootstrap: BOOTSTRAP,
       network,
       clock,
@@ -71,15 +71,23 @@ export class ConsoleBench {
 
   /** The answer of a call. */
   ask<Name extends keyof Calls>(name: Name, asked: Calls[Name]['asked']) {
-    const call = calls[name] as (around: Around, asked: unknown, signal: AbortSignal) => unknown
+    const call = calls[name] as (
+      around: ClusterSession,
+      asked: unknown,
+      signal: AbortSignal,
+    ) => unknown
     return this.run(
-      call(this.around, asked, new AbortController().signal) as Promise<AnswerOf<Name>>,
+      call(this.around, asked, new AbortController().signal) as Promise<ResponseOf<Name>>,
     )
   }
 
   /** All lines of a call that ends. */
   async lines<Name extends keyof Calls>(name: Name, asked: Calls[Name]['asked']) {
-    const call = calls[name] as (around: Around, asked: unknown, signal: AbortSignal) => unknown
+    const call = calls[name] as (
+      around: ClusterSession,
+      asked: unknown,
+      signal: AbortSignal,
+    ) => unknown
     const lines = call(this.around, asked, new AbortController().signal) as AsyncIterable<
       LineOf<Name>
     >

@@ -1,11 +1,11 @@
 // Files as people have them: read as they are meant, or refused with the line and the reason.
 import { expect, test } from 'vitest'
-import { NoAnswer } from '../../../src/addons/console/page/no-answer.ts'
+import { NoResponseError } from '../../../src/addons/console/page/no-response.ts'
 import { draftsIn } from '../../../src/addons/console/page/import-lines.ts'
 import {
   fromTheStart,
   runImport,
-  survey,
+  summarizeFile,
   writtenIn,
 } from '../../../src/addons/console/page/import-run.ts'
 
@@ -89,7 +89,7 @@ test('fields that a record has no place for are named, and can be kept in its va
     ['x.jsonl', json],
     ['x.csv', 'id,value,Unit\n1,5,kg'],
   ]) {
-    const { ignored } = await survey(fileOf(name, text), false, signal)
+    const { ignored } = await summarizeFile(fileOf(name, text), false, signal)
     expect(ignored).toEqual(['id', 'Unit'])
     expect(await valuesOf(name, text, true)).toEqual([json])
   }
@@ -143,7 +143,7 @@ test('an import that fails again and again writes each record once', async () =>
     const failure = index < 0 ? null : { index, error: 'No.', isOfRecord: true, unsure: 0 }
     return { written: [], left, failure }
   }
-  let progress = fromTheStart(await survey(file, false, signal))
+  let progress = fromTheStart(await summarizeFile(file, false, signal))
   const keep = (now) => void (progress = now)
   const said: string[] = []
   while (writtenIn(progress) < values.length) {
@@ -158,7 +158,7 @@ test('an import that fails again and again writes each record once', async () =>
 
 test('the oldest time of a file is known before it is imported, and can be given up', async () => {
   const file = fileOf('x.csv', 'value,timestamp\na,1766275200\nb,\nc,1766275200000')
-  const found = await survey(file, false, signal)
+  const found = await summarizeFile(file, false, signal)
   expect(found.oldest).toBe(1_766_275_200)
   const times = []
   const write = async (records) => {
@@ -172,8 +172,8 @@ test('the oldest time of a file is known before it is imported, and can be given
 
 test('records whose answer was lost are neither counted as written nor as refused', async () => {
   const file = fileOf('x.jsonl', '1\n2')
-  let progress = fromTheStart(await survey(file, false, signal))
-  const write = () => Promise.reject(new NoAnswer())
+  let progress = fromTheStart(await summarizeFile(file, false, signal))
+  const write = () => Promise.reject(new NoResponseError())
   const keep = (now) => void (progress = now)
   const how = { file, isWhole: false, keepsPartitions: false, signal, write, keep }
   await expect(runImport(how, progress)).rejects.toThrow('is not responding')

@@ -3,11 +3,11 @@
 import { beforeAll, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { commitOffsets, connectClient, produce } from '../../../src/client/index.ts'
-import { Around } from '../../../src/addons/console/around.ts'
+import { ClusterSession } from '../../../src/addons/console/cluster-session.ts'
 import type { SearchLine } from '../../../src/addons/console/contract.ts'
 import {
   describeGroup,
-  figuresOfGroups,
+  getGroupStats,
   missingCoordinators,
 } from '../../../src/addons/console/groups.ts'
 import { describeNodes } from '../../../src/addons/console/nodes.ts'
@@ -15,13 +15,13 @@ import { writeRecords } from '../../../src/addons/console/produce.ts'
 import { live, recordsPage, wholeRecord } from '../../../src/addons/console/records.ts'
 import { planReset } from '../../../src/addons/console/reset.ts'
 import { runSearch, search } from '../../../src/addons/console/search.ts'
-import { emptyTopic, figuresOfTopics } from '../../../src/addons/console/topics.ts'
+import { emptyTopic, getTopicStats } from '../../../src/addons/console/topics.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 import { record } from './console-bench.ts'
 
 let bench: ClusterBench
-let around: Around
+let around: ClusterSession
 /** Groups whose coordinators are up and down. */
 let [known, hidden] = ['', '']
 
@@ -50,7 +50,7 @@ beforeAll(async () => {
   const { clock } = bench
   const network = bench.wires.shared
   const bootstrap = [{ host: '127.0.0.1', port: clientPort(1) }]
-  around = new Around({
+  around = new ClusterSession({
     bootstrap,
     network,
     clock,
@@ -149,7 +149,7 @@ test('the lag of a group says that it lacks a partition, which is not deleted', 
     unknownLags: 1,
     offsets: [{ end: 1 }, { end: null, isDeleted: false }],
   })
-  expect(await run(figuresOfGroups(around, { groups: [known] }))).toMatchObject([
+  expect(await run(getGroupStats(around, { groups: [known] }))).toMatchObject([
     { lag: 1, unknownLags: 1 },
   ])
 })
@@ -170,7 +170,7 @@ test('a reset leaves out the partition without a leader', async () => {
 })
 
 test('a sum of some log ends gives no rate', async () => {
-  const { records, ends } = await run(figuresOfTopics(around, { topics: ['t'] }))
+  const { records, ends } = await run(getTopicStats(around, { topics: ['t'] }))
   expect({ records, ends }).toEqual({ records: [1], ends: [null] })
 })
 
@@ -178,7 +178,7 @@ test('no records are deleted while some cannot be', async () => {
   await expect(run(emptyTopic(around, { topic: 't' }))).rejects.toThrow(
     'Partition 1 of t has no leader',
   )
-  expect((await run(figuresOfTopics(around, { topics: ['t'] }))).records).toEqual([1])
+  expect((await run(getTopicStats(around, { topics: ['t'] }))).records).toEqual([1])
 })
 
 test('a write to the partition without a leader is named as not done', async () => {

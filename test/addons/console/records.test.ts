@@ -3,7 +3,7 @@ import { seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { integerText } from '../../../src/addons/console/binary-content.ts'
-import { shown } from '../../../src/addons/console/shown.ts'
+import { previewOf } from '../../../src/addons/console/previews.ts'
 import { ConsoleBench, record } from './console-bench.ts'
 
 const NEWEST = { partitions: null, place: { at: 'newest' } } as const
@@ -207,7 +207,7 @@ test.each([
   ['383d4649582e342e320133353d4401', false],
 ])('the bytes %s are shown as hex: %s', (hex, isHex) => {
   const bytes = Buffer.from(hex, 'hex')
-  expect(shown(bytes).text).toBe(isHex ? hex : bytes.toString())
+  expect(previewOf(bytes).text).toBe(isHex ? hex : bytes.toString())
 })
 
 test.each([

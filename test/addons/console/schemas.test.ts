@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import type { Decoders } from '../../../src/addons/console/contract.ts'
 import { exportRecords } from '../../../src/addons/console/export.ts'
 import { draftsOf, encodersOf, formOf } from '../../../src/addons/console/page/record-form.ts'
-import { sentenceOf } from '../../../src/addons/console/sentences.ts'
+import { errorMessageOf } from '../../../src/addons/console/errors.ts'
 import { examine } from '../../../src/addons/registry/bundled-formats.ts'
 import { memoryStore, openRegistryPort, Registry } from '../../../src/addons/registry/index.ts'
 import { silentLogger } from '../../../base/logger.ts'
@@ -133,7 +133,7 @@ test('text is written by a schema, and nothing when one line does not fit', asyn
   const encoders = { value: { as: 'registry', subject: 't-value' } } as const
   const write = (...values: string[]) =>
     bench.ask('write', { topic: 't', records: values.map(draft), encoders })
-  const refusal = await write(LARGE_TEXT, '{"id":"x","who":""}').catch(sentenceOf)
+  const refusal = await write(LARGE_TEXT, '{"id":"x","who":""}').catch(errorMessageOf)
   expect(refusal).toMatch(/^Could not serialize the value of record 2\. .*id/)
   expect(await rows()).toEqual([])
   await write(LARGE_TEXT)

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { draftsIn } from '../../../src/addons/console/page/import-lines.ts'
-import { bytesOf } from '../../../src/addons/console/shown.ts'
+import { bytesOf } from '../../../src/addons/console/previews.ts'
 import { CSV_HEAD, csvLineOf, jsonLineOf } from '../../../src/addons/console/transfer.ts'
 
 async function read(name: string, text: string | Uint8Array) {

@@ -1,6 +1,6 @@
 // Records that the console writes: when some are refused, it says which are in the topic.
 import { expect, test } from 'vitest'
-import { rowOf } from '../../../src/addons/console/shown.ts'
+import { rowOf } from '../../../src/addons/console/previews.ts'
 import { ConsoleBench, record } from './console-bench.ts'
 
 function draft(text: string, more = {}) {

@@ -1,9 +1,9 @@
 // The Access page, which lists and edits ACLs and SCRAM users.
 import { useState } from 'preact/hooks'
-import type { Acl, UserFacts } from '../contract.ts'
+import type { Acl, UserInfo } from '../contract.ts'
 import { AclDialog } from './acl-dialog.tsx'
 import { resourceText, wordOf } from './acl-form.ts'
-import { pathTo, withQuery } from './address.ts'
+import { pathTo, withQuery } from './routing.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
 import { Confirm, Failure } from './dialog.tsx'
@@ -12,9 +12,9 @@ import { count } from './format.ts'
 import { usePolled } from './hooks.ts'
 import { UserDialog } from './user-dialog.tsx'
 
-const EVERY_MS = 2000
+const POLL_INTERVAL_MS = 2000
 /** The row limit. With more rows, typing in the filter would be slow. */
-const MOST_SHOWN = 500
+const MAX_ROWS = 500
 
 interface AccessProps {
   readonly tab: string | undefined
@@ -42,11 +42,13 @@ export function AccessPage({ tab, query }: AccessProps) {
 }
 
 function Acls({ query }: { readonly query: URLSearchParams }) {
-  const { answer, error, reload } = usePolled('acls', EVERY_MS, (signal) => ask('acls', {}, signal))
-  const [doing, setDoing] = useState<'add' | Acl>()
+  const { answer, error, reload } = usePolled('acls', POLL_INTERVAL_MS, (signal) =>
+    ask('acls', {}, signal),
+  )
+  const [dialog, setDialog] = useState<'add' | Acl>()
   const canChange = useCanChange()
   const done = (): void => {
-    setDoing(undefined)
+    setDialog(undefined)
     reload()
   }
   if (answer?.acls === null) {
@@ -60,14 +62,14 @@ function Acls({ query }: { readonly query: URLSearchParams }) {
   }
   const words = (query.get('q') ?? '').toLowerCase().split(/\s+/)
   const acls = (answer?.acls ?? []).filter((acl) => {
-    return words.every((word) => sentenceOn(acl).toLowerCase().includes(word))
+    return words.every((word) => describeAcl(acl).toLowerCase().includes(word))
   })
   return (
     <>
       <div class="bar">
         <FilterField query={query} by="principal, operation or resource" />
         {canChange ? (
-          <button class="button main" onClick={() => setDoing('add')}>
+          <button class="button main" onClick={() => setDialog('add')}>
             Add ACLs
           </button>
         ) : null}
@@ -75,21 +77,21 @@ function Acls({ query }: { readonly query: URLSearchParams }) {
       <Failure error={error} />
       <div class="scroll access">
         {acls.length > 0 ? (
-          <AclTable acls={acls} remove={canChange ? setDoing : undefined} />
+          <AclTable acls={acls} remove={canChange ? setDialog : undefined} />
         ) : null}
         {answer === undefined || acls.length > 0 ? null : (
           <p class="empty">{answer.acls.length === 0 ? NO_ACLS : 'No ACLs match the filter.'}</p>
         )}
         <More of={acls.length} />
       </div>
-      {doing === 'add' ? <AclDialog onClose={done} /> : null}
-      {typeof doing === 'object' ? (
+      {dialog === 'add' ? <AclDialog onClose={done} /> : null}
+      {typeof dialog === 'object' ? (
         <Confirm
           title="Delete this ACL"
-          text={`${sentenceOn(doing)}.`}
+          text={`${describeAcl(dialog)}.`}
           action="Delete ACL"
           onClose={done}
-          run={() => ask('deleteAcl', doing)}
+          run={() => ask('deleteAcl', dialog)}
         />
       ) : null}
     </>
@@ -99,16 +101,16 @@ function Acls({ query }: { readonly query: URLSearchParams }) {
 const NO_ACLS =
   'No ACLs yet. Only super.users have access, unless allow.everyone.if.no.acl.found is true.'
 
-function sentenceOn(acl: Acl): string {
+function describeAcl(acl: Acl): string {
   const { principal, permission, operation, host } = acl
   const from = host === '*' ? '' : ` from ${host}`
   return `${wordOf(permission)} ${principal}${from}: ${wordOf(operation)} on ${resourceText(acl)}`
 }
 
 function More({ of }: { readonly of: number }) {
-  if (of <= MOST_SHOWN) return null
+  if (of <= MAX_ROWS) return null
   return (
-    <p class="empty">{count(of - MOST_SHOWN)} more are not shown. Use the filter to find them.</p>
+    <p class="empty">{count(of - MAX_ROWS)} more are not shown. Use the filter to find them.</p>
   )
 }
 
@@ -129,7 +131,7 @@ function AclTable({ acls, remove }: AclTableProps) {
         </tr>
       </thead>
       <tbody>
-        {acls.slice(0, MOST_SHOWN).map((acl) => (
+        {acls.slice(0, MAX_ROWS).map((acl) => (
           <tr key={JSON.stringify(acl)}>
             <td>
               <bdi>{acl.principal}</bdi>
@@ -148,7 +150,7 @@ function AclTable({ acls, remove }: AclTableProps) {
               <td class="row-actions">
                 <button
                   class="button plain small"
-                  aria-label={`Delete: ${sentenceOn(acl)}`}
+                  aria-label={`Delete: ${describeAcl(acl)}`}
                   onClick={() => remove(acl)}
                 >
                   Delete
@@ -162,18 +164,18 @@ function AclTable({ acls, remove }: AclTableProps) {
   )
 }
 
-type UserDoing =
+type OpenUserDialog =
   | { readonly what: 'add' }
-  | { readonly what: 'password' | 'delete'; readonly user: UserFacts }
+  | { readonly what: 'password' | 'delete'; readonly user: UserInfo }
 
 function Users({ query }: { readonly query: URLSearchParams }) {
-  const { answer, error, reload } = usePolled('users', EVERY_MS, (signal) =>
+  const { answer, error, reload } = usePolled('users', POLL_INTERVAL_MS, (signal) =>
     ask('users', {}, signal),
   )
-  const [doing, setDoing] = useState<UserDoing>()
+  const [dialog, setDialog] = useState<OpenUserDialog>()
   const canChange = useCanChange()
   const done = (): void => {
-    setDoing(undefined)
+    setDialog(undefined)
     reload()
   }
   const wanted = (query.get('q') ?? '').toLowerCase()
@@ -183,7 +185,7 @@ function Users({ query }: { readonly query: URLSearchParams }) {
       <div class="bar">
         <FilterField query={query} by="name" />
         {canChange ? (
-          <button class="button main" onClick={() => setDoing({ what: 'add' })}>
+          <button class="button main" onClick={() => setDialog({ what: 'add' })}>
             New user
           </button>
         ) : null}
@@ -191,7 +193,7 @@ function Users({ query }: { readonly query: URLSearchParams }) {
       <Failure error={error} />
       <div class="scroll access">
         {users.length > 0 ? (
-          <UserTable users={users} act={canChange ? setDoing : undefined} />
+          <UserTable users={users} act={canChange ? setDialog : undefined} />
         ) : null}
         <More of={users.length} />
         <p class="empty">
@@ -200,15 +202,15 @@ function Users({ query }: { readonly query: URLSearchParams }) {
           and are not listed here.
         </p>
       </div>
-      {doing?.what === 'add' ? <UserDialog others={answer ?? []} onClose={done} /> : null}
-      {doing?.what === 'password' ? <UserDialog of={doing.user} onClose={done} /> : null}
-      {doing?.what === 'delete' ? (
+      {dialog?.what === 'add' ? <UserDialog others={answer ?? []} onClose={done} /> : null}
+      {dialog?.what === 'password' ? <UserDialog of={dialog.user} onClose={done} /> : null}
+      {dialog?.what === 'delete' ? (
         <Confirm
-          title={`Delete ${doing.user.user}`}
-          text="The user will no longer be able to authenticate. Open connections and the user’s ACLs are not affected."
+          title={`Delete ${dialog.user.user}`}
+          text="This blocks new logins. The user’s open connections and ACLs are not affected."
           action="Delete user"
           onClose={done}
-          run={() => ask('deleteUser', { user: doing.user.user })}
+          run={() => ask('deleteUser', { user: dialog.user.user })}
         />
       ) : null}
     </>
@@ -216,12 +218,12 @@ function Users({ query }: { readonly query: URLSearchParams }) {
 }
 
 interface UserTableProps {
-  readonly users: readonly UserFacts[]
-  readonly act: ((doing: UserDoing) => void) | undefined
+  readonly users: readonly UserInfo[]
+  readonly act: ((dialog: OpenUserDialog) => void) | undefined
 }
 
 function UserTable({ users, act }: UserTableProps) {
-  const button = (title: string, what: 'password' | 'delete', user: UserFacts) => (
+  const button = (title: string, what: 'password' | 'delete', user: UserInfo) => (
     <button
       class="button plain small"
       aria-label={`${title}: ${user.user}`}
@@ -240,7 +242,7 @@ function UserTable({ users, act }: UserTableProps) {
         </tr>
       </thead>
       <tbody>
-        {users.slice(0, MOST_SHOWN).map((user) => (
+        {users.slice(0, MAX_ROWS).map((user) => (
           <tr key={user.user}>
             <td>
               <bdi>{user.user}</bdi>

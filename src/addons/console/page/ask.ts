@@ -1,34 +1,34 @@
 // The page's API client, for single responses and for streams of lines. Errors have the message
 // that the server sent.
-import type { AnswerOf, Calls, LineOf, Refusal } from '../contract.ts'
-import { ROOT } from './address.ts'
-import { NoAnswer } from './no-answer.ts'
+import type { ResponseOf, Calls, LineOf, ErrorResponse } from '../contract.ts'
+import { ROOT } from './routing.ts'
+import { NoResponseError } from './no-response.ts'
 
-type Answering = {
+type UnaryCall = {
   [Name in keyof Calls]: Calls[Name] extends { answer: unknown } ? Name : never
 }[keyof Calls]
-type Telling = Exclude<keyof Calls, Answering>
+type StreamingCall = Exclude<keyof Calls, UnaryCall>
 
-export async function ask<Name extends Answering>(
+export async function ask<Name extends UnaryCall>(
   name: Name,
   asked: Calls[Name]['asked'],
   signal?: AbortSignal,
-): Promise<AnswerOf<Name>> {
+): Promise<ResponseOf<Name>> {
   const response = await send(name, asked, signal)
   return (await response.json().catch((cause: unknown) => {
-    throw new NoAnswer(cause)
-  })) as AnswerOf<Name>
+    throw new NoResponseError(cause)
+  })) as ResponseOf<Name>
 }
 
 /**
  * Calls the callback for each streamed line, and resolves after the last one. Aborting the signal
  * ends the stream without an error.
  */
-export async function listen<Name extends Telling>(
+export async function listen<Name extends StreamingCall>(
   name: Name,
   asked: Calls[Name]['asked'],
   signal: AbortSignal,
-  told: (line: LineOf<Name>) => void,
+  onLine: (line: LineOf<Name>) => void,
 ): Promise<void> {
   try {
     const response = await send(name, asked, signal)
@@ -40,11 +40,11 @@ export async function listen<Name extends Telling>(
       const lines = (rest + value).split('\n')
       rest = lines.pop()!
       for (const text of lines) {
-        const line = JSON.parse(text) as LineOf<Name> | Refusal
+        const line = JSON.parse(text) as LineOf<Name> | ErrorResponse
         if (typeof line === 'object' && line !== null && 'error' in line) {
           throw new Error(line.error)
         }
-        told(line)
+        onLine(line)
       }
     }
   } catch (error) {
@@ -63,12 +63,12 @@ async function send(name: string, asked: unknown, signal?: AbortSignal): Promise
     })
   } catch (error) {
     if (signal?.aborted === true) throw error
-    throw new NoAnswer(error)
+    throw new NoResponseError(error)
   }
   if (response.ok) return response
-  throw new Error(((await response.json()) as Refusal).error)
+  throw new Error(((await response.json()) as ErrorResponse).error)
 }
 
-export function sentenceOf(error: unknown): string {
+export function errorMessageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }

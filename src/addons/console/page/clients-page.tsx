@@ -2,17 +2,19 @@
 // then the connected clients.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
-import type { AskedFacts, ClientFacts, ClientsFacts, RefusalFacts } from '../contract.ts'
-import { pathTo, pathToGroup, withQuery } from './address.ts'
+import type { ApiUsage, ClientInfo, ClientsInfo, ClientErrorInfo } from '../contract.ts'
+import { pathTo, pathToGroup, withQuery } from './routing.ts'
 import { ask } from './ask.ts'
 import { Failure } from './dialog.tsx'
 import { age, count, fullTime, plural, rate, time } from './format.ts'
 import { usePolled } from './hooks.ts'
 
-const EVERY_MS = 2000
+const POLL_INTERVAL_MS = 2000
 
 export function ClientsPage({ query }: { readonly query: URLSearchParams }) {
-  const { answer, error } = usePolled('clients', EVERY_MS, (signal) => ask('clients', {}, signal))
+  const { answer, error } = usePolled('clients', POLL_INTERVAL_MS, (signal) =>
+    ask('clients', {}, signal),
+  )
   const rates = useRates(answer)
   return (
     <section class="page">
@@ -23,10 +25,10 @@ export function ClientsPage({ query }: { readonly query: URLSearchParams }) {
       <Failure error={error} />
       <div class="scroll">
         {answer === undefined ? null : answer.clients === null ? (
-          <NotTold />
+          <ClientsUnavailable />
         ) : (
           <>
-            <Refusals facts={answer} withUsual={query.get('usual') === 'yes'} />
+            <ClientErrors facts={answer} withUsual={query.get('usual') === 'yes'} />
             <Connected clients={answer.clients} rates={rates} opened={query.get('client')} />
           </>
         )}
@@ -35,7 +37,7 @@ export function ClientsPage({ query }: { readonly query: URLSearchParams }) {
   )
 }
 
-function NotTold() {
+function ClientsUnavailable() {
   return (
     <div class="empty">
       <p>The Kafka protocol does not report connected clients or their errors.</p>
@@ -47,12 +49,12 @@ function NotTold() {
   )
 }
 
-interface RefusalsProps {
-  readonly facts: ClientsFacts
+interface ClientErrorsProps {
+  readonly facts: ClientsInfo
   readonly withUsual: boolean
 }
 
-function Refusals({ facts: { refusals, since }, withUsual }: RefusalsProps) {
+function ClientErrors({ facts: { refusals, since }, withUsual }: ClientErrorsProps) {
   const usual = refusals.filter(({ isUsual }) => isUsual).length
   const shown = withUsual ? refusals : refusals.filter(({ isUsual }) => !isUsual)
   return (
@@ -70,7 +72,7 @@ function Refusals({ facts: { refusals, since }, withUsual }: RefusalsProps) {
       ) : (
         <ul>
           {shown.map((refusal) => (
-            <Refusal
+            <ClientErrorItem
               key={`${refusal.firstAt} ${refusal.error} ${refusal.client.id}`}
               of={refusal}
             />
@@ -81,7 +83,7 @@ function Refusals({ facts: { refusals, since }, withUsual }: RefusalsProps) {
   )
 }
 
-function Refusal({ of }: { readonly of: RefusalFacts }) {
+function ClientErrorItem({ of }: { readonly of: ClientErrorInfo }) {
   const { error, message, api, client, advice, lastAt, isUsual } = of
   return (
     <li class={isUsual ? 'usual' : ''}>
@@ -110,7 +112,7 @@ function Refusal({ of }: { readonly of: RefusalFacts }) {
   )
 }
 
-function About({ of: { subject } }: { readonly of: RefusalFacts }) {
+function About({ of: { subject } }: { readonly of: ClientErrorInfo }) {
   const { topic, partition, group, transactionalId, name } = subject
   return (
     <>
@@ -135,8 +137,8 @@ function About({ of: { subject } }: { readonly of: RefusalFacts }) {
 type Rates = ReadonlyMap<string, number>
 
 /** Returns requests per second for each client, and for each combination of client and API. */
-function useRates(facts: ClientsFacts | undefined): Rates {
-  const before = useRef<ClientsFacts | undefined>(undefined)
+function useRates(facts: ClientsInfo | undefined): Rates {
+  const before = useRef<ClientsInfo | undefined>(undefined)
   const [rates, setRates] = useState<Rates>(new Map())
   useEffect(() => {
     const earlier = before.current
@@ -152,7 +154,7 @@ function useRates(facts: ClientsFacts | undefined): Rates {
   return rates
 }
 
-function countsOf(clients: readonly ClientFacts[]): Map<string, number> {
+function countsOf(clients: readonly ClientInfo[]): Map<string, number> {
   return new Map(
     clients.flatMap(({ key, asked }) => [
       [key, asked.reduce((sum, each) => sum + each.count, 0)] as const,
@@ -162,7 +164,7 @@ function countsOf(clients: readonly ClientFacts[]): Map<string, number> {
 }
 
 interface ConnectedProps {
-  readonly clients: readonly ClientFacts[]
+  readonly clients: readonly ClientInfo[]
   readonly rates: Rates
   readonly opened: string | null
 }
@@ -190,15 +192,15 @@ function Connected({ clients, rates, opened }: ConnectedProps) {
 }
 
 interface ClientProps {
-  readonly client: ClientFacts
+  readonly client: ClientInfo
   readonly rates: Rates
   readonly isOpen: boolean
 }
 
 function Client({ client, rates, isOpen }: ClientProps) {
   const { key, clientId, software, host, user, connections, asked } = client
-  const rateOf = ({ api }: AskedFacts): number => rates.get(`${key} ${api}`) ?? 0
-  const most = asked.toSorted((one, other) => {
+  const rateOf = ({ api }: ApiUsage): number => rates.get(`${key} ${api}`) ?? 0
+  const max = asked.toSorted((one, other) => {
     return rateOf(other) - rateOf(one) || other.count - one.count
   })[0]
   return (
@@ -216,12 +218,12 @@ function Client({ client, rates, isOpen }: ClientProps) {
           <span class="faint wide-only"> · {plural(connections, 'connection')}</span>
         </td>
         <td class="number">{rate(rates.get(key) ?? 0)}</td>
-        <td class="faint wide-only">{most?.api ?? ''}</td>
+        <td class="faint wide-only">{max?.api ?? ''}</td>
       </tr>
       {isOpen ? (
         <tr class="details">
           <td colSpan={5}>
-            <Asked client={client} rates={rates} />
+            <RequestTable client={client} rates={rates} />
             <Metrics client={client} />
           </td>
         </tr>
@@ -230,12 +232,12 @@ function Client({ client, rates, isOpen }: ClientProps) {
   )
 }
 
-interface AskedProps {
-  readonly client: ClientFacts
+interface RequestTableProps {
+  readonly client: ClientInfo
   readonly rates: Rates
 }
 
-function Asked({ client: { key, asked }, rates }: AskedProps) {
+function RequestTable({ client: { key, asked }, rates }: RequestTableProps) {
   return (
     <table>
       <thead>
@@ -269,7 +271,7 @@ function Asked({ client: { key, asked }, rates }: AskedProps) {
 /** The prefix of the metric names from Java clients and librdkafka. It is removed for display. */
 const PREFIX = /^org\.apache\.kafka\./
 
-function Metrics({ client: { metrics } }: { readonly client: ClientFacts }) {
+function Metrics({ client: { metrics } }: { readonly client: ClientInfo }) {
   if (metrics.length === 0) {
     return (
       <p class="faint">

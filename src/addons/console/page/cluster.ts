@@ -2,9 +2,9 @@
 // response arrives.
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
-import type { ClusterFacts } from '../contract.ts'
+import type { ClusterInfo } from '../contract.ts'
 
-export const ClusterContext = createContext<ClusterFacts | undefined>(undefined)
+export const ClusterContext = createContext<ClusterInfo | undefined>(undefined)
 
 /**
  * Returns whether the console may change the cluster. Components hide their edit buttons if it may

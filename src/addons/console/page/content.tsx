@@ -92,19 +92,19 @@ function jsonIn(text: string): { readonly value: unknown } | undefined {
   }
 }
 
-const PORTION = 100_000
+const CHUNK_SIZE = 100_000
 
 /** Shows long text in chunks, because rendering millions of characters freezes the browser. */
 function Long({ text }: { readonly text: string }) {
-  const [most, setMost] = useState(PORTION)
+  const [max, setMax] = useState(CHUNK_SIZE)
   return (
     <>
       <pre class="long" dir="auto">
-        {text.slice(0, most)}
+        {text.slice(0, max)}
       </pre>
-      {text.length > most ? (
-        <button class="button" onClick={() => setMost(most + PORTION)}>
-          Show more ({count(text.length - most)} characters left)
+      {text.length > max ? (
+        <button class="button" onClick={() => setMax(max + CHUNK_SIZE)}>
+          Show more ({count(text.length - max)} characters left)
         </button>
       ) : null}
     </>
@@ -112,7 +112,7 @@ function Long({ text }: { readonly text: string }) {
 }
 
 const HEX_ROW = 16
-const MOST_HEX_BYTES = 4096
+const MAX_HEX_BYTES = 4096
 
 interface HexProps {
   readonly content: Exclude<Content, null>
@@ -120,11 +120,11 @@ interface HexProps {
 }
 
 function Hex({ content, showsInteger }: HexProps) {
-  const [most, setMost] = useState(MOST_HEX_BYTES)
+  const [max, setMax] = useState(MAX_HEX_BYTES)
   const bytes = useMemo(() => bytesOf(content), [content])
   const integer = showsInteger ? integerText(bytes) : undefined
   const lines: string[] = []
-  for (let at = 0; at < Math.min(bytes.length, most); at += HEX_ROW) {
+  for (let at = 0; at < Math.min(bytes.length, max); at += HEX_ROW) {
     const row = bytes.subarray(at, Math.min(at + HEX_ROW, bytes.length))
     const hex = Array.from(row, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
     const text = Array.from(row, (byte) => {
@@ -140,9 +140,9 @@ function Hex({ content, showsInteger }: HexProps) {
         </p>
       )}
       <pre class="hex">{lines.join('\n')}</pre>
-      {bytes.length > most ? (
-        <button class="button" onClick={() => setMost(most + 4 * MOST_HEX_BYTES)}>
-          Show more ({size(bytes.length - most)} left)
+      {bytes.length > max ? (
+        <button class="button" onClick={() => setMax(max + 4 * MAX_HEX_BYTES)}>
+          Show more ({size(bytes.length - max)} left)
         </button>
       ) : null}
     </>

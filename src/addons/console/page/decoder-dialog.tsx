@@ -3,13 +3,13 @@
 import { useContext, useState } from 'preact/hooks'
 import type { Decoder, Decoders, PlainFormat, SchemaFile } from '../contract.ts'
 import { base64Of } from '../transfer.ts'
-import { CLUSTER } from './address.ts'
+import { CLUSTER } from './routing.ts'
 import { ask } from './ask.ts'
 import { ClusterContext } from './cluster.ts'
 import { Dialog, Failure, Form, useAction } from './dialog.tsx'
 import { Choice } from './fields.tsx'
 import { size } from './format.ts'
-import { usePolled, useRemembered } from './hooks.ts'
+import { usePolled, useLocalState } from './hooks.ts'
 
 export const PLAIN_FORMATS: readonly (readonly [PlainFormat, string])[] = [
   ['text', 'Text'],
@@ -26,10 +26,10 @@ const CHOICES = [
   ['protobuf', 'Protobuf (descriptor file)'],
 ] as const
 /** The size limit for a schema file. localStorage holds only about 5 MB for all topics together. */
-const MOST_FILE_BYTES = 1024 * 1024
+const MAX_FILE_BYTES = 1024 * 1024
 
 export function useDecoders(topic: string): readonly [Decoders, (decoders: Decoders) => void] {
-  return useRemembered<Decoders>(`decoders ${CLUSTER ?? ''} ${topic}`, {})
+  return useLocalState<Decoders>(`decoders ${CLUSTER ?? ''} ${topic}`, {})
 }
 
 interface ButtonProps {
@@ -115,8 +115,8 @@ function FileField({ part, decoder, set }: FieldProps<SchemaFile>) {
   })
   const { error, start } = useAction(async (file: File | undefined) => {
     if (file === undefined) return
-    if (file.size > MOST_FILE_BYTES)
-      throw new Error(`The file is too large: the limit is ${size(MOST_FILE_BYTES)}.`)
+    if (file.size > MAX_FILE_BYTES)
+      throw new Error(`The file is too large: the limit is ${size(MAX_FILE_BYTES)}.`)
     const read = { as, name: file.name, base64: base64Of(new Uint8Array(await file.arrayBuffer())) }
     const [first] = (await ask('schemaFile', read)).messages
     set(first === undefined ? read : { ...read, message: first })

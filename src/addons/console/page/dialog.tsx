@@ -2,7 +2,7 @@
 // it.
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { sentenceOf } from './ask.ts'
+import { errorMessageOf } from './ask.ts'
 
 interface DialogProps {
   readonly title: string
@@ -157,7 +157,7 @@ export function useAction<Words extends readonly unknown[]>(
     try {
       await run(...words)
     } catch (failed) {
-      setError(sentenceOf(failed))
+      setError(errorMessageOf(failed))
     }
     isRunning.current = false
     setIsBusy(false)

@@ -2,13 +2,13 @@
 import { useContext, useState } from 'preact/hooks'
 import type { Decoders } from '../contract.ts'
 import type { TransferFormat } from '../transfer.ts'
-import { pathTo } from './address.ts'
+import { pathTo } from './routing.ts'
 import { ask } from './ask.ts'
 import { ClusterContext } from './cluster.ts'
 import { Dialog, Failure } from './dialog.tsx'
 import { ZONE } from './format.ts'
 import { usePolled } from './hooks.ts'
-import { wishIn } from './wish.ts'
+import { parseRecordsParams } from './records-params.ts'
 
 interface ExportProps {
   readonly topic: string
@@ -20,7 +20,7 @@ interface ExportProps {
 export function ExportDialog({ topic, query, decoders, onClose }: ExportProps) {
   const [format, setFormat] = useState<TransferFormat>('jsonl')
   const [isNarrow, setIsNarrow] = useState(true)
-  const { question, text, kind } = wishIn(topic, query)
+  const { question, text, kind } = parseRecordsParams(topic, query)
   const { partitions, place } = question
   const asked = new URLSearchParams({ topic, format })
   const [isDecoded, setIsDecoded] = useState(false)

@@ -12,11 +12,11 @@ interface TextProps {
 }
 
 /** The limit on suggestions. Browsers are slow with a list of 10,000 topics. */
-const MOST_OFFERS = 100
+const MAX_SUGGESTIONS = 100
 
 export function TextField({ label, value, set, placeholder, isFirst, offers = [] }: TextProps) {
   const list = useId()
-  const fitting = offers.filter((offer) => offer.includes(value)).slice(0, MOST_OFFERS)
+  const matching = offers.filter((offer) => offer.includes(value)).slice(0, MAX_SUGGESTIONS)
   return (
     <div class="stacked">
       <label class="stacked">
@@ -33,7 +33,7 @@ export function TextField({ label, value, set, placeholder, isFirst, offers = []
         />
       </label>
       <datalist id={list}>
-        {fitting.map((offer) => (
+        {matching.map((offer) => (
           <option key={offer} value={offer} />
         ))}
       </datalist>

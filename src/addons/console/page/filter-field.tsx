@@ -1,6 +1,6 @@
 // The text field that filters a list. Its value is stored in the URL, and the `/` key focuses it.
 import { useRef } from 'preact/hooks'
-import { change } from './address.ts'
+import { updateQuery } from './routing.ts'
 import { useKeys, useTyped } from './hooks.ts'
 
 interface FilterProps {
@@ -17,7 +17,7 @@ export function FilterField({ query, by, onEnter }: FilterProps) {
   useKeys({ '/': () => field.current?.focus() })
   const press = (event: KeyboardEvent): void => {
     if (event.key === 'Enter') onEnter?.()
-    if (event.key === 'Escape') change({ q: null }, { replace: true })
+    if (event.key === 'Escape') updateQuery({ q: null }, { replace: true })
   }
   return (
     <input
@@ -29,7 +29,7 @@ export function FilterField({ query, by, onEnter }: FilterProps) {
       value={typed}
       onInput={({ currentTarget: { value } }) => {
         setTyped(value)
-        change({ q: value }, { replace: true })
+        updateQuery({ q: value }, { replace: true })
       }}
       onKeyDown={press}
     />

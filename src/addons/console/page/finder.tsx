@@ -1,17 +1,17 @@
 // The quick search dialog (Ctrl+K), which jumps to a topic, group or page by part of its name.
 import { useMemo, useState } from 'preact/hooks'
-import { go, pathTo, pathToGroup } from './address.ts'
+import { navigate, pathTo, pathToGroup } from './routing.ts'
 import { ask } from './ask.ts'
 import { Dialog } from './dialog.tsx'
 import { usePolled } from './hooks.ts'
 
-interface Goal {
+interface Target {
   readonly kind: string
   readonly name: string
   readonly to: string
 }
 
-const MOST = 12
+const MAX_RESULTS = 12
 
 interface FinderProps {
   readonly places: readonly { readonly title: string; readonly path: string }[]
@@ -23,23 +23,27 @@ export function Finder({ places, onClose }: FinderProps) {
   const [at, setAt] = useState(0)
   const topics = usePolled('topics', 0, (signal) => ask('topics', {}, signal))
   const groups = usePolled('groups', 0, (signal) => ask('groups', {}, signal))
-  const goals = useMemo(
+  const targets = useMemo(
     () => [
-      ...places.map(({ title, path }): Goal => ({ kind: 'page', name: title, to: pathTo(path) })),
-      ...(topics.answer ?? []).map(({ name }): Goal => {
+      ...places.map(({ title, path }): Target => ({
+        kind: 'page',
+        name: title,
+        to: pathTo(path),
+      })),
+      ...(topics.answer ?? []).map(({ name }): Target => {
         return { kind: 'topic', name, to: pathTo('topics', name) }
       }),
-      ...(groups.answer ?? []).map(({ group }): Goal => {
+      ...(groups.answer ?? []).map(({ group }): Target => {
         return { kind: 'group', name: group, to: pathToGroup(group) }
       }),
     ],
     [topics.answer, groups.answer],
   )
-  const found = useMemo(() => best(goals, text.trim().toLowerCase()), [goals, text])
-  const open = (goal: Goal | undefined): void => {
-    if (goal === undefined) return
+  const found = useMemo(() => best(targets, text.trim().toLowerCase()), [targets, text])
+  const open = (target: Target | undefined): void => {
+    if (target === undefined) return
     onClose()
-    go(goal.to)
+    navigate(target.to)
   }
   const press = (event: KeyboardEvent): void => {
     const by = { ArrowDown: 1, ArrowUp: -1 }[event.key]
@@ -68,17 +72,17 @@ export function Finder({ places, onClose }: FinderProps) {
         onKeyDown={press}
       />
       <ul class="found" id="found" role="listbox" aria-label="Results">
-        {found.map((goal, i) => (
+        {found.map((target, i) => (
           <li
-            key={`${goal.kind} ${goal.name}`}
+            key={`${target.kind} ${target.name}`}
             id={`found-${i}`}
             role="option"
             aria-selected={i === at}
             onMouseMove={() => setAt(i)}
-            onClick={() => open(goal)}
+            onClick={() => open(target)}
           >
-            <bdi>{goal.name}</bdi>
-            <span class="faint">{goal.kind}</span>
+            <bdi>{target.name}</bdi>
+            <span class="faint">{target.kind}</span>
           </li>
         ))}
       </ul>
@@ -91,16 +95,16 @@ export function Finder({ places, onClose }: FinderProps) {
  * Ranks prefix matches first, then substring matches, then names that contain the characters in
  * order.
  */
-function best(goals: readonly Goal[], text: string): readonly Goal[] {
-  const ranked = goals.flatMap((goal) => {
-    const at = goal.name.toLowerCase().indexOf(text)
-    const rank = at === 0 ? 0 : at > 0 ? 1 : hasLetters(goal.name.toLowerCase(), text) ? 2 : 3
-    return rank === 3 ? [] : [{ goal, rank }]
+function best(targets: readonly Target[], text: string): readonly Target[] {
+  const ranked = targets.flatMap((target) => {
+    const at = target.name.toLowerCase().indexOf(text)
+    const rank = at === 0 ? 0 : at > 0 ? 1 : hasLetters(target.name.toLowerCase(), text) ? 2 : 3
+    return rank === 3 ? [] : [{ goal: target, rank }]
   })
   return ranked
     .toSorted((one, other) => one.rank - other.rank)
-    .slice(0, MOST)
-    .map(({ goal }) => goal)
+    .slice(0, MAX_RESULTS)
+    .map(({ goal: target }) => target)
 }
 
 function hasLetters(name: string, letters: string): boolean {

@@ -1,8 +1,8 @@
 // The page of one group, with its lag, offsets, members and assignments.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
-import type { GroupFacts, GroupMemberFacts, GroupOffset } from '../contract.ts'
-import { go, pathTo } from './address.ts'
+import type { GroupInfo, GroupMemberInfo, GroupOffset } from '../contract.ts'
+import { navigate, pathTo } from './routing.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
 import { Confirm, Failure } from './dialog.tsx'
@@ -12,18 +12,18 @@ import { usePolled } from './hooks.ts'
 import { type Sample, LagChart } from './lag-chart.tsx'
 import { ResetDialog } from './reset-dialog.tsx'
 
-const EVERY_MS = 1000
-const MOST_SAMPLES = 300
+const POLL_INTERVAL_MS = 1000
+const MAX_SAMPLES = 300
 
 export function GroupPage({ group }: { readonly group: string }) {
-  const { answer, error, reload } = usePolled('group', EVERY_MS, (signal) =>
+  const { answer, error, reload } = usePolled('group', POLL_INTERVAL_MS, (signal) =>
     ask('group', { group }, signal),
   )
-  const [doing, setDoing] = useState<'reset' | 'delete'>()
+  const [dialog, setDialog] = useState<'reset' | 'delete'>()
   const canChange = useCanChange()
   const samples = useSamples(answer)
   const done = (): void => {
-    setDoing(undefined)
+    setDialog(undefined)
     reload()
   }
   return (
@@ -36,10 +36,10 @@ export function GroupPage({ group }: { readonly group: string }) {
         <span class="grow" />
         {canChange && answer !== undefined ? (
           <span class="actions">
-            <button class="button" onClick={() => setDoing('reset')}>
+            <button class="button" onClick={() => setDialog('reset')}>
               Reset offsets
             </button>
-            <button class="button danger" onClick={() => setDoing('delete')}>
+            <button class="button danger" onClick={() => setDialog('delete')}>
               Delete
             </button>
           </span>
@@ -65,18 +65,18 @@ export function GroupPage({ group }: { readonly group: string }) {
           </>
         )}
       </div>
-      {doing === 'reset' && answer !== undefined ? (
+      {dialog === 'reset' && answer !== undefined ? (
         <ResetDialog group={answer} onClose={done} />
       ) : null}
-      {doing === 'delete' ? (
+      {dialog === 'delete' ? (
         <Confirm
           title={`Delete ${group}`}
-          text="This deletes the group’s committed offsets. Its consumers will start as if the group were new."
+          text="This deletes the committed offsets. Consumers will start as a new group."
           action="Delete group"
           onClose={done}
           run={async () => {
             await ask('deleteGroup', { group })
-            go(pathTo('groups'))
+            navigate(pathTo('groups'))
           }}
         />
       ) : null}
@@ -84,7 +84,7 @@ export function GroupPage({ group }: { readonly group: string }) {
   )
 }
 
-function Lag({ facts: { lag, unknownLags, type, offsets } }: { readonly facts: GroupFacts }) {
+function Lag({ facts: { lag, unknownLags, type, offsets } }: { readonly facts: GroupInfo }) {
   const isUnknown = lag === null
   const isLed = offsets.every(({ end, isDeleted }) => end !== null || isDeleted)
   const first = type === 'share' ? 'a record is acknowledged' : 'an offset is committed'
@@ -101,7 +101,7 @@ function Lag({ facts: { lag, unknownLags, type, offsets } }: { readonly facts: G
 }
 
 /** Shows one notice for each transaction that blocks the group. */
-function Holds({ facts: { offsets } }: { readonly facts: GroupFacts }) {
+function Holds({ facts: { offsets } }: { readonly facts: GroupInfo }) {
   const holds = offsets.flatMap(({ heldBy }) => heldBy ?? [])
   const byId = new Map(holds.map((hold) => [hold.transactionalId, hold]))
   return (
@@ -128,20 +128,20 @@ function Holds({ facts: { offsets } }: { readonly facts: GroupFacts }) {
 }
 
 /** Collects the most recent lag samples while the page is open. */
-function useSamples(facts: GroupFacts | undefined): readonly Sample[] {
+function useSamples(facts: GroupInfo | undefined): readonly Sample[] {
   const [, setCount] = useState(0)
   const samples = useRef<Sample[]>([])
   useEffect(() => {
     if (facts === undefined || facts.lag === null) return
     samples.current = [...samples.current, { at: Date.now(), lag: facts.lag }]
-    samples.current = samples.current.slice(-MOST_SAMPLES)
+    samples.current = samples.current.slice(-MAX_SAMPLES)
     setCount(samples.current.length)
   }, [facts])
   return samples.current
 }
 
 /** Shows the group and assignment epochs. Classic groups have neither. */
-function Epochs({ facts: { epoch, assignmentEpoch } }: { readonly facts: GroupFacts }) {
+function Epochs({ facts: { epoch, assignmentEpoch } }: { readonly facts: GroupInfo }) {
   if (epoch === null) return null
   const isBehind = assignmentEpoch !== epoch
   return (
@@ -153,8 +153,8 @@ function Epochs({ facts: { epoch, assignmentEpoch } }: { readonly facts: GroupFa
   )
 }
 
-function Offsets({ facts: { offsets, type } }: { readonly facts: GroupFacts }) {
-  const most = offsets.reduce((max, { lag }) => Math.max(max, lag ?? 0), 1)
+function Offsets({ facts: { offsets, type } }: { readonly facts: GroupInfo }) {
+  const max = offsets.reduce((max, { lag }) => Math.max(max, lag ?? 0), 1)
   if (offsets.length === 0) return <p class="empty">This group has no committed offsets yet.</p>
   return (
     <table>
@@ -199,7 +199,7 @@ function Offsets({ facts: { offsets, type } }: { readonly facts: GroupFacts }) {
                 )}
               </td>
               <td class="bar-cell wide-only" aria-hidden="true">
-                <span class="lag-bar" style={{ width: `${(100 * (lag ?? 0)) / most}%` }} />
+                <span class="lag-bar" style={{ width: `${(100 * (lag ?? 0)) / max}%` }} />
               </td>
               <td class="faint name wide-only">
                 <bdi>{member ?? ''}</bdi>
@@ -217,7 +217,7 @@ function Unread({ committed, start }: Pick<GroupOffset, 'committed' | 'start'>) 
   return <div class="warned">{count(start - committed)} deleted before being read</div>
 }
 
-function Members({ facts: { members, type } }: { readonly facts: GroupFacts }) {
+function Members({ facts: { members, type } }: { readonly facts: GroupInfo }) {
   if (members.length === 0) return null
   const hasEpochs = type !== 'classic'
   return (
@@ -260,7 +260,7 @@ function Members({ facts: { members, type } }: { readonly facts: GroupFacts }) {
   )
 }
 
-type ReadTopics = GroupMemberFacts['reads']
+type ReadTopics = GroupMemberInfo['reads']
 
 function Change({ text, topics }: { readonly text: string; readonly topics: ReadTopics }) {
   const named = textOf(topics)

@@ -1,41 +1,43 @@
 // The Groups page, which lists all groups with their lag.
 import { useMemo, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
-import type { GroupEntry, GroupFigures } from '../contract.ts'
-import { pathToGroup } from './address.ts'
+import type { GroupEntry, GroupStats } from '../contract.ts'
+import { pathToGroup } from './routing.ts'
 import { ask } from './ask.ts'
 import { Failure } from './dialog.tsx'
 import { FilterField } from './filter-field.tsx'
 import { count } from './format.ts'
 import { GroupState } from './group-state.tsx'
 import { usePolled } from './hooks.ts'
-import { HeldBadge, LagFigure } from './lag-figure.tsx'
+import { HeldBadge, LagValue } from './lag-value.tsx'
 import { MissingCoordinators } from './missing-coordinators.tsx'
 import { Rows } from './rows.tsx'
 import { type Order, orderIn, SortHead } from './sort-head.tsx'
 
-const EVERY_MS = 3000
+const POLL_INTERVAL_MS = 3000
 /** The number of groups per request. */
-const PORTION = 500
+const CHUNK_SIZE = 500
 const SORTS = ['members', 'lag'] as const
 
 type Sort = (typeof SORTS)[number]
 
 export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
-  const { answer, error } = usePolled('groups', EVERY_MS, (signal) => ask('groups', {}, signal))
+  const { answer, error } = usePolled('groups', POLL_INTERVAL_MS, (signal) =>
+    ask('groups', {}, signal),
+  )
   const [seen, setSeen] = useState<readonly [number, number]>([0, 40])
   const wanted = query.get('q') ?? ''
   const order = orderIn(query, SORTS)
-  const fitting = useMemo(() => {
+  const matching = useMemo(() => {
     const text = wanted.toLowerCase()
     const found = (answer ?? []).filter(({ group }) => group.toLowerCase().includes(text))
     return order.sort === 'name' && !order.isUp ? found.toReversed() : found
   }, [answer, wanted, order.sort, order.isUp])
   // Sorting by member count or lag needs the statistics of all groups, not only of the visible
   // ones.
-  const asked = order.sort === 'name' ? fitting.slice(...seen) : fitting
-  const figures = useFigures(asked.map(({ group }) => group))
-  const groups = useMemo(() => sorted(fitting, figures, order), [fitting, figures])
+  const asked = order.sort === 'name' ? matching.slice(...seen) : matching
+  const figures = useStats(asked.map(({ group }) => group))
+  const groups = useMemo(() => sorted(matching, figures, order), [matching, figures])
   return (
     <section class="page">
       <header class="bar">
@@ -72,7 +74,7 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
 /** Sorts the groups. Groups with an unknown value come last. */
 function sorted(
   groups: readonly GroupEntry[],
-  figures: ReadonlyMap<string, GroupFigures>,
+  figures: ReadonlyMap<string, GroupStats>,
   { sort, isUp }: Order<Sort>,
 ): readonly GroupEntry[] {
   if (sort === 'name') return groups
@@ -103,7 +105,7 @@ function Heads(order: Order<Sort>) {
 
 interface GroupRowProps {
   readonly group: GroupEntry
-  readonly figures: GroupFigures | undefined
+  readonly figures: GroupStats | undefined
 }
 
 function GroupRow({ group: { group, state, type }, figures }: GroupRowProps) {
@@ -124,7 +126,7 @@ function GroupRow({ group: { group, state, type }, figures }: GroupRowProps) {
         {members ?? ''}
       </span>
       <span role="cell" class="number">
-        {figures === undefined ? '' : <LagFigure of={figures} />}
+        {figures === undefined ? '' : <LagValue of={figures} />}
       </span>
       <span role="cell" class="faint name" title={topics.join(', ')}>
         {topics.join(', ')}
@@ -133,12 +135,12 @@ function GroupRow({ group: { group, state, type }, figures }: GroupRowProps) {
   )
 }
 
-function useFigures(names: readonly string[]): ReadonlyMap<string, GroupFigures> {
-  const [figures, setFigures] = useState<ReadonlyMap<string, GroupFigures>>(new Map())
+function useStats(names: readonly string[]): ReadonlyMap<string, GroupStats> {
+  const [figures, setFigures] = useState<ReadonlyMap<string, GroupStats>>(new Map())
   const key = names.join('\n')
-  usePolled(key, EVERY_MS, async (signal) => {
-    for (let at = 0; at < names.length; at += PORTION) {
-      const found = await ask('groupFigures', { groups: names.slice(at, at + PORTION) }, signal)
+  usePolled(key, POLL_INTERVAL_MS, async (signal) => {
+    for (let at = 0; at < names.length; at += CHUNK_SIZE) {
+      const found = await ask('groupFigures', { groups: names.slice(at, at + CHUNK_SIZE) }, signal)
       setFigures(
         (before) => new Map([...before, ...found.map((each) => [each.group, each] as const)]),
       )

@@ -1,6 +1,6 @@
 // Shared hooks for polling, keyboard shortcuts, text input and browser storage.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { sentenceOf } from './ask.ts'
+import { errorMessageOf } from './ask.ts'
 
 export interface Polled<Answer> {
   readonly answer: Answer | undefined
@@ -10,49 +10,49 @@ export interface Polled<Answer> {
 }
 
 /**
- * Sends a request immediately, and repeats it every `everyMs` while the page is visible (never if
- * `everyMs` is 0). When `key` changes, the old response is discarded.
+ * Sends a request immediately, and repeats it every `intervalMs` while the page is visible (never if
+ * `intervalMs` is 0). When `key` changes, the old response is discarded.
  */
 export function usePolled<Answer>(
   key: string,
-  everyMs: number,
+  intervalMs: number,
   question: (signal: AbortSignal) => Promise<Answer>,
 ): Polled<Answer> {
   const [state, setState] = useState<{ key: string; answer?: Answer; error?: string }>({ key })
-  const [turn, setTurn] = useState(0)
+  const [reloads, setReloads] = useState(0)
   const latest = useRef(question)
   latest.current = question
   useEffect(() => {
-    const left = new AbortController()
+    const controller = new AbortController()
     let timer: ReturnType<typeof setTimeout> | undefined
-    const look = async (): Promise<void> => {
+    const refresh = async (): Promise<void> => {
       try {
-        const answer = await latest.current(left.signal)
-        if (!left.signal.aborted) setState({ key, answer })
+        const answer = await latest.current(controller.signal)
+        if (!controller.signal.aborted) setState({ key, answer })
       } catch (error) {
-        if (left.signal.aborted) return
+        if (controller.signal.aborted) return
         setState((before) => ({
           ...(before.key === key ? before : { key }),
-          error: sentenceOf(error),
+          error: errorMessageOf(error),
         }))
       }
-      if (!left.signal.aborted && everyMs > 0) timer = setTimeout(again, everyMs)
+      if (!controller.signal.aborted && intervalMs > 0) timer = setTimeout(again, intervalMs)
     }
     const again = (): void => {
-      if (document.visibilityState === 'visible') void look()
-      else timer = setTimeout(again, everyMs)
+      if (document.visibilityState === 'visible') void refresh()
+      else timer = setTimeout(again, intervalMs)
     }
-    void look()
+    void refresh()
     return () => {
-      left.abort()
+      controller.abort()
       clearTimeout(timer)
     }
-  }, [key, everyMs, turn])
+  }, [key, intervalMs, reloads])
   const isCurrent = state.key === key
   return {
     answer: isCurrent ? state.answer : undefined,
     error: isCurrent ? state.error : undefined,
-    reload: () => setTurn((before) => before + 1),
+    reload: () => setReloads((before) => before + 1),
   }
 }
 
@@ -93,12 +93,12 @@ export function useTyped(value: string): readonly [string, (text: string) => voi
 type Stored<Value> = readonly [Value, (value: Value) => void]
 
 /** State that is stored in sessionStorage, so it outlives the component within this tab. */
-export function useKept<Value>(name: string, initial: Value): Stored<Value> {
+export function useSessionState<Value>(name: string, initial: Value): Stored<Value> {
   return useStored(() => sessionStorage, name, initial)
 }
 
 /** State that is stored in localStorage, so it is shared by all tabs and later visits. */
-export function useRemembered<Value>(name: string, initial: Value): Stored<Value> {
+export function useLocalState<Value>(name: string, initial: Value): Stored<Value> {
   return useStored(() => localStorage, name, initial)
 }
 
@@ -115,11 +115,11 @@ function useStored<Value>(storage: () => Storage, name: string, initial: Value):
   const [state, setState] = useState(read)
   useEffect(() => {
     // Pick up changes from other tabs, so that this tab does not write stale state back.
-    const look = ({ key }: StorageEvent): void => {
+    const refresh = ({ key }: StorageEvent): void => {
       if (key === name) setState(read())
     }
-    addEventListener('storage', look)
-    return () => removeEventListener('storage', look)
+    addEventListener('storage', refresh)
+    return () => removeEventListener('storage', refresh)
   }, [name])
   const keep = (value: Value): void => {
     setState(value)

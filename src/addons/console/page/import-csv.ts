@@ -4,18 +4,18 @@ import type { Content } from '../contract.ts'
 import { BASE64, FORMULA } from '../transfer.ts'
 import {
   bytesIn,
-  type Cut,
+  type RecordParser,
   FIELDS,
   headersIn,
   inLine,
   jsonIn,
-  MOST_RECORD_CHARACTERS,
+  MAX_RECORD_CHARACTERS,
   onlyValue,
   partitionIn,
   type ReadRecord,
   timeIn,
-  wrongIn,
-  WrongLine,
+  formatErrorAt,
+  ImportFormatError,
 } from './import-fields.ts'
 
 /** The file's format, as detected from its header row. */
@@ -41,11 +41,11 @@ export interface CsvHead {
  */
 const SEPARATORS = [',', ';', '\t', '|']
 /** The maximum number of lines before the header row, such as a title, notes or empty rows. */
-const MOST_LINES_ABOVE = 20
+const MAX_LINES_ABOVE = 20
 
 /** Finds the header row. Returns undefined if none of the first rows has a column named "value". */
 export function csvHeadIn(beginning: string): CsvHead | undefined {
-  const lines = beginning.split(/(?<=\n|\r(?!\n))/, MOST_LINES_ABOVE + 1)
+  const lines = beginning.split(/(?<=\n|\r(?!\n))/, MAX_LINES_ABOVE + 1)
   const named = /^"?sep=(.)"?\s*$/i.exec(lines[0] ?? '')?.[1]
   let end = 0
   for (const [i, text] of lines.entries()) {
@@ -77,10 +77,10 @@ function titleIn(text: string): string {
  * Creates a parser for the text after the header row. If `isWhole` is set, each row becomes a JSON
  * object that is used as the record's value.
  */
-export function csvRecords(head: CsvHead, isWhole: boolean): Cut {
+export function csvRecords(head: CsvHead, isWhole: boolean): RecordParser {
   const { names } = head
   const twice = names.find((name, i) => FIELDS.has(name) && names.indexOf(name) !== i)
-  if (twice !== undefined) throw new WrongLine(`The file has two columns named ${twice}.`)
+  if (twice !== undefined) throw new ImportFormatError(`The file has two columns named ${twice}.`)
   const ignored = head.titles.filter(
     (_, i) => !isWhole && names[i] !== '' && !FIELDS.has(names[i]!),
   )
@@ -115,7 +115,7 @@ function draftOf(
 ): ReadRecord['draft'] {
   if (!cells.slice(names.length).every(isEmpty)) {
     const count = `the row has ${cells.length} cells, but the header has ${names.length} columns`
-    throw new WrongLine(
+    throw new ImportFormatError(
       `${count}. Put quotes around any cell that contains ${JSON.stringify(separator)}`,
     )
   }
@@ -125,7 +125,7 @@ function draftOf(
   }
   // A missing value would become a tombstone, which can delete data.
   if (cells.length <= names.indexOf('value'))
-    throw new WrongLine('the row ends before the "value" column')
+    throw new ImportFormatError('the row ends before the "value" column')
   const cell = (name: string): Cell => cells[names.indexOf(name)] ?? { text: '', isQuoted: false }
   const headers = cell('headers').text.trim()
   return {
@@ -179,8 +179,8 @@ class CsvRows {
       } else if (isLineEnd) yield this.#endRow()
       else if (char !== '\n') this.#outsideQuotes(char)
     }
-    if (this.#state === 'quoted' && (isLast || this.#text.length > MOST_RECORD_CHARACTERS)) {
-      throw wrongIn(this.#firstLine, 'a quoted cell has no closing quote')
+    if (this.#state === 'quoted' && (isLast || this.#text.length > MAX_RECORD_CHARACTERS)) {
+      throw formatErrorAt(this.#firstLine, 'a quoted cell has no closing quote')
     }
     if (isLast) yield this.#endRow()
   }
@@ -195,7 +195,7 @@ class CsvRows {
       this.#state = 'quoted'
     } else if (char === ' ' || char === '\t') this.#state = 'closed'
     else
-      throw wrongIn(
+      throw formatErrorAt(
         this.#firstLine,
         'a cell that contains quotes must be enclosed in quotes, with each inner quote doubled',
       )

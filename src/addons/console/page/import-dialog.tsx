@@ -1,22 +1,22 @@
 // The import dialog. It validates the file before writing anything, and then shows the progress.
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import type { RecordDraft, TopicFacts } from '../contract.ts'
+import type { RecordDraft, TopicInfo } from '../contract.ts'
 import { ask } from './ask.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
 import { count, inWords, plural, time } from './format.ts'
-import { useKept, usePolled } from './hooks.ts'
+import { useSessionState, usePolled } from './hooks.ts'
 import {
   fromTheStart,
   type Progress,
   runImport,
-  survey,
-  type Survey,
+  summarizeFile,
+  type FileSummary,
   withoutRefused,
   writtenIn,
 } from './import-run.ts'
 
 interface ImportProps {
-  readonly topic: TopicFacts
+  readonly topic: TopicInfo
   readonly onClose: () => void
 }
 
@@ -41,11 +41,11 @@ export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: Im
   const [choice, setChoice] = useState(NO_CHOICE)
   const { file, isWhole } = choice
   const { answer: found, error: wrong } = usePolled(`${choice.turn}`, 0, async (signal) => {
-    return file === undefined ? undefined : survey(file, isWhole, signal)
+    return file === undefined ? undefined : summarizeFile(file, isWhole, signal)
   })
   // Progress is stored so that the user can close the dialog, change a topic setting and resume the
   // import.
-  const [kept, keep] = useKept<Progress | null>(`import ${topic} ${id}`, null)
+  const [kept, keep] = useSessionState<Progress | null>(`import ${topic} ${id}`, null)
   const left = useMemo(() => new AbortController(), [])
   useEffect(() => () => left.abort(), [])
   const [triedTurn, setTriedTurn] = useState<number>()
@@ -58,14 +58,19 @@ export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: Im
   const isTried = triedTurn === choice.turn
   return (
     <Dialog title={`Import into ${topic}`} onClose={onClose}>
-      <Choosing choice={choice} found={found} isBusy={isBusy} set={setChoice} />
+      <ImportFields choice={choice} found={found} isBusy={isBusy} set={setChoice} />
       {found === undefined || !policy.includes('delete') ? null : (
-        <TooOld topic={topic} oldest={found.oldest} {...{ choice, isBusy }} set={setChoice} />
+        <OldTimestampsWarning
+          topic={topic}
+          oldest={found.oldest}
+          {...{ choice, isBusy }}
+          set={setChoice}
+        />
       )}
       <Failure error={wrong === undefined ? undefined : `${wrong} No records were imported.`} />
       <Failure error={isTried ? error : undefined} />
       {found === undefined || kept === null || progress !== undefined || isTried ? null : (
-        <Earlier written={writtenIn(kept)} />
+        <EarlierImportNotice written={writtenIn(kept)} />
       )}
       <p class="faint" role="status">
         {file === undefined || wrong !== undefined ? '' : statusOf(found, progress, isBusy)}
@@ -75,12 +80,12 @@ export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: Im
   )
 }
 
-function restOf({ total }: Survey, progress: Progress | undefined): number {
+function restOf({ total }: FileSummary, progress: Progress | undefined): number {
   return progress === undefined ? total : total - writtenIn(progress) - progress.leftOut
 }
 
 function statusOf(
-  found: Survey | undefined,
+  found: FileSummary | undefined,
   progress: Progress | undefined,
   isBusy: boolean,
 ): string {
@@ -99,7 +104,7 @@ function statusOf(
   )
 }
 
-function Earlier({ written }: { readonly written: number }) {
+function EarlierImportNotice({ written }: { readonly written: number }) {
   if (written === 0) return null
   return (
     <p class="notice">
@@ -109,14 +114,14 @@ function Earlier({ written }: { readonly written: number }) {
   )
 }
 
-interface ChoosingProps {
+interface ImportFieldsProps {
   readonly choice: Choice
-  readonly found: Survey | undefined
+  readonly found: FileSummary | undefined
   readonly isBusy: boolean
   readonly set: (choice: Choice) => void
 }
 
-function Choosing({ choice, found, isBusy, set }: ChoosingProps) {
+function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
   const { isWhole, keepsPartitions } = choice
   const turn = choice.turn + 1
   const ignored = found?.ignored ?? []
@@ -166,7 +171,7 @@ function Choosing({ choice, found, isBusy, set }: ChoosingProps) {
   )
 }
 
-interface TooOldProps extends Omit<ChoosingProps, 'found'> {
+interface OldTimestampsProps extends Omit<ImportFieldsProps, 'found'> {
   readonly topic: string
   readonly oldest: number
 }
@@ -175,22 +180,22 @@ interface TooOldProps extends Omit<ChoosingProps, 'found'> {
  * A timestamp below this value (in early 1970) was probably given in seconds instead of
  * milliseconds.
  */
-const MOST_SECONDS = 10_000_000_000
+const MAX_EPOCH_SECONDS = 10_000_000_000
 
 /**
  * Warns about old timestamps. Retention is based on timestamps, so it could delete old records
  * minutes after the import.
  */
-function TooOld({ topic, oldest, choice, isBusy, set }: TooOldProps) {
+function OldTimestampsWarning({ topic, oldest, choice, isBusy, set }: OldTimestampsProps) {
   const { answer } = usePolled('settings', 0, (signal) => ask('settings', { topic }, signal))
   const retention = answer?.find(({ name }) => name === 'retention.ms')?.value ?? '-1'
   const isExpired = Number(retention) >= 0 && oldest < Date.now() - Number(retention)
-  if (!isExpired && oldest >= MOST_SECONDS) return null
+  if (!isExpired && oldest >= MAX_EPOCH_SECONDS) return null
   return (
     <>
       <p class="notice warn">
         The oldest record in the file has the timestamp {time(oldest)}.
-        {oldest < MOST_SECONDS ? ' Timestamps must be in milliseconds, not seconds.' : ''}
+        {oldest < MAX_EPOCH_SECONDS ? ' Timestamps must be in milliseconds, not seconds.' : ''}
         {isExpired
           ? ' Retention may immediately delete records older than ' +
             `${inWords('retention.ms', retention) || `${retention} ms`}.`
@@ -210,7 +215,7 @@ function TooOld({ topic, oldest, choice, isBusy, set }: TooOldProps) {
 }
 
 interface ActionsProps {
-  readonly found: Survey | undefined
+  readonly found: FileSummary | undefined
   readonly progress: Progress | undefined
   readonly isBusy: boolean
   /** Whether an import of this file has been started in this dialog. */

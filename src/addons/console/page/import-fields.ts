@@ -4,7 +4,7 @@ import type { Content, RecordDraft } from '../contract.ts'
 import { parseExact, textOfExact } from '../exact-json.ts'
 
 /** Thrown if a file or one of its records has an invalid format. */
-export class WrongLine extends Error {}
+export class ImportFormatError extends Error {}
 
 export interface ReadRecord {
   readonly draft: RecordDraft
@@ -16,10 +16,10 @@ export interface ReadRecord {
  * A streaming parser. It takes the next chunk of text and returns the records that the chunk
  * completes.
  */
-export type Cut = (piece: string, isLast: boolean) => Iterable<ReadRecord>
+export type RecordParser = (piece: string, isLast: boolean) => Iterable<ReadRecord>
 
 /** The size limit for one record. Without it, an unclosed quote or bracket could exhaust memory. */
-export const MOST_RECORD_CHARACTERS = 200_000_000
+export const MAX_RECORD_CHARACTERS = 200_000_000
 
 /**
  * The recognized field names. `offset` and `topic` appear in exports and are ignored without a
@@ -40,13 +40,13 @@ export function inLine<Result>(line: number, read: () => Result): Result {
   try {
     return read()
   } catch (error) {
-    if (!(error instanceof WrongLine)) throw error
-    throw wrongIn(line, error.message)
+    if (!(error instanceof ImportFormatError)) throw error
+    throw formatErrorAt(line, error.message)
   }
 }
 
-export function wrongIn(line: number, why: string): WrongLine {
-  return new WrongLine(`Invalid record on line ${line}: ${why}.`)
+export function formatErrorAt(line: number, why: string): ImportFormatError {
+  return new ImportFormatError(`Invalid record on line ${line}: ${why}.`)
 }
 
 export function onlyValue(value: Content): RecordDraft {
@@ -57,7 +57,7 @@ export function jsonIn(text: string, what: string): unknown {
   try {
     return parseExact(text)
   } catch (error) {
-    throw new WrongLine(
+    throw new ImportFormatError(
       `${what} not valid JSON (${(error as Error).message.replaceAll(/\s+/g, ' ')})`,
     )
   }
@@ -71,11 +71,12 @@ const HEADER_FORMS = 'headers must have the form [["name", "value"]] or {"name":
 
 export function headersIn(headers: unknown): RecordDraft['headers'] {
   if (headers === undefined || headers === null || headers === '') return []
-  if (!Array.isArray(headers) && !isObject(headers)) throw new WrongLine(HEADER_FORMS)
+  if (!Array.isArray(headers) && !isObject(headers)) throw new ImportFormatError(HEADER_FORMS)
   const all: readonly unknown[] = Array.isArray(headers) ? headers : Object.entries(headers)
   return all.map((header) => {
     const pair = isObject(header) ? [header['key'] ?? header['name'], header['value']] : header
-    if (!Array.isArray(pair) || typeof pair[0] !== 'string') throw new WrongLine(HEADER_FORMS)
+    if (!Array.isArray(pair) || typeof pair[0] !== 'string')
+      throw new ImportFormatError(HEADER_FORMS)
     return [pair[0], contentIn(pair[1])]
   })
 }
@@ -95,7 +96,7 @@ export function contentIn(value: unknown, written?: () => string): Content {
 
 export function bytesIn(base64: string): Content {
   if (/[^\w\s+/=-]/.test(base64))
-    throw new WrongLine('a field that is marked as base64 is not valid base64')
+    throw new ImportFormatError('a field that is marked as base64 is not valid base64')
   return { base64 }
 }
 
@@ -116,7 +117,7 @@ export function partitionIn(value: unknown): number | null {
   if (text === '') return null
   const partition = wholeNumberIn(text)
   if (partition !== undefined) return partition
-  throw new WrongLine(`the partition is ${text}, but must be a non-negative integer`)
+  throw new ImportFormatError(`the partition is ${text}, but must be a non-negative integer`)
 }
 
 const CLOCK = String.raw`(?:[T,\s]+(\d\d?)(:\d\d(?::\d\d(?:[.,]\d+)?)?)\s*(Z|UTC|[+-]\d\d(?::?\d\d)?)?)?$`
@@ -136,7 +137,7 @@ export function timeIn(value: unknown): number | null {
   const hint = /^[\d.,]+E\+?\d+$/i.test(text)
     ? 'A spreadsheet has rounded the number, so export the column with all its digits'
     : 'Use epoch milliseconds, or a date that starts with the year, such as 2026-12-24 18:00'
-  throw new WrongLine(`${text} is not a valid timestamp. ${hint}`)
+  throw new ImportFormatError(`${text} is not a valid timestamp. ${hint}`)
 }
 
 /**

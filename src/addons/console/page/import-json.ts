@@ -3,18 +3,18 @@
 import { compactJson, memberText } from '../exact-json.ts'
 import {
   contentIn,
-  type Cut,
+  type RecordParser,
   FIELDS,
   headersIn,
   inLine,
   isObject,
   jsonIn,
-  MOST_RECORD_CHARACTERS,
+  MAX_RECORD_CHARACTERS,
   onlyValue,
   partitionIn,
   type ReadRecord,
   timeIn,
-  wrongIn,
+  formatErrorAt,
 } from './import-fields.ts'
 
 export interface JsonForm {
@@ -24,7 +24,7 @@ export interface JsonForm {
   readonly isWhole: boolean
 }
 
-export function jsonRecords({ isArray, isWhole }: JsonForm): Cut {
+export function jsonRecords({ isArray, isWhole }: JsonForm): RecordParser {
   const values = new JsonValues(isArray)
   return function* (piece, isLast) {
     for (const { text, line } of values.push(piece, isLast)) {
@@ -106,8 +106,8 @@ export class JsonValues {
     if (!this.#isInValue()) return
     this.#text += piece.slice(from)
     if (isLast) yield this.#take('')
-    if (this.#text.length > MOST_RECORD_CHARACTERS)
-      throw wrongIn(
+    if (this.#text.length > MAX_RECORD_CHARACTERS)
+      throw formatErrorAt(
         this.#firstLine,
         'the JSON value is too long, or a quote or bracket is not closed',
       )

@@ -1,7 +1,7 @@
 // Streams the records of an import file, after detecting its encoding and whether it is JSON or
 // CSV.
 import { csvHeadIn, csvRecords } from './import-csv.ts'
-import { type Cut, type ReadRecord, WrongLine } from './import-fields.ts'
+import { type RecordParser, type ReadRecord, ImportFormatError } from './import-fields.ts'
 import { jsonRecords, JsonValues } from './import-json.ts'
 
 /** The number of bytes at the start of the file that are searched for the header row. */
@@ -14,7 +14,7 @@ const BEGINNING_BYTES = 64 * 1024
 export async function* draftsIn(file: File, isWhole = false): AsyncGenerator<ReadRecord> {
   const bytes = new Uint8Array(await file.slice(0, BEGINNING_BYTES).arrayBuffer())
   if (bytes[0] === 0x50 && bytes[1] === 0x4b && bytes[2] === 3) {
-    throw new WrongLine(
+    throw new ImportFormatError(
       'The file is a spreadsheet workbook or a ZIP archive. Save the table as "CSV UTF-8" and ' +
         'import that file.',
     )
@@ -23,19 +23,19 @@ export async function* draftsIn(file: File, isWhole = false): AsyncGenerator<Rea
   const beginning = new TextDecoder(encoding).decode(bytes)
   const isTable = /\.(csv|tsv)$/i.test(file.name)
   const head = isTable || !/^\s*[[{]/.test(beginning) ? csvHeadIn(beginning) : undefined
-  let cut: Cut
+  let parse: RecordParser
   let skipped = 0
   if (head !== undefined && (isTable || !/\.(nd)?jsonl?$/i.test(file.name))) {
-    cut = csvRecords(head, isWhole)
+    parse = csvRecords(head, isWhole)
     skipped = head.end
   } else if (isTable) {
-    throw new WrongLine('The CSV file needs a header row with a column named "value".')
-  } else cut = jsonRecords({ isArray: await isOneArray(file, encoding, beginning), isWhole })
+    throw new ImportFormatError('The CSV file needs a header row with a column named "value".')
+  } else parse = jsonRecords({ isArray: await isOneArray(file, encoding, beginning), isWhole })
   for await (const piece of piecesOf(file, encoding)) {
-    yield* cut(piece.slice(skipped), false)
+    yield* parse(piece.slice(skipped), false)
     skipped = Math.max(0, skipped - piece.length)
   }
-  yield* cut('', true)
+  yield* parse('', true)
 }
 
 /** Detects UTF-8 or UTF-16. Spreadsheets use UTF-16 when saving as "Unicode text". */
@@ -68,7 +68,7 @@ function decoded(decoder: InstanceType<typeof TextDecoder>, bytes: Uint8Array | 
   try {
     return decoder.decode(bytes, { stream: bytes !== undefined })
   } catch {
-    throw new WrongLine(
+    throw new ImportFormatError(
       'The file is not valid UTF-8. Save it as "CSV UTF-8" or as Unicode text and try again.',
     )
   }
@@ -88,5 +88,5 @@ async function isOneArray(file: File, encoding: string, beginning: string): Prom
     if (values.state === 'more') return false
   }
   if (values.state === 'end') return true
-  throw new WrongLine('The JSON array has no closing bracket. The file may be truncated.')
+  throw new ImportFormatError('The JSON array has no closing bracket. The file may be truncated.')
 }

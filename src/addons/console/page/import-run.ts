@@ -1,11 +1,11 @@
 // Runs an import in chunks, because the file may not fit into memory. It tracks which records have
 // been written, so that an interrupted import can resume.
-import type { RecordDraft, Written } from '../contract.ts'
+import type { RecordDraft, WriteResult } from '../contract.ts'
 import { draftsIn } from './import-lines.ts'
-import { NoAnswer } from './no-answer.ts'
+import { NoResponseError } from './no-response.ts'
 
 /** A summary of the file, computed before anything is written. */
-export interface Survey {
+export interface FileSummary {
   readonly total: number
   /** A hash of the records, which distinguishes this file from another one with the same name. */
   readonly mark: number
@@ -30,7 +30,7 @@ export interface Progress {
   readonly refused: number | null
 }
 
-export interface Importing {
+export interface ImportOptions {
   readonly file: File
   readonly isWhole: boolean
   readonly keepsPartitions: boolean
@@ -38,7 +38,7 @@ export interface Importing {
   readonly isRetimed?: boolean
   readonly signal: AbortSignal
   /** Writes records. Rejects with NoResponseError if the outcome is unknown. */
-  readonly write: (records: readonly RecordDraft[]) => Promise<Written>
+  readonly write: (records: readonly RecordDraft[]) => Promise<WriteResult>
   /**
    * Saves the progress. It is called before and after each chunk, because the page can be closed at
    * any time.
@@ -46,12 +46,16 @@ export interface Importing {
   readonly keep: (progress: Progress) => void
 }
 
-const MOST_RECORDS = 2000
-const MOST_CHARACTERS = 4_000_000
-const MOST_IGNORED = 8
+const MAX_RECORDS = 2000
+const MAX_CHARACTERS = 4_000_000
+const MAX_IGNORED = 8
 
 /** Reads the whole file, so that an invalid line is reported before anything is written. */
-export async function survey(file: File, isWhole: boolean, signal: AbortSignal): Promise<Survey> {
+export async function summarizeFile(
+  file: File,
+  isWhole: boolean,
+  signal: AbortSignal,
+): Promise<FileSummary> {
   const ignored = new Set<string>()
   let [total, mark, oldest] = [0, 0, Infinity]
   for await (const record of draftsIn(file, isWhole)) {
@@ -60,12 +64,12 @@ export async function survey(file: File, isWhole: boolean, signal: AbortSignal):
     oldest = Math.min(oldest, record.draft.timestamp ?? Infinity)
     const text = JSON.stringify(record.draft)
     for (let i = 0; i < text.length; i++) mark = Math.imul(mark ^ text.charCodeAt(i), 16_777_619)
-    for (const name of record.ignored) if (ignored.size < MOST_IGNORED) ignored.add(name)
+    for (const name of record.ignored) if (ignored.size < MAX_IGNORED) ignored.add(name)
   }
   return { total, mark, oldest, ignored: [...ignored] }
 }
 
-export function fromTheStart({ mark }: Survey): Progress {
+export function fromTheStart({ mark }: FileSummary): Progress {
   return { mark, next: 0, left: [], unsure: 0, leftOut: 0, refused: null }
 }
 
@@ -82,38 +86,38 @@ export function withoutRefused(progress: Progress): Progress {
  * Sends the records that `from` does not list as written. Rejects with the message of the first
  * failure.
  */
-export async function runImport(how: Importing, from: Progress): Promise<void> {
+export async function runImport(options: ImportOptions, from: Progress): Promise<void> {
   const again = new Set(from.left)
   let progress = from
-  let portion = new Map<number, RecordDraft>()
+  let chunk = new Map<number, RecordDraft>()
   let [index, characters] = [-1, 0]
-  how.keep(progress)
-  for await (const { draft } of draftsIn(how.file, how.isWhole)) {
-    if (how.signal.aborted) return
+  options.keep(progress)
+  for await (const { draft } of draftsIn(options.file, options.isWhole)) {
+    if (options.signal.aborted) return
     if (++index < from.next && !again.has(index)) continue
-    const partition = how.keepsPartitions ? draft.partition : null
-    const timestamp = how.isRetimed === true ? null : draft.timestamp
-    portion.set(index, { ...draft, partition, timestamp })
+    const partition = options.keepsPartitions ? draft.partition : null
+    const timestamp = options.isRetimed === true ? null : draft.timestamp
+    chunk.set(index, { ...draft, partition, timestamp })
     characters += lengthOf(draft)
-    if (portion.size < MOST_RECORDS && characters < MOST_CHARACTERS) continue
-    progress = await send(how, progress, portion)
-    portion = new Map()
+    if (chunk.size < MAX_RECORDS && characters < MAX_CHARACTERS) continue
+    progress = await send(options, progress, chunk)
+    chunk = new Map()
     characters = 0
   }
-  if (portion.size > 0) await send(how, progress, portion)
+  if (chunk.size > 0) await send(options, progress, chunk)
 }
 
 async function send(
-  { write, keep }: Importing,
+  { write, keep }: ImportOptions,
   before: Progress,
-  portion: ReadonlyMap<number, RecordDraft>,
+  chunk: ReadonlyMap<number, RecordDraft>,
 ): Promise<Progress> {
-  const indexes = [...portion.keys()]
-  const others = before.left.filter((index) => !portion.has(index))
+  const indexes = [...chunk.keys()]
+  const others = before.left.filter((index) => !chunk.has(index))
   const sent = { ...before, next: Math.max(before.next, indexes.at(-1)! + 1), refused: null }
   keep({ ...sent, left: [...indexes, ...others], unsure: indexes.length })
-  const { left, failure } = await write([...portion.values()]).catch((error: unknown) => {
-    if (!(error instanceof NoAnswer)) keep(before)
+  const { left, failure } = await write([...chunk.values()]).catch((error: unknown) => {
+    if (!(error instanceof NoResponseError)) keep(before)
     throw error
   })
   const refused = failure?.isOfRecord === true ? indexes[failure.index]! : null

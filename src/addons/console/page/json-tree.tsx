@@ -18,10 +18,10 @@ interface NodeProps extends TreeProps {
   readonly isLast: boolean
 }
 
-const PORTION = 100
+const CHUNK_SIZE = 100
 const OPEN_DEPTH = 3
-const MOST_OPEN_ENTRIES = 50
-const MOST_TEXT = 2000
+const MAX_OPEN_ENTRIES = 50
+const MAX_TEXT_LENGTH = 2000
 
 export function JsonTree(props: TreeProps) {
   return (
@@ -62,17 +62,17 @@ function Leaf({ value, path, isLast, onFind }: NodeProps) {
   const [isWhole, setIsWhole] = useState(false)
   const text = textOfExact(value)!
   const kind = KINDS[typeof value] ?? 'word'
-  const isCut = text.length > MOST_TEXT && !isWhole
+  const isCut = text.length > MAX_TEXT_LENGTH && !isWhole
   return (
     <>
-      <span class={`json-${kind}`}>{isCut ? text.slice(0, MOST_TEXT) : text}</span>
+      <span class={`json-${kind}`}>{isCut ? text.slice(0, MAX_TEXT_LENGTH) : text}</span>
       {isCut ? (
         <button class="json-more" onClick={() => setIsWhole(true)}>
-          … {count(text.length - MOST_TEXT)} more characters
+          … {count(text.length - MAX_TEXT_LENGTH)} more characters
         </button>
       ) : null}
       {isLast ? '' : ','}
-      {onFind === undefined || text.length > MOST_TEXT ? null : (
+      {onFind === undefined || text.length > MAX_TEXT_LENGTH ? null : (
         <button
           class="json-find"
           title="Find records with the same value in this field"
@@ -89,8 +89,8 @@ function Leaf({ value, path, isLast, onFind }: NodeProps) {
 function Folding({ value, name, path, depth, isLast, onFind }: NodeProps & { value: object }) {
   const isList = Array.isArray(value)
   const entries = Object.entries(value)
-  const [isOpen, setIsOpen] = useState(depth < OPEN_DEPTH && entries.length <= MOST_OPEN_ENTRIES)
-  const [most, setMost] = useState(PORTION)
+  const [isOpen, setIsOpen] = useState(depth < OPEN_DEPTH && entries.length <= MAX_OPEN_ENTRIES)
+  const [max, setMax] = useState(CHUNK_SIZE)
   const [open, close] = isList ? '[]' : '{}'
   const comma = isLast ? '' : ','
   if (entries.length === 0) {
@@ -130,7 +130,7 @@ function Folding({ value, name, path, depth, isLast, onFind }: NodeProps & { val
       {isOpen ? (
         <>
           <div class="json-inner">
-            {entries.slice(0, most).map(([key, each], i) => (
+            {entries.slice(0, max).map(([key, each], i) => (
               <Node
                 key={key}
                 name={isList ? undefined : key}
@@ -141,9 +141,9 @@ function Folding({ value, name, path, depth, isLast, onFind }: NodeProps & { val
                 {...(onFind === undefined ? {} : { onFind })}
               />
             ))}
-            {entries.length > most ? (
-              <button class="json-more" onClick={() => setMost(most + 10 * PORTION)}>
-                {count(entries.length - most)} more
+            {entries.length > max ? (
+              <button class="json-more" onClick={() => setMax(max + 10 * CHUNK_SIZE)}>
+                {count(entries.length - max)} more
               </button>
             ) : null}
           </div>

@@ -14,12 +14,12 @@ export function LagChart({ samples }: { readonly samples: readonly Sample[] }) {
   const first = samples[0]
   const last = samples.at(-1)
   if (first === undefined || last === undefined || first === last) return null
-  const most = Math.max(1, ...samples.map(({ lag }) => lag))
+  const max = Math.max(1, ...samples.map(({ lag }) => lag))
   const points = samples.map(({ at, lag }) => {
     const x = (WIDTH * (at - first.at)) / (last.at - first.at)
-    return `${x.toFixed(1)},${(HEIGHT - 2 - ((HEIGHT - 4) * lag) / most).toFixed(1)}`
+    return `${x.toFixed(1)},${(HEIGHT - 2 - ((HEIGHT - 4) * lag) / max).toFixed(1)}`
   })
-  const label = `Lag changed from ${count(first.lag)} to ${count(last.lag)} (maximum ${count(most)})`
+  const label = `Lag changed from ${count(first.lag)} to ${count(last.lag)} (maximum ${count(max)})`
   return (
     <svg class="chart" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={label}>
       <title>{label}</title>

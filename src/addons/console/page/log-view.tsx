@@ -2,24 +2,28 @@
 // committed offsets, and updates as records are appended and deleted.
 import { useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
-import type { GroupOfTopic, PartitionFacts, Segment, TopicFacts } from '../contract.ts'
-import { pathToGroup } from './address.ts'
+import type { GroupOfTopic, PartitionInfo, Segment, TopicInfo } from '../contract.ts'
+import { pathToGroup } from './routing.ts'
 import { ask } from './ask.ts'
 import { age, count, size } from './format.ts'
 import { usePolled } from './hooks.ts'
 
-const EVERY_MS = 1000
-const MOST_GROUPS = 12
+const POLL_INTERVAL_MS = 1000
+const MAX_GROUPS = 12
 
 interface LogViewProps {
   readonly topic: string
-  readonly facts: TopicFacts | undefined
+  readonly facts: TopicInfo | undefined
 }
 
 export function LogView({ topic, facts: known }: LogViewProps) {
-  const fresh = usePolled('log', EVERY_MS, (signal) => ask('topic', { topic }, signal))
-  const segments = usePolled('segments', EVERY_MS, (signal) => ask('segments', { topic }, signal))
-  const groups = usePolled('groups', EVERY_MS, (signal) => ask('groupsOfTopic', { topic }, signal))
+  const fresh = usePolled('log', POLL_INTERVAL_MS, (signal) => ask('topic', { topic }, signal))
+  const segments = usePolled('segments', POLL_INTERVAL_MS, (signal) =>
+    ask('segments', { topic }, signal),
+  )
+  const groups = usePolled('groups', POLL_INTERVAL_MS, (signal) =>
+    ask('groupsOfTopic', { topic }, signal),
+  )
   const facts = fresh.answer ?? known
   if (facts === undefined) return <p class="empty">Loading…</p>
   const cannotSee = segments.answer?.partitions === null
@@ -52,7 +56,7 @@ export function LogView({ topic, facts: known }: LogViewProps) {
 }
 
 interface PartitionLogProps {
-  readonly facts: PartitionFacts
+  readonly facts: PartitionInfo
   readonly segments: readonly Segment[]
   readonly groups: readonly GroupOfTopic[]
 }
@@ -96,7 +100,7 @@ function Ruler({ facts, segments, groups }: PartitionLogProps) {
   const at = (offset: number): string => `${(100 * (offset - first)) / length}%`
   const standing = groups
     .filter(({ committed }) => committed[partition] !== undefined)
-    .slice(0, MOST_GROUPS)
+    .slice(0, MAX_GROUPS)
   return (
     <>
       <div class="ruler">

@@ -7,8 +7,8 @@ import { ThemeButton } from '../../ui/theme-button.tsx'
 import { chosenTheme, showTheme } from '../../ui/theme.ts'
 import '../../ui/theme.css'
 import './console.css'
-import type { ClusterFacts } from '../contract.ts'
-import { CLUSTER, followLinks, go, pathTo, useAddress } from './address.ts'
+import type { ClusterInfo } from '../contract.ts'
+import { CLUSTER, followLinks, navigate, pathTo, useRoute } from './routing.ts'
 import { ask } from './ask.ts'
 import { ClusterContext } from './cluster.ts'
 import { Dialog } from './dialog.tsx'
@@ -16,12 +16,12 @@ import { useKeys, usePolled } from './hooks.ts'
 import { Finder } from './finder.tsx'
 import { VIEWS } from './views.tsx'
 
-const CLUSTER_EVERY_MS = 5000
+const POLL_INTERVAL_MS = 5000
 
 function Console() {
-  const current = useAddress()
+  const current = useRoute()
   const view = VIEWS.find(({ path }) => path === current.words[0]) ?? VIEWS[0]!
-  const cluster = usePolled('cluster', CLUSTER_EVERY_MS, (signal) => ask('cluster', {}, signal))
+  const cluster = usePolled('cluster', POLL_INTERVAL_MS, (signal) => ask('cluster', {}, signal))
   const [isFinding, setIsFinding] = useState(false)
   const [isHelping, setIsHelping] = useState(false)
   const [isLeading, setIsLeading] = useState(false)
@@ -34,12 +34,12 @@ function Console() {
     addEventListener('keydown', find)
     return () => removeEventListener('keydown', find)
   }, [])
-  const toViews = VIEWS.map(({ key, path }) => [key, () => go(pathTo(path))] as const)
+  const toViews = VIEWS.map(({ key, path }) => [key, () => navigate(pathTo(path))] as const)
   useKeys({
     '?': () => setIsHelping(true),
     g: () => {
       // The shortcut `g g` opens the Groups page.
-      if (isLeading) go(pathTo('groups'))
+      if (isLeading) navigate(pathTo('groups'))
       setIsLeading(!isLeading)
     },
     ...(isLeading
@@ -83,7 +83,7 @@ function Console() {
 }
 
 interface NavigationProps {
-  readonly cluster: ClusterFacts | undefined
+  readonly cluster: ClusterInfo | undefined
   readonly path: string
   readonly find: () => void
   readonly help: () => void

@@ -2,10 +2,10 @@
 import { ask } from './ask.ts'
 import { usePolled } from './hooks.ts'
 
-const EVERY_MS = 5000
+const POLL_INTERVAL_MS = 5000
 
 export function MissingCoordinators({ of }: { readonly of: 'groups' | 'transactions' }) {
-  const { answer = 0 } = usePolled(of, EVERY_MS, (signal) => {
+  const { answer = 0 } = usePolled(of, POLL_INTERVAL_MS, (signal) => {
     return ask('missingCoordinators', { of }, signal)
   })
   if (answer === 0) return null

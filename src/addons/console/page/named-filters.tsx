@@ -1,9 +1,9 @@
 // Saved searches, which are stored per topic in localStorage.
 import { useState } from 'preact/hooks'
-import { address, change, type Changes } from './address.ts'
+import { currentRoute, updateQuery, type Changes } from './routing.ts'
 import { Dialog, Form, useAction } from './dialog.tsx'
 import { TextField } from './fields.tsx'
-import { useRemembered } from './hooks.ts'
+import { useLocalState } from './hooks.ts'
 import { Menu } from './menu.tsx'
 
 /** The query parameters that a saved filter stores. */
@@ -15,14 +15,14 @@ interface NamedFilter {
 }
 
 export function NamedFilters({ topic }: { readonly topic: string }) {
-  const [filters, keep] = useRemembered<readonly NamedFilter[]>(`filters ${topic}`, [])
+  const [filters, keep] = useLocalState<readonly NamedFilter[]>(`filters ${topic}`, [])
   const [isNaming, setIsNaming] = useState(false)
-  const { query } = address()
+  const { query } = currentRoute()
   const now: Changes = Object.fromEntries(PARTS.map((part) => [part, query.get(part)]))
   const shown = filters.find((each) => PARTS.every((part) => each.query[part] === now[part]))
   const without = (name: string) => filters.filter((each) => each.name !== name)
   const items = filters.map(({ name, query: own }) => {
-    return [name, () => change({ ...own, record: null })] as const
+    return [name, () => updateQuery({ ...own, record: null })] as const
   })
   if (shown !== undefined) items.push([`Delete “${shown.name}”`, () => keep(without(shown.name))])
   else if (now['q'] !== null) items.push(['Save this search…', () => setIsNaming(true)])

@@ -2,8 +2,8 @@
 // topic.
 import { useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
-import type { TopicFacts } from '../contract.ts'
-import { go, pathTo } from './address.ts'
+import type { TopicInfo } from '../contract.ts'
+import { navigate, pathTo } from './routing.ts'
 import { ask, listen } from './ask.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
 import { plural } from './format.ts'
@@ -11,7 +11,7 @@ import { type SettingPair, SettingRows } from './setting-rows.tsx'
 
 interface NewTopicProps {
   /** The topic to clone. Its settings are copied, and optionally its records. */
-  readonly like?: TopicFacts
+  readonly like?: TopicInfo
   readonly onClose: () => void
 }
 
@@ -35,7 +35,7 @@ interface Form {
   readonly withRecords: boolean
 }
 
-function formLike(like: TopicFacts | undefined): Form {
+function formLike(like: TopicInfo | undefined): Form {
   return {
     name: like === undefined ? '' : `${like.name}-copy`,
     partitions: `${like?.partitions.length ?? ''}`,
@@ -51,7 +51,7 @@ function formLike(like: TopicFacts | undefined): Form {
 
 async function create(
   { name, partitions, replicas, policy, retention, others, withRecords }: Form,
-  like: TopicFacts | undefined,
+  like: TopicInfo | undefined,
   copied: (count: number) => void,
 ): Promise<void> {
   const chosen = Object.entries({ 'cleanup.policy': policy, 'retention.ms': retention })
@@ -68,8 +68,8 @@ async function create(
     settings: Object.fromEntries(set),
   })
   if (like === undefined || !withRecords) return
-  const wish = { from: like.name, to: name }
-  await listen('copyRecords', wish, new AbortController().signal, (line) => copied(line.copied))
+  const request = { from: like.name, to: name }
+  await listen('copyRecords', request, new AbortController().signal, (line) => copied(line.copied))
 }
 
 export function NewTopicDialog({ like, onClose }: NewTopicProps) {
@@ -78,7 +78,7 @@ export function NewTopicDialog({ like, onClose }: NewTopicProps) {
   const { isBusy, error, start } = useAction(async () => {
     await create(form, like, setCopied)
     onClose()
-    go(pathTo('topics', form.name))
+    navigate(pathTo('topics', form.name))
   })
   const set = (changes: Partial<Form>): void => setForm({ ...form, ...changes })
   return (

@@ -1,18 +1,20 @@
 // The Nodes page, with each node's leader and replica counts, its role in the controller quorum,
 // and a link to its settings.
 import { Term } from '../../ui/term.tsx'
-import type { NodeFacts, NodesFacts } from '../contract.ts'
-import { pathTo } from './address.ts'
+import type { NodeInfo, NodesInfo } from '../contract.ts'
+import { pathTo } from './routing.ts'
 import { ask } from './ask.ts'
 import { Failure } from './dialog.tsx'
 import { count, size } from './format.ts'
 import { usePolled } from './hooks.ts'
 import { SettingsView } from './settings-view.tsx'
 
-const EVERY_MS = 3000
+const POLL_INTERVAL_MS = 3000
 
 export function NodesPage() {
-  const { answer, error } = usePolled('nodes', EVERY_MS, (signal) => ask('nodes', {}, signal))
+  const { answer, error } = usePolled('nodes', POLL_INTERVAL_MS, (signal) =>
+    ask('nodes', {}, signal),
+  )
   return (
     <section class="page">
       <header class="bar">
@@ -25,10 +27,10 @@ export function NodesPage() {
   )
 }
 
-function Nodes({ facts: { nodes, quorum } }: { readonly facts: NodesFacts }) {
+function Nodes({ facts: { nodes, quorum } }: { readonly facts: NodesInfo }) {
   const known = new Set(nodes.map(({ id }) => id))
   const controllers = (quorum?.replicas ?? []).filter(({ id }) => !known.has(id))
-  const most = Math.max(1, ...nodes.map(({ leads }) => leads))
+  const max = Math.max(1, ...nodes.map(({ leads }) => leads))
   const isMixed = nodes.some(({ program }) => program !== null && program !== 'Samsa')
   return (
     <table>
@@ -52,7 +54,7 @@ function Nodes({ facts: { nodes, quorum } }: { readonly facts: NodesFacts }) {
       </thead>
       <tbody>
         {nodes.map((node) => (
-          <Node key={node.id} node={node} quorum={quorum} most={most} isMixed={isMixed} />
+          <Node key={node.id} node={node} quorum={quorum} most={max} isMixed={isMixed} />
         ))}
         {controllers.map(({ id }) => (
           <tr key={id}>
@@ -69,15 +71,15 @@ function Nodes({ facts: { nodes, quorum } }: { readonly facts: NodesFacts }) {
 }
 
 interface NodeProps {
-  readonly node: NodeFacts
-  readonly quorum: NodesFacts['quorum']
+  readonly node: NodeInfo
+  readonly quorum: NodesInfo['quorum']
   /** The highest number of partitions that any node leads. */
   readonly most: number
   /** True if some nodes do not run Samsa. Each row then shows the node's software. */
   readonly isMixed: boolean
 }
 
-function Node({ node, quorum, most, isMixed }: NodeProps) {
+function Node({ node, quorum, most: max, isMixed }: NodeProps) {
   const { id, address, rack, isFenced, program, leads, replicas, bytes } = node
   return (
     <tr>
@@ -94,7 +96,7 @@ function Node({ node, quorum, most, isMixed }: NodeProps) {
       </td>
       <td class="number">{count(leads)}</td>
       <td class="bar-cell wide-only" aria-hidden="true">
-        <span class="leads-bar" style={{ width: `${(100 * leads) / most}%` }} />
+        <span class="leads-bar" style={{ width: `${(100 * leads) / max}%` }} />
       </td>
       <td class="number">{count(replicas)}</td>
       <td class="number wide-only">{bytes === null ? '–' : size(bytes)}</td>

@@ -1,12 +1,12 @@
 // The dialog for adding partitions to a topic.
 import { useState } from 'preact/hooks'
-import type { TopicFacts } from '../contract.ts'
+import type { TopicInfo } from '../contract.ts'
 import { ask } from './ask.ts'
 import { Dialog, Form, useAction } from './dialog.tsx'
 import { plural } from './format.ts'
 
 interface PartitionsProps {
-  readonly topic: TopicFacts
+  readonly topic: TopicInfo
   readonly onClose: () => void
 }
 

@@ -2,8 +2,8 @@
 // is usually similar to the last one.
 import { useContext, useMemo, useRef, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
-import type { Decoders, Encoder, ProducedTo, WholeRecord, Written } from '../contract.ts'
-import { pathTo, withQuery } from './address.ts'
+import type { Decoders, Encoder, ProducedTo, FullRecord, WriteResult } from '../contract.ts'
+import { pathTo, withQuery } from './routing.ts'
 import { ask } from './ask.ts'
 import { ClusterContext } from './cluster.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
@@ -11,7 +11,7 @@ import { EncoderField, SchemaView } from './encoder-field.tsx'
 import { TextField } from './fields.tsx'
 import { count, plural } from './format.ts'
 import { PartitionField } from './partition-field.tsx'
-import { useKept, usePolled } from './hooks.ts'
+import { useSessionState, usePolled } from './hooks.ts'
 import {
   draftsOf,
   EMPTY,
@@ -34,7 +34,7 @@ interface ProduceProps {
   readonly partitions: number
   readonly decoders: Decoders
   /** An existing record that prefills the form. */
-  readonly like?: WholeRecord
+  readonly like?: FullRecord
   readonly onClose: () => void
 }
 
@@ -45,7 +45,7 @@ export function ProduceDialog({
   like,
   onClose,
 }: ProduceProps) {
-  const [kept, keep] = useKept(`record form ${from}`, EMPTY)
+  const [kept, keep] = useSessionState(`record form ${from}`, EMPTY)
   const { topic, setTopic, names, partitions } = useTarget(from, own, like !== undefined)
   const [form, setForm] = useState(() => (like === undefined ? kept : formOf(like, decoders)))
   const latest = useRef(form)
@@ -145,7 +145,7 @@ function useTarget(from: string, partitions: number, isFree: boolean) {
   }
 }
 
-function failureOf({ left, failure }: Written, total: number, isCut: boolean): string {
+function failureOf({ left, failure }: WriteResult, total: number, isCut: boolean): string {
   const { error, unsure } = failure!
   const done = `${count(total - left.length)} of ${count(total)} records were produced`
   const said =

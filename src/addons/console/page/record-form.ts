@@ -9,7 +9,7 @@ import type {
   Encoder,
   Encoders,
   RecordDraft,
-  WholeRecord,
+  FullRecord,
 } from '../contract.ts'
 import { byteLengthOf, size } from './format.ts'
 
@@ -50,10 +50,10 @@ export const EMPTY: RecordForm = {
  * The longest text that is put into an input field. A browser can take minutes to lay out megabytes
  * of text.
  */
-const MOST_FIELD_CHARACTERS = 50_000
+const MAX_FIELD_CHARACTERS = 50_000
 
 export function formOf(
-  { key, value, headers, decoded = {} }: Pick<WholeRecord, 'key' | 'value' | 'headers' | 'decoded'>,
+  { key, value, headers, decoded = {} }: Pick<FullRecord, 'key' | 'value' | 'headers' | 'decoded'>,
   decoders: Decoders = {},
 ): RecordForm {
   const encoderLike = (part: 'key' | 'value'): Encoder => {
@@ -124,7 +124,7 @@ export function withEncoder(form: RecordForm, part: 'key' | 'value', encoder: En
 function entryOf(kept: Content, field: 'line' | 'lines', decoded?: Decoded): Entry {
   const shown = decoded ?? kept
   const text = shown !== null && 'text' in shown ? shown.text : ''
-  if (text.length > MOST_FIELD_CHARACTERS || looksBinary(text)) return { text: '', kept }
+  if (text.length > MAX_FIELD_CHARACTERS || looksBinary(text)) return { text: '', kept }
   if (field === 'line' && /[\r\n]/.test(text)) return { text: '', kept }
   return { text: text.replaceAll(/\r\n?/g, '\n'), kept }
 }
@@ -149,7 +149,7 @@ export function hintOf(entry: Entry): string | undefined {
 export function isLarge({ key, value, headers }: RecordForm): boolean {
   return [key, value, ...headers.map((each) => each.value)].some(({ text, kept }) => {
     const content = kept ?? { text }
-    return ('text' in content ? content.text : content.base64).length > MOST_FIELD_CHARACTERS
+    return ('text' in content ? content.text : content.base64).length > MAX_FIELD_CHARACTERS
   })
 }
 

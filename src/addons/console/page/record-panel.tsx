@@ -1,5 +1,5 @@
 // The side panel that shows one complete record.
-import type { Content, Decoders, RecordRow, Shown, WholeRecord } from '../contract.ts'
+import type { Content, Decoders, RecordRow, ContentPreview, FullRecord } from '../contract.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
 import { ContentView, CopyButton } from './content.tsx'
@@ -16,7 +16,7 @@ interface PanelProps {
   readonly decoders: Decoders
   readonly onClose: () => void
   readonly onFind: (path: string, value: unknown) => void
-  readonly onSendAgain: (record: WholeRecord) => void
+  readonly onSendAgain: (record: FullRecord) => void
 }
 
 export function RecordPanel(props: PanelProps) {
@@ -84,7 +84,7 @@ export function RecordPanel(props: PanelProps) {
 }
 
 interface HeadersProps {
-  readonly headers: WholeRecord['headers']
+  readonly headers: FullRecord['headers']
   readonly onFind: PanelProps['onFind']
 }
 
@@ -131,7 +131,7 @@ export const MARKS = {
  * Builds the complete record from a list row. Returns undefined if the row is truncated, binary or
  * decoded, in which case the record must be fetched.
  */
-function wholeFrom({ partition, offset, timestamp, ...row }: RecordRow): WholeRecord | undefined {
+function wholeFrom({ partition, offset, timestamp, ...row }: RecordRow): FullRecord | undefined {
   if (row.hasMoreHeaders === true) return undefined
   const parts = [row.key, row.value, ...row.headers.map(({ value }) => value)]
   if (parts.some((part) => part?.isCut === true || part?.isBinary === true)) return undefined
@@ -141,6 +141,6 @@ function wholeFrom({ partition, offset, timestamp, ...row }: RecordRow): WholeRe
   return { partition, offset, timestamp, key, value, headers }
 }
 
-function contentOf(shown: Shown | null): Content {
+function contentOf(shown: ContentPreview | null): Content {
   return shown === null ? null : { text: shown.text }
 }

@@ -1,35 +1,35 @@
 // The toolbar above the record list: search, start position, partition and live mode.
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { change } from './address.ts'
+import { updateQuery } from './routing.ts'
 import { localTime, ZONE_NAME } from './format.ts'
 import { useKeys, useTyped } from './hooks.ts'
 import { NamedFilters } from './named-filters.tsx'
 import { PlaceInput } from './place-input.tsx'
 import { kindOf } from './search-kind.ts'
-import type { Wish } from './wish.ts'
+import type { RecordsParams } from './records-params.ts'
 
 interface BarProps {
-  readonly wish: Wish
+  readonly params: RecordsParams
   readonly partitions: number
   readonly children: ComponentChildren
 }
 
-export function RecordsBar({ wish, partitions, children }: BarProps) {
-  const { question, isLive } = wish
+export function RecordsBar({ params, partitions, children }: BarProps) {
+  const { question, isLive } = params
   const partition = question.partitions === null ? '' : question.partitions.join(',')
   const canBeLive = question.place.at === 'newest' && question.search === undefined
   return (
     <div class="bar">
-      <SearchField wish={wish} />
+      <SearchField params={params} />
       <NamedFilters topic={question.topic} />
-      <PlaceField wish={wish} />
+      <PlaceField params={params} />
       {partitions < 2 && partition === '' ? null : (
         <select
           class="field"
           aria-label="Partition"
           value={partition}
-          onChange={(event) => change({ partition: event.currentTarget.value, record: null })}
+          onChange={(event) => updateQuery({ partition: event.currentTarget.value, record: null })}
         >
           <option value="">All partitions</option>
           {partition.includes(',') ? <option value={partition}>{partition}</option> : null}
@@ -50,7 +50,7 @@ export function RecordsBar({ wish, partitions, children }: BarProps) {
             ? 'Show new records as they arrive (L)'
             : 'Live mode requires “Newest first” and no search'
         }
-        onClick={() => change({ live: isLive ? 'off' : null }, { replace: true })}
+        onClick={() => updateQuery({ live: isLive ? 'off' : null }, { replace: true })}
       >
         <span class="dot" /> Live
       </button>
@@ -58,16 +58,16 @@ export function RecordsBar({ wish, partitions, children }: BarProps) {
   )
 }
 
-function SearchField({ wish }: { readonly wish: Wish }) {
-  const [typed, setTyped] = useTyped(wish.text)
+function SearchField({ params }: { readonly params: RecordsParams }) {
+  const [typed, setTyped] = useTyped(params.text)
   const field = useRef<HTMLInputElement>(null)
   useKeys({ '/': () => field.current?.focus() })
-  const kind = typed === wish.text ? wish.kind : kindOf(typed)
+  const kind = typed === params.text ? params.kind : kindOf(typed)
   const search = (text: string): void => {
-    change({ q: text, record: null, ...(text === wish.text ? {} : { as: null }) })
+    updateQuery({ q: text, record: null, ...(text === params.text ? {} : { as: null }) })
   }
   const turn = (): void => {
-    change({ q: typed, as: kind === 'text' ? 'expression' : 'text', record: null })
+    updateQuery({ q: typed, as: kind === 'text' ? 'expression' : 'text', record: null })
   }
   return (
     <form
@@ -88,7 +88,7 @@ function SearchField({ wish }: { readonly wish: Wish }) {
         value={typed}
         onInput={(event) => {
           setTyped(event.currentTarget.value)
-          if (event.currentTarget.value === '' && wish.text !== '') search('')
+          if (event.currentTarget.value === '' && params.text !== '') search('')
         }}
         onKeyDown={(event) => {
           if (event.key === 'Escape') event.currentTarget.blur()
@@ -104,7 +104,7 @@ function SearchField({ wish }: { readonly wish: Wish }) {
           >
             {kind}
           </button>
-          {typed === wish.text ? null : <button class="button small main">Search</button>}
+          {typed === params.text ? null : <button class="button small main">Search</button>}
         </>
       )}
     </form>
@@ -120,18 +120,18 @@ const PLACES = {
 
 type PlaceName = keyof typeof PLACES
 
-function PlaceField({ wish }: { readonly wish: Wish }) {
-  const { place, search } = wish.question
+function PlaceField({ params }: { readonly params: RecordsParams }) {
+  const { place, search } = params.question
   const [chosen, setChosen] = useState<PlaceName>(place.at)
   useEffect(() => setChosen(place.at), [place.at])
   const choose = (name: PlaceName): void => {
     setChosen(name)
-    if (name === 'newest') change({ from: null, record: null })
-    if (name === 'oldest') change({ from: 'oldest', record: null })
+    if (name === 'newest') updateQuery({ from: null, record: null })
+    if (name === 'oldest') updateQuery({ from: 'oldest', record: null })
     if (name === 'time') setTime(localTime(Date.now() - 3_600_000))
   }
   const setTime = (text: string): void => {
-    change({ from: `time:${new Date(text).toISOString()}`, record: null })
+    updateQuery({ from: `time:${new Date(text).toISOString()}`, record: null })
   }
   // A search covers either all records or all records from a given time.
   const names = search === undefined ? (['newest', 'oldest', 'offset', 'time'] as const) : SEARCHED
@@ -154,7 +154,7 @@ function PlaceField({ wish }: { readonly wish: Wish }) {
           kind="offset"
           label="Offset"
           value={place.at === 'offset' ? `${place.offset}` : ''}
-          onDone={(text) => change({ from: `offset:${Number(text)}`, record: null })}
+          onDone={(text) => updateQuery({ from: `offset:${Number(text)}`, record: null })}
         />
       ) : null}
       {chosen === 'time' ? (

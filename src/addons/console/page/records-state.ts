@@ -3,19 +3,19 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type {
   Offsets,
-  Place,
+  StartPosition,
   RecordRow,
   SearchLine,
   TransactionMark,
   WithDecoders,
 } from '../contract.ts'
-import { insertNewest, MOST_FOUND, newestFirst } from '../order.ts'
-import { ask, listen, sentenceOf } from './ask.ts'
+import { insertNewest, MAX_SEARCH_RESULTS, newestFirst } from '../order.ts'
+import { ask, listen, errorMessageOf } from './ask.ts'
 
-export interface RecordsQuestion extends WithDecoders {
+export interface RecordsQuery extends WithDecoders {
   readonly topic: string
   readonly partitions: readonly number[] | null
-  readonly place: Place
+  readonly place: StartPosition
   readonly search?:
     | { readonly text: string }
     | { readonly expression: string; readonly zone: string }
@@ -23,7 +23,7 @@ export interface RecordsQuestion extends WithDecoders {
   readonly since?: number
 }
 
-export interface Listed {
+export interface RecordsState {
   readonly rows: readonly RecordRow[]
   /**
    * The number of new records that are buffered because the user has scrolled down or opened a
@@ -45,16 +45,16 @@ const PAGE = 100
  * The row limit in live mode. Older rows are dropped, and are fetched again if the user scrolls to
  * them.
  */
-const MOST_ROWS = 20_000
-const AGAIN_MS = 1000
-const SETTLE_MS = 2000
+const MAX_ROWS = 20_000
+const RETRY_MS = 1000
+const TRANSACTION_POLL_MS = 2000
 /**
  * The maximum number of records per partition whose transaction state is refreshed at once. The
  * newest come first.
  */
-const MOST_SETTLED = 500
+const MAX_REFRESHED_RECORDS = 500
 
-const NOTHING: Listed = {
+const INITIAL_STATE: RecordsState = {
   rows: [],
   held: 0,
   skipped: 0,
@@ -72,11 +72,11 @@ function pause(ms: number): Promise<void> {
 }
 
 /** Loads and holds the results of one query. It is closed when the query changes. */
-class Reading {
-  readonly #question: RecordsQuestion
-  readonly #left = new AbortController()
-  readonly #show: (listed: Listed) => void
-  #listed = NOTHING
+class RecordsLoader {
+  readonly #query: RecordsQuery
+  readonly #abort = new AbortController()
+  readonly #show: (listed: RecordsState) => void
+  #listed = INITIAL_STATE
   #next: Offsets | undefined
   #ends: Offsets = {}
   #held: RecordRow[] = []
@@ -86,40 +86,40 @@ class Reading {
   /** Whether the list is scrolled to the top, so that new records are shown immediately. */
   isAtTop = true
 
-  constructor(question: RecordsQuestion, show: (listed: Listed) => void) {
-    this.#question = question
+  constructor(question: RecordsQuery, show: (listed: RecordsState) => void) {
+    this.#query = question
     this.#show = show
   }
 
   async begin(isLive: boolean): Promise<void> {
     this.#isLiveWanted = isLive
-    this.#set(NOTHING)
-    if (this.#question.search !== undefined) await this.#search()
+    this.#set(INITIAL_STATE)
+    if (this.#query.search !== undefined) await this.#search()
     else await this.more()
     // Retry until the first page loads. The topic may have just been created, or the broker may be
     // starting.
-    while (this.#next === undefined && this.#question.search === undefined) {
-      await pause(AGAIN_MS)
-      if (this.#left.signal.aborted) return
+    while (this.#next === undefined && this.#query.search === undefined) {
+      await pause(RETRY_MS)
+      if (this.#abort.signal.aborted) return
       await this.more()
     }
     this.setLive(this.#isLiveWanted)
   }
 
   close(): void {
-    this.#left.abort()
+    this.#abort.abort()
     this.#live?.abort()
   }
 
   /** Loads the next page. Does nothing if a page is already loading. */
   async more(): Promise<void> {
-    const { topic, partitions, place, search, decoders = {} } = this.#question
+    const { topic, partitions, place, search, decoders = {} } = this.#query
     if (this.#isReading || this.#listed.isAll || search !== undefined) return
     this.#isReading = true
     const next = this.#next === undefined ? {} : { next: this.#next }
     try {
-      const wish = { topic, partitions, place, decoders, count: PAGE, ...next }
-      const page = await ask('records', wish, this.#left.signal)
+      const request = { topic, partitions, place, decoders, count: PAGE, ...next }
+      const page = await ask('records', request, this.#abort.signal)
       if (this.#next === undefined) this.#ends = page.ends
       this.#next = page.next
       const rows = [...this.#listed.rows, ...page.rows]
@@ -144,30 +144,30 @@ class Reading {
     this.#isLiveWanted = isLive
     // Live mode starts from the end offsets of the first page, so it has to wait for that page.
     if (this.#next === undefined) return
-    const { place, search } = this.#question
-    const isPossible = place.at === 'newest' && search === undefined && !this.#left.signal.aborted
+    const { place, search } = this.#query
+    const isPossible = place.at === 'newest' && search === undefined && !this.#abort.signal.aborted
     if (!isLive || !isPossible) {
       this.#live?.abort()
       this.#live = undefined
     } else if (this.#live === undefined) {
       this.#live = new AbortController()
       void this.#follow(this.#live.signal)
-      void this.#settleAgain(this.#live.signal)
+      void this.#pollTransactions(this.#live.signal)
     }
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
-        const { topic, decoders = {} } = this.#question
-        const wish = { topic, decoders, from: this.#ends }
-        await listen('live', wish, signal, ({ rows, skipped }) => this.#take(rows, skipped))
+        const { topic, decoders = {} } = this.#query
+        const request = { topic, decoders, from: this.#ends }
+        await listen('live', request, signal, ({ rows, skipped }) => this.#take(rows, skipped))
       } catch (error) {
         this.#fail(error)
       }
       // The stream ends if, for example, the broker stops. Reconnecting also fetches the records
       // that arrived in the meantime.
-      await pause(AGAIN_MS)
+      await pause(RETRY_MS)
     }
   }
 
@@ -178,30 +178,30 @@ class Reading {
     const fresh = rows.toSorted(newestFirst)
     if (this.isAtTop) this.#put(fresh, skipped)
     else {
-      this.#held = [...fresh, ...this.#held].slice(0, MOST_ROWS)
+      this.#held = [...fresh, ...this.#held].slice(0, MAX_ROWS)
       const held = this.#held.length
       this.#set({ ...this.#listed, held, skipped: this.#listed.skipped + skipped })
     }
   }
 
-  async #settleAgain(signal: AbortSignal): Promise<void> {
+  async #pollTransactions(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await pause(SETTLE_MS)
+      await pause(TRANSACTION_POLL_MS)
       // Errors are ignored here, because the page already shows a banner when the cluster is
       // unreachable.
-      if (!signal.aborted) await this.#settle(signal).catch(() => undefined)
+      if (!signal.aborted) await this.#refreshTransactions(signal).catch(() => undefined)
     }
   }
 
   /** Refreshes the transaction state of records that are marked as open or waiting. */
-  async #settle(signal: AbortSignal): Promise<void> {
+  async #refreshTransactions(signal: AbortSignal): Promise<void> {
     const open = this.#listed.rows.filter(({ transaction }) => {
       return transaction === 'open' || transaction === 'waiting'
     })
-    const { topic } = this.#question
+    const { topic } = this.#query
     const found = new Map<string, TransactionMark>()
     for (const partition of new Set(open.map((row) => row.partition))) {
-      const own = open.filter((row) => row.partition === partition).slice(0, MOST_SETTLED)
+      const own = open.filter((row) => row.partition === partition).slice(0, MAX_REFRESHED_RECORDS)
       const offsets = own.map(({ offset }) => offset)
       const ended = await ask('outcomes', { topic, partition, offsets }, signal)
       for (const { offset, transaction } of ended) found.set(`${partition}:${offset}`, transaction)
@@ -216,13 +216,13 @@ class Reading {
 
   #put(fresh: readonly RecordRow[], skipped: number): void {
     const all = [...fresh, ...this.#listed.rows]
-    const gone = all.slice(MOST_ROWS)
+    const gone = all.slice(MAX_ROWS)
     const next: Record<number, number> = { ...this.#next }
     for (const { partition, offset } of gone.toReversed()) next[partition] = offset + 1
     this.#next = next
     this.#set({
       ...this.#listed,
-      rows: all.slice(0, MOST_ROWS),
+      rows: all.slice(0, MAX_ROWS),
       held: this.#held.length,
       skipped: this.#listed.skipped + skipped,
       isAll: this.#listed.isAll && gone.length === 0,
@@ -231,8 +231,8 @@ class Reading {
   }
 
   async #search(): Promise<void> {
-    const { topic, partitions, search, since, decoders = {} } = this.#question
-    const wish = {
+    const { topic, partitions, search, since, decoders = {} } = this.#query
+    const request = {
       topic,
       partitions,
       decoders,
@@ -241,8 +241,8 @@ class Reading {
     }
     const found: RecordRow[] = []
     try {
-      await listen('search', wish, this.#left.signal, ({ rows, ...progress }) => {
-        insertNewest(found, rows, MOST_FOUND)
+      await listen('search', request, this.#abort.signal, ({ rows, ...progress }) => {
+        insertNewest(found, rows, MAX_SEARCH_RESULTS)
         const { leaderless } = progress
         this.#set({ ...this.#listed, rows: [...found], progress, leaderless, isLoading: false })
       })
@@ -254,22 +254,22 @@ class Reading {
 
   /** Stops a search and keeps the results found so far. */
   stop(): void {
-    this.#left.abort()
+    this.#abort.abort()
     this.#show({ ...this.#listed, isLoading: false, isAll: true })
   }
 
   #fail(error: unknown): void {
-    this.#set({ ...this.#listed, isLoading: false, error: sentenceOf(error) })
+    this.#set({ ...this.#listed, isLoading: false, error: errorMessageOf(error) })
   }
 
-  #set(listed: Listed): void {
-    if (this.#left.signal.aborted) return
+  #set(listed: RecordsState): void {
+    if (this.#abort.signal.aborted) return
     this.#listed = listed
     this.#show(listed)
   }
 }
 
-export interface Records extends Listed {
+export interface Records extends RecordsState {
   readonly more: () => void
   readonly release: () => void
   readonly stop: () => void
@@ -277,27 +277,27 @@ export interface Records extends Listed {
 }
 
 /** Returns the records for a query. Changing the last argument runs the same query again. */
-export function useRecords(question: RecordsQuestion, isLive: boolean, turn: number): Records {
-  const [listed, setListed] = useState(NOTHING)
-  const reading = useRef<Reading>(undefined)
+export function useRecords(question: RecordsQuery, isLive: boolean, turn: number): Records {
+  const [listed, setListed] = useState(INITIAL_STATE)
+  const loader = useRef<RecordsLoader>(undefined)
   const key = JSON.stringify(question)
   useEffect(() => {
-    const own = new Reading(question, setListed)
-    reading.current = own
+    const own = new RecordsLoader(question, setListed)
+    loader.current = own
     void own.begin(isLive)
     return () => own.close()
   }, [key, turn])
-  useEffect(() => reading.current?.setLive(isLive), [isLive])
+  useEffect(() => loader.current?.setLive(isLive), [isLive])
   return {
     ...listed,
-    more: () => void reading.current?.more(),
-    release: () => reading.current?.release(),
-    stop: () => reading.current?.stop(),
+    more: () => void loader.current?.more(),
+    release: () => loader.current?.release(),
+    stop: () => loader.current?.stop(),
     setAtTop: (isAtTop) => {
-      if (reading.current === undefined) return
-      const wasAtTop = reading.current.isAtTop
-      reading.current.isAtTop = isAtTop
-      if (isAtTop && !wasAtTop) reading.current.release()
+      if (loader.current === undefined) return
+      const wasAtTop = loader.current.isAtTop
+      loader.current.isAtTop = isAtTop
+      if (isAtTop && !wasAtTop) loader.current.release()
     },
   }
 }

@@ -2,38 +2,38 @@
 // record.
 import type { RefObject } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { Decoders, RecordRow, Shown, TopicFacts, WholeRecord } from '../contract.ts'
+import type { Decoders, RecordRow, ContentPreview, TopicInfo, FullRecord } from '../contract.ts'
 import { textOfExact } from '../exact-json.ts'
-import { change } from './address.ts'
+import { updateQuery } from './routing.ts'
 import { DecoderButton } from './decoder-dialog.tsx'
 import { Failure } from './dialog.tsx'
 import { count, fullTime, partitionNames, plural, size, time, ZONE, ZONE_NAME } from './format.ts'
 import { useKeys } from './hooks.ts'
 import { MARKS, RecordPanel } from './record-panel.tsx'
 import { RecordsBar } from './records-bar.tsx'
-import { type Records, type RecordsQuestion, useRecords } from './records-state.ts'
+import { type Records, type RecordsQuery, useRecords } from './records-state.ts'
 import { Rows, ROW_HEIGHT } from './rows.tsx'
 import { mayBeExpression } from './search-kind.ts'
-import { type Wish, wishIn } from './wish.ts'
+import { type RecordsParams, parseRecordsParams } from './records-params.ts'
 import './records.css'
 
 interface RecordsViewProps {
   readonly topic: string
-  readonly facts: TopicFacts | undefined
+  readonly facts: TopicInfo | undefined
   readonly query: URLSearchParams
   /** A counter that is incremented to reload the list after the user has changed the topic. */
   readonly turn: number
-  readonly produce: (like?: WholeRecord) => void
+  readonly produce: (like?: FullRecord) => void
   readonly decoders: Decoders
   readonly setDecoders: (decoders: Decoders) => void
 }
 
 export function RecordsView(props: RecordsViewProps) {
   const { topic, facts, query, turn, produce, decoders, setDecoders } = props
-  const wish = wishIn(topic, query)
-  const records = useCurrentRecords({ ...wish.question, decoders }, wish.isLive, facts, turn)
+  const params = parseRecordsParams(topic, query)
+  const records = useCurrentRecords({ ...params.question, decoders }, params.isLive, facts, turn)
   const scroller = useRef<HTMLDivElement>(null)
-  const { open } = wish
+  const { open } = params
   const { rows } = records
   const at = rows.findIndex((row) => {
     return row.partition === open?.partition && row.offset === open.offset
@@ -41,7 +41,7 @@ export function RecordsView(props: RecordsViewProps) {
   const show = (row: RecordRow | undefined): void => {
     records.setAtTop(row === undefined && scroller.current?.scrollTop === 0)
     const record = row === undefined ? null : `${row.partition}:${row.offset}`
-    change({ record }, { replace: open !== undefined && row !== undefined })
+    updateQuery({ record }, { replace: open !== undefined && row !== undefined })
   }
   const step = (by: number): void => {
     const next = at === -1 ? 0 : at + by
@@ -55,22 +55,22 @@ export function RecordsView(props: RecordsViewProps) {
     ArrowUp: () => step(-1),
     k: () => step(-1),
     Escape: () => show(undefined),
-    l: () => change({ live: wish.isLive ? 'off' : null }, { replace: true }),
+    l: () => updateQuery({ live: params.isLive ? 'off' : null }, { replace: true }),
     p: () => produce(),
   })
   const find = (path: string, value: unknown): void => {
-    change({ q: `${path} == ${textOfExact(value)}`, as: null, from: null })
+    updateQuery({ q: `${path} == ${textOfExact(value)}`, as: null, from: null })
   }
   return (
     <div class="records">
-      <RecordsBar wish={wish} partitions={facts?.partitions.length ?? 1}>
+      <RecordsBar params={params} partitions={facts?.partitions.length ?? 1}>
         <DecoderButton decoders={decoders} set={setDecoders} />
       </RecordsBar>
       <Progress records={records} />
       <Failure error={records.error} />
       <Missing of={records} />
       <div class={`split ${open === undefined ? '' : 'open'}`}>
-        <List records={records} at={at} wish={wish} {...{ scroller, show, produce }} />
+        <List records={records} at={at} params={params} {...{ scroller, show, produce }} />
         {open === undefined ? null : (
           <RecordPanel
             key={`${open.partition}:${open.offset}`}
@@ -93,9 +93,9 @@ export function RecordsView(props: RecordsViewProps) {
  * partitions are added.
  */
 function useCurrentRecords(
-  question: RecordsQuestion,
+  question: RecordsQuery,
   isLive: boolean,
-  facts: TopicFacts | undefined,
+  facts: TopicInfo | undefined,
   turn: number,
 ): Records {
   const [returns, setReturns] = useState(0)
@@ -126,7 +126,7 @@ function Missing({ of: { leaderless, progress } }: { readonly of: Records }) {
 
 interface ListProps {
   readonly records: Records
-  readonly wish: Wish
+  readonly params: RecordsParams
   /** Index of the open record, or -1. */
   readonly at: number
   readonly scroller: RefObject<HTMLDivElement | null>
@@ -134,7 +134,7 @@ interface ListProps {
   readonly produce: () => void
 }
 
-function List({ records, wish, at, scroller, show, produce }: ListProps) {
+function List({ records, params, at, scroller, show, produce }: ListProps) {
   const { rows, held, more, release, setAtTop } = records
   const toTop = (): void => {
     release()
@@ -153,7 +153,7 @@ function List({ records, wish, at, scroller, show, produce }: ListProps) {
         count={rows.length}
         scroller={scroller}
         onEnd={more}
-        onScroll={(top) => setAtTop(top <= 0 && wish.open === undefined)}
+        onScroll={(top) => setAtTop(top <= 0 && params.open === undefined)}
         head={<Heads />}
         row={(index) => (
           <Row
@@ -164,7 +164,7 @@ function List({ records, wish, at, scroller, show, produce }: ListProps) {
           />
         )}
       >
-        <Foot records={records} wish={wish} produce={produce} />
+        <Foot records={records} params={params} produce={produce} />
       </Rows>
     </div>
   )
@@ -226,7 +226,7 @@ function Row({ row, isOpen, show }: RowProps) {
   )
 }
 
-function Brief({ shown, none }: { readonly shown: Shown | null; readonly none: string }) {
+function Brief({ shown, none }: { readonly shown: ContentPreview | null; readonly none: string }) {
   if (shown === null) return <span class="brief none">{none}</span>
   const { text, bytes, isBinary, isCut, format, problem } = shown
   if (bytes === 0 && (format === undefined || text === ''))
@@ -280,18 +280,18 @@ function Progress({ records }: { readonly records: Records }) {
 
 interface FootProps {
   readonly records: Records
-  readonly wish: Wish
+  readonly params: RecordsParams
   readonly produce: () => void
 }
 
-function Foot({ records, wish, produce }: FootProps) {
-  const isSearch = wish.text !== ''
+function Foot({ records, params, produce }: FootProps) {
+  const isSearch = params.text !== ''
   const { isLoading, isAll, rows, error, skipped } = records
   if (isLoading) return <p class="empty">{isSearch ? 'Searching…' : 'Loading…'}</p>
-  if (wish.kind === 'expression' && error?.startsWith('Invalid expression') === true) {
+  if (params.kind === 'expression' && error?.startsWith('Invalid expression') === true) {
     return (
       <div class="empty">
-        <button class="button" onClick={() => change({ as: 'text' })}>
+        <button class="button" onClick={() => updateQuery({ as: 'text' })}>
           Search as text
         </button>
       </div>
@@ -310,8 +310,8 @@ function Foot({ records, wish, produce }: FootProps) {
     return (
       <div class="empty">
         <p>No records match the search.</p>
-        {wish.kind === 'text' && mayBeExpression(wish.text) ? (
-          <button class="button" onClick={() => change({ as: 'expression' })}>
+        {params.kind === 'text' && mayBeExpression(params.text) ? (
+          <button class="button" onClick={() => updateQuery({ as: 'expression' })}>
             Search as an expression
           </button>
         ) : null}

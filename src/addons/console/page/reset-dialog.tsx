@@ -1,7 +1,7 @@
 // The dialog for resetting a group's offsets. It previews the change for each partition and then
 // commits exactly those offsets.
 import { useState } from 'preact/hooks'
-import type { GroupFacts, OffsetChange, ResetPlan, ResetTarget } from '../contract.ts'
+import type { GroupInfo, OffsetChange, ResetPlan, ResetTarget } from '../contract.ts'
 import { ask } from './ask.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
 import { count, localTime, partitionNames, plural, ZONE_NAME } from './format.ts'
@@ -9,7 +9,7 @@ import { type Polled, usePolled } from './hooks.ts'
 import { PartitionField } from './partition-field.tsx'
 
 interface ResetProps {
-  readonly group: GroupFacts
+  readonly group: GroupInfo
   readonly onClose: () => void
 }
 
@@ -35,7 +35,7 @@ interface Form {
  * Fetches the reset plan once the form is valid. It never returns the plan for an earlier state of
  * the form.
  */
-function usePlan({ group, state }: GroupFacts, form: Form): Polled<ResetPlan | undefined> {
+function usePlan({ group, state }: GroupInfo, form: Form): Polled<ResetPlan | undefined> {
   const { topic, partition, name } = form
   const target = targetOf(name, name === 'time' ? form.time : form.number)
   const partitions = partition === '' ? null : [Number(partition)]
@@ -102,7 +102,7 @@ interface PartProps {
   readonly set: (changes: Partial<Form>) => void
 }
 
-function Scope({ form, set, offsets }: PartProps & { offsets: GroupFacts['offsets'] }) {
+function Scope({ form, set, offsets }: PartProps & { offsets: GroupInfo['offsets'] }) {
   const topics = [...new Set(offsets.map(({ topic }) => topic))]
   const own = offsets.filter(({ topic }) => topic === form.topic)
   return (

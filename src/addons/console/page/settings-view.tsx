@@ -1,7 +1,7 @@
 // The settings of a node or topic. It shows each value and its source, and lets the user edit it.
 import { useMemo, useState } from 'preact/hooks'
 import type { Setting, SettingsOf, SettingSource } from '../contract.ts'
-import { change } from './address.ts'
+import { updateQuery } from './routing.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
@@ -13,7 +13,7 @@ import { usePolled } from './hooks.ts'
  * The polling interval. Polling is needed because Apache Kafka may still return the old value just
  * after a change.
  */
-const EVERY_MS = 2000
+const POLL_INTERVAL_MS = 2000
 
 const SOURCES: Readonly<Record<SettingSource, readonly [name: string, meaning: string]>> = {
   topic: ['topic', 'Set for this topic.'],
@@ -29,7 +29,7 @@ interface SettingsProps {
 }
 
 export function SettingsView({ of, query }: SettingsProps) {
-  const { answer, error, reload } = usePolled('settings', EVERY_MS, (signal) =>
+  const { answer, error, reload } = usePolled('settings', POLL_INTERVAL_MS, (signal) =>
     ask('settings', of, signal),
   )
   const [changed, setChanged] = useState<Setting>()
@@ -49,7 +49,7 @@ export function SettingsView({ of, query }: SettingsProps) {
             <input
               type="checkbox"
               checked={isLive}
-              onChange={() => change({ live: isLive ? null : 'yes' })}
+              onChange={() => updateQuery({ live: isLive ? null : 'yes' })}
             />
             Dynamic settings only
           </label>
@@ -84,11 +84,11 @@ export function SettingsView({ of, query }: SettingsProps) {
 
 /** Filters the settings and lists those with non-default sources first. */
 function sorted(settings: readonly Setting[], wanted: string): readonly Setting[] {
-  const fitting = settings.filter(({ name, documentation }) => {
+  const matching = settings.filter(({ name, documentation }) => {
     return name.includes(wanted) || documentation.toLowerCase().includes(wanted)
   })
   const isDefault = ({ source }: Setting): number => (source === 'default' ? 1 : 0)
-  return fitting.toSorted((one, other) => isDefault(one) - isDefault(other))
+  return matching.toSorted((one, other) => isDefault(one) - isDefault(other))
 }
 
 interface SettingRowProps {

@@ -1,6 +1,6 @@
 // A sortable column header. The sort order is stored in the URL.
 import type { ComponentChildren } from 'preact'
-import { withQuery } from './address.ts'
+import { withQuery } from './routing.ts'
 
 export interface Order<Sort extends string> {
   readonly sort: Sort | 'name'

@@ -1,16 +1,16 @@
 // The Groups tab of a topic, which lists the groups that consume it and their lag.
-import { pathToGroup } from './address.ts'
+import { pathToGroup } from './routing.ts'
 import { ask } from './ask.ts'
 import { Failure } from './dialog.tsx'
 import { GroupState } from './group-state.tsx'
 import { usePolled } from './hooks.ts'
-import { HeldBadge, LagFigure } from './lag-figure.tsx'
+import { HeldBadge, LagValue } from './lag-value.tsx'
 import { MissingCoordinators } from './missing-coordinators.tsx'
 
-const EVERY_MS = 2000
+const POLL_INTERVAL_MS = 2000
 
 export function TopicGroups({ topic }: { readonly topic: string }) {
-  const { answer, error } = usePolled('groups', EVERY_MS, (signal) =>
+  const { answer, error } = usePolled('groups', POLL_INTERVAL_MS, (signal) =>
     ask('groupsOfTopic', { topic }, signal),
   )
   if (answer?.length === 0) {
@@ -49,7 +49,7 @@ export function TopicGroups({ topic }: { readonly topic: string }) {
                   <GroupState state={state} />
                 </td>
                 <td class="number">
-                  <LagFigure of={lag} />
+                  <LagValue of={lag} />
                 </td>
               </tr>
             ))}

@@ -1,8 +1,8 @@
 // The page of one topic, with tabs for its records, log, groups and settings, and a menu of
 // actions.
 import { useState } from 'preact/hooks'
-import type { Decoders, TopicFacts, WholeRecord } from '../contract.ts'
-import { go, pathTo } from './address.ts'
+import type { Decoders, TopicInfo, FullRecord } from '../contract.ts'
+import { navigate, pathTo } from './routing.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
 import { useDecoders } from './decoder-dialog.tsx'
@@ -20,11 +20,11 @@ import { RecordsView } from './records-view.tsx'
 import { SettingsView } from './settings-view.tsx'
 import { TopicGroups } from './topic-groups.tsx'
 
-const FACTS_EVERY_MS = 2000
+const POLL_INTERVAL_MS = 2000
 const TABS = { records: 'Records', log: 'Log', groups: 'Groups', settings: 'Settings' } as const
 
-type Doing =
-  | { readonly what: 'produce'; readonly like?: WholeRecord }
+type OpenDialog =
+  | { readonly what: 'produce'; readonly like?: FullRecord }
   | { readonly what: 'export' | 'import' | 'grow' | 'clone' | 'empty' | 'delete' }
 
 interface TopicPageProps {
@@ -34,18 +34,18 @@ interface TopicPageProps {
 }
 
 export function TopicPage({ topic, tab, query }: TopicPageProps) {
-  const { answer: facts, error } = usePolled('topic', FACTS_EVERY_MS, (signal) =>
+  const { answer: facts, error } = usePolled('topic', POLL_INTERVAL_MS, (signal) =>
     ask('topic', { topic }, signal),
   )
-  const [doing, setDoing] = useState<Doing>()
+  const [dialog, setDialog] = useState<OpenDialog>()
   const [turn, setTurn] = useState(0)
   const [decoders, setDecoders] = useDecoders(topic)
   const canChange = useCanChange()
-  const produce = (like?: WholeRecord): void => {
-    if (canChange) setDoing(like === undefined ? { what: 'produce' } : { what: 'produce', like })
+  const produce = (like?: FullRecord): void => {
+    if (canChange) setDialog(like === undefined ? { what: 'produce' } : { what: 'produce', like })
   }
   const done = (): void => {
-    setDoing(undefined)
+    setDialog(undefined)
     setTurn(turn + 1)
   }
   return (
@@ -64,14 +64,14 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
         <Menu
           label="More"
           items={[
-            ['Export records…', () => setDoing({ what: 'export' })],
+            ['Export records…', () => setDialog({ what: 'export' })],
             ...(canChange
               ? ([
-                  ['Import records…', () => setDoing({ what: 'import' })],
-                  ['Add partitions…', () => setDoing({ what: 'grow' })],
-                  ['Clone topic…', () => setDoing({ what: 'clone' })],
-                  ['Delete all records…', () => setDoing({ what: 'empty' })],
-                  ['Delete topic…', () => setDoing({ what: 'delete' })],
+                  ['Import records…', () => setDialog({ what: 'import' })],
+                  ['Add partitions…', () => setDialog({ what: 'grow' })],
+                  ['Clone topic…', () => setDialog({ what: 'clone' })],
+                  ['Delete all records…', () => setDialog({ what: 'empty' })],
+                  ['Delete topic…', () => setDialog({ what: 'delete' })],
                 ] as const)
               : []),
           ]}
@@ -98,12 +98,12 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
       ) : (
         <RecordsView {...{ topic, facts, query, turn, produce, decoders, setDecoders }} />
       )}
-      <Doings {...{ topic, facts, query, decoders, doing, done }} />
+      <TopicDialogs {...{ topic, facts, query, decoders, doing: dialog, done }} />
     </section>
   )
 }
 
-function Summary({ facts }: { readonly facts: TopicFacts | undefined }) {
+function Summary({ facts }: { readonly facts: TopicInfo | undefined }) {
   if (facts === undefined) return null
   const { partitions, policy } = facts
   const records = partitions.reduce((sum, { start, end }) => sum + end - start, 0)
@@ -119,22 +119,22 @@ function Summary({ facts }: { readonly facts: TopicFacts | undefined }) {
   )
 }
 
-interface DoingsProps {
+interface TopicDialogsProps {
   readonly topic: string
-  readonly facts: TopicFacts | undefined
+  readonly facts: TopicInfo | undefined
   readonly query: URLSearchParams
   readonly decoders: Decoders
-  readonly doing: Doing | undefined
+  readonly doing: OpenDialog | undefined
   readonly done: () => void
 }
 
-function Doings({ topic, facts, query, decoders, doing, done }: DoingsProps) {
+function TopicDialogs({ topic, facts, query, decoders, doing: dialog, done }: TopicDialogsProps) {
   const partitions = facts?.partitions.length ?? 1
-  switch (doing?.what) {
+  switch (dialog?.what) {
     case undefined:
       return null
     case 'produce': {
-      const like = doing.like === undefined ? {} : { like: doing.like }
+      const like = dialog.like === undefined ? {} : { like: dialog.like }
       return <ProduceDialog {...{ topic, partitions, decoders }} {...like} onClose={done} />
     }
     case 'export':
@@ -149,7 +149,7 @@ function Doings({ topic, facts, query, decoders, doing, done }: DoingsProps) {
       return (
         <Confirm
           title={`Delete all records of ${topic}`}
-          text="This cannot be undone. The topic is kept, and new records continue from the current end offsets."
+          text="This cannot be undone. The topic is kept, and its offsets are not reset."
           action="Delete all records"
           onClose={done}
           run={() => ask('emptyTopic', { topic })}
@@ -165,7 +165,7 @@ function Doings({ topic, facts, query, decoders, doing, done }: DoingsProps) {
           onClose={done}
           run={async () => {
             await ask('deleteTopic', { topic })
-            go(pathTo('topics'))
+            navigate(pathTo('topics'))
           }}
         />
       )

@@ -2,7 +2,7 @@
 import { useContext, useEffect, useMemo, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
 import type { TopicEntry } from '../contract.ts'
-import { change, go, pathTo } from './address.ts'
+import { updateQuery, navigate, pathTo } from './routing.ts'
 import { ask } from './ask.ts'
 import { ClusterContext, useCanChange } from './cluster.ts'
 import { Failure } from './dialog.tsx'
@@ -12,9 +12,9 @@ import { usePolled } from './hooks.ts'
 import { NewTopicDialog } from './new-topic.tsx'
 import { Rows } from './rows.tsx'
 import { type Order, orderIn, SortHead } from './sort-head.tsx'
-import { type Figures, useFigures } from './topic-figures.ts'
+import { type StatsByTopic, useStats } from './topic-stats.ts'
 
-const NAMES_EVERY_MS = 5000
+const POLL_INTERVAL_MS = 5000
 
 type Sort = 'name' | 'partitions' | 'records' | 'bytes' | 'rate'
 
@@ -27,7 +27,7 @@ const HEADS: readonly (readonly [sort: Sort, title: string])[] = [
 ]
 
 export function TopicsPage({ query }: { readonly query: URLSearchParams }) {
-  const { answer, error, reload } = usePolled('topics', NAMES_EVERY_MS, (signal) =>
+  const { answer, error, reload } = usePolled('topics', POLL_INTERVAL_MS, (signal) =>
     ask('topics', {}, signal),
   )
   const [isCreating, setIsCreating] = useState(false)
@@ -58,7 +58,7 @@ export function TopicsPage({ query }: { readonly query: URLSearchParams }) {
         )}
       >
         {answer !== undefined && topics.length === 0 ? (
-          <Nothing isFiltered={query.has('q')} create={() => setIsCreating(true)} />
+          <EmptyState isFiltered={query.has('q')} create={() => setIsCreating(true)} />
         ) : null}
       </Rows>
       {isCreating ? <NewTopicDialog onClose={close} /> : null}
@@ -76,13 +76,16 @@ function useSorted(all: readonly TopicEntry[], query: URLSearchParams) {
   )
   const [seen, setSeen] = useState<readonly [number, number]>([0, 40])
   const [names, setNames] = useState<readonly string[]>([])
-  const fitting = useMemo(() => {
+  const matching = useMemo(() => {
     return all.filter(({ name, isInternal }) => {
       return (withInternal || !isInternal) && name.toLowerCase().includes(wanted)
     })
   }, [all, wanted, withInternal])
-  const figures = useFigures(fitting, names)
-  const topics = useMemo(() => sorted(fitting, figures, sort, isUp), [fitting, figures, sort, isUp])
+  const figures = useStats(matching, names)
+  const topics = useMemo(
+    () => sorted(matching, figures, sort, isUp),
+    [matching, figures, sort, isUp],
+  )
   useEffect(() => setNames(topics.slice(...seen).map(({ name }) => name)), [topics, seen])
   return { topics, figures, sort, isUp, setSeen }
 }
@@ -107,7 +110,7 @@ function TopicsBar({ count: length, first, query, hasInternal, create }: TopicsB
         query={query}
         by="name"
         onEnter={() => {
-          if (first !== undefined) go(pathTo('topics', first))
+          if (first !== undefined) navigate(pathTo('topics', first))
         }}
       />
       {hasInternal ? (
@@ -115,7 +118,7 @@ function TopicsBar({ count: length, first, query, hasInternal, create }: TopicsB
           <input
             type="checkbox"
             checked={withInternal}
-            onChange={() => change({ internal: withInternal ? null : 'yes' })}
+            onChange={() => updateQuery({ internal: withInternal ? null : 'yes' })}
           />
           Show internal topics
         </label>
@@ -148,7 +151,7 @@ function Heads(order: Order<Sort>) {
 
 interface TopicRowProps {
   readonly topic: TopicEntry
-  readonly figures: Figures
+  readonly figures: StatsByTopic
 }
 
 function TopicRow({ topic, figures }: TopicRowProps) {
@@ -198,7 +201,7 @@ function shown(value: number | null | undefined, format: (value: number) => stri
 
 function sorted(
   topics: readonly TopicEntry[],
-  figures: Figures,
+  figures: StatsByTopic,
   sort: Sort,
   isUp: boolean,
 ): readonly TopicEntry[] {
@@ -211,12 +214,12 @@ function sorted(
   return topics.toSorted((one, other) => sign * (value(one) - value(other)))
 }
 
-interface NothingProps {
+interface EmptyStateProps {
   readonly isFiltered: boolean
   readonly create: () => void
 }
 
-function Nothing({ isFiltered, create }: NothingProps) {
+function EmptyState({ isFiltered, create }: EmptyStateProps) {
   const canChange = useCanChange()
   const cluster = useContext(ClusterContext)
   if (isFiltered) return <p class="empty">No topics match the filter.</p>

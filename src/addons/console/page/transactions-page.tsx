@@ -1,8 +1,8 @@
 // The Transactions page. It lists open transactions, their state and the offsets at which they
 // block consumers.
 import { useState } from 'preact/hooks'
-import type { TransactionFacts, TransactionPlace } from '../contract.ts'
-import { pathTo } from './address.ts'
+import type { TransactionInfo, TransactionPartition } from '../contract.ts'
+import { pathTo } from './routing.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
 import { Confirm, Failure } from './dialog.tsx'
@@ -10,10 +10,10 @@ import { age, count, fullTime } from './format.ts'
 import { usePolled } from './hooks.ts'
 import { MissingCoordinators } from './missing-coordinators.tsx'
 
-const EVERY_MS = 2000
+const POLL_INTERVAL_MS = 2000
 
 export function TransactionsPage() {
-  const { answer, error, reload } = usePolled('transactions', EVERY_MS, (signal) =>
+  const { answer, error, reload } = usePolled('transactions', POLL_INTERVAL_MS, (signal) =>
     ask('transactions', {}, signal),
   )
   const [aborted, setAborted] = useState<string>()
@@ -56,7 +56,7 @@ export function TransactionsPage() {
       {aborted === undefined ? null : (
         <Confirm
           title={`Abort the transaction of ${aborted}`}
-          text="Consumers with read_committed will never see the transaction’s records, and its producer must be restarted."
+          text="Consumers with read_committed will skip its records. The producer must restart."
           action="Abort transaction"
           onClose={() => {
             setAborted(undefined)
@@ -69,7 +69,7 @@ export function TransactionsPage() {
   )
 }
 
-function Transaction({ of }: { readonly of: TransactionFacts }) {
+function Transaction({ of }: { readonly of: TransactionInfo }) {
   const { transactionalId, state, startedAt, places } = of
   return (
     <div class="grow">
@@ -82,17 +82,17 @@ function Transaction({ of }: { readonly of: TransactionFacts }) {
           open for {age(Date.now() - startedAt)}
         </span>
       </p>
-      <p>{sentenceOn(of)}</p>
+      <p>{describeState(of)}</p>
       <p class="faint">
         {places.length === 0
           ? 'The transaction has not written any records yet.'
-          : places.map(Place)}
+          : places.map(PartitionLink)}
       </p>
     </div>
   )
 }
 
-function sentenceOn({ state, startedAt, timeoutMs }: TransactionFacts): string {
+function describeState({ state, startedAt, timeoutMs }: TransactionInfo): string {
   if (state === 'PrepareCommit')
     return 'The transaction is being committed. Commit markers are being written to its partitions.'
   if (state === 'PrepareAbort')
@@ -102,7 +102,7 @@ function sentenceOn({ state, startedAt, timeoutMs }: TransactionFacts): string {
   return `Waiting for the producer to commit or abort. The transaction ${end}.`
 }
 
-function Place({ topic, partition, startOffset }: TransactionPlace) {
+function PartitionLink({ topic, partition, startOffset }: TransactionPartition) {
   return (
     <span class="place" key={`${topic} ${partition}`}>
       <a href={pathTo('topics', topic, 'log')}>

@@ -1,6 +1,6 @@
 // The dialog for creating a SCRAM user or changing a user's password.
 import { useState } from 'preact/hooks'
-import type { Mechanism, UserFacts } from '../contract.ts'
+import type { Mechanism, UserInfo } from '../contract.ts'
 import { ask } from './ask.ts'
 import { Dialog, Form, useAction } from './dialog.tsx'
 import { TextField } from './fields.tsx'
@@ -8,9 +8,9 @@ import { TextField } from './fields.tsx'
 const MECHANISMS: readonly Mechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512']
 
 interface UserProps {
-  readonly of?: UserFacts
+  readonly of?: UserInfo
   /** The existing users. A new user must not have the same name as one of them. */
-  readonly others?: readonly UserFacts[]
+  readonly others?: readonly UserInfo[]
   readonly onClose: () => void
 }
 

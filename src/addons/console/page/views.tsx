@@ -2,7 +2,7 @@
 // an entry here.
 import type { ComponentChildren } from 'preact'
 import { AccessPage } from './access-page.tsx'
-import type { Address } from './address.ts'
+import type { Route } from './routing.ts'
 import { ClientsPage } from './clients-page.tsx'
 import { GroupPage } from './group-page.tsx'
 import { GroupsPage } from './groups-page.tsx'
@@ -17,7 +17,7 @@ export interface View {
   readonly title: string
   /** The second key of the page's shortcut. For example, `g t` opens the Topics page. */
   readonly key: string
-  readonly show: (address: Address) => ComponentChildren
+  readonly show: (address: Route) => ComponentChildren
 }
 
 export const VIEWS: readonly View[] = [

@@ -3,34 +3,34 @@
 import { isUtf8 } from 'node:buffer'
 import type { PlacedRecord } from '../../client/index.ts'
 import { looksBinary } from './binary-content.ts'
-import type { Content, Decoded, RecordRow, Shown } from './contract.ts'
-import type { Decoding } from './decoding.ts'
+import type { Content, Decoded, RecordRow, ContentPreview } from './contract.ts'
+import type { RecordDecoder } from './decoding.ts'
 import { bufferOf } from './plain-codecs.ts'
 
 /**
  * The preview length, which is enough for a wide row. Shorter values are sent in full and can be
  * opened without another request.
  */
-const MOST_TEXT_BYTES = 1024
-const MOST_HEX_BYTES = 128
-const MOST_HEADERS = 50
+const MAX_TEXT_BYTES = 1024
+const MAX_HEX_BYTES = 128
+const MAX_HEADERS = 50
 /** Truncation can split a UTF-8 character, leaving up to this many of its bytes at the end. */
-const MOST_CUT_BYTES = 3
+const MAX_CUT_BYTES = 3
 
-export function rowOf(record: PlacedRecord, decoding?: Decoding): RecordRow {
+export function rowOf(record: PlacedRecord, decoding?: RecordDecoder): RecordRow {
   const decoded = decoding?.record(record)
   const { partition, offset, timestamp, key, value, headers, producerId, transaction } = record
-  const shownHeaders = headers.slice(0, MOST_HEADERS).map((header) => {
-    return { name: header.key, value: shown(header.value) }
+  const shownHeaders = headers.slice(0, MAX_HEADERS).map((header) => {
+    return { name: header.key, value: previewOf(header.value) }
   })
   return {
     partition,
     offset,
     timestamp,
-    key: shownAs(key, decoded?.key),
-    value: shownAs(value, decoded?.value),
+    key: decodedPreviewOf(key, decoded?.key),
+    value: decodedPreviewOf(value, decoded?.value),
     headers: shownHeaders,
-    ...(headers.length > MOST_HEADERS ? { hasMoreHeaders: true } : {}),
+    ...(headers.length > MAX_HEADERS ? { hasMoreHeaders: true } : {}),
     ...(producerId < 0 ? {} : { producerId }),
     ...(transaction === null
       ? {}
@@ -38,39 +38,42 @@ export function rowOf(record: PlacedRecord, decoding?: Decoding): RecordRow {
   }
 }
 
-function shownAs(bytes: Uint8Array | null, decoded: Decoded | undefined): Shown | null {
-  if (bytes === null || decoded === undefined) return shown(bytes)
-  if ('problem' in decoded) return { ...shown(bytes)!, problem: decoded.problem }
+function decodedPreviewOf(
+  bytes: Uint8Array | null,
+  decoded: Decoded | undefined,
+): ContentPreview | null {
+  if (bytes === null || decoded === undefined) return previewOf(bytes)
+  if ('problem' in decoded) return { ...previewOf(bytes)!, problem: decoded.problem }
   // Take one character more than the limit, so that truncation is detected.
-  const head = Buffer.from(decoded.text.slice(0, MOST_TEXT_BYTES + 1))
+  const head = Buffer.from(decoded.text.slice(0, MAX_TEXT_BYTES + 1))
   return { ...(inText(head) ?? inHex(head)), bytes: bytes.length, format: decoded.format }
 }
 
-export function shown(bytes: Uint8Array | null): Shown | null {
+export function previewOf(bytes: Uint8Array | null): ContentPreview | null {
   if (bytes === null) return null
   const text = inText(bytes)
   return text === undefined || looksBinary(text.text) ? inHex(bytes) : text
 }
 
 /** Returns undefined if the bytes are not valid UTF-8. */
-function inText(bytes: Uint8Array): Shown | undefined {
+function inText(bytes: Uint8Array): ContentPreview | undefined {
   const { length } = bytes
-  if (length <= MOST_TEXT_BYTES) {
+  if (length <= MAX_TEXT_BYTES) {
     if (isUtf8(bytes)) return { text: textOf(bytes), bytes: length }
   } else {
-    for (let cut = 0; cut <= MOST_CUT_BYTES; cut++) {
-      const head = bytes.subarray(0, MOST_TEXT_BYTES - cut)
+    for (let cut = 0; cut <= MAX_CUT_BYTES; cut++) {
+      const head = bytes.subarray(0, MAX_TEXT_BYTES - cut)
       if (isUtf8(head)) return { text: textOf(head), bytes: length, isCut: true }
     }
   }
   return undefined
 }
 
-function inHex(bytes: Uint8Array): Shown {
+function inHex(bytes: Uint8Array): ContentPreview {
   const { length } = bytes
-  const text = bufferOf(bytes.subarray(0, MOST_HEX_BYTES)).toString('hex')
+  const text = bufferOf(bytes.subarray(0, MAX_HEX_BYTES)).toString('hex')
   const binary = { text, bytes: length, isBinary: true } as const
-  return length > MOST_HEX_BYTES ? { ...binary, isCut: true } : binary
+  return length > MAX_HEX_BYTES ? { ...binary, isCut: true } : binary
 }
 
 export function contentOf(bytes: Uint8Array | null): Content {

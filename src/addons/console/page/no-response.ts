@@ -1,7 +1,7 @@
 // The error for a request that got no response. The server may or may not have carried out the
 // request.
 
-export class NoAnswer extends Error {
+export class NoResponseError extends Error {
   constructor(cause?: unknown) {
     super(
       'The Samsa console server is not responding. Check that it is still running. This page ' +

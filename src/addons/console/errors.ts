@@ -7,12 +7,12 @@ import { PeerError } from '../../net/peer.ts'
 import { InvalidRecord, InvalidSchema, RegistryError } from '../registry/serde/index.ts'
 
 /** An API error with an HTTP status and a message that is shown to the user. */
-export class Refused extends Error {
+export class ConsoleError extends Error {
   override readonly name = 'Refused'
   readonly status: number
 
-  constructor(sentence: string, status = 409, cause?: unknown) {
-    super(sentence, cause === undefined ? {} : { cause })
+  constructor(message: string, status = 409, cause?: unknown) {
+    super(message, cause === undefined ? {} : { cause })
     this.status = status
   }
 }
@@ -21,11 +21,15 @@ export class Refused extends Error {
  * Creates the error for a Kafka error code. The message consists of `what` failed, the error name,
  * the broker's message and a hint.
  */
-export function refused(what: string, errorCode: number, message: string | null): Refused {
+export function kafkaFailure(
+  what: string,
+  errorCode: number,
+  message: string | null,
+): ConsoleError {
   const name = errorName(errorCode)
   const reason = message === null || message === '' ? '' : ` ${message.replace(/\.?$/, '.')}`
   const hint = HINTS[name]
-  return new Refused(`${what}: ${name}.${reason}${hint === undefined ? '' : ` ${hint}`}`)
+  return new ConsoleError(`${what}: ${name}.${reason}${hint === undefined ? '' : ` ${hint}`}`)
 }
 
 const HINTS: Readonly<Record<string, string>> = {
@@ -45,26 +49,26 @@ const HINTS: Readonly<Record<string, string>> = {
 }
 
 export function statusOf(error: unknown): number {
-  if (error instanceof Refused) return error.status
+  if (error instanceof ConsoleError) return error.status
   if (error instanceof KafkaError) return error.code === 'UNKNOWN_TOPIC_OR_PARTITION' ? 404 : 409
   if (error instanceof ClientError || error instanceof PeerError) return 502
   if (error instanceof RegistryError) return error.status === 404 ? 404 : 502
-  if (isAboutSchemas(error)) return 400
+  if (isSchemaError(error)) return 400
   // A TypeError or RangeError usually means that the request does not match the types in
   // contract.ts.
   return isError(error, TypeError) || isError(error, RangeError) ? 400 : 500
 }
 
-export function sentenceOf(error: unknown): string {
-  if (error instanceof Refused || isAboutSchemas(error)) return error.message
+export function errorMessageOf(error: unknown): string {
+  if (error instanceof ConsoleError || isSchemaError(error)) return error.message
   if (error instanceof KafkaError) {
     const hint = HINTS[error.code]
-    return `${capital(error.message)}.${hint === undefined ? '' : ` ${hint}`}`
+    return `${capitalize(error.message)}.${hint === undefined ? '' : ` ${hint}`}`
   }
   if (error instanceof ClientError && error.code === 'NO_BROKER') {
     return 'No broker is reachable. This page reconnects automatically.'
   }
-  if (error instanceof ClientError) return `${capital(error.message)}.`
+  if (error instanceof ClientError) return `${capitalize(error.message)}.`
   if (error instanceof PeerError) return `The connection to the broker failed: ${error.message}.`
   return `Internal error (this is a bug in Samsa): ${String(error)}`
 }
@@ -73,10 +77,10 @@ export function sentenceOf(error: unknown): string {
  * Returns whether this is a schema or registry error. Their messages can be shown to users
  * unchanged.
  */
-export function isAboutSchemas(error: unknown): error is Error {
+export function isSchemaError(error: unknown): error is Error {
   return [InvalidRecord, InvalidSchema, RegistryError].some((kind) => error instanceof kind)
 }
 
-function capital(text: string): string {
+function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1)
 }

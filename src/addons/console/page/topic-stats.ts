@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import type { TopicEntry } from '../contract.ts'
 import { ask } from './ask.ts'
 
-export interface TopicFigure {
+export interface TopicStats {
   readonly records: number | null
   readonly bytes: number | null
   readonly policy: string | null
@@ -15,13 +15,13 @@ export interface TopicFigure {
   readonly rate: number | undefined
 }
 
-export type Figures = ReadonlyMap<string, TopicFigure>
+export type StatsByTopic = ReadonlyMap<string, TopicStats>
 
-const PORTION = 500
+const CHUNK_SIZE = 500
 const AGAIN_MS = 2000
 
-export function useFigures(topics: readonly TopicEntry[], seen: readonly string[]): Figures {
-  const [figures, setFigures] = useState<Figures>(new Map())
+export function useStats(topics: readonly TopicEntry[], seen: readonly string[]): StatsByTopic {
+  const [figures, setFigures] = useState<StatsByTopic>(new Map())
   const known = useRef(figures)
   const look = async (names: readonly string[], signal: AbortSignal): Promise<void> => {
     if (names.length === 0) return
@@ -48,9 +48,9 @@ export function useFigures(topics: readonly TopicEntry[], seen: readonly string[
     const left = new AbortController()
     const all = async (): Promise<void> => {
       const missing = topics.filter(({ name }) => !known.current.has(name))
-      for (let i = 0; i < missing.length && !left.signal.aborted; i += PORTION) {
-        const portion = missing.slice(i, i + PORTION).map(({ name }) => name)
-        await look(portion, left.signal)
+      for (let i = 0; i < missing.length && !left.signal.aborted; i += CHUNK_SIZE) {
+        const chunk = missing.slice(i, i + CHUNK_SIZE).map(({ name }) => name)
+        await look(chunk, left.signal)
       }
     }
     // Errors are ignored here, because the page already shows a banner when the cluster is

@@ -3,7 +3,7 @@
 import type { GroupLag } from '../contract.ts'
 import { briefCount, count, plural } from './format.ts'
 
-export function LagFigure({ of: { lag, unknownLags } }: { readonly of: GroupLag }) {
+export function LagValue({ of: { lag, unknownLags } }: { readonly of: GroupLag }) {
   if (lag === null) return <span title="Lag unknown">–</span>
   if (unknownLags === 0) return <span title={count(lag)}>{briefCount(lag)}</span>
   const without = `excluding ${plural(unknownLags, 'partition')} with unknown lag`

@@ -4,7 +4,7 @@ import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { type Client, type GroupType, sharePlaces } from '../../client/index.ts'
 
-export interface GroupPlace {
+export interface GroupPosition {
   readonly offset: number
   /**
    * The lag of a share group as reported by the broker, or null if the broker does not report it.
@@ -14,7 +14,7 @@ export interface GroupPlace {
 }
 
 /** A group's positions by topic and partition. */
-export type GroupPlaces = ReadonlyMap<string, ReadonlyMap<number, GroupPlace>>
+export type GroupPositions = ReadonlyMap<string, ReadonlyMap<number, GroupPosition>>
 
 interface Coordinated {
   readonly group: string
@@ -23,12 +23,12 @@ interface Coordinated {
 }
 
 /** Returns the positions by group. Partitions in which a group has no position are omitted. */
-export async function placesOf(
+export async function fetchPositions(
   client: Client,
   groups: readonly Coordinated[],
   topic?: { readonly name: string; readonly partitions: readonly number[] },
-): Promise<Map<string, GroupPlaces>> {
-  const found = new Map<string, GroupPlaces>()
+): Promise<Map<string, GroupPositions>> {
+  const found = new Map<string, GroupPositions>()
   const ask = async (isShare: boolean, to: number): Promise<void> => {
     const own = groups.filter(({ type, node }) => node === to && (type === 'share') === isShare)
     if (own.length === 0) return
@@ -47,7 +47,7 @@ async function starts(
   client: Client,
   groups: readonly string[],
   to: number,
-): Promise<[string, GroupPlaces][]> {
+): Promise<[string, GroupPositions][]> {
   const found = await sharePlaces(client, groups, to)
   return Array.from(found, ([group, topics]) => [
     group,
@@ -73,7 +73,7 @@ async function committed(
   groups: readonly string[],
   to: number,
   topic?: { readonly name: string; readonly partitions: readonly number[] },
-): Promise<[string, GroupPlaces][]> {
+): Promise<[string, GroupPositions][]> {
   const topics =
     topic === undefined ? null : [{ name: topic.name, partitionIndexes: topic.partitions }]
   const draft = { groups: groups.map((groupId) => ({ groupId, topics })) }
@@ -82,13 +82,13 @@ async function committed(
     .filter(({ errorCode }) => errorCode === errors.NONE)
     .map((group) => [
       group.groupId,
-      new Map(group.topics.map(({ name, partitions }) => [name, placesIn(partitions)])),
+      new Map(group.topics.map(({ name, partitions }) => [name, toPositions(partitions)])),
     ])
 }
 
-function placesIn(
+function toPositions(
   partitions: readonly { readonly partitionIndex: number; readonly committedOffset: number }[],
-): Map<number, GroupPlace> {
+): Map<number, GroupPosition> {
   const known = partitions.filter(({ committedOffset }) => committedOffset >= 0)
   return new Map(known.map((each) => [each.partitionIndex, { offset: each.committedOffset }]))
 }

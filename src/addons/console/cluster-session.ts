@@ -52,9 +52,9 @@ export interface ConsoleOptions {
  * The request timeout. A hung node delays a page for at most this long before the client tries
  * another node.
  */
-const PATIENCE_MS = 15_000
+const REQUEST_TIMEOUT_MS = 15_000
 
-export class Around {
+export class ClusterSession {
   readonly options: ConsoleOptions
   readonly codecs = new Codecs()
   readonly schemas: Schemas
@@ -93,7 +93,7 @@ export class Around {
    * Runs `use` with a dedicated client, because a long-polling Fetch would block later requests on
    * a shared connection.
    */
-  async apart<Result>(use: (client: Client) => Promise<Result>): Promise<Result> {
+  async withDedicatedClient<Result>(use: (client: Client) => Promise<Result>): Promise<Result> {
     const client = await this.#connect()
     try {
       return await use(client)
@@ -127,7 +127,7 @@ export class Around {
       clock,
       bootstrap,
       clientId: CONSOLE_CLIENT_ID,
-      requestTimeoutMs: PATIENCE_MS,
+      requestTimeoutMs: REQUEST_TIMEOUT_MS,
     })
   }
 }

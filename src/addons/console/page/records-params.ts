@@ -1,12 +1,12 @@
 // Parses the state of the Records tab from the URL query, such as
 // ?from=time:2026-12-24T18:00:00&partition=2&q=text.
-import type { Place } from '../contract.ts'
+import type { StartPosition } from '../contract.ts'
 import { ZONE } from './format.ts'
-import type { RecordsQuestion } from './records-state.ts'
+import type { RecordsQuery } from './records-state.ts'
 import { kindOf, type SearchKind } from './search-kind.ts'
 
-export interface Wish {
-  readonly question: RecordsQuestion
+export interface RecordsParams {
+  readonly question: RecordsQuery
   readonly text: string
   readonly kind: SearchKind
   readonly isLive: boolean
@@ -14,12 +14,12 @@ export interface Wish {
   readonly open: { readonly partition: number; readonly offset: number } | undefined
 }
 
-export function wishIn(topic: string, query: URLSearchParams): Wish {
+export function parseRecordsParams(topic: string, query: URLSearchParams): RecordsParams {
   const text = query.get('q') ?? ''
   const chosen = query.get('as')
   const kind = chosen === 'text' || chosen === 'expression' ? chosen : kindOf(text)
   const partition = query.get('partition')
-  const place = placeOf(query.get('from') ?? '')
+  const place = parseStartPosition(query.get('from') ?? '')
   const [, openPartition, openOffset] = /^(\d+):(\d+)$/.exec(query.get('record') ?? '') ?? []
   const search = kind === 'expression' ? { expression: text, zone: ZONE } : { text }
   return {
@@ -40,7 +40,7 @@ export function wishIn(topic: string, query: URLSearchParams): Wish {
   }
 }
 
-function placeOf(text: string): Place {
+function parseStartPosition(text: string): StartPosition {
   if (text === 'oldest') return { at: 'oldest' }
   const [, at, value = ''] = /^(offset|time):(.+)$/.exec(text) ?? []
   if (at === 'offset' && /^\d+$/.test(value)) return { at, offset: Number(value) }

@@ -2,7 +2,7 @@
 // back button works. Components do not keep their own copy of that state.
 import { useEffect, useState } from 'preact/hooks'
 
-export interface Address {
+export interface Route {
   /** The decoded path segments. For example, /topics/orders is ['topics', 'orders']. */
   readonly words: readonly string[]
   readonly query: URLSearchParams
@@ -11,7 +11,7 @@ export interface Address {
 /** Query parameters to set. A null value removes the parameter. */
 export type Changes = Readonly<Record<string, string | null>>
 
-const MOVED = 'samsa:moved'
+const NAVIGATED = 'samsa:moved'
 
 /**
  * The current cluster's name in a multi-cluster console. Switching clusters reloads the page, so no
@@ -21,7 +21,7 @@ export const CLUSTER = /^\/clusters\/([^/]+)/.exec(location.pathname)?.[1]
 /** The prefix of every path for the current cluster. */
 export const ROOT = CLUSTER === undefined ? '' : `/clusters/${CLUSTER}`
 
-export function address(): Address {
+export function currentRoute(): Route {
   const words = location.pathname
     .slice(ROOT.length)
     .split('/')
@@ -39,26 +39,26 @@ function decoded(word: string): string {
 }
 
 /** Returns the current route, and rerenders the component when it changes. */
-export function useAddress(): Address {
-  const [current, setCurrent] = useState(address)
+export function useRoute(): Route {
+  const [current, setCurrent] = useState(currentRoute)
   useEffect(() => {
-    const look = (): void => setCurrent(address())
+    const look = (): void => setCurrent(currentRoute())
     addEventListener('popstate', look)
-    addEventListener(MOVED, look)
+    addEventListener(NAVIGATED, look)
     return () => {
       removeEventListener('popstate', look)
-      removeEventListener(MOVED, look)
+      removeEventListener(NAVIGATED, look)
     }
   }, [])
   return current
 }
 
 /** Navigates to a URL. Set `replace` for minor changes that should not add a history entry. */
-export function go(to: string, { replace = false }: { replace?: boolean } = {}): void {
+export function navigate(to: string, { replace = false }: { replace?: boolean } = {}): void {
   if (to === location.pathname + location.search) return
   if (replace) history.replaceState(null, '', to)
   else history.pushState(null, '', to)
-  dispatchEvent(new Event(MOVED))
+  dispatchEvent(new Event(NAVIGATED))
 }
 
 export function pathTo(...words: readonly string[]): string {
@@ -84,8 +84,8 @@ export function withQuery(changes: Changes, path = location.pathname): string {
   return text === '' ? path : `${path}?${text}`
 }
 
-export function change(changes: Changes, options?: { replace?: boolean }): void {
-  go(withQuery(changes), options)
+export function updateQuery(changes: Changes, options?: { replace?: boolean }): void {
+  navigate(withQuery(changes), options)
 }
 
 /** A click handler for the whole page that follows internal links without reloading. */
@@ -95,5 +95,5 @@ export function followLinks(event: MouseEvent): void {
   if (!link || !isPlain || link.target !== '' || link.hasAttribute('download')) return
   if (link.origin !== location.origin || event.defaultPrevented) return
   event.preventDefault()
-  go(link.pathname + link.search)
+  navigate(link.pathname + link.search)
 }
