@@ -6,8 +6,12 @@ import type { RunningBroker } from './broker/assembly/running.ts'
 import { startBroker as start } from './broker/local-broker.ts'
 import { loadConfig } from './config/load.ts'
 import { StartFailure } from './config/start-failure.ts'
-import { refuseUnsupported } from './config/supported.ts'
-import { givenOptions, inWordsOfOptions, type StartBrokerOptions } from './config/start-options.ts'
+import { rejectUnsupported } from './config/supported.ts'
+import {
+  checkStartOptions,
+  replaceFlagsWithOptions,
+  type StartBrokerOptions,
+} from './config/start-options.ts'
 import { silentLogger } from '../base/logger.ts'
 import { isTestRunner } from '../base/test-runner.ts'
 
@@ -26,12 +30,12 @@ export { createLogger, type Logger, type LogOptions, silentLogger } from '../bas
  */
 export async function startBroker(options: StartBrokerOptions = {}): Promise<RunningBroker> {
   try {
-    const broker = await startWith(givenOptions(options))
+    const broker = await startWith(checkStartOptions(options))
     if (isTestRunner()) broker.unref()
     return broker
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
-    throw new StartFailure(inWordsOfOptions(error.message), error.exitCode, error.cause)
+    throw new StartFailure(replaceFlagsWithOptions(error.message), error.exitCode, error.cause)
   }
 }
 
@@ -39,7 +43,7 @@ async function startWith(options: StartBrokerOptions): Promise<RunningBroker> {
   const set = Object.entries(options.config ?? {}).map(([name, value]) => `${name}=${value}`)
   if (options.dataDir !== undefined) set.push(`log.dirs=${options.dataDir}`)
   const config = loadConfig(options.port === undefined ? { set } : { set, port: options.port })
-  refuseUnsupported(config)
+  rejectUnsupported(config)
   const log = options.log ?? silentLogger
   for (const warning of config.warnings) log.warn(warning)
   return start({

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { startBroker, StartFailure } from '../src/index.ts'
-import { inWordsOfOptions } from '../src/config/start-options.ts'
+import { replaceFlagsWithOptions } from '../src/config/start-options.ts'
 import { isTestRunner } from '../base/test-runner.ts'
 import { listFiles, readSource } from './support/source-tree.ts'
 
@@ -68,7 +68,7 @@ test('no sentence advises flags to a program', async () => {
   expect(flags.length).toBeGreaterThan(2)
   // A whole command that a person may type is right whoever started the broker.
   const advice = flags.filter((line) => !/'samsa [a-z]+ /.test(line))
-  expect(advice.map(inWordsOfOptions).filter((line) => /[ (]--[a-z]/.test(line))).toEqual([])
+  expect(advice.map(replaceFlagsWithOptions).filter((line) => /[ (]--[a-z]/.test(line))).toEqual([])
 })
 
 test('a process ends with its tests, and stays where it is a server', () => {

@@ -199,11 +199,11 @@ export class BatchView {
 export function nextBatch(buffer: Uint8Array, offset: number, end: number): number {
   if (end - offset < MAGIC_AT + 1) return 0
   const size = int32At(buffer, offset + LENGTH_AT) + LOG_OVERHEAD
-  const least =
+  const minSize =
     buffer[offset + MAGIC_AT]! >= MAGIC_V2
       ? RECORD_BATCH_OVERHEAD
       : LOG_OVERHEAD + LEGACY_MINIMUM_BYTES
-  return size < least || size > end - offset ? 0 : size
+  return size < minSize || size > end - offset ? 0 : size
 }
 
 /** Why a batch is rejected: the name of the Kafka error and a human-readable message. */

@@ -77,7 +77,7 @@ export function buildBatch(
 ): Buffer {
   const baseTimestamp = fields.deleteHorizon ?? records[0]?.timestamp ?? NO_TIMESTAMP
   const codec = fields.codec ?? 0
-  const placed = records.map((record, place) => placeRecord(record, place, baseTimestamp))
+  const placed = records.map((record, index) => placeRecord(record, index, baseTimestamp))
   let size = 0
   for (const { bodySize } of placed) size += sizeOfVarint(bodySize) + bodySize
   // Uncompressed records are written directly to their final position, after the header.
@@ -133,9 +133,9 @@ interface PlacedRecord {
   readonly bodySize: number
 }
 
-function placeRecord(record: NewRecord, place: number, baseTimestamp: number): PlacedRecord {
+function placeRecord(record: NewRecord, index: number, baseTimestamp: number): PlacedRecord {
   const timestampDelta = record.timestamp - baseTimestamp
-  const offsetDelta = record.offsetDelta ?? place
+  const offsetDelta = record.offsetDelta ?? index
   const headers = record.headers ?? []
   let bodySize = 1 + sizeOfVarlong(timestampDelta) + sizeOfVarint(offsetDelta)
   bodySize += sizeOfBytes(record.key) + sizeOfBytes(record.value) + sizeOfVarint(headers.length)

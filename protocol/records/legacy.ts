@@ -43,9 +43,9 @@ const CRC_AT = 12
 const MAGIC_AT = 16
 const ATTRIBUTES_AT = 17
 const TIMESTAMP_AT = 18
-const LARGEST_CODEC = 3
+const MAX_CODEC = 3
 
-const CUT: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'A legacy message is truncated.' }
+const TRUNCATED: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'A legacy message is truncated.' }
 const FIELDS: BatchFault = {
   error: 'CORRUPT_MESSAGE',
   reason: 'A legacy message has invalid field lengths.',
@@ -75,7 +75,7 @@ export function readMessageSet(
   const messages: LegacyMessage[] = []
   for (let at = 0; at < bytes.length;) {
     const size = nextBatch(bytes, at, bytes.length)
-    if (size === 0) return CUT
+    if (size === 0) return TRUNCATED
     const fault = checkMessage(bytes, at, at + size)
     if (fault !== undefined) return fault
     const outer = readMessage(bytes, at)
@@ -106,7 +106,7 @@ export function buildMessageSet(
   const codec = fields.codec ?? 0
   if (codec === 0) return Buffer.concat(messages.map((one) => putMessage(one, fields, 0)))
   assert(
-    codecs !== undefined && codec <= LARGEST_CODEC,
+    codecs !== undefined && codec <= MAX_CODEC,
     'a compressed message set needs codecs, and cannot use zstd',
   )
   const last = messages.at(-1)
@@ -115,7 +115,7 @@ export function buildMessageSet(
   const inner = messages.map((one) => putMessage({ ...one, offset: one.offset - base }, fields, 0))
   const outer = {
     offset: last.offset,
-    timestamp: messages.reduce((most, one) => Math.max(most, one.timestamp), NO_TIMESTAMP),
+    timestamp: messages.reduce((max, one) => Math.max(max, one.timestamp), NO_TIMESTAMP),
     key: null,
     value: codecs.compress(codec, Buffer.concat(inner)),
   }
@@ -159,7 +159,7 @@ function readCompressed(
   maxBytes: number,
 ): LegacyMessage[] | BatchFault {
   const codec = attributes & CODEC_MASK
-  if (codec > LARGEST_CODEC || outer.value === null) return FIELDS
+  if (codec > MAX_CODEC || outer.value === null) return FIELDS
   const plain = codecs.decompress(codec, outer.value, maxBytes)
   if (typeof plain === 'string') {
     return { error: plain, reason: 'A compressed legacy message cannot be decompressed.' }
@@ -168,14 +168,14 @@ function readCompressed(
   const inner: LegacyMessage[] = []
   for (let at = 0; at < bytes.length;) {
     const size = nextBatch(bytes, at, bytes.length)
-    if (size === 0) return CUT
+    if (size === 0) return TRUNCATED
     const fault = checkMessage(bytes, at, at + size)
     if (fault !== undefined) return fault
     if ((bytes[at + ATTRIBUTES_AT]! & CODEC_MASK) !== 0) return NESTED
     inner.push(readMessage(bytes, at))
     at += size
   }
-  return inner.length === 0 ? CUT : inner
+  return inner.length === 0 ? TRUNCATED : inner
 }
 
 function putMessage(message: LegacyMessage, fields: LegacyFields, codec: number): Buffer {

@@ -14,9 +14,9 @@ type Field =
   | 'header key'
   | 'header value'
 
-const LONGEST_VARINT = 5
-const LONGEST_VARLONG = 10
-const ENDS_EARLY = 'The fields of a record do not match its declared size.'
+const MAX_VARINT_BYTES = 5
+const MAX_VARLONG_BYTES = 10
+const SIZE_MISMATCH = 'The fields of a record do not match its declared size.'
 
 export class LongRecord implements LongFields {
   sizeInBytes = 0
@@ -50,7 +50,7 @@ export class LongRecord implements LongFields {
       at += skipped
       if (this.#skipped > 0 || this.isDone || this.fault !== undefined) return at
       const width = varintWidth(bytes, at, end)
-      const longest = this.#field === 'timestamp' ? LONGEST_VARLONG : LONGEST_VARINT
+      const longest = this.#field === 'timestamp' ? MAX_VARLONG_BYTES : MAX_VARINT_BYTES
       if (width > longest) this.fault = 'A varint is too long.'
       else if (this.#field === 'attributes' ? at === end : width === 0) return at
       else {
@@ -59,7 +59,7 @@ export class LongRecord implements LongFields {
         this.#take(this.#field === 'attributes' ? 0 : varint(bytes, at, width))
         at += size
       }
-      if (this.#left < this.#skipped) this.fault ??= ENDS_EARLY
+      if (this.#left < this.#skipped) this.fault ??= SIZE_MISMATCH
     }
   }
 
@@ -126,17 +126,17 @@ export class LongRecord implements LongFields {
     this.#field = 'header key'
     if (this.#headersLeft > 0) return
     this.#isLastField = true
-    if (this.#left !== this.#skipped) this.fault ??= ENDS_EARLY
+    if (this.#left !== this.#skipped) this.fault ??= SIZE_MISMATCH
   }
 }
 
 /** Returns the size of the varint at `at`: 0 if it is incomplete, or 11 if it is too long. */
 function varintWidth(bytes: Uint8Array, at: number, end: number): number {
-  for (let width = 1; width <= LONGEST_VARLONG; width++) {
+  for (let width = 1; width <= MAX_VARLONG_BYTES; width++) {
     if (at + width > end) return 0
     if (bytes[at + width - 1]! < 0x80) return width
   }
-  return LONGEST_VARLONG + 1
+  return MAX_VARLONG_BYTES + 1
 }
 
 /** Decodes a varint as RecordCursor does, so a value beyond +-2^53 becomes +-Infinity. */

@@ -61,7 +61,7 @@ export class RecordCursor {
   /**
    * The input buffer, saved while `bytes` points to the separately stored key of a large record.
    */
-  #behind: Uint8Array | undefined
+  #savedInput: Uint8Array | undefined
 
   /** Starts with `count` records in `bytes` from `start` to `end`. */
   at(bytes: Uint8Array, start: number, end: number, count: number): this {
@@ -83,7 +83,7 @@ export class RecordCursor {
    */
   resume(bytes: Uint8Array, start: number, end: number, isPart: boolean): void {
     this.bytes = bytes
-    this.#behind = undefined
+    this.#savedInput = undefined
     this.#at = start
     this.#end = end
     this.#isPart = isPart
@@ -136,7 +136,7 @@ export class RecordCursor {
       if (this.#hasTaken) {
         this.#hasTaken = false
         this.index++
-        this.#behind = this.bytes
+        this.#savedInput = this.bytes
         this.bytes = this.#takenKey
         this.keyStart = 0
         return true
@@ -154,9 +154,9 @@ export class RecordCursor {
   }
 
   #leaveTaken(): void {
-    if (this.#behind === undefined) return
-    this.bytes = this.#behind
-    this.#behind = undefined
+    if (this.#savedInput === undefined) return
+    this.bytes = this.#savedInput
+    this.#savedInput = undefined
   }
 
   /**
@@ -166,7 +166,7 @@ export class RecordCursor {
   #stepShort(): boolean {
     const bytes = this.bytes
     const start = this.#at
-    if (this.#end - start < MOST_SHORT_BYTES) return false
+    if (this.#end - start < FAST_PATH_MIN_BYTES) return false
     const size = shortVarint(bytes, start)
     const body = start + shortWidth(size)
     const end = body + (size >> 1)
@@ -224,7 +224,8 @@ export class RecordCursor {
     if (headers !== 0) this.#walkHeaders(headers)
     this.#end = records
     if (this.fault !== undefined) return false
-    if (this.#at !== end) return this.#fail('The fields of a record do not match its declared size.')
+    if (this.#at !== end)
+      return this.#fail('The fields of a record do not match its declared size.')
     this.sizeInBytes = end - start
     return true
   }
@@ -243,7 +244,8 @@ export class RecordCursor {
 
   #skip(length: number): number {
     const start = this.#at
-    if (length > this.#end - start) this.#fail('The fields of a record do not match its declared size.')
+    if (length > this.#end - start)
+      this.#fail('The fields of a record do not match its declared size.')
     else if (length > 0) this.#at = start + length
     return start
   }
@@ -306,7 +308,7 @@ export class RecordCursor {
  * The fast path needs this many bytes, so that it can read the fields before the key without bounds
  * checks.
  */
-const MOST_SHORT_BYTES = 16
+const FAST_PATH_MIN_BYTES = 16
 
 /**
  * Returns the zigzag-encoded value of a varint of one to three bytes. Returns -1 if the varint is

@@ -8,39 +8,39 @@ export const stringKind: Kind = {
   type: 'string',
   fixedBytes: undefined,
   members: () => undefined,
-  minBytes: (place) => (place.compact ? 1 : 2),
+  minBytes: (context) => (context.compact ? 1 : 2),
   zero: () => '',
-  readText(out, to, place) {
-    const path = JSON.stringify(place.path)
+  readText(out, to, context) {
+    const path = JSON.stringify(context.path)
     const length = out.local('n')
-    readLengthText(out, length, 2, place)
+    readLengthText(out, length, 2, context)
     out.line(`let ${to} = null`)
     out.line(`if (${length} >= 0) {`)
-    if (place.compact) out.line(`if (${length} > 32767) r.badLength(${length}, ${path})`)
+    if (context.compact) out.line(`if (${length} > 32767) r.badLength(${length}, ${path})`)
     out.line(`if (${length} > end - p) r.short(p, ${path})`)
     out.line(`${to} = r.text(p, ${length}); p += ${length}`)
-    out.line(place.nullable ? '}' : `} else r.badNull(${path})`)
+    out.line(context.nullable ? '}' : `} else r.badNull(${path})`)
   },
   readAtText: notFixed,
-  writeText(out, from, place) {
-    const method = place.compact ? 'compactString' : 'classicString'
+  writeText(out, from, context) {
+    const method = context.compact ? 'compactString' : 'classicString'
     out.line(`if (${from} === null) {`)
-    writeNullText(out, 2, place)
+    writeNullText(out, 2, context)
     out.line('} else {')
-    out.line(writerCall(`${method}(${from}, ${JSON.stringify(place.path)})`))
+    out.line(writerCall(`${method}(${from}, ${JSON.stringify(context.path)})`))
     out.line('}')
   },
   writeAtText: notFixed,
   valueText: (value) => JSON.stringify(value ?? (value === null ? null : '')),
   isText: (from, value) => `${from} === ${JSON.stringify(value === undefined ? '' : value)}`,
-  reads: (place) => (reader) => {
-    const length = readLength(reader, 2, place)
-    return length < 0 ? null : reader.string(length, place.path)
+  reads: (context) => (reader) => {
+    const length = readLength(reader, 2, context)
+    return length < 0 ? null : reader.string(length, context.path)
   },
-  writes: (place) => (writer, value) => {
-    if (value === null) writeNull(writer, 2, place)
-    else if (place.compact) writer.compactString(value as string, place.path)
-    else writer.classicString(value as string, place.path)
+  writes: (context) => (writer, value) => {
+    if (value === null) writeNull(writer, 2, context)
+    else if (context.compact) writer.compactString(value as string, context.path)
+    else writer.classicString(value as string, context.path)
   },
   is: (actual, value) => actual === (value === undefined ? '' : value),
 }
@@ -53,39 +53,39 @@ function blob(type: 'bytes' | 'records'): Kind {
     type,
     fixedBytes: undefined,
     members: () => undefined,
-    minBytes: (place) => (place.compact ? 1 : 4),
+    minBytes: (context) => (context.compact ? 1 : 4),
     zero: () => Buffer.alloc(0),
-    readText(out, to, place) {
-      const path = JSON.stringify(place.path)
+    readText(out, to, context) {
+      const path = JSON.stringify(context.path)
       const length = out.local('n')
-      readLengthText(out, length, 4, place)
+      readLengthText(out, length, 4, context)
       out.line(`let ${to} = null`)
       out.line(`if (${length} >= 0) {`)
       out.line(`if (${length} > end - p) r.short(p, ${path})`)
       out.line(`${to} = b.subarray(p, p + ${length}); p += ${length}`)
-      out.line(place.nullable ? '}' : `} else r.badNull(${path})`)
+      out.line(context.nullable ? '}' : `} else r.badNull(${path})`)
     },
     readAtText: notFixed,
-    writeText(out, from, place) {
-      const method = place.compact ? 'compactBytes' : 'classicBytes'
+    writeText(out, from, context) {
+      const method = context.compact ? 'compactBytes' : 'classicBytes'
       out.line(`if (${from} === null) {`)
-      writeNullText(out, 4, place)
+      writeNullText(out, 4, context)
       out.line('} else {')
-      out.line(writerCall(`${method}(${from}, ${JSON.stringify(place.path)})`))
+      out.line(writerCall(`${method}(${from}, ${JSON.stringify(context.path)})`))
       out.line('}')
     },
     writeAtText: notFixed,
     valueText: (value) => (value === null ? 'null' : 'Buffer.alloc(0)'),
     isText: (from, value) =>
       value === null ? `${from} === null` : `${from} !== null && ${from}.byteLength === 0`,
-    reads: (place) => (reader) => {
-      const length = readLength(reader, 4, place)
-      return length < 0 ? null : reader.bytes(length, place.path)
+    reads: (context) => (reader) => {
+      const length = readLength(reader, 4, context)
+      return length < 0 ? null : reader.bytes(length, context.path)
     },
-    writes: (place) => (writer, value) => {
-      if (value === null) writeNull(writer, 4, place)
-      else if (place.compact) writer.compactBytes(value as Uint8Array | RecordParts, place.path)
-      else writer.classicBytes(value as Uint8Array | RecordParts, place.path)
+    writes: (context) => (writer, value) => {
+      if (value === null) writeNull(writer, 4, context)
+      else if (context.compact) writer.compactBytes(value as Uint8Array | RecordParts, context.path)
+      else writer.classicBytes(value as Uint8Array | RecordParts, context.path)
     },
     is: (actual, value) =>
       value === null

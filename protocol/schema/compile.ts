@@ -4,15 +4,21 @@
 // stack traces and profiles.
 import type { ReadValue, WriteValue } from './kind.ts'
 import type { Message } from './message.ts'
-import { bodyPlace } from './message.ts'
+import { bodyContext } from './message.ts'
 import { Source } from './source.ts'
 
 export function compileReader(message: Message, version: number): ReadValue {
-  return made(readerText(message, version), `read-${message.name}-${version}`) as ReadValue
+  return compileFunction(
+    readerText(message, version),
+    `read-${message.name}-${version}`,
+  ) as ReadValue
 }
 
 export function compileWriter(message: Message, version: number): WriteValue {
-  return made(writerText(message, version), `write-${message.name}-${version}`) as WriteValue
+  return compileFunction(
+    writerText(message, version),
+    `write-${message.name}-${version}`,
+  ) as WriteValue
 }
 
 /** Returns the generated source of the reader. Exported for debugging and tests. */
@@ -22,7 +28,7 @@ export function readerText(message: Message, version: number): string {
   out.line('const b = r.buffer, end = r.end')
   out.line('let p = r.position')
   const value = out.local('v')
-  message.kind.readText(out, value, bodyPlace(message, version))
+  message.kind.readText(out, value, bodyContext(message, version))
   out.line('r.position = p')
   out.line(`return ${value}`)
   out.line('}')
@@ -34,13 +40,13 @@ export function writerText(message: Message, version: number): string {
   const out = new Source()
   out.line(`return function write${message.name}${version}(w, draft) {`)
   out.line('let b = w.buffer, p = w.position')
-  message.kind.writeText(out, 'draft', bodyPlace(message, version))
+  message.kind.writeText(out, 'draft', bodyContext(message, version))
   out.line('w.position = p')
   out.line('}')
   return out.text()
 }
 
-function made(body: string, name: string): unknown {
+function compileFunction(body: string, name: string): unknown {
   // oxlint-disable-next-line typescript/no-implied-eval -- the one place: docs/architecture.md
   const factory = new Function(`'use strict'\n${body}\n//# sourceURL=samsa:${name}.js`)
   return (factory as () => unknown)()

@@ -1,8 +1,8 @@
 // The compound field types: arrays and structs.
 import type { Reader } from '../wire/reader.ts'
 import type { Writer } from '../wire/writer.ts'
-import type { Kind, Member, Place, ReadValue, WriteValue } from './kind.ts'
-import { isPresent, isTagged, placeOf, readLength, readLengthText } from './kind.ts'
+import type { Kind, Member, FieldContext, ReadValue, WriteValue } from './kind.ts'
+import { isPresent, isTagged, contextOf, readLength, readLengthText } from './kind.ts'
 import { readUvarintText, roomText, writeNull, writeNullText, writerCall } from './kind.ts'
 import { structReads, structWrites } from './struct-closures.ts'
 import { structReadText, structWriteText } from './struct-text.ts'
@@ -25,24 +25,24 @@ export class ArrayKind implements Kind {
     return this.#item.members()
   }
 
-  minBytes(place: Place): number {
-    return place.compact ? 1 : 4
+  minBytes(context: FieldContext): number {
+    return context.compact ? 1 : 4
   }
 
   zero(): unknown {
     return []
   }
 
-  readText(out: Source, to: string, place: Place): void {
-    arrayReadText(out, to, this.#item, place)
+  readText(out: Source, to: string, context: FieldContext): void {
+    arrayReadText(out, to, this.#item, context)
   }
 
   readAtText(): void {
     notFixed()
   }
 
-  writeText(out: Source, from: string, place: Place): void {
-    arrayWriteText(out, from, this.#item, place)
+  writeText(out: Source, from: string, context: FieldContext): void {
+    arrayWriteText(out, from, this.#item, context)
   }
 
   writeAtText(): void {
@@ -57,12 +57,12 @@ export class ArrayKind implements Kind {
     return value === null ? `${from} === null` : `${from} !== null && ${from}.length === 0`
   }
 
-  reads(place: Place): ReadValue {
-    return arrayReads(this.#item, place)
+  reads(context: FieldContext): ReadValue {
+    return arrayReads(this.#item, context)
   }
 
-  writes(place: Place): WriteValue {
-    return arrayWrites(this.#item, place)
+  writes(context: FieldContext): WriteValue {
+    return arrayWrites(this.#item, context)
   }
 
   is(actual: unknown, value: unknown): boolean {
@@ -86,26 +86,26 @@ export class StructKind implements Kind {
     return (this.#members ??= this.#list())
   }
 
-  minBytes(place: Place): number {
-    return structMinBytes(this.members(), place)
+  minBytes(context: FieldContext): number {
+    return structMinBytes(this.members(), context)
   }
 
   zero(): unknown {
     return zeroOf(this.members())
   }
 
-  readText(out: Source, to: string, place: Place): void {
-    if (place.nullable) nullableStructReadText(out, to, this.members(), place)
-    else structReadText(out, to, this.members(), place)
+  readText(out: Source, to: string, context: FieldContext): void {
+    if (context.nullable) nullableStructReadText(out, to, this.members(), context)
+    else structReadText(out, to, this.members(), context)
   }
 
   readAtText(): void {
     notFixed()
   }
 
-  writeText(out: Source, from: string, place: Place): void {
-    if (place.nullable) nullableStructWriteText(out, from, this.members(), place)
-    else structWriteText(out, from, this.members(), place)
+  writeText(out: Source, from: string, context: FieldContext): void {
+    if (context.nullable) nullableStructWriteText(out, from, this.members(), context)
+    else structWriteText(out, from, this.members(), context)
   }
 
   writeAtText(): void {
@@ -127,14 +127,14 @@ export class StructKind implements Kind {
     return [`${from} !== null`, ...fields].join(' && ')
   }
 
-  reads(place: Place): ReadValue {
-    const body = structReads(this.members(), place)
-    return place.nullable ? nullableStructReads(body, place) : body
+  reads(context: FieldContext): ReadValue {
+    const body = structReads(this.members(), context)
+    return context.nullable ? nullableStructReads(body, context) : body
   }
 
-  writes(place: Place): WriteValue {
-    const body = structWrites(this.members(), place)
-    return place.nullable ? nullableStructWrites(body, place) : body
+  writes(context: FieldContext): WriteValue {
+    const body = structWrites(this.members(), context)
+    return context.nullable ? nullableStructWrites(body, context) : body
   }
 
   is(actual: unknown, value: unknown): boolean {
@@ -156,31 +156,31 @@ function zeroOf(members: readonly Member[]): Record<string, unknown> {
   return struct
 }
 
-function structMinBytes(members: readonly Member[], place: Place): number {
-  if (place.nullable) return 1
-  let bytes = place.flexible ? 1 : 0
+function structMinBytes(members: readonly Member[], context: FieldContext): number {
+  if (context.nullable) return 1
+  let bytes = context.flexible ? 1 : 0
   for (const member of members) {
-    if (!isPresent(member, place.version) || isTagged(member, place.version)) continue
-    bytes += member.kind.minBytes(placeOf(member, place))
+    if (!isPresent(member, context.version) || isTagged(member, context.version)) continue
+    bytes += member.kind.minBytes(contextOf(member, context))
   }
   return bytes
 }
 
 /** Returns the context for the items of an array. */
-function itemPlace(place: Place): Place {
-  return { ...place, nullable: false, inTag: false }
+function itemContext(context: FieldContext): FieldContext {
+  return { ...context, nullable: false, inTag: false }
 }
 
-function arrayReadText(out: Source, to: string, item: Kind, place: Place): void {
-  const path = JSON.stringify(place.path)
-  const inside = itemPlace(place)
+function arrayReadText(out: Source, to: string, item: Kind, context: FieldContext): void {
+  const path = JSON.stringify(context.path)
+  const inside = itemContext(context)
   const [count, index, value] = [out.local('n'), out.local('i'), out.local('x')]
-  readLengthText(out, count, 4, place)
+  readLengthText(out, count, 4, context)
   out.line(`let ${to} = null`)
   out.line(`if (${count} >= 0) {`)
-  const few = item.minBytes(inside)
-  const there = few > 0 ? ` || ${count} * ${few} > end - p` : ''
-  out.line(`if (${count} > 1000000${there}) r.tooMany(${count}, ${path})`)
+  const minItemBytes = item.minBytes(inside)
+  const boundsCheck = minItemBytes > 0 ? ` || ${count} * ${minItemBytes} > end - p` : ''
+  out.line(`if (${count} > 1000000${boundsCheck}) r.tooMany(${count}, ${path})`)
   // Most arrays on the data path have one item. Use a literal for those, because a push allocates
   // room for 17.
   out.line(`if (${count} !== 1) ${to} = []`)
@@ -195,20 +195,20 @@ function arrayReadText(out: Source, to: string, item: Kind, place: Place): void 
   out.line(`if (${count} === 1) ${to} = [${value}]`)
   out.line(`else ${to}.push(${value})`)
   out.line('}')
-  out.line(place.nullable ? '}' : `} else r.badNull(${path})`)
+  out.line(context.nullable ? '}' : `} else r.badNull(${path})`)
 }
 
-function arrayWriteText(out: Source, from: string, item: Kind, place: Place): void {
-  const path = JSON.stringify(place.path)
-  const inside = itemPlace(place)
+function arrayWriteText(out: Source, from: string, item: Kind, context: FieldContext): void {
+  const path = JSON.stringify(context.path)
+  const inside = itemContext(context)
   const [count, index, value] = [out.local('n'), out.local('i'), out.local('x')]
   out.line(`if (${from} === null) {`)
-  writeNullText(out, 4, place)
+  writeNullText(out, 4, context)
   out.line(`} else if (!Array.isArray(${from})) {`)
-  out.line(writerCall(`encodedItems(${from}, ${place.compact}, ${path})`))
+  out.line(writerCall(`encodedItems(${from}, ${context.compact}, ${path})`))
   out.line('} else {')
   out.line(`const ${count} = ${from}.length`)
-  if (place.compact) {
+  if (context.compact) {
     out.line(roomText(5))
     out.line(`if (${count} < 127) b[p++] = ${count} + 1`)
     out.line(`else { ${writerCall(`uvarint(${count} + 1)`)} }`)
@@ -222,35 +222,35 @@ function arrayWriteText(out: Source, from: string, item: Kind, place: Place): vo
   if (bytes === undefined) {
     item.writeText(out, value, inside)
   } else {
-    item.writeAtText(out, value, 0, place.path)
+    item.writeAtText(out, value, 0, context.path)
     out.line(`p += ${bytes}`)
   }
   out.line('}')
   out.line('}')
 }
 
-function arrayReads(item: Kind, place: Place): ReadValue {
-  const inside = itemPlace(place)
+function arrayReads(item: Kind, context: FieldContext): ReadValue {
+  const inside = itemContext(context)
   const readItem = item.reads(inside)
-  const few = item.minBytes(inside)
+  const minItemBytes = item.minBytes(inside)
   return (reader) => {
-    const count = readLength(reader, 4, place)
+    const count = readLength(reader, 4, context)
     if (count < 0) return null
-    reader.checkCount(count, few, place.path)
+    reader.checkCount(count, minItemBytes, context.path)
     const items: unknown[] = []
     for (let i = 0; i < count; i++) items.push(readItem(reader))
     return items
   }
 }
 
-function arrayWrites(item: Kind, place: Place): WriteValue {
-  const writeItem = item.writes(itemPlace(place))
+function arrayWrites(item: Kind, context: FieldContext): WriteValue {
+  const writeItem = item.writes(itemContext(context))
   return (writer, value) => {
-    if (value === null) return writeNull(writer, 4, place)
-    if (!Array.isArray(value)) return writer.encodedItems(value, place.compact, place.path)
+    if (value === null) return writeNull(writer, 4, context)
+    if (!Array.isArray(value)) return writer.encodedItems(value, context.compact, context.path)
     const items = value as readonly unknown[]
-    if (place.compact) writer.uvarint(items.length + 1)
-    else writer.int32(items.length, place.path)
+    if (context.compact) writer.uvarint(items.length + 1)
+    else writer.int32(items.length, context.path)
     for (const one of items) writeItem(writer, one)
   }
 }
@@ -262,18 +262,18 @@ function nullableStructReadText(
   out: Source,
   to: string,
   members: readonly Member[],
-  place: Place,
+  context: FieldContext,
 ): void {
   const [marker, body] = [out.local('n'), out.local('s')]
-  if (place.inTag) {
-    readUvarintText(out, marker, place.path)
+  if (context.inTag) {
+    readUvarintText(out, marker, context.path)
   } else {
-    out.line(`if (p >= end) r.short(p, ${JSON.stringify(place.path)})`)
+    out.line(`if (p >= end) r.short(p, ${JSON.stringify(context.path)})`)
     out.line(`const ${marker} = b[p++] << 24 >> 24`)
   }
   out.line(`let ${to} = null`)
-  out.line(`if (${marker} ${place.inTag ? '>' : '>='} 0) {`)
-  structReadText(out, body, members, place)
+  out.line(`if (${marker} ${context.inTag ? '>' : '>='} 0) {`)
+  structReadText(out, body, members, context)
   out.line(`${to} = ${body}`)
   out.line('}')
 }
@@ -282,27 +282,27 @@ function nullableStructWriteText(
   out: Source,
   from: string,
   members: readonly Member[],
-  place: Place,
+  context: FieldContext,
 ): void {
   out.line(roomText(1))
-  out.line(`if (${from} === null) b[p++] = ${place.inTag ? 0 : 255}`)
+  out.line(`if (${from} === null) b[p++] = ${context.inTag ? 0 : 255}`)
   out.line('else {')
   out.line('b[p++] = 1')
-  structWriteText(out, from, members, place)
+  structWriteText(out, from, members, context)
   out.line('}')
 }
 
-function nullableStructReads(body: ReadValue, place: Place): ReadValue {
-  const present = place.inTag
-    ? (reader: Reader) => reader.uvarint(place.path) > 0
-    : (reader: Reader) => reader.int8(place.path) >= 0
+function nullableStructReads(body: ReadValue, context: FieldContext): ReadValue {
+  const present = context.inTag
+    ? (reader: Reader) => reader.uvarint(context.path) > 0
+    : (reader: Reader) => reader.int8(context.path) >= 0
   return (reader) => (present(reader) ? body(reader) : null)
 }
 
-function nullableStructWrites(body: WriteValue, place: Place): WriteValue {
-  const mark = place.inTag
+function nullableStructWrites(body: WriteValue, context: FieldContext): WriteValue {
+  const mark = context.inTag
     ? (writer: Writer, present: boolean) => writer.uvarint(present ? 1 : 0)
-    : (writer: Writer, present: boolean) => writer.int8(present ? 1 : -1, place.path)
+    : (writer: Writer, present: boolean) => writer.int8(present ? 1 : -1, context.path)
   return (writer, value) => {
     mark(writer, value !== null)
     if (value !== null) body(writer, value)

@@ -3,12 +3,12 @@
 // slower than compiled code.
 import type { ReadValue, WriteValue } from './kind.ts'
 import type { Message } from './message.ts'
-import { bodyPlace } from './message.ts'
+import { bodyContext } from './message.ts'
 
 export function interpretReader(message: Message, version: number): ReadValue {
-  return message.kind.reads(bodyPlace(message, version))
+  return message.kind.reads(bodyContext(message, version))
 }
 
 export function interpretWriter(message: Message, version: number): WriteValue {
-  return message.kind.writes(bodyPlace(message, version))
+  return message.kind.writes(bodyContext(message, version))
 }

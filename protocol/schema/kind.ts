@@ -8,7 +8,7 @@ import type { Writer } from '../wire/writer.ts'
 import type { Source } from './source.ts'
 
 /** The encoding context of a value in one version of one message. */
-export interface Place {
+export interface FieldContext {
   readonly version: number
   /**
    * True if lengths use the compact encoding: the version is flexible and the field is not marked
@@ -33,17 +33,17 @@ export interface Kind {
   /** The encoded size, if it is constant. Only such kinds support readAtText and writeAtText. */
   readonly fixedBytes: number | undefined
   /** Returns the minimum encoded size, which is used to reject impossible array lengths. */
-  minBytes(place: Place): number
+  minBytes(context: FieldContext): number
   /** Returns the implicit default: 0, false, "", an empty array or a struct of defaults. */
   zero(): unknown
 
   /** Emits code that declares `to` and reads a value into it. */
-  readText(out: Source, to: string, place: Place): void
+  readText(out: Source, to: string, context: FieldContext): void
   /**
    * Like readText, for a fixed-size kind at p + `offset`. It does not advance p or check bounds.
    */
   readAtText(out: Source, to: string, offset: number): void
-  writeText(out: Source, from: string, place: Place): void
+  writeText(out: Source, from: string, context: FieldContext): void
   /**
    * Like writeText, for a fixed-size kind at p + `offset`. It does not advance p or grow the
    * buffer.
@@ -59,8 +59,8 @@ export interface Kind {
    */
   isText(from: string, value: unknown): string
 
-  reads(place: Place): ReadValue
-  writes(place: Place): WriteValue
+  reads(context: FieldContext): ReadValue
+  writes(context: FieldContext): WriteValue
   is(actual: unknown, value: unknown): boolean
   /** Returns the fields of a struct or of an array's structs, and undefined for other kinds. */
   members(): readonly Member[] | undefined
@@ -105,7 +105,7 @@ export const ERROR_CODES: ReadonlySet<string> = new Set([
 ])
 
 /** Returns the context of `member` within a struct whose context is `parent`. */
-export function placeOf(member: Member, parent: Place): Place {
+export function contextOf(member: Member, parent: FieldContext): FieldContext {
   return {
     version: parent.version,
     compact: parent.flexible && !member.classic,
@@ -141,23 +141,23 @@ export function readUvarintText(out: Source, to: string, path: string): void {
  * Emits code that declares `to` and reads a length into it, which is negative for null. A classic
  * length has `bytes` bytes.
  */
-export function readLengthText(out: Source, to: string, bytes: 2 | 4, place: Place): void {
-  if (place.compact) {
-    readUvarintText(out, to, place.path)
+export function readLengthText(out: Source, to: string, bytes: 2 | 4, context: FieldContext): void {
+  if (context.compact) {
+    readUvarintText(out, to, context.path)
     out.line(`${to}--`)
     return
   }
-  out.line(`if (p + ${bytes} > end) r.short(p, ${JSON.stringify(place.path)})`)
+  out.line(`if (p + ${bytes} > end) r.short(p, ${JSON.stringify(context.path)})`)
   if (bytes === 2) out.line(`const ${to} = (b[p] << 24 | b[p + 1] << 16) >> 16`)
   else out.line(`const ${to} = b[p] << 24 | b[p + 1] << 16 | b[p + 2] << 8 | b[p + 3]`)
   out.line(`p += ${bytes}`)
 }
 
 /** Emits code that writes the null length. A classic length has `bytes` bytes. */
-export function writeNullText(out: Source, bytes: 2 | 4, place: Place): void {
-  if (!place.nullable) {
-    out.line(`w.bad(${JSON.stringify(place.path)}, null)`)
-  } else if (place.compact) {
+export function writeNullText(out: Source, bytes: 2 | 4, context: FieldContext): void {
+  if (!context.nullable) {
+    out.line(`w.bad(${JSON.stringify(context.path)}, null)`)
+  } else if (context.compact) {
     out.line(roomText(1))
     out.line('b[p++] = 0')
   } else {
@@ -167,20 +167,20 @@ export function writeNullText(out: Source, bytes: 2 | 4, place: Place): void {
 }
 
 /** Reads a length, which is negative for null. A classic length has `bytes` bytes. */
-export function readLength(reader: Reader, bytes: 2 | 4, place: Place): number {
-  const length = rawLength(reader, bytes, place)
-  if (length < 0 && !place.nullable) reader.badNull(place.path)
+export function readLength(reader: Reader, bytes: 2 | 4, context: FieldContext): number {
+  const length = rawLength(reader, bytes, context)
+  if (length < 0 && !context.nullable) reader.badNull(context.path)
   return length
 }
 
-function rawLength(reader: Reader, bytes: 2 | 4, place: Place): number {
-  if (place.compact) return reader.uvarint(place.path) - 1
-  return bytes === 2 ? reader.int16(place.path) : reader.int32(place.path)
+function rawLength(reader: Reader, bytes: 2 | 4, context: FieldContext): number {
+  if (context.compact) return reader.uvarint(context.path) - 1
+  return bytes === 2 ? reader.int16(context.path) : reader.int32(context.path)
 }
 
-export function writeNull(writer: Writer, bytes: 2 | 4, place: Place): void {
-  if (!place.nullable) writer.bad(place.path, null)
-  if (place.compact) writer.uvarint(0)
-  else if (bytes === 2) writer.int16(-1, place.path)
-  else writer.int32(-1, place.path)
+export function writeNull(writer: Writer, bytes: 2 | 4, context: FieldContext): void {
+  if (!context.nullable) writer.bad(context.path, null)
+  if (context.compact) writer.uvarint(0)
+  else if (bytes === 2) writer.int16(-1, context.path)
+  else writer.int32(-1, context.path)
 }

@@ -4,7 +4,7 @@ import type { Reader } from '../wire/reader.ts'
 import type { Writer } from '../wire/writer.ts'
 import type { DraftOf, Read, Shape } from './field.ts'
 import { kindOf } from './field.ts'
-import type { Kind, Place } from './kind.ts'
+import type { Kind, FieldContext } from './kind.ts'
 import type { VersionRange } from './versions.ts'
 import { parseFlexible, parseVersions } from './versions.ts'
 
@@ -17,10 +17,10 @@ export interface Message<S extends Shape = Shape> {
   readonly fields: S
   readonly kind: Kind
   /** A cache of the readers and writers, indexed by version. */
-  readonly made: Made
+  readonly made: CodecCache
 }
 
-interface Made {
+interface CodecCache {
   readonly readers: ((reader: Reader) => unknown)[]
   readonly writers: ((writer: Writer, draft: unknown) => void)[]
 }
@@ -53,7 +53,7 @@ export type RequestDraft<A extends Sides> = Draft<A['request']>
 export type ResponseOf<A extends Sides> = Value<A['response']>
 export type ResponseDraft<A extends Sides> = Draft<A['response']>
 
-export interface MessageFacts<S extends Shape> {
+export interface MessageSpec<S extends Shape> {
   /** The valid versions, such as "0-4" or "0". */
   readonly versions: string
   /** The flexible versions, such as "3+" or "none". */
@@ -61,7 +61,7 @@ export interface MessageFacts<S extends Shape> {
   readonly fields: S
 }
 
-export interface ApiFacts<Request extends Shape, Response extends Shape> {
+export interface ApiSpec<Request extends Shape, Response extends Shape> {
   readonly versions: string
   readonly flexible: string
   /** Default: ['broker']. */
@@ -71,13 +71,13 @@ export interface ApiFacts<Request extends Shape, Response extends Shape> {
   readonly response: Response
 }
 
-export function message<S extends Shape>(name: string, facts: MessageFacts<S>): Message<S> {
+export function message<S extends Shape>(name: string, spec: MessageSpec<S>): Message<S> {
   return {
     name,
-    versions: parseVersions(facts.versions),
-    flexible: parseFlexible(facts.flexible),
-    fields: facts.fields,
-    kind: kindOf(facts.fields),
+    versions: parseVersions(spec.versions),
+    flexible: parseFlexible(spec.flexible),
+    fields: spec.fields,
+    kind: kindOf(spec.fields),
     made: { readers: [], writers: [] },
   }
 }
@@ -85,25 +85,25 @@ export function message<S extends Shape>(name: string, facts: MessageFacts<S>): 
 export function api<Request extends Shape, Response extends Shape>(
   key: number,
   name: string,
-  facts: ApiFacts<Request, Response>,
+  spec: ApiSpec<Request, Response>,
 ): Api<Request, Response> {
-  const { versions, flexible } = facts
-  const request = message(`${name}Request`, { versions, flexible, fields: facts.request })
-  const response = message(`${name}Response`, { versions, flexible, fields: facts.response })
+  const { versions, flexible } = spec
+  const request = message(`${name}Request`, { versions, flexible, fields: spec.request })
+  const response = message(`${name}Response`, { versions, flexible, fields: spec.response })
   return {
     key,
     name,
     versions: request.versions,
     flexible: request.flexible,
-    listeners: facts.listeners ?? ['broker'],
-    latestVersionUnstable: facts.latestVersionUnstable ?? false,
+    listeners: spec.listeners ?? ['broker'],
+    latestVersionUnstable: spec.latestVersionUnstable ?? false,
     request,
     response,
   }
 }
 
 /** Returns the encoding context of a message's body in `version`. */
-export function bodyPlace(of: Message, version: number): Place {
+export function bodyContext(of: Message, version: number): FieldContext {
   const flexible = version >= of.flexible
   return { version, compact: flexible, flexible, nullable: false, inTag: false, path: of.name }
 }

@@ -14,7 +14,7 @@ interface Scalar<Value> {
   readText(to: string, at: (byte: number) => string, position: string): string
   writeText(from: string, at: (byte: number) => string, position: string): string
   /** Returns an expression that is true if `from` is not a valid value of this type. */
-  refuseText(from: string): string
+  isInvalidText(from: string): string
   read(reader: Reader, path: string): Value
   write(writer: Writer, value: Value, path: string): void
 }
@@ -26,21 +26,21 @@ function scalar<Value>(of: Scalar<Value>): Kind {
     members: () => undefined,
     minBytes: () => of.bytes,
     zero: () => of.zero,
-    readText(out, to, place) {
-      out.line(`if (p + ${of.bytes} > end) r.short(p, ${JSON.stringify(place.path)})`)
+    readText(out, to, context) {
+      out.line(`if (p + ${of.bytes} > end) r.short(p, ${JSON.stringify(context.path)})`)
       this.readAtText(out, to, 0)
       out.line(`p += ${of.bytes}`)
     },
     readAtText(out, to, offset) {
       out.line(of.readText(to, (byte) => `b[p + ${offset + byte}]`, `p + ${offset}`))
     },
-    writeText(out, from, place) {
+    writeText(out, from, context) {
       out.line(roomText(of.bytes))
-      this.writeAtText(out, from, 0, place.path)
+      this.writeAtText(out, from, 0, context.path)
       out.line(`p += ${of.bytes}`)
     },
     writeAtText(out, from, offset, path) {
-      out.line(`if (${of.refuseText(from)}) w.bad(${JSON.stringify(path)}, ${from})`)
+      out.line(`if (${of.isInvalidText(from)}) w.bad(${JSON.stringify(path)}, ${from})`)
       out.line(of.writeText(from, (byte) => `b[p + ${offset + byte}]`, `p + ${offset}`))
     },
     valueText: (value) => literal(value ?? of.zero),
@@ -67,7 +67,7 @@ export const boolKind = scalar({
   zero: false,
   readText: (to, at) => `const ${to} = ${at(0)} !== 0`,
   writeText: (from, at) => `${at(0)} = ${from} ? 1 : 0`,
-  refuseText: (from) => `typeof ${from} !== 'boolean'`,
+  isInvalidText: (from) => `typeof ${from} !== 'boolean'`,
   read: (reader, path) => reader.bool(path),
   write: (writer, value, path) => writer.bool(value, path),
 })
@@ -78,7 +78,7 @@ export const int8Kind = scalar({
   zero: 0,
   readText: (to, at) => `const ${to} = ${at(0)} << 24 >> 24`,
   writeText: (from, at) => `${at(0)} = ${from}`,
-  refuseText: (from) => `(${from} << 24 >> 24) !== ${from}`,
+  isInvalidText: (from) => `(${from} << 24 >> 24) !== ${from}`,
   read: (reader, path) => reader.int8(path),
   write: (writer, value, path) => writer.int8(value, path),
 })
@@ -89,7 +89,7 @@ export const int16Kind = scalar({
   zero: 0,
   readText: (to, at) => `const ${to} = (${at(0)} << 24 | ${at(1)} << 16) >> 16`,
   writeText: (from, at) => `${at(0)} = ${from} >> 8; ${at(1)} = ${from}`,
-  refuseText: (from) => `(${from} << 16 >> 16) !== ${from}`,
+  isInvalidText: (from) => `(${from} << 16 >> 16) !== ${from}`,
   read: (reader, path) => reader.int16(path),
   write: (writer, value, path) => writer.int16(value, path),
 })
@@ -100,7 +100,7 @@ export const uint16Kind = scalar({
   zero: 0,
   readText: (to, at) => `const ${to} = ${at(0)} << 8 | ${at(1)}`,
   writeText: (from, at) => `${at(0)} = ${from} >> 8; ${at(1)} = ${from}`,
-  refuseText: (from) => `(${from} & 0xffff) !== ${from}`,
+  isInvalidText: (from) => `(${from} & 0xffff) !== ${from}`,
   read: (reader, path) => reader.uint16(path),
   write: (writer, value, path) => writer.uint16(value, path),
 })
@@ -111,7 +111,7 @@ export const int32Kind = scalar({
   zero: 0,
   readText: (to, at) => `const ${to} = ${fourBytes(at, 0)}`,
   writeText: (from, at) => putFourBytes(from, at, 0),
-  refuseText: (from) => `(${from} | 0) !== ${from}`,
+  isInvalidText: (from) => `(${from} | 0) !== ${from}`,
   read: (reader, path) => reader.int32(path),
   write: (writer, value, path) => writer.int32(value, path),
 })
@@ -122,7 +122,7 @@ export const uint32Kind = scalar({
   zero: 0,
   readText: (to, at) => `const ${to} = (${fourBytes(at, 0)}) >>> 0`,
   writeText: (from, at) => putFourBytes(from, at, 0),
-  refuseText: (from) => `(${from} >>> 0) !== ${from}`,
+  isInvalidText: (from) => `(${from} >>> 0) !== ${from}`,
   read: (reader, path) => reader.uint32(path),
   write: (writer, value, path) => writer.uint32(value, path),
 })
@@ -141,7 +141,7 @@ export const int64Kind = scalar({
     `else if (${from} < -9007199254740992) { h = -0x80000000; l = 0 }\n` +
     `else { h = Math.floor(${from} / 0x100000000); l = ${from} | 0 }\n` +
     `${putFourBytes('h', at, 0)}\n${putFourBytes('l', at, 4)} }`,
-  refuseText: (from) => `Math.floor(${from}) !== ${from}`,
+  isInvalidText: (from) => `Math.floor(${from}) !== ${from}`,
   read: (reader, path) => reader.int64(path),
   write: (writer, value, path) => writer.int64(value, path),
 })
@@ -152,7 +152,7 @@ export const float64Kind = scalar({
   zero: 0,
   readText: (to, _at, position) => `const ${to} = b.readDoubleBE(${position})`,
   writeText: (from, _at, position) => `b.writeDoubleBE(${from}, ${position})`,
-  refuseText: (from) => `typeof ${from} !== 'number'`,
+  isInvalidText: (from) => `typeof ${from} !== 'number'`,
   read: (reader, path) => reader.float64(path),
   write: (writer, value, path) => writer.float64(value, path),
 })
@@ -167,7 +167,7 @@ export const uuidKind = scalar({
   // characters.
   writeText: (from, _at, position) =>
     `if (b.write(${from}, ${position}, 16, 'base64url') !== 16) w.bad('uuid', ${from})`,
-  refuseText: (from) => `typeof ${from} !== 'string' || ${from}.length !== 22`,
+  isInvalidText: (from) => `typeof ${from} !== 'string' || ${from}.length !== 22`,
   read: (reader, path) => reader.uuid(path),
   write: (writer, value, path) => writer.uuid(value, path),
 })

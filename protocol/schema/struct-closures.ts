@@ -3,44 +3,44 @@
 import type { Reader } from '../wire/reader.ts'
 import { MAX_TAGGED_FIELDS } from '../wire/reader.ts'
 import type { Writer } from '../wire/writer.ts'
-import type { Member, Place, ReadValue, WriteValue } from './kind.ts'
-import { ERROR_CODES, isPresent, isTagged, placeOf } from './kind.ts'
+import type { Member, FieldContext, ReadValue, WriteValue } from './kind.ts'
+import { ERROR_CODES, isPresent, isTagged, contextOf } from './kind.ts'
 
 type Struct = Record<string, unknown>
 
-export function structReads(members: readonly Member[], place: Place): ReadValue {
+export function structReads(members: readonly Member[], context: FieldContext): ReadValue {
   const plain: { name: string; read: ReadValue }[] = []
   const tagged = new Map<number, { name: string; read: ReadValue }>()
   for (const member of members) {
-    if (!isPresent(member, place.version)) continue
-    const step = { name: member.name, read: member.kind.reads(placeOf(member, place)) }
-    if (isTagged(member, place.version)) tagged.set(member.tag!, step)
+    if (!isPresent(member, context.version)) continue
+    const step = { name: member.name, read: member.kind.reads(contextOf(member, context)) }
+    if (isTagged(member, context.version)) tagged.set(member.tag!, step)
     else plain.push(step)
   }
   return (reader) => {
     const struct: Struct = {}
     for (const member of members) struct[member.name] = defaultOf(member)
     for (const { name, read } of plain) struct[name] = read(reader)
-    if (place.flexible) readTags(reader, struct, tagged, place)
+    if (context.flexible) readTags(reader, struct, tagged, context)
     return struct
   }
 }
 
-export function structWrites(members: readonly Member[], place: Place): WriteValue {
-  const { version } = place
+export function structWrites(members: readonly Member[], context: FieldContext): WriteValue {
+  const { version } = context
   const lacking = members.filter((m) => !isPresent(m, version) && !m.ignorable)
   const present = members
     .filter((m) => isPresent(m, version))
-    .map((member) => ({ member, write: member.kind.writes(placeOf(member, place)) }))
+    .map((member) => ({ member, write: member.kind.writes(contextOf(member, context)) }))
   const plain = present.filter(({ member }) => !isTagged(member, version))
   const tagged = present
     .filter(({ member }) => isTagged(member, version))
     .toSorted((a, b) => a.member.tag! - b.member.tag!)
   return (writer, value) => {
-    if (value === null || typeof value !== 'object') writer.bad(place.path, value)
+    if (value === null || typeof value !== 'object') writer.bad(context.path, value)
     const draft = value as Struct
     for (const member of lacking) {
-      if (!isDefault(member, draft)) writer.unsupported(`${place.path}.${member.name}`, version)
+      if (!isDefault(member, draft)) writer.unsupported(`${context.path}.${member.name}`, version)
     }
     for (const { member, write } of plain) {
       const field = draft[member.name]
@@ -48,7 +48,7 @@ export function structWrites(members: readonly Member[], place: Place): WriteVal
       write(writer, written)
       if (ERROR_CODES.has(member.name)) writer.errorCodes |= written as number
     }
-    if (place.flexible) writeTags(writer, draft, tagged)
+    if (context.flexible) writeTags(writer, draft, tagged)
   }
 }
 
@@ -65,19 +65,19 @@ function readTags(
   reader: Reader,
   struct: Struct,
   tagged: ReadonlyMap<number, { name: string; read: ReadValue }>,
-  place: Place,
+  context: FieldContext,
 ): void {
-  const count = reader.uvarint(place.path)
-  if (count > MAX_TAGGED_FIELDS) reader.tooManyTags(count, place.path)
+  const count = reader.uvarint(context.path)
+  if (count > MAX_TAGGED_FIELDS) reader.tooManyTags(count, context.path)
   for (let i = 0; i < count; i++) {
-    const tag = reader.uvarint(place.path)
-    const size = reader.uvarint(place.path)
-    if (size > reader.remaining()) reader.short(reader.position, place.path)
+    const tag = reader.uvarint(context.path)
+    const size = reader.uvarint(context.path)
+    if (size > reader.remaining()) reader.short(reader.position, context.path)
     const until = reader.position + size
     const field = tagged.get(tag)
     if (field === undefined) reader.position = until
     else struct[field.name] = field.read(reader)
-    if (reader.position !== until) reader.badTagSize(tag, place.path)
+    if (reader.position !== until) reader.badTagSize(tag, context.path)
   }
 }
 

@@ -1,12 +1,12 @@
 // Generates the source that reads and writes one version of a struct. Adjacent fixed-size fields
 // share one bounds check. A struct is always built as one object literal with all keys in schema
 // order, so that all versions share one V8 hidden class.
-import type { Member, Place } from './kind.ts'
+import type { Member, FieldContext } from './kind.ts'
 import {
   ERROR_CODES,
   isPresent,
   isTagged,
-  placeOf,
+  contextOf,
   readUvarintText,
   roomText,
   writerCall,
@@ -18,11 +18,11 @@ export function structReadText(
   out: Source,
   to: string,
   members: readonly Member[],
-  place: Place,
+  context: FieldContext,
 ): void {
   const names = new Map<Member, string>()
-  for (const run of runsOf(plainMembers(members, place))) readRun(out, run, names, place)
-  if (place.flexible) readTags(out, taggedMembers(members, place), names, place)
+  for (const run of runsOf(plainMembers(members, context))) readRun(out, run, names, context)
+  if (context.flexible) readTags(out, taggedMembers(members, context), names, context)
   const fields = members.map(
     (member) => `${member.name}: ${names.get(member) ?? member.kind.valueText(member.default)}`,
   )
@@ -34,21 +34,21 @@ export function structWriteText(
   out: Source,
   from: string,
   members: readonly Member[],
-  place: Place,
+  context: FieldContext,
 ): void {
-  const path = JSON.stringify(place.path)
+  const path = JSON.stringify(context.path)
   out.line(`if (${from} === null || typeof ${from} !== 'object') w.bad(${path}, ${from})`)
-  const lacking = members.filter((m) => !isPresent(m, place.version) && !m.ignorable)
-  for (const member of lacking) refuseValue(out, from, member, place)
-  for (const run of runsOf(plainMembers(members, place))) writeRun(out, from, run, place)
-  if (place.flexible) writeTags(out, from, taggedMembers(members, place), place)
+  const lacking = members.filter((m) => !isPresent(m, context.version) && !m.ignorable)
+  for (const member of lacking) rejectNonDefault(out, from, member, context)
+  for (const run of runsOf(plainMembers(members, context))) writeRun(out, from, run, context)
+  if (context.flexible) writeTags(out, from, taggedMembers(members, context), context)
 }
 
-function plainMembers(members: readonly Member[], { version }: Place): readonly Member[] {
+function plainMembers(members: readonly Member[], { version }: FieldContext): readonly Member[] {
   return members.filter((m) => isPresent(m, version) && !isTagged(m, version))
 }
 
-function taggedMembers(members: readonly Member[], { version }: Place): readonly Member[] {
+function taggedMembers(members: readonly Member[], { version }: FieldContext): readonly Member[] {
   return members
     .filter((m) => isPresent(m, version) && isTagged(m, version))
     .toSorted((a, b) => a.tag! - b.tag!)
@@ -75,16 +75,16 @@ function readRun(
   out: Source,
   run: readonly Member[],
   names: Map<Member, string>,
-  place: Place,
+  context: FieldContext,
 ): void {
   const first = run[0]!
   if (first.kind.fixedBytes === undefined) {
     names.set(first, out.local('v'))
-    first.kind.readText(out, names.get(first)!, placeOf(first, place))
+    first.kind.readText(out, names.get(first)!, contextOf(first, context))
     return
   }
   const bytes = bytesOf(run)
-  out.line(`if (p + ${bytes} > end) r.short(p, ${JSON.stringify(`${place.path}.${first.name}`)})`)
+  out.line(`if (p + ${bytes} > end) r.short(p, ${JSON.stringify(`${context.path}.${first.name}`)})`)
   let offset = 0
   for (const member of run) {
     names.set(member, out.local('v'))
@@ -98,9 +98,9 @@ function readTags(
   out: Source,
   tagged: readonly Member[],
   names: Map<Member, string>,
-  place: Place,
+  context: FieldContext,
 ): void {
-  const path = JSON.stringify(place.path)
+  const path = JSON.stringify(context.path)
   if (tagged.length === 0) {
     out.line(`if (p < end && b[p] === 0) p++`)
     out.line(`else { r.position = p; r.skipTags(${path}); p = r.position }`)
@@ -111,18 +111,18 @@ function readTags(
     out.line(`let ${names.get(member)!} = ${member.kind.valueText(member.default)}`)
   }
   const [count, tag, size, until] = ['n', 't', 's', 'e'].map((prefix) => out.local(prefix))
-  readUvarintText(out, count!, place.path)
+  readUvarintText(out, count!, context.path)
   out.line(`if (${count} > 10000) r.tooManyTags(${count}, ${path})`)
   out.line(`for (; ${count} > 0; ${count}--) {`)
-  readUvarintText(out, tag!, place.path)
-  readUvarintText(out, size!, place.path)
+  readUvarintText(out, tag!, context.path)
+  readUvarintText(out, size!, context.path)
   out.line(`if (${size} > end - p) r.short(p, ${path})`)
   out.line(`const ${until} = p + ${size}`)
   out.line(`switch (${tag}) {`)
   for (const member of tagged) {
     const value = out.local('v')
     out.line(`case ${member.tag}: {`)
-    member.kind.readText(out, value, placeOf(member, place))
+    member.kind.readText(out, value, contextOf(member, context))
     out.line(`${names.get(member)!} = ${value}`)
     out.line('break }')
   }
@@ -146,11 +146,11 @@ function valueOf(out: Source, from: string, member: Member): string {
   return value
 }
 
-function writeRun(out: Source, from: string, run: readonly Member[], place: Place): void {
+function writeRun(out: Source, from: string, run: readonly Member[], context: FieldContext): void {
   const first = run[0]!
   if (first.kind.fixedBytes === undefined) {
     const value = valueOf(out, from, first)
-    first.kind.writeText(out, value, placeOf(first, place))
+    first.kind.writeText(out, value, contextOf(first, context))
     return
   }
   const bytes = bytesOf(run)
@@ -158,23 +158,28 @@ function writeRun(out: Source, from: string, run: readonly Member[], place: Plac
   let offset = 0
   for (const member of run) {
     const value = valueOf(out, from, member)
-    member.kind.writeAtText(out, value, offset, `${place.path}.${member.name}`)
+    member.kind.writeAtText(out, value, offset, `${context.path}.${member.name}`)
     if (ERROR_CODES.has(member.name)) out.line(`w.errorCodes |= ${value}`)
     offset += member.kind.fixedBytes ?? 0
   }
   out.line(`p += ${bytes}`)
 }
 
-function refuseValue(out: Source, from: string, member: Member, place: Place): void {
+function rejectNonDefault(out: Source, from: string, member: Member, context: FieldContext): void {
   const value = `${from}.${member.name}`
   const isDefault = member.kind.isText(value, member.default)
-  const path = JSON.stringify(`${place.path}.${member.name}`)
+  const path = JSON.stringify(`${context.path}.${member.name}`)
   out.line(
-    `if (${value} !== undefined && !(${isDefault})) w.unsupported(${path}, ${place.version})`,
+    `if (${value} !== undefined && !(${isDefault})) w.unsupported(${path}, ${context.version})`,
   )
 }
 
-function writeTags(out: Source, from: string, tagged: readonly Member[], place: Place): void {
+function writeTags(
+  out: Source,
+  from: string,
+  tagged: readonly Member[],
+  context: FieldContext,
+): void {
   out.line(roomText(1))
   if (tagged.length === 0) {
     out.line('b[p++] = 0')
@@ -194,19 +199,19 @@ function writeTags(out: Source, from: string, tagged: readonly Member[], place: 
   out.line(`b[p++] = ${count}`)
   for (const member of tagged) {
     out.line(`if (${present.get(member)!}) {`)
-    writeTagged(out, `${from}.${member.name}`, member, placeOf(member, place))
+    writeTagged(out, `${from}.${member.name}`, member, contextOf(member, context))
     out.line('}')
   }
 }
 
-function writeTagged(out: Source, from: string, member: Member, place: Place): void {
+function writeTagged(out: Source, from: string, member: Member, context: FieldContext): void {
   const value = out.local('v')
   const bytes = member.kind.fixedBytes
   out.line(`const ${value} = ${from}`)
   if (bytes !== undefined) {
     out.line(roomText(2 + bytes))
     out.line(`b[p++] = ${member.tag}; b[p++] = ${bytes}`)
-    member.kind.writeAtText(out, value, 0, place.path)
+    member.kind.writeAtText(out, value, 0, context.path)
     out.line(`p += ${bytes}`)
     return
   }
@@ -214,6 +219,6 @@ function writeTagged(out: Source, from: string, member: Member, place: Place): v
   out.line(roomText(2))
   out.line(`b[p++] = ${member.tag}`)
   out.line(`const ${mark} = p++ - w.start`)
-  member.kind.writeText(out, value, place)
+  member.kind.writeText(out, value, context)
   out.line(writerCall(`closeSized(${mark})`))
 }

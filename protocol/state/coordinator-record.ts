@@ -4,7 +4,7 @@
 import type { Shape } from '../schema/field.ts'
 import type { Draft, Message, Value } from '../schema/message.ts'
 import {
-  decodeBehindPrefix,
+  decodeAfterPrefix,
   decodeVersioned,
   encodePrefixed,
   encodeVersioned,
@@ -76,7 +76,7 @@ export function decodeRecord<Table extends CoordinatorRecords>(
   const record = table[name]!
   return {
     name,
-    key: decodeBehindPrefix(record.key, 0, key),
+    key: decodeAfterPrefix(record.key, 0, key),
     value: value === null ? null : decodeVersioned(record.value, value),
     version: value === null ? -1 : readPrefix(record.value, value),
   } as Decoded<Table>

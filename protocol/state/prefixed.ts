@@ -66,7 +66,7 @@ export function decodeFirstVersion<S extends Shape>(
 }
 
 /** Decodes the body in `version`, skipping the int16 prefix. */
-export function decodeBehindPrefix<S extends Shape>(
+export function decodeAfterPrefix<S extends Shape>(
   message: Message<S>,
   version: number,
   bytes: Uint8Array,

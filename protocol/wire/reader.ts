@@ -21,8 +21,8 @@ export class MalformedFrame extends Error {
  * The maximum length of a cached string. Typical cached strings are topic names, group ids and
  * client ids.
  */
-const LONGEST_REMEMBERED = 40
-const MOST_REMEMBERED = 256
+const MAX_CACHED_STRING_BYTES = 40
+const STRING_CACHE_SLOTS = 256
 
 export class Reader {
   buffer: Buffer
@@ -35,7 +35,7 @@ export class Reader {
    * A cache of recently read short strings, indexed by a hash of a few of their bytes. It is null
    * if caching is off.
    */
-  #remembered: (string | undefined)[] | null = null
+  #stringCache: (string | undefined)[] | null = null
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.byteLength) {
     this.buffer = asBuffer(bytes)
@@ -49,7 +49,7 @@ export class Reader {
    */
   static remembering(): Reader {
     const reader = new Reader(new Uint8Array(0))
-    reader.#remembered = Array.from({ length: MOST_REMEMBERED })
+    reader.#stringCache = Array.from({ length: STRING_CACHE_SLOTS })
     return reader
   }
 
@@ -136,19 +136,19 @@ export class Reader {
 
   /** Decodes `length` bytes at `at` as UTF-8. The caller must check bounds. */
   text(at: number, length: number): string {
-    const remembered = this.#remembered
-    if (remembered === null || length > LONGEST_REMEMBERED || length === 0) {
+    const cache = this.#stringCache
+    if (cache === null || length > MAX_CACHED_STRING_BYTES || length === 0) {
       return this.buffer.toString('utf8', at, at + length)
     }
     const { buffer } = this
     const end = at + length
     const middle = buffer[at + (length >>> 1)]!
-    const place = (length * 7 + buffer[end - 1]! * 31 + middle * 17 + buffer[at]!) & 255
-    const known = remembered[place]
+    const slot = (length * 7 + buffer[end - 1]! * 31 + middle * 17 + buffer[at]!) & 255
+    const known = cache[slot]
     if (known !== undefined && known.length === length && isAt(buffer, at, known)) return known
     const text = buffer.toString('utf8', at, end)
     // Caching a non-ASCII string is harmless, because it never matches in isAt.
-    remembered[place] = text
+    cache[slot] = text
     return text
   }
 
@@ -186,8 +186,8 @@ export class Reader {
   }
 
   short(position: number, what: string): never {
-    const there = Math.max(0, this.end - position)
-    throw new MalformedFrame(`${what}: unexpected end of frame (${there} bytes left)`)
+    const left = Math.max(0, this.end - position)
+    throw new MalformedFrame(`${what}: unexpected end of frame (${left} bytes left)`)
   }
 
   badLength(length: number, what: string): never {

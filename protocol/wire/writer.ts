@@ -13,7 +13,7 @@ export class Unencodable extends Error {
   readonly code = 'UNENCODABLE'
 }
 
-interface Cut {
+interface Reference {
   /** The position in the message at which the referenced parts are inserted. */
   readonly at: number
   readonly record: RecordParts
@@ -33,7 +33,7 @@ export class Writer {
    */
   errorCodes = 0
   #slabBytes: number
-  #cuts: Cut[] = []
+  #references: Reference[] = []
   #referenced = 0
 
   constructor(slabBytes = SLAB_BYTES) {
@@ -49,22 +49,22 @@ export class Writer {
   /** Returns everything written since the last `take`. */
   take(): Part[] {
     let from = this.start
-    if (this.#cuts.length === 0 && this.position > from) {
+    if (this.#references.length === 0 && this.position > from) {
       // This is the case for nearly every response. An array literal is used because pushing onto
       // an empty array would allocate room for 17 elements.
       this.start = this.position
       return [this.buffer.subarray(from, this.position)]
     }
     const parts: Part[] = []
-    for (const cut of this.#cuts) {
-      const to = this.start + cut.at
+    for (const reference of this.#references) {
+      const to = this.start + reference.at
       if (to > from) parts.push(this.buffer.subarray(from, to))
-      pushAll(parts, cut.record.parts)
+      pushAll(parts, reference.record.parts)
       from = to
     }
     if (this.position > from) parts.push(this.buffer.subarray(from, this.position))
     this.start = this.position
-    this.#forgetCuts()
+    this.#clearReferences()
     return parts
   }
 
@@ -74,7 +74,7 @@ export class Writer {
    */
   takeRange(): number {
     const from = this.start
-    if (this.#cuts.length > 0 || this.position === from) return -1
+    if (this.#references.length > 0 || this.position === from) return -1
     this.start = this.position
     return from
   }
@@ -92,7 +92,7 @@ export class Writer {
   /** Discards everything written since the last `take`. */
   reset(): void {
     this.position = this.start
-    this.#forgetCuts()
+    this.#clearReferences()
   }
 
   /** Ensures capacity for `bytes` more bytes. This may change `buffer`, `position` and `start`. */
@@ -240,9 +240,9 @@ export class Writer {
    * Fills in the size prefix at `mark`. Shifts the content if the prefix needs more than one byte.
    */
   closeSized(mark: number): void {
-    const lastCut = this.#cuts.at(-1)
+    const lastReference = this.#references.at(-1)
     assert(
-      lastCut === undefined || lastCut.at <= mark,
+      lastReference === undefined || lastReference.at <= mark,
       'a tagged field must not contain record parts',
     )
     const size = this.position - this.start - mark - 1
@@ -277,13 +277,13 @@ export class Writer {
   /** Appends parts by reference, without copying them. */
   reference(record: RecordParts): void {
     if (record.byteLength === 0) return
-    this.#cuts.push({ at: this.position - this.start, record })
+    this.#references.push({ at: this.position - this.start, record })
     this.#referenced += record.byteLength
   }
 
-  #forgetCuts(): void {
-    if (this.#cuts.length === 0) return
-    this.#cuts = []
+  #clearReferences(): void {
+    if (this.#references.length === 0) return
+    this.#references = []
     this.#referenced = 0
   }
 }

@@ -3,7 +3,7 @@
 import { isMap } from '../../base/built-in-types.ts'
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
-import { type DecodedPart, decodeParts } from '../../protocol/records/decode-pieces.ts'
+import { type DecodedPart, decodeParts } from '../../protocol/records/decode-parts.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { abortedAmong } from './aborted.ts'
@@ -407,7 +407,7 @@ async function* recordsOf(
         if (record.offset < from || record.offset >= end || isAborted(record.offset)) continue
         records.push({ partition, ...record, producerId, isTransactional, ...ofTime })
       }
-      if (part.goesOn) {
+      if (part.hasMore) {
         if (records.length > 0) yield records
         records = []
         await client.pause()

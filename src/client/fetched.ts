@@ -1,6 +1,6 @@
 // The records of one partition in the answer to a Fetch. They stay bytes until they are taken, so
 // that a poll decodes no more than it hands out.
-import type { DecodedPart } from '../../protocol/records/decode-pieces.ts'
+import type { DecodedPart } from '../../protocol/records/decode-parts.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import { type AbortedTransaction, abortedAmong } from './aborted.ts'
 import { type ConsumedRecord, decodedParts } from './consume.ts'
@@ -51,9 +51,9 @@ export class Fetched {
         if (next.done === true) return
         this.#part = next.value
       }
-      const { batch, goesOn } = this.#part
+      const { batch, hasMore } = this.#part
       if (!this.#isAborted(batch.baseOffset) && !this.#takeOf(this.#part, room, taken)) return
-      if (!goesOn) this.#moveTo(batch.nextOffset, batch.partitionLeaderEpoch)
+      if (!hasMore) this.#moveTo(batch.nextOffset, batch.partitionLeaderEpoch)
       this.#part = undefined
       this.#index = 0
     }

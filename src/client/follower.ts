@@ -266,9 +266,9 @@ export class Follower {
         const from = positions.get(partition) ?? 0
         const committed = isAborted(part.batch.baseOffset) ? [] : part.records
         for (const record of committed) if (record.offset >= from) found.push(record)
-        const next = part.goesOn ? (found.at(-1)?.offset ?? -1) + 1 : part.batch.nextOffset
+        const next = part.hasMore ? (found.at(-1)?.offset ?? -1) + 1 : part.batch.nextOffset
         positions.set(partition, Math.max(from, next))
-        if (!part.goesOn) continue
+        if (!part.hasMore) continue
         const taken = found
         found = []
         if (taken.length > 0) await take(source, taken)

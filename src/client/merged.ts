@@ -227,7 +227,7 @@ async function take<Row>(
   const isAborted = abortedAmong(bytes, aborted)
   let first: number | undefined
   let isEmpty = true
-  for (const { batch, records, goesOn } of decodedParts(bytes, options.codecs)) {
+  for (const { batch, records, hasMore: goesOn } of decodedParts(bytes, options.codecs)) {
     isEmpty = false
     const { producerId, isTransactional, nextOffset } = batch
     if (!batch.isControl) first ??= firstWanted(window, batch.baseOffset, options)

@@ -13,7 +13,7 @@ export function alteredAddress(layers: ConfigLayers, listener: string): Endpoint
   if (text === undefined || !layers.broker.get('samsa.container')) return undefined
   // A value stored before a restart with different listeners may name a listener that no longer
   // exists.
-  if (addressFault(layers, text) !== undefined) return undefined
+  if (validateAdvertisedListeners(layers, text) !== undefined) return undefined
   return advertisedEndpoints(text.split(','), layers.broker.listeners).get(listener)
 }
 
@@ -23,7 +23,10 @@ export function mayAlterAddress({ broker }: ConfigLayers, name: string): boolean
 }
 
 /** Returns an error message if `text` is not a valid advertised.listeners for this broker. */
-export function addressFault({ broker }: ConfigLayers, text: string): string | undefined {
+export function validateAdvertisedListeners(
+  { broker }: ConfigLayers,
+  text: string,
+): string | undefined {
   try {
     advertisedEndpoints(text.split(','), broker.listeners)
     return undefined

@@ -4,7 +4,7 @@ import { ownValue } from '../../base/own-value.ts'
 import { clientMetricsKeys } from './keys/client-metrics.ts'
 import type { Key } from './keys/key.ts'
 import type { Overrides } from './layers.ts'
-import { notAllowed } from './topic.ts'
+import { invalidValueMessage } from './topic.ts'
 import { parseLenient } from './value.ts'
 
 /** The client properties that a match pattern can test. */
@@ -25,10 +25,10 @@ interface ClientPattern {
   readonly pattern: JavaPattern
 }
 
-export interface SubscriptionFault {
+export interface SubscriptionError {
   /** Selects the error code: INVALID_REQUEST for 'request', INVALID_CONFIG for 'value'. */
   readonly kind: 'request' | 'value'
-  readonly sentence: string
+  readonly message: string
 }
 
 export function clientMetricsKey(name: string): Key | undefined {
@@ -36,27 +36,30 @@ export function clientMetricsKey(name: string): Key | undefined {
 }
 
 /** Validates the configuration of a subscription. Returns undefined if it is valid. */
-export function clientMetricsFault(
+export function validateClientMetricsConfigs(
   subscription: string,
   values: Overrides,
-): SubscriptionFault | undefined {
-  if (subscription === '') return requestFault("Subscription name can't be empty")
+): SubscriptionError | undefined {
+  if (subscription === '') return requestError("Subscription name can't be empty")
   for (const name of values.keys()) {
     if (clientMetricsKey(name) !== undefined) continue
-    return requestFault(`Unknown client metrics configuration: ${name}`)
+    return requestError(`Unknown client metrics configuration: ${name}`)
   }
   for (const [name, value] of values) {
     const parsed = parseLenient(clientMetricsKey(name)!, value)
     if (typeof parsed !== 'string') continue
     const isNumber = name === 'interval.ms' && /^\s*[+-]?\d{1,9}\s*$/.test(value)
-    return { kind: isNumber ? 'request' : 'value', sentence: notAllowed(name, value, parsed) }
+    return {
+      kind: isNumber ? 'request' : 'value',
+      message: invalidValueMessage(name, value, parsed),
+    }
   }
   const match = parseLenient(clientMetricsKeys.match, values.get('match') ?? '')
   const patterns = typeof match === 'string' ? [] : (match.value as readonly string[])
   for (const text of patterns) {
-    const why = clientPattern(text)
-    if (typeof why !== 'string') continue
-    return { kind: 'value', sentence: `Illegal client matching pattern: ${text} (${why})` }
+    const parsed = parseClientPattern(text)
+    if (typeof parsed !== 'string') continue
+    return { kind: 'value', message: `Illegal client matching pattern: ${text} (${parsed})` }
   }
   return undefined
 }
@@ -66,13 +69,13 @@ export function clientMetricsFault(
  * same property, the last one wins, as in Apache Kafka. A pattern that is invalid or too expensive
  * to evaluate matches no client.
  */
-export function fitsClient(
+export function matchesClient(
   patterns: readonly string[],
   client: Readonly<Record<ClientProperty, string>>,
 ): boolean {
   const byProperty = new Map<ClientProperty, JavaPattern>()
   for (const text of patterns) {
-    const read = clientPattern(text)
+    const read = parseClientPattern(text)
     if (typeof read === 'string') return false
     byProperty.set(read.property, read.pattern)
   }
@@ -88,7 +91,7 @@ export function fitsClient(
  * Parses a pattern such as `client_id=payments-.*` (a Java regular expression). Returns an error
  * message if it is invalid.
  */
-function clientPattern(text: string): ClientPattern | string {
+function parseClientPattern(text: string): ClientPattern | string {
   const [name = '', expression, ...rest] = text.split('=')
   const property = PROPERTIES.find((one) => one === name.trim())
   if (property === undefined)
@@ -103,6 +106,6 @@ function clientPattern(text: string): ClientPattern | string {
   }
 }
 
-function requestFault(sentence: string): SubscriptionFault {
-  return { kind: 'request', sentence }
+function requestError(message: string): SubscriptionError {
+  return { kind: 'request', message }
 }

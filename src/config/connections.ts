@@ -7,30 +7,30 @@ import type { BrokerConfig } from './load.ts'
 export interface ConnectionLimits {
   readonly total: number
   /** Limits by listener name. A listener without an entry has no limit of its own. */
-  readonly ofListeners: ReadonlyMap<string, number>
+  readonly perListener: ReadonlyMap<string, number>
   /** Inter-broker and controller listeners, which are exempt from the broker-wide limit. */
-  readonly ofNodes: ReadonlySet<string>
-  readonly usualPerHost: number
+  readonly internalListeners: ReadonlySet<string>
+  readonly defaultPerHost: number
   readonly exceptions: ReadonlyMap<string, number>
   /**
    * The maximum number of connections that may wait for a free slot (socket.listen.backlog.size).
    */
-  readonly waiting: number
+  readonly maxWaiting: number
 }
 
 export function connectionLimits(layers: ConfigLayers): ConnectionLimits {
   // Ignore a dynamic value of 0 that was stored before such values were rejected. It would lock out
   // the clients that could undo it.
-  const ofKey = (key: 'max.connections' | 'max.connections.per.ip'): number =>
+  const limitOf = (key: 'max.connections' | 'max.connections.per.ip'): number =>
     effectiveValue(layers, key) || layers.broker.get(key)
-  const exceptions = exceptionsPerHost(effectiveValue(layers, 'max.connections.per.ip.overrides'))
+  const exceptions = parsePerIpOverrides(effectiveValue(layers, 'max.connections.per.ip.overrides'))
   return {
-    total: ofKey('max.connections'),
-    ofListeners: limitsOfListeners(layers, 'max.connections'),
-    ofNodes: listenersOfNodes(layers.broker),
-    usualPerHost: ofKey('max.connections.per.ip'),
+    total: limitOf('max.connections'),
+    perListener: perListenerLimits(layers, 'max.connections'),
+    internalListeners: internalListenerNames(layers.broker),
+    defaultPerHost: limitOf('max.connections.per.ip'),
     exceptions: typeof exceptions === 'string' ? new Map() : exceptions,
-    waiting: layers.broker.get('socket.listen.backlog.size'),
+    maxWaiting: layers.broker.get('socket.listen.backlog.size'),
   }
 }
 
@@ -41,13 +41,13 @@ export function connectionLimits(layers: ConfigLayers): ConnectionLimits {
 export function creationRates(
   layers: ConfigLayers,
   listener: string,
-): { readonly ofBroker: number; readonly ofListener: number } {
+): { readonly brokerRate: number; readonly listenerRate: number } {
   const key = 'max.connection.creation.rate'
-  const ofAll = effectiveValue(layers, key)
-  const isOfNodes = listenersOfNodes(layers.broker).has(listener)
+  const brokerWide = effectiveValue(layers, key)
+  const isInternal = internalListenerNames(layers.broker).has(listener)
   return {
-    ofBroker: ofAll === INT_MAX || isOfNodes ? Infinity : ofAll,
-    ofListener: limitsOfListeners(layers, key).get(listener) ?? Infinity,
+    brokerRate: brokerWide === INT_MAX || isInternal ? Infinity : brokerWide,
+    listenerRate: perListenerLimits(layers, key).get(listener) ?? Infinity,
   }
 }
 
@@ -55,13 +55,13 @@ export function creationRates(
  * Returns the listeners that are exempt from broker-wide limits: the controller listeners, and the
  * inter-broker listener unless it is the only broker listener.
  */
-function listenersOfNodes(config: BrokerConfig): ReadonlySet<string> {
+function internalListenerNames(config: BrokerConfig): ReadonlySet<string> {
   const own = interBrokerListener(config)
-  const ofBroker = config.listeners.filter(({ isController }) => !isController)
-  const ofNodes = config.listeners.filter(
-    ({ name, isController }) => isController || (name === own && ofBroker.length > 1),
+  const brokerListeners = config.listeners.filter(({ isController }) => !isController)
+  const internalListeners = config.listeners.filter(
+    ({ name, isController }) => isController || (name === own && brokerListeners.length > 1),
   )
-  return new Set(ofNodes.map(({ name }) => name))
+  return new Set(internalListeners.map(({ name }) => name))
 }
 
 const INT_MAX = 2 ** 31 - 1
@@ -70,7 +70,7 @@ const INT_MAX = 2 ** 31 - 1
  * Returns the per-listener values of `key`. For example, `listener.name.external.max.connections`
  * sets the limit for EXTERNAL.
  */
-function limitsOfListeners(
+function perListenerLimits(
   layers: ConfigLayers,
   key: 'max.connections' | 'max.connection.creation.rate',
 ): ReadonlyMap<string, number> {
@@ -92,15 +92,15 @@ function limitsOfListeners(
  * Parses max.connections.per.ip.overrides into limits by address. Returns an error message for the
  * first entry that is not ADDRESS:COUNT.
  */
-export function exceptionsPerHost(overrides: string): ReadonlyMap<string, number> | string {
+export function parsePerIpOverrides(overrides: string): ReadonlyMap<string, number> | string {
   const exceptions = new Map<string, number>()
   for (const entry of overrides.split(',')) {
     if (entry.trim() === '') continue
     // The count follows the last colon, because an IPv6 address contains colons too.
     const match = /^\s*(\S+)\s*:\s*(\d{1,10})\s*$/.exec(entry)
     if (match === null) {
-      const place = `Invalid entry '${entry.trim()}' in max.connections.per.ip.overrides`
-      return `${place}: expected ADDRESS:COUNT.`
+      const problem = `Invalid entry '${entry.trim()}' in max.connections.per.ip.overrides`
+      return `${problem}: expected ADDRESS:COUNT.`
     }
     exceptions.set(match[1]!, Number(match[2]))
   }

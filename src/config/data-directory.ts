@@ -25,11 +25,11 @@ export async function claimDataDirectory(
   directory: string,
 ): Promise<DirectoryLock> {
   try {
-    const wasThere = fs.stat(directory) !== undefined
+    const existed = fs.stat(directory) !== undefined
     makeDirectory(fs, directory)
     probeWrite(fs, directory)
     // Keep a data directory that is inside a Git checkout from being committed.
-    if (!wasThere) writeFile(fs, join(directory, '.gitignore'), Buffer.from('*\n'))
+    if (!existed) writeFile(fs, join(directory, '.gitignore'), Buffer.from('*\n'))
     // `rm -rf DIR/*` leaves the hidden clean-shutdown marker behind, which would wrongly tell the
     // controller that no data was lost.
     if (fs.stat(join(directory, META_PROPERTIES)) === undefined) removeCleanShutdown(fs, directory)

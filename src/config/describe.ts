@@ -89,7 +89,7 @@ export function describeGroupConfigs(
   return resourceKeys(groupKeys, overrides).map((name) => {
     const key = groupKey(name)
     const value = (config as Record<string, ConfigValue>)[name]
-    const own = { name, value: key?.initial ?? null, source: CONFIG_SOURCE.default }
+    const own = { name, value: key?.defaultValue ?? null, source: CONFIG_SOURCE.default }
     const inherited = key?.from ? brokerSynonyms(layers, key.from[0]!.name) : [own]
     return resourceEntry({ name, key, value, overrides, inherited, source: CONFIG_SOURCE.group })
   })
@@ -252,8 +252,8 @@ function brokerSynonyms(layers: ConfigLayers, name: string): DescribedSynonym[] 
     const key = brokerKey(member)
     // A null default is not listed as a synonym. If no entry for `name` itself is found, the result
     // is empty.
-    if (key === undefined || key.required || key.initial === null) continue
-    found.push({ name: member, value: key.initial, source: CONFIG_SOURCE.default })
+    if (key === undefined || key.required || key.defaultValue === null) continue
+    found.push({ name: member, value: key.defaultValue, source: CONFIG_SOURCE.default })
   }
   const first = found.findIndex((synonym) => synonym.name === name)
   return first < 0 ? [] : found.slice(first)

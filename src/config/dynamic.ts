@@ -1,10 +1,10 @@
 // Validates dynamic broker configuration (KIP-226): which keys can be updated while the broker
 // runs, and to which values.
-import { addressFault, mayAlterAddress } from './altered-address.ts'
+import { validateAdvertisedListeners, mayAlterAddress } from './altered-address.ts'
 import { type BrokerKeyName, brokerKey, withoutListenerPrefix } from './keys/index.ts'
 import type { Key } from './keys/key.ts'
 import { type ConfigLayers, effectiveText, effectiveValue, type Overrides } from './layers.ts'
-import { brokerConfigFault, type Settings } from './rules.ts'
+import { validateBrokerRules, type Settings } from './rules.ts'
 import { validateValue } from './topic.ts'
 
 const CORDONED = 'cordoned.log.dirs'
@@ -54,12 +54,13 @@ export function validateBrokerConfigs(
     const key = brokerKey(base)
     if (key === undefined) continue
     if (isPerBroker && mayAlterAddress(layers, name)) {
-      const fault = addressFault(layers, value)
-      if (fault !== undefined) return fault
+      const error = validateAdvertisedListeners(layers, value)
+      if (error !== undefined) return error
       continue
     }
-    const sentence = placeFault({ name, base, key }, isPerBroker) ?? validateValue(key, name, value)
-    if (sentence !== undefined) return sentence
+    const message =
+      validateScope({ name, base, key }, isPerBroker) ?? validateValue(key, name, value)
+    if (message !== undefined) return message
   }
   const after = isPerBroker
     ? { ...layers, brokerOverrides: overrides }
@@ -69,7 +70,7 @@ export function validateBrokerConfigs(
     effectiveValue(layers, CORDONED).join() === effectiveValue(after, CORDONED).join()
   const get: Settings = (name) =>
     name === CORDONED && isCordonKept ? layers.broker.get(name) : effectiveValue(after, name)
-  return stepFault(layers, after, overrides) ?? brokerConfigFault(layers.broker, get)
+  return validateTransition(layers, after, overrides) ?? validateBrokerRules(layers.broker, get)
 }
 
 /**
@@ -83,8 +84,8 @@ export function validateOtherBrokerConfigs(overrides: Overrides): string | undef
     const key = brokerKey(base)
     // A node in a container may update its advertised address.
     if (key === undefined || name === 'advertised.listeners') continue
-    const sentence = placeFault({ name, base, key }, true) ?? validateValue(key, name, value)
-    if (sentence !== undefined) return sentence
+    const message = validateScope({ name, base, key }, true) ?? validateValue(key, name, value)
+    if (message !== undefined) return message
   }
   return undefined
 }
@@ -93,7 +94,7 @@ export function validateOtherBrokerConfigs(overrides: Overrides): string | undef
  * Returns an error message if the key cannot be updated dynamically, either at all or at this
  * scope.
  */
-function placeFault(
+function validateScope(
   { name, base, key }: { readonly name: string; readonly base: string; readonly key: Key },
   isPerBroker: boolean,
 ): string | undefined {
@@ -104,8 +105,9 @@ function placeFault(
       "'listener.name.<name>.'."
     )
   }
-  const isBound = base === name ? key.dynamic === 'per-broker' : !CLUSTER_WIDE_WITH_PREFIX.has(base)
-  if (!isBound || isPerBroker) return undefined
+  const needsBrokerId =
+    base === name ? key.dynamic === 'per-broker' : !CLUSTER_WIDE_WITH_PREFIX.has(base)
+  if (!needsBrokerId || isPerBroker) return undefined
   return `Cannot update these configs at default cluster level, broker id must be specified: ${name}`
 }
 
@@ -113,7 +115,7 @@ function placeFault(
  * Returns an error message for a value that is valid at startup but not as an update of the current
  * value.
  */
-function stepFault(
+function validateTransition(
   before: ConfigLayers,
   after: ConfigLayers,
   overrides: Overrides,
@@ -135,8 +137,8 @@ function stepFault(
     }
   }
   const local = effectiveValue(after, 'log.local.retention.ms')
-  const whole = effectiveValue(after, 'log.retention.ms') ?? Infinity
-  if (overrides.has('log.local.retention.ms') && local === -1 && whole !== -1) {
+  const total = effectiveValue(after, 'log.retention.ms') ?? Infinity
+  if (overrides.has('log.local.retention.ms') && local === -1 && total !== -1) {
     return 'log.local.retention.ms cannot be longer than log.retention.ms.'
   }
   return undefined

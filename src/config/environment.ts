@@ -43,7 +43,7 @@ export function environmentEntries(environment: Environment): EnvironmentEntry[]
   for (const variable of Object.keys(environment).sort(byPrefixAndName)) {
     const value = environment[variable]
     if (value === undefined || isServiceLink(variable, value)) continue
-    if (OF_CLIENTS.includes(variable)) continue
+    if (CLIENT_VARIABLES.includes(variable)) continue
     const jaasFile = variable === 'KAFKA_OPTS' ? JAAS_FILE.exec(value)?.[1] : undefined
     if (jaasFile !== undefined) {
       entries.push({ variable, name: 'samsa.jaas.file', value: jaasFile, strict: false })
@@ -69,7 +69,7 @@ function byPrefixAndName(one: string, other: string): number {
  * Variables that tell clients how to connect and authenticate. `samsa run` and many other tools set
  * them. They are not broker configuration.
  */
-const OF_CLIENTS = [
+const CLIENT_VARIABLES = [
   'KAFKA_BOOTSTRAP_SERVERS',
   'KAFKA_BROKERS',
   'KAFKA_SECURITY_PROTOCOL',

@@ -4,8 +4,9 @@
 /** Returns the decoded text, or undefined if the bytes are not text in any of these encodings. */
 export function textOf(bytes: Uint8Array): string | undefined {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const isBigEndian = utf16HighFirst(buffer)
-  const text = isBigEndian === undefined ? narrowText(buffer) : wideText(buffer, isBigEndian)
+  const isBigEndian = isUtf16BigEndian(buffer)
+  const text =
+    isBigEndian === undefined ? decodeUtf8OrLatin1(buffer) : decodeUtf16(buffer, isBigEndian)
   return text.includes('\0') ? undefined : text.replace(/^\uFEFF/, '')
 }
 
@@ -14,7 +15,7 @@ export function textOf(bytes: Uint8Array): string | undefined {
  * else. Without a byte-order mark, it looks for the zero byte of the first character, since keys
  * are ASCII.
  */
-export function utf16HighFirst(buffer: Buffer): boolean | undefined {
+export function isUtf16BigEndian(buffer: Buffer): boolean | undefined {
   if (buffer.length % 2 !== 0 || buffer.length === 0) return undefined
   const mark = buffer.readUInt16BE(0)
   if (mark === 0xfe_ff || mark === 0xff_fe) return mark === 0xfe_ff
@@ -22,7 +23,7 @@ export function utf16HighFirst(buffer: Buffer): boolean | undefined {
   return buffer[0] !== 0 && buffer[1] === 0 ? false : undefined
 }
 
-function wideText(buffer: Buffer, isBigEndian: boolean): string {
+function decodeUtf16(buffer: Buffer, isBigEndian: boolean): string {
   return (isBigEndian ? Buffer.from(buffer).swap16() : buffer).toString('utf16le')
 }
 
@@ -30,11 +31,11 @@ function wideText(buffer: Buffer, isBigEndian: boolean): string {
  * Decodes UTF-8, and falls back to Latin-1 for each line that is not valid UTF-8. A stray byte
  * therefore affects only its own line.
  */
-function narrowText(buffer: Buffer): string {
-  return utf8(buffer) ?? buffer.toString('latin1').split('\n').map(narrowLine).join('\n')
+function decodeUtf8OrLatin1(buffer: Buffer): string {
+  return utf8(buffer) ?? buffer.toString('latin1').split('\n').map(decodeLine).join('\n')
 }
 
-function narrowLine(latin1: string): string {
+function decodeLine(latin1: string): string {
   return utf8(Buffer.from(latin1, 'latin1')) ?? latin1
 }
 

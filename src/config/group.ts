@@ -53,12 +53,12 @@ export function validateGroupConfigs(
   overrides: Overrides,
 ): string | undefined {
   for (const [name, value] of overrides) {
-    const sentence = validateGroupConfig(layers, name, value)
-    if (sentence !== undefined) return sentence
+    const message = validateGroupConfig(layers, name, value)
+    if (message !== undefined) return message
   }
   for (const kind of ['consumer', 'share', 'streams'] as const) {
-    const sentence = sessionFault(layers, overrides, kind)
-    if (sentence !== undefined) return sentence
+    const message = validateSessionTimeout(layers, overrides, kind)
+    if (message !== undefined) return message
   }
   const deadLetters = overrides.get('errors.deadletterqueue.topic.name')
   if (deadLetters?.trim().startsWith('__')) {
@@ -74,8 +74,8 @@ function validateGroupConfig(
 ): string | undefined {
   const key = groupKey(name)
   if (key === undefined) return unknownKey('group', name, Object.keys(groupKeys))
-  const sentence = validateValue(key, name, value)
-  if (sentence !== undefined) return sentence
+  const message = validateValue(key, name, value)
+  if (message !== undefined) return message
   const { min, max } = brokerBounds(layers, name)
   const number = Number(value)
   if (number < min || number > max) return outOfBounds(name, min, max)
@@ -93,7 +93,7 @@ function outOfBounds(name: string, min: number, max: number): string {
 }
 
 /** Returns an error message unless the session timeout is greater than the heartbeat interval. */
-function sessionFault(
+function validateSessionTimeout(
   layers: ConfigLayers,
   overrides: Overrides,
   kind: 'consumer' | 'share' | 'streams',
@@ -114,7 +114,7 @@ function clamped(layers: ConfigLayers, name: string, value: number): number {
 /**
  * Group keys whose maximum is set by a broker key that does not follow the usual naming pattern.
  */
-const ODD_MAXIMA: ReadonlyMap<string, BrokerKeyName> = new Map([
+const IRREGULAR_MAX_KEYS: ReadonlyMap<string, BrokerKeyName> = new Map([
   ['streams.num.standby.replicas', 'group.streams.max.standby.replicas'],
   ['streams.num.warmup.replicas', 'group.streams.max.warmup.replicas'],
 ])
@@ -123,7 +123,7 @@ function brokerBounds(layers: ConfigLayers, name: string): { min: number; max: n
   const dot = name.indexOf('.')
   const [kind, rest] = [name.slice(0, dot), name.slice(dot + 1)]
   const minimum = `group.${kind}.min.${rest}`
-  const maximum = ODD_MAXIMA.get(name) ?? `group.${kind}.max.${rest}`
+  const maximum = IRREGULAR_MAX_KEYS.get(name) ?? `group.${kind}.max.${rest}`
   return {
     min: numberOf(layers, minimum) ?? -Infinity,
     max: numberOf(layers, maximum) ?? Infinity,

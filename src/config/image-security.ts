@@ -29,7 +29,7 @@ function isBitnami(environment: Environment): boolean {
 }
 
 /** Marks the client properties files that ship with this package and may be regenerated. */
-const REWRITTEN = '# In a container the broker writes this file anew at its start'
+const GENERATED_MARKER = '# In a container the broker writes this file anew at its start'
 const FROM_VARIABLES = '# From the variables of the container:\n'
 
 /**
@@ -42,15 +42,15 @@ export function bitnamiClientFiles(environment: Environment, read: ReadText): Ma
   if (!isBitnami(environment)) return files
   const variables: Variables = { ...environment }
   takeSecrets(variables, read)
-  const login = new BitnamiVariables(variables, read).take()
-  const lines = Array.from(login, ([name, value]) => `${name}=${escaped(value)}\n`).join('')
+  const properties = new BitnamiVariables(variables, read).take()
+  const lines = Array.from(properties, ([name, value]) => `${name}=${escaped(value)}\n`).join('')
   for (const name of ['producer.properties', 'consumer.properties']) {
     const path = FOLDERS[0] + name
     const old = read(path) ?? ''
-    if (!old.includes(REWRITTEN)) continue
+    if (!old.includes(GENERATED_MARKER)) continue
     const mounted = read(MOUNTED + name)
     const own =
-      mounted === undefined ? old.split(FROM_VARIABLES)[0]! : `${REWRITTEN}.\n${mounted}\n`
+      mounted === undefined ? old.split(FROM_VARIABLES)[0]! : `${GENERATED_MARKER}.\n${mounted}\n`
     const text = lines === '' ? own : own + FROM_VARIABLES + lines
     if (text !== old) files.set(path, text)
   }
@@ -73,12 +73,12 @@ const PASSWORDS = ['KAFKA_SSL_KEYSTORE', 'KAFKA_SSL_KEY', 'KAFKA_SSL_TRUSTSTORE'
 
 function takeSecrets(variables: Variables, read: ReadText): void {
   for (const store of STORES) {
-    const file = taken(variables, `${store}_FILENAME`)
+    const file = takeVariable(variables, `${store}_FILENAME`)
     if (file !== undefined) variables[`${store}_LOCATION`] ??= SECRETS + file
   }
   for (const owner of PASSWORDS) {
     const variable = `${owner}_CREDENTIALS`
-    const file = taken(variables, variable)
+    const file = takeVariable(variables, variable)
     if (file === undefined) continue
     const password = read(SECRETS + file)?.replace(/[\r\n]+$/, '')
     if (password !== undefined) variables[`${owner}_PASSWORD`] = password
@@ -101,7 +101,7 @@ function hasTls(variables: Variables): boolean {
  * Removes a variable that is not a configuration key and returns its value. An empty value counts
  * as unset.
  */
-function taken(variables: Variables, name: string): string | undefined {
+function takeVariable(variables: Variables, name: string): string | undefined {
   const value = variables[name]
   delete variables[name]
   return value === '' ? undefined : value
@@ -119,7 +119,7 @@ const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN']
  * TLS keys that are copied to the client files, so that tools in the container present the broker's
  * own certificate.
  */
-const OF_BOTH = [
+const SHARED_TLS_KEYS = [
   'ssl.key.password',
   'ssl.keystore.certificate.chain',
   'ssl.keystore.key',
@@ -146,19 +146,19 @@ class BitnamiVariables {
   /** Translates Bitnami's variables, and returns the properties that a client needs to connect. */
   take(): Map<string, string> {
     const clients = this.#clients()
-    const oldName = this.#own('CLIENT_LISTENER')
-    const ofClients = {
-      listener: this.#own('CLIENT_LISTENER_NAME') ?? oldName ?? 'CLIENT',
-      mechanism: this.#own('CLIENT_SASL_MECHANISM'),
+    const oldName = this.#takeVariable('CLIENT_LISTENER')
+    const clientSettings = {
+      listener: this.#takeVariable('CLIENT_LISTENER_NAME') ?? oldName ?? 'CLIENT',
+      mechanism: this.#takeVariable('CLIENT_SASL_MECHANISM'),
       user: clients[0],
     }
-    const ofBrokers = this.#user('INTER_BROKER', 'user')
-    const ofControllers = this.#user('CONTROLLER', 'controller_user')
+    const interBrokerUser = this.#user('INTER_BROKER', 'user')
+    const controllerUser = this.#user('CONTROLLER', 'controller_user')
     const tls = {
-      type: this.#own('TLS_TYPE') ?? 'JKS',
-      trustStore: this.#own('TLS_TRUSTSTORE_FILE'),
-      clientAuth: this.#own('TLS_CLIENT_AUTH') ?? 'required',
-      password: this.#own('CERTIFICATE_PASSWORD'),
+      type: this.#takeVariable('TLS_TYPE') ?? 'JKS',
+      trustStore: this.#takeVariable('TLS_TRUSTSTORE_FILE'),
+      clientAuth: this.#takeVariable('TLS_CLIENT_AUTH') ?? 'required',
+      password: this.#takeVariable('CERTIFICATE_PASSWORD'),
     }
     // Bitnami's image ignores all of these variables if the user mounts a server.properties. Only
     // MOUNTED is checked, because the other directory always contains this package's own file.
@@ -169,13 +169,13 @@ class BitnamiVariables {
     if (listeners.length > 0) {
       this.#takeUsers(
         listeners.map(([listener]) => listener),
-        { clients, ofBrokers, ofControllers },
+        { clients, interBrokerUser, controllerUser },
       )
     }
-    return this.#login({ ...ofClients, storeType: tls.type })
+    return this.#clientProperties({ ...clientSettings, storeType: tls.type })
   }
 
-  #login(wish: {
+  #clientProperties(client: {
     readonly listener: string
     readonly mechanism: string | undefined
     readonly user: User | undefined
@@ -187,40 +187,48 @@ class BitnamiVariables {
     // If no listener has that name but all broker listeners use the same protocol, use that
     // protocol.
     const [only, ...others] = new Set(protocols.values())
-    const protocol = protocols.get(wish.listener) ?? (others.length === 0 ? only : undefined)
-    const login = new Map<string, string>()
-    if (protocol !== undefined && protocol !== 'PLAINTEXT') login.set('security.protocol', protocol)
+    const protocol = protocols.get(client.listener) ?? (others.length === 0 ? only : undefined)
+    const properties = new Map<string, string>()
+    if (protocol !== undefined && protocol !== 'PLAINTEXT')
+      properties.set('security.protocol', protocol)
     if ([...protocols.values()].some((one) => one.endsWith('SSL'))) {
-      for (const name of OF_BOTH) {
+      for (const name of SHARED_TLS_KEYS) {
         const value = this.#key(variableOf(name).slice('KAFKA_'.length))
-        if (value !== undefined) login.set(name, value)
+        if (value !== undefined) properties.set(name, value)
       }
-      for (const store of ['key', 'trust']) login.set(`ssl.${store}store.type`, wish.storeType)
+      for (const store of ['key', 'trust'])
+        properties.set(`ssl.${store}store.type`, client.storeType)
     }
     const enabled = this.#key('SASL_ENABLED_MECHANISMS') ?? ''
-    const mechanism = wish.mechanism ?? MECHANISMS.find((name) => enabled.includes(name))
+    const mechanism = client.mechanism ?? MECHANISMS.find((name) => enabled.includes(name))
     if (protocol?.startsWith('SASL_') === true && mechanism !== undefined) {
-      login.set('sasl.mechanism', mechanism)
-      login.set('sasl.jaas.config', module(mechanism === 'PLAIN' ? PLAIN : SCRAM, wish.user, []))
+      properties.set('sasl.mechanism', mechanism)
+      properties.set(
+        'sasl.jaas.config',
+        loginModule(mechanism === 'PLAIN' ? PLAIN : SCRAM, client.user, []),
+      )
     }
-    return login
+    return properties
   }
 
   /**
    * Returns the contents of the file named by KAFKA_<name>_FILE, or else the value of KAFKA_<name>.
    * Removes both variables.
    */
-  #own(name: string): string | undefined {
-    const file = taken(this.#variables, `KAFKA_${name}_FILE`)
-    const value = taken(this.#variables, `KAFKA_${name}`)
+  #takeVariable(name: string): string | undefined {
+    const file = takeVariable(this.#variables, `KAFKA_${name}_FILE`)
+    const value = takeVariable(this.#variables, `KAFKA_${name}`)
     return (file === undefined ? undefined : this.#read(file)?.replace(/[\r\n]+$/, '')) ?? value
   }
 
   #clients(): User[] {
     const list = (text: string): string[] => text.split(/[\s,;]+/).filter((word) => word !== '')
-    const [oldUser, oldPassword] = [this.#own('BROKER_USER'), this.#own('BROKER_PASSWORD')]
-    const names = list(this.#own('CLIENT_USERS') ?? oldUser ?? 'user')
-    const passwords = list(this.#own('CLIENT_PASSWORDS') ?? oldPassword ?? 'bitnami')
+    const [oldUser, oldPassword] = [
+      this.#takeVariable('BROKER_USER'),
+      this.#takeVariable('BROKER_PASSWORD'),
+    ]
+    const names = list(this.#takeVariable('CLIENT_USERS') ?? oldUser ?? 'user')
+    const passwords = list(this.#takeVariable('CLIENT_PASSWORDS') ?? oldPassword ?? 'bitnami')
     if (names.length !== passwords.length) {
       throw usageFailure(
         `KAFKA_CLIENT_USERS lists ${names.length} users, but KAFKA_CLIENT_PASSWORDS lists ` +
@@ -230,9 +238,9 @@ class BitnamiVariables {
     return names.map((name, i) => ({ name, password: passwords[i]! }))
   }
 
-  #user(role: 'INTER_BROKER' | 'CONTROLLER', usual: string): User {
-    const name = this.#own(`${role}_USER`) ?? usual
-    return { name, password: this.#own(`${role}_PASSWORD`) ?? 'bitnami' }
+  #user(role: 'INTER_BROKER' | 'CONTROLLER', defaultName: string): User {
+    const name = this.#takeVariable(`${role}_USER`) ?? defaultName
+    return { name, password: this.#takeVariable(`${role}_PASSWORD`) ?? 'bitnami' }
   }
 
   /**
@@ -272,7 +280,10 @@ class BitnamiVariables {
     for (const name of Object.keys(this.#variables)) {
       const listener = /^KAFKA_TLS_(\w+)_CLIENT_AUTH$/.exec(name)?.[1]?.toLowerCase()
       if (listener === undefined) continue
-      this.#set(`listener.name.${listener}.ssl.client.auth`, taken(this.#variables, name) ?? 'none')
+      this.#set(
+        `listener.name.${listener}.ssl.client.auth`,
+        takeVariable(this.#variables, name) ?? 'none',
+      )
     }
     const isPem = type.toUpperCase() === 'PEM'
     const suffix = isPem ? 'pem' : 'jks'
@@ -304,22 +315,22 @@ class BitnamiVariables {
     listeners: readonly string[],
     users: {
       readonly clients: readonly User[]
-      readonly ofBrokers: User
-      readonly ofControllers: User
+      readonly interBrokerUser: User
+      readonly controllerUser: User
     },
   ): void {
-    const { clients, ofBrokers, ofControllers } = users
+    const { clients, interBrokerUser, controllerUser } = users
     const enabled = this.#key('SASL_ENABLED_MECHANISMS') ?? 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512'
     const jaasFile = this.#find('kafka_jaas.conf')
     const scram = new Set<string>()
     this.#set('sasl.enabled.mechanisms', enabled)
     for (const listener of listeners) {
       const isController = this.#key('CONTROLLER_LISTENER_NAMES')?.split(',').includes(listener)
-      const isOfBrokers = listener === (this.#key('INTER_BROKER_LISTENER_NAME') ?? 'INTERNAL')
+      const isInterBroker = listener === (this.#key('INTER_BROKER_LISTENER_NAME') ?? 'INTERNAL')
       const mechanism = this.#key('SASL_MECHANISM_CONTROLLER_PROTOCOL') ?? 'PLAIN'
       const prefix = `listener.name.${listener.toLowerCase()}`
       if (isController) this.#set(`${prefix}.sasl.enabled.mechanisms`, mechanism)
-      const own = isController ? ofControllers : isOfBrokers ? ofBrokers : undefined
+      const own = isController ? controllerUser : isInterBroker ? interBrokerUser : undefined
       const all = [...(isController ? [] : clients), ...(own === undefined ? [] : [own])]
       for (const name of (isController ? mechanism : enabled).split(',').map((one) => one.trim())) {
         if (name.startsWith('SCRAM')) {
@@ -327,7 +338,10 @@ class BitnamiVariables {
         }
         if (jaasFile !== undefined) continue
         const key = `${prefix}.${name.toLowerCase()}.sasl.jaas.config`
-        this.#set(key, name === 'PLAIN' ? module(PLAIN, own, all) : module(SCRAM, own, []))
+        this.#set(
+          key,
+          name === 'PLAIN' ? loginModule(PLAIN, own, all) : loginModule(SCRAM, own, []),
+        )
       }
     }
     if (jaasFile !== undefined) this.#set('samsa.jaas.file', jaasFile)
@@ -338,7 +352,7 @@ class BitnamiVariables {
 /**
  * Builds a JAAS login module entry. `own` is the user that this node or client authenticates as.
  */
-function module(name: string, own: User | undefined, users: readonly User[]): string {
+function loginModule(name: string, own: User | undefined, users: readonly User[]): string {
   const options = [
     ...(own === undefined
       ? []

@@ -20,7 +20,7 @@ export function controllerListener(config: BrokerConfig): string | undefined {
  * Returns true if this node is both a broker and the only configured controller, so that it needs
  * no other node.
  */
-export function isFirstNode(config: BrokerConfig): boolean {
+export function isSelfContained(config: BrokerConfig): boolean {
   const roles = config.get('process.roles')
   const isCombined = roles === null || (roles.includes('broker') && roles.includes('controller'))
   return isCombined && config.get('controller.quorum.voters').length < 2
@@ -30,8 +30,8 @@ export function isFirstNode(config: BrokerConfig): boolean {
  * Returns true for a self-contained node without a controller listener, which other nodes cannot
  * join.
  */
-export function isAlone(config: BrokerConfig): boolean {
-  return isFirstNode(config) && !config.listeners.some(({ isController }) => isController)
+export function isStandalone(config: BrokerConfig): boolean {
+  return isSelfContained(config) && !config.listeners.some(({ isController }) => isController)
 }
 
 /** Returns true if any incoming or outgoing connection of this node uses TLS or SASL. */

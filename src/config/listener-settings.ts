@@ -6,7 +6,7 @@
  * Derives `listeners` from `advertised.listeners`: the same ports, on all interfaces. The Apache
  * and Confluent images do this if only the advertised addresses are set.
  */
-export function listenersOf(advertised: string): string {
+export function listenersFromAdvertised(advertised: string): string {
   return entriesOf(advertised)
     .map((entry) => entry.replace(/:\/\/.*:(?=\d+$)/, '://:'))
     .join(',')
@@ -17,7 +17,7 @@ export function listenersOf(advertised: string): string {
  * Returns undefined unless there is exactly one advertised listener, and it uses PLAINTEXT and a
  * port other than 9092.
  */
-export function publishedToo(
+export function withPublishedListener(
   advertised: string,
   protocolMap = 'PLAINTEXT:PLAINTEXT',
 ): Readonly<Record<string, string>> | undefined {
@@ -26,7 +26,7 @@ export function publishedToo(
   const protocol = entriesOf(protocolMap).find((pair) => nameOf(pair) === nameOf(entry))
   if (protocol?.split(':')[1]?.trim().toUpperCase() !== 'PLAINTEXT') return undefined
   return {
-    listeners: `${listenersOf(entry)},PUBLISHED://:9092`,
+    listeners: `${listenersFromAdvertised(entry)},PUBLISHED://:9092`,
     'advertised.listeners': `${entry},${entry.replace(/^.*:\/\//, 'PUBLISHED://')}`,
     'listener.security.protocol.map': `${protocolMap},PUBLISHED:PLAINTEXT`,
   }
@@ -43,7 +43,7 @@ export interface ListenerTexts {
  * equal to the listener's port. A different advertised port belongs to a proxy or a published
  * container port, and is kept. Returns undefined if there are only controller listeners.
  */
-export function movedTo(port: number, texts: ListenerTexts): ListenerTexts | undefined {
+export function withClientPort(port: number, texts: ListenerTexts): ListenerTexts | undefined {
   const entries = entriesOf(texts.listeners)
   const controllers = new Set(entriesOf(texts.controllerNames.toUpperCase()))
   const first = entries.findIndex((entry) => !controllers.has(nameOf(entry)))
@@ -62,15 +62,17 @@ export function movedTo(port: number, texts: ListenerTexts): ListenerTexts | und
 }
 
 /** Returns the first advertised entry whose port differs from the port that its listener binds. */
-export function elsewhere(
+export function findPortMismatch(
   listeners: string,
   advertised: string,
-): { readonly told: string; readonly name: string; readonly port: string } | undefined {
+):
+  | { readonly advertisedAddress: string; readonly name: string; readonly port: string }
+  | undefined {
   for (const entry of entriesOf(advertised)) {
     const bound = entriesOf(listeners).find((one) => nameOf(one) === nameOf(entry))
     const port = bound === undefined ? undefined : portOf(bound)
     if (port === undefined || port === portOf(entry) || portOf(entry) === '0') continue
-    return { told: entry.replace(/^.*:\/\//, ''), name: nameOf(entry), port }
+    return { advertisedAddress: entry.replace(/^.*:\/\//, ''), name: nameOf(entry), port }
   }
   return undefined
 }

@@ -20,18 +20,19 @@ export function listenerValues(layers: ConfigLayers, listener: string): Listener
   const textOf = (name: string): string | undefined =>
     brokerOverrides.get(name) ?? clusterOverrides.get(name) ?? broker.explicit.get(name)
   return (name, mechanism) => {
-    const ofMechanism =
+    const mechanismValue =
       mechanism === undefined ? undefined : textOf(`${prefix}${mechanism.toLowerCase()}.${name}`)
     // Do not fall back to a sasl.jaas.config without the mechanism prefix here, because the JAAS
     // file takes precedence over it.
     if (name === 'sasl.jaas.config' && mechanism !== undefined) {
-      return (ofMechanism ?? null) as BrokerValue<typeof name>
+      return (mechanismValue ?? null) as BrokerValue<typeof name>
     }
     // A SASL_SSL listener asks for a client certificate only if the key is set with the listener's
     // prefix.
-    const isLoginEnough =
+    const needsListenerPrefix =
       name === 'ssl.client.auth' && broker.protocols.get(listener.toUpperCase()) === 'SASL_SSL'
-    const text = ofMechanism ?? textOf(prefix + name) ?? (isLoginEnough ? 'none' : undefined)
+    const text =
+      mechanismValue ?? textOf(prefix + name) ?? (needsListenerPrefix ? 'none' : undefined)
     if (text === undefined) return effectiveValue(layers, name)
     const parsed = parseLenient(brokerKey(name)!, text)
     // A stored value that no longer parses counts as unset.

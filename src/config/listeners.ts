@@ -65,7 +65,7 @@ export function parseListeners(texts: ListenerTexts): Listener[] {
   const controllerNames = new Set(texts.controllerNames.map((name) => name.toUpperCase()))
   const protocols = listenerProtocols(texts)
   const bound = texts.listeners.map((text) => parseEndpoint(texts.key, text))
-  refuseRepeats(texts.key, bound, true)
+  rejectDuplicates(texts.key, bound, true)
   const advertised = advertisedEndpoints(texts.advertised ?? [], bound)
   return bound.map((listener) => {
     const protocol = protocols.get(listener.name)
@@ -75,13 +75,13 @@ export function parseListeners(texts: ListenerTexts): Listener[] {
           `${listener.name}:PROTOCOL to listener.security.protocol.map.`,
       )
     }
-    const told = advertised.get(listener.name)
+    const endpoint = advertised.get(listener.name)
     return {
       name: listener.name,
       protocol,
       host: isWildcard(listener.host) ? '' : listener.host,
       port: listener.port,
-      advertised: told ?? ownAddress(listener, texts.isDefault),
+      advertised: endpoint ?? ownAddress(listener, texts.isDefault),
       isController: controllerNames.has(listener.name),
     }
   })
@@ -96,9 +96,11 @@ export function advertisedEndpoints(
   bound: readonly (Endpoint & { readonly name: string })[],
 ): ReadonlyMap<string, Endpoint> {
   const advertised = texts.map((text) => parseEndpoint('advertised.listeners', text))
-  refuseRepeats('advertised.listeners', advertised, false)
-  for (const told of advertised) refuseBadAdvertised(told, bound)
-  return new Map(advertised.filter(({ host }) => host !== '').map((told) => [told.name, told]))
+  rejectDuplicates('advertised.listeners', advertised, false)
+  for (const endpoint of advertised) validateAdvertised(endpoint, bound)
+  return new Map(
+    advertised.filter(({ host }) => host !== '').map((endpoint) => [endpoint.name, endpoint]),
+  )
 }
 
 /** Returns true if `host` means all interfaces, in IPv4 or IPv6 notation. */
@@ -128,7 +130,11 @@ function parseEndpoint(key: string, text: string): NamedEndpoint {
   return { name: match[1]!.toUpperCase(), host: match[2]!, port, text }
 }
 
-function refuseRepeats(key: string, endpoints: readonly NamedEndpoint[], areBound: boolean): void {
+function rejectDuplicates(
+  key: string,
+  endpoints: readonly NamedEndpoint[],
+  areBound: boolean,
+): void {
   const names = new Set<string>()
   const ports = new Map<number, NamedEndpoint>()
   for (const endpoint of endpoints) {
@@ -140,7 +146,7 @@ function refuseRepeats(key: string, endpoints: readonly NamedEndpoint[], areBoun
     names.add(endpoint.name)
     if (!areBound || endpoint.port === 0) continue
     const other = ports.get(endpoint.port)
-    if (other && !ofTwoFamilies(other.host, endpoint.host)) {
+    if (other && !areDifferentIpFamilies(other.host, endpoint.host)) {
       throw usageFailure(
         `Listeners ${other.name} and ${endpoint.name} in ${key} both use port ` +
           `${endpoint.port}. Each listener needs its own port.`,
@@ -153,28 +159,28 @@ function refuseRepeats(key: string, endpoints: readonly NamedEndpoint[], areBoun
 /**
  * Returns true if one address is IPv4 and the other is IPv6. Two such addresses can share a port.
  */
-function ofTwoFamilies(one: string, other: string): boolean {
+function areDifferentIpFamilies(one: string, other: string): boolean {
   const isV4 = (host: string): boolean => /^[\d.]+$/.test(host)
   const isV6 = (host: string): boolean => host.includes(':')
   return (isV4(one) && isV6(other)) || (isV6(one) && isV4(other))
 }
 
-function refuseBadAdvertised(
-  told: NamedEndpoint,
+function validateAdvertised(
+  endpoint: NamedEndpoint,
   bound: readonly (Endpoint & { readonly name: string })[],
 ): void {
-  const isOwnPort = bound.some(({ name, port }) => name === told.name && port === told.port)
+  const isOwnPort = bound.some(({ name, port }) => name === endpoint.name && port === endpoint.port)
   // As in Apache Kafka, `PLAINTEXT://:9092` means this machine. Each client is given the address
   // that it connected to.
-  if (isWildcard(told.host) && !(told.host === '' && isOwnPort)) {
+  if (isWildcard(endpoint.host) && !(endpoint.host === '' && isOwnPort)) {
     throw usageFailure(
-      `Invalid entry '${told.text}' in advertised.listeners: clients cannot connect to a ` +
+      `Invalid entry '${endpoint.text}' in advertised.listeners: clients cannot connect to a ` +
         'wildcard address. Use a host name or IP address that clients can reach.',
     )
   }
-  if (!bound.some((listener) => listener.name === told.name)) {
+  if (!bound.some((listener) => listener.name === endpoint.name)) {
     throw usageFailure(
-      `Listener ${told.name} is in advertised.listeners but not in listeners. Use one of ` +
+      `Listener ${endpoint.name} is in advertised.listeners but not in listeners. Use one of ` +
         `these names: ${bound.map((listener) => listener.name).join(', ')}.`,
     )
   }

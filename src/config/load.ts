@@ -14,7 +14,12 @@ import {
 } from './keys/index.ts'
 import type { ConfigValue, Key } from './keys/key.ts'
 import { REMOVED_KEYS } from './keys/removed.ts'
-import { elsewhere, listenersOf, movedTo, publishedToo } from './listener-settings.ts'
+import {
+  findPortMismatch,
+  listenersFromAdvertised,
+  withClientPort,
+  withPublishedListener,
+} from './listener-settings.ts'
 import {
   type Listener,
   listenerProtocols,
@@ -24,7 +29,7 @@ import {
 import { nearest } from './nearest.ts'
 import { CONTAINER_VALUES, DEVELOPMENT_VALUES } from './profile.ts'
 import { parseProperties } from './properties.ts'
-import { brokerConfigFault } from './rules.ts'
+import { validateBrokerRules } from './rules.ts'
 import { type StartFailure, usageFailure } from './start-failure.ts'
 import { initialValue, parseLenient } from './value.ts'
 
@@ -73,7 +78,7 @@ export interface BrokerConfig {
   readonly metadataDirectory: string
   readonly warnings: readonly string[]
   /** Messages to log at debug level. */
-  readonly remarks: readonly string[]
+  readonly debugMessages: readonly string[]
   /** The key or variable that set zookeeper.connect, which has no effect. */
   readonly zooKeeperSetting?: string | undefined
 }
@@ -84,95 +89,104 @@ interface Setting {
 }
 
 /** The configuration while it is being loaded. Later sources overwrite earlier ones. */
-interface Gathered {
+interface LoadState {
   readonly settings: Map<string, Setting>
   readonly warnings: string[]
-  readonly remarks: string[]
+  readonly debugMessages: string[]
   zooKeeperSetting?: string
 }
 
 /** Loads and validates the configuration. Throws StartFailure (exit code 2) for the first error. */
 export function loadConfig(input: ConfigInput = {}): BrokerConfig {
-  const gathered: Gathered = { settings: new Map(), warnings: [], remarks: [] }
-  if (input.file) gatherFile(gathered, input.file, input.strict ?? false)
-  gatherEnvironment(gathered, input.environment ?? {})
+  const state: LoadState = { settings: new Map(), warnings: [], debugMessages: [] }
+  if (input.file) gatherFile(state, input.file, input.strict ?? false)
+  gatherEnvironment(state, input.environment ?? {})
   for (const text of input.overrides ?? []) {
     const entry = { ...splitAssignment(text, '--override'), place: '--override' }
-    gatherProperty(gathered, entry, 'command line', input.strict ?? false)
+    gatherProperty(state, entry, 'command line', input.strict ?? false)
   }
-  for (const assignment of input.set ?? []) gatherAssignment(gathered, assignment)
-  if (input.defaultListeners !== undefined && !gathered.settings.has('listeners')) {
-    gathered.settings.set('listeners', { text: input.defaultListeners, source: 'default' })
+  for (const assignment of input.set ?? []) gatherAssignment(state, assignment)
+  if (input.defaultListeners !== undefined && !state.settings.has('listeners')) {
+    state.settings.set('listeners', { text: input.defaultListeners, source: 'default' })
   }
-  const isFromAdvertised = listenOnAdvertised(gathered)
-  applyContainer(gathered)
-  applyProfile(gathered)
-  settleNodeId(gathered)
-  const hasOwnListeners = gathered.settings.get('listeners')?.source === 'profile'
-  if (input.port !== undefined) settlePort(gathered, input.port)
-  warnOfOtherPort(gathered)
-  warnOfReplicaSelector(gathered)
-  const config = brokerConfig(gathered, { hasOwnListeners, isFromAdvertised })
-  const fault = brokerConfigFault(config, (name) => config.get(name))
-  if (fault !== undefined) throw usageFailure(fault)
+  const isFromAdvertised = listenOnAdvertised(state)
+  applyContainer(state)
+  applyProfile(state)
+  resolveNodeId(state)
+  const hasOwnListeners = state.settings.get('listeners')?.source === 'profile'
+  if (input.port !== undefined) applyPort(state, input.port)
+  warnIfPortsDiffer(state)
+  warnIfUnknownReplicaSelector(state)
+  const config = brokerConfig(state, { hasOwnListeners, isFromAdvertised })
+  const error = validateBrokerRules(config, (name) => config.get(name))
+  if (error !== undefined) throw usageFailure(error)
   return config
 }
 
 function gatherFile(
-  gathered: Gathered,
+  state: LoadState,
   file: { readonly name: string; readonly text: string },
   isStrict: boolean,
 ): void {
   for (const { name, value, line } of parseProperties(file.text)) {
-    gatherProperty(gathered, { name, value, place: `${file.name}, line ${line}` }, 'file', isStrict)
+    gatherProperty(
+      state,
+      { name, value, listenersOrigin: `${file.name}, line ${line}` },
+      'file',
+      isStrict,
+    )
   }
 }
 
 function gatherProperty(
-  gathered: Gathered,
-  { name, value, place }: { readonly name: string; readonly value: string; readonly place: string },
+  state: LoadState,
+  {
+    name,
+    value,
+    listenersOrigin: origin,
+  }: { readonly name: string; readonly value: string; readonly listenersOrigin: string },
   source: Source,
   isStrict: boolean,
 ): void {
   if (isKnown(name)) {
-    checkValue(name, value, place)
-    gathered.settings.set(name, { text: value, source })
+    checkValue(name, value, origin)
+    state.settings.set(name, { text: value, source })
     return
   }
-  if (namesZooKeeper(name, value)) gathered.zooKeeperSetting = name
+  if (namesZooKeeper(name, value)) state.zooKeeperSetting = name
   const advice = removedAdvice(name)
   if (advice !== undefined) {
-    gathered.warnings.push(`Ignoring ${name} (from ${place}): ${advice}.`)
+    state.warnings.push(`Ignoring ${name} (from ${origin}): ${advice}.`)
     return
   }
-  const sentence = unknownSentence(name, place)
-  if (isStrict) throw usageFailure(sentence)
-  gathered.warnings.push(sentence)
+  const message = unknownKeyMessage(name, origin)
+  if (isStrict) throw usageFailure(message)
+  state.warnings.push(message)
 }
 
 function namesZooKeeper(name: string, value: string): boolean {
   return name === 'zookeeper.connect' && value.trim() !== ''
 }
 
-function gatherEnvironment(gathered: Gathered, environment: Environment): void {
+function gatherEnvironment(state: LoadState, environment: Environment): void {
   const ignored: string[] = []
   for (const { variable, name, value, strict } of environmentEntries(environment)) {
     if (isKnown(name) && (!strict || name.startsWith('samsa.'))) {
       checkValue(name, value, `environment variable ${variable}`)
-      gathered.settings.set(name, { text: value, source: 'environment' })
+      state.settings.set(name, { text: value, source: 'environment' })
     } else if (strict) {
-      throw usageFailure(unknownSentence(name, `environment variable ${variable}`))
+      throw usageFailure(unknownKeyMessage(name, `environment variable ${variable}`))
     } else if (isForJava(variable)) {
-      gathered.remarks.push(
+      state.debugMessages.push(
         `Ignoring environment variable ${variable}, which is not a configuration key.`,
       )
     } else {
-      if (namesZooKeeper(name, value)) gathered.zooKeeperSetting = variable
+      if (namesZooKeeper(name, value)) state.zooKeeperSetting = variable
       ignored.push(`${variable}${ignoredBecause(name)}`)
     }
   }
   if (ignored.length === 0) return
-  gathered.warnings.push(
+  state.warnings.push(
     'Ignoring environment variables that match no supported configuration key: ' +
       `${ignored.join(', ')}.`,
   )
@@ -193,13 +207,13 @@ function splitAssignment(assignment: string, option: string): { name: string; va
   return { name: assignment.slice(0, equals).trim(), value: assignment.slice(equals + 1) }
 }
 
-function gatherAssignment(gathered: Gathered, assignment: string): void {
+function gatherAssignment(state: LoadState, assignment: string): void {
   const { name, value } = splitAssignment(assignment, '--set')
   const advice = removedAdvice(name)
   if (advice !== undefined) throw usageFailure(`${name} (from --set) is not supported: ${advice}.`)
-  if (!isKnown(name)) throw usageFailure(unknownSentence(name, '--set'))
+  if (!isKnown(name)) throw usageFailure(unknownKeyMessage(name, '--set'))
   checkValue(name, value, '--set')
-  gathered.settings.set(name, { text: value, source: 'command line' })
+  state.settings.set(name, { text: value, source: 'command line' })
 }
 
 /**
@@ -222,65 +236,65 @@ function removedAdvice(name: string): string | undefined {
   return undefined
 }
 
-function unknownSentence(name: string, place: string): string {
+function unknownKeyMessage(name: string, origin: string): string {
   const near = nearest(name, brokerKeyNames())
   const hint =
     near === undefined ? "Run 'samsa config' to list the valid keys." : `Did you mean ${near}?`
-  return `Unknown configuration key ${name} (from ${place}). ${hint}`
+  return `Unknown configuration key ${name} (from ${origin}). ${hint}`
 }
 
-function checkValue(name: string, text: string, place: string): void {
+function checkValue(name: string, text: string, origin: string): void {
   const key = brokerKey(withoutListenerPrefix(name))
   if (key === undefined) return
   const parsed = parseLenient(key, text)
-  if (typeof parsed === 'string') throw wrongValue(name, shown(key, text), parsed, place)
+  if (typeof parsed === 'string') throw invalidValue(name, shown(key, text), parsed, origin)
 }
 
 function shown(key: Key, text: string): string {
   return key.kind === 'password' ? '(hidden)' : `'${text.trim()}'`
 }
 
-function wrongValue(name: string, value: string, allowed: string, place: string): StartFailure {
-  return usageFailure(`Invalid value ${value} for ${name} (from ${place}): expected ${allowed}.`)
+function invalidValue(name: string, value: string, allowed: string, origin: string): StartFailure {
+  return usageFailure(`Invalid value ${value} for ${name} (from ${origin}): expected ${allowed}.`)
 }
 
-function applyContainer(gathered: Gathered): void {
-  if (isInContainer(gathered)) applyDefaults(gathered, CONTAINER_VALUES)
+function applyContainer(state: LoadState): void {
+  if (isInContainer(state)) applyDefaults(state, CONTAINER_VALUES)
 }
 
-function isInContainer({ settings }: Gathered): boolean {
+function isInContainer({ settings }: LoadState): boolean {
   return settings.get('samsa.container')?.text.trim().toLowerCase() === 'true'
 }
 
-function applyDefaults({ settings }: Gathered, values: typeof CONTAINER_VALUES): void {
+function applyDefaults({ settings }: LoadState, values: typeof CONTAINER_VALUES): void {
   for (const [name, text] of Object.entries(values)) {
     if (!settings.has(name)) settings.set(name, { text, source: 'profile' })
   }
 }
 
-function applyProfile(gathered: Gathered): void {
-  const profile = gathered.settings.get('samsa.profile')?.text.trim()
-  if ((profile ?? usualProfile(gathered)) === 'kafka') {
+function applyProfile(state: LoadState): void {
+  const profile = state.settings.get('samsa.profile')?.text.trim()
+  if ((profile ?? defaultProfile(state)) === 'kafka') {
     if (profile === undefined) {
-      gathered.settings.set('samsa.profile', { text: 'kafka', source: 'default' })
+      state.settings.set('samsa.profile', { text: 'kafka', source: 'default' })
     }
     return
   }
-  applyDefaults(gathered, DEVELOPMENT_VALUES)
+  applyDefaults(state, DEVELOPMENT_VALUES)
 }
 
 /**
  * Returns the default profile: 'kafka' if several controllers are configured, otherwise
  * 'development'.
  */
-function usualProfile(gathered: Gathered): 'development' | 'kafka' {
+function defaultProfile(state: LoadState): 'development' | 'kafka' {
   const others = ['controller.quorum.voters', 'controller.quorum.bootstrap.servers']
-  const isCluster = others.some((name) => gathered.settings.get(name)?.text.includes(','))
+  const isCluster = others.some((name) => state.settings.get(name)?.text.includes(','))
   return isCluster ? 'kafka' : 'development'
 }
 
-function settleNodeId(gathered: Gathered): void {
-  const { settings } = gathered
+function resolveNodeId(state: LoadState): void {
+  const { settings } = state
   const node = settings.get('node.id')
   const broker = settings.get('broker.id')
   if (node && broker && Number(node.text) !== Number(broker.text)) {
@@ -308,12 +322,15 @@ function settleNodeId(gathered: Gathered): void {
  * former is not set, as the container images do. Returns true if it did. A file that sets only
  * `advertised.listeners` keeps the default listener.
  */
-function listenOnAdvertised(gathered: Gathered): boolean {
-  const { settings } = gathered
+function listenOnAdvertised(state: LoadState): boolean {
+  const { settings } = state
   const advertised = settings.get('advertised.listeners')
   if (advertised?.source !== 'environment' || settings.has('listeners')) return false
-  settings.set('listeners', { text: listenersOf(advertised.text), source: 'environment' })
-  if (isInContainer(gathered)) listenWherePublished(settings, advertised.text)
+  settings.set('listeners', {
+    text: listenersFromAdvertised(advertised.text),
+    source: 'environment',
+  })
+  if (isInContainer(state)) listenWherePublished(settings, advertised.text)
   return true
 }
 
@@ -323,17 +340,20 @@ function listenOnAdvertised(gathered: Gathered): boolean {
  * needs `-p 19092:19092`.
  */
 function listenWherePublished(settings: Map<string, Setting>, advertised: string): void {
-  const also = publishedToo(advertised, settings.get('listener.security.protocol.map')?.text)
+  const also = withPublishedListener(
+    advertised,
+    settings.get('listener.security.protocol.map')?.text,
+  )
   if (also === undefined) return
   for (const [name, text] of Object.entries(also)) {
     settings.set(name, { text, source: 'environment' })
   }
 }
 
-function settlePort({ settings }: Gathered, port: number): void {
+function applyPort({ settings }: LoadState, port: number): void {
   const advertised = settings.get('advertised.listeners')
-  const moved = movedTo(port, {
-    listeners: settings.get('listeners')?.text ?? brokerKey('listeners')!.initial!,
+  const moved = withClientPort(port, {
+    listeners: settings.get('listeners')?.text ?? brokerKey('listeners')!.defaultValue!,
     advertised: advertised?.text,
     controllerNames: settings.get('controller.listener.names')?.text ?? '',
   })
@@ -353,15 +373,15 @@ const SOURCES: readonly Source[] = ['default', 'profile', 'file', 'environment',
  * Warns if `listeners` was overridden while a lower-precedence source still advertises a different
  * port.
  */
-function warnOfOtherPort({ settings, warnings }: Gathered): void {
+function warnIfPortsDiffer({ settings, warnings }: LoadState): void {
   const listeners = settings.get('listeners')
   const advertised = settings.get('advertised.listeners')
   if (!listeners || !advertised) return
   if (SOURCES.indexOf(listeners.source) <= SOURCES.indexOf(advertised.source)) return
-  const other = elsewhere(listeners.text, advertised.text)
+  const other = findPortMismatch(listeners.text, advertised.text)
   if (other === undefined) return
   warnings.push(
-    `The broker advertises ${other.told} (advertised.listeners, from the ` +
+    `The broker advertises ${other.advertisedAddress} (advertised.listeners, from the ` +
       `${advertised.source}), but listener ${other.name} uses port ${other.port} (listeners, ` +
       `from the ${listeners.source}). Use the same port in both keys, unless the advertised ` +
       'port is forwarded to the listener.',
@@ -372,7 +392,7 @@ function warnOfOtherPort({ settings, warnings }: Gathered): void {
  * Warns about an unknown replica selector class. The class is ignored, so consumers fetch from
  * leaders.
  */
-function warnOfReplicaSelector({ settings, warnings }: Gathered): void {
+function warnIfUnknownReplicaSelector({ settings, warnings }: LoadState): void {
   const name = settings.get('replica.selector.class')?.text ?? ''
   if (name === '' || selectsByRack(name)) return
   warnings.push(
@@ -394,8 +414,8 @@ interface ListenersOrigin {
   readonly isFromAdvertised: boolean
 }
 
-function brokerConfig(gathered: Gathered, origin: ListenersOrigin): BrokerConfig {
-  const { settings } = gathered
+function brokerConfig(state: LoadState, listenersOrigin: ListenersOrigin): BrokerConfig {
+  const { settings } = state
   const values = new Map<string, ConfigValue>()
   const texts = new Map<string, string>()
   const explicit = new Map<string, string>()
@@ -418,35 +438,35 @@ function brokerConfig(gathered: Gathered, origin: ListenersOrigin): BrokerConfig
   }
   const config = {
     get,
-    text: (name: BrokerKeyName) => texts.get(name) ?? brokerKey(name)!.initial,
+    text: (name: BrokerKeyName) => texts.get(name) ?? brokerKey(name)!.defaultValue,
     sourceOf: (name: BrokerKeyName): Source => settings.get(name)?.source ?? 'default',
     explicit,
-    warnings: gathered.warnings,
-    remarks: gathered.remarks,
-    zooKeeperSetting: gathered.zooKeeperSetting,
+    warnings: state.warnings,
+    remarks: state.debugMessages,
+    zooKeeperSetting: state.zooKeeperSetting,
   }
-  const ofListeners = {
+  const listenerSettings = {
     protocolMap: get('listener.security.protocol.map'),
     isDefaultMap: config.sourceOf('listener.security.protocol.map') === 'default',
     controllerNames: get('controller.listener.names') ?? [],
   }
   return {
     ...config,
-    protocols: listenerProtocols(ofListeners),
+    protocols: listenerProtocols(listenerSettings),
     nodeId: get('node.id')!,
     ...directoriesOf(get('log.dirs') ?? get('log.dir'), get('metadata.log.dir')),
     listeners: parseListeners({
       listeners: get('listeners'),
-      isDefault: origin.hasOwnListeners,
-      key: origin.isFromAdvertised ? 'advertised.listeners' : 'listeners',
+      isDefault: listenersOrigin.hasOwnListeners,
+      key: listenersOrigin.isFromAdvertised ? 'advertised.listeners' : 'listeners',
       advertised: get('advertised.listeners'),
-      ...ofListeners,
+      ...listenerSettings,
     }),
   }
 }
 
-function directoriesOf(logDirectories: readonly string[], ofMetadata: string | null) {
-  const wanted = ofMetadata || logDirectories[0]!
+function directoriesOf(logDirectories: readonly string[], metadataLogDir: string | null) {
+  const wanted = metadataLogDir || logDirectories[0]!
   const metadataDirectory = logDirectories.find((path) => isSamePath(path, wanted)) ?? wanted
   return { logDirectories, metadataDirectory }
 }

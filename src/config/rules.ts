@@ -2,7 +2,7 @@
 // GroupCoordinatorConfig. The whole configuration is checked at startup and before each dynamic
 // update. The bounds of a single key are part of its definition in keys/.
 import { isInside, isSamePath } from '../../storage/fs/path.ts'
-import { exceptionsPerHost } from './connections.ts'
+import { parsePerIpOverrides } from './connections.ts'
 import { type BrokerKeyName, type BrokerValue, brokerKey, brokerKeyNames } from './keys/index.ts'
 import type { ConfigValue } from './keys/key.ts'
 import type { BrokerConfig } from './load.ts'
@@ -11,7 +11,7 @@ import { initialValue } from './value.ts'
 /** Returns the value of any broker key. */
 export type Settings = <Name extends BrokerKeyName>(name: Name) => BrokerValue<Name>
 
-const LEAST_MAP_BYTES_PER_CLEANER = 1024 * 1024
+const MIN_MAP_BYTES_PER_CLEANER = 1024 * 1024
 
 /**
  * Returns an error message that names the conflicting keys, or undefined if there is no conflict.
@@ -21,19 +21,23 @@ const LEAST_MAP_BYTES_PER_CLEANER = 1024 * 1024
  * Kafka's defaults for the other group keys. The configuration is accepted if it is valid under
  * either assumption.
  */
-export function brokerConfigFault(config: BrokerConfig, get: Settings): string | undefined {
-  if (faultOf(get) === undefined) return undefined
-  return faultOf((name) => {
+export function validateBrokerRules(config: BrokerConfig, get: Settings): string | undefined {
+  if (firstError(get) === undefined) return undefined
+  return firstError((name) => {
     const value = get(name)
-    const isOurs = name.startsWith('group.') && config.sourceOf(name) === 'profile'
-    if (!isOurs || value !== config.get(name)) return value
+    const isFromProfile = name.startsWith('group.') && config.sourceOf(name) === 'profile'
+    if (!isFromProfile || value !== config.get(name)) return value
     return initialValue(brokerKey(name)!) as typeof value
   })
 }
 
-function faultOf(get: Settings): string | undefined {
+function firstError(get: Settings): string | undefined {
   return (
-    groupFault(get) ?? cleanerFault(get) ?? replicaFault(get) ?? socketFault(get) ?? nameFault(get)
+    validateGroupKeys(get) ??
+    validateCleanerKeys(get) ??
+    validateReplicaKeys(get) ??
+    validateSocketKeys(get) ??
+    validateNames(get)
   )
 }
 
@@ -57,15 +61,15 @@ const GROUP_BOUNDS: readonly (readonly [low: BrokerKeyName, high: BrokerKeyName]
     return pairs
   })
 
-function groupFault(get: Settings): string | undefined {
+function validateGroupKeys(get: Settings): string | undefined {
   const settings = get as (name: BrokerKeyName) => ConfigValue
   for (const [low, high] of [
     ...GROUP_BOUNDS,
     ['group.share.max.size', 'group.share.max.share.sessions'] as const,
   ]) {
-    const [least, most] = [settings(low), settings(high)]
-    if (typeof least === 'number' && typeof most === 'number' && least > most) {
-      return `${low} (${least}) must not be greater than ${high} (${most}).`
+    const [lowValue, highValue] = [settings(low), settings(high)]
+    if (typeof lowValue === 'number' && typeof highValue === 'number' && lowValue > highValue) {
+      return `${low} (${lowValue}) must not be greater than ${high} (${highValue}).`
     }
   }
   for (const kind of ['consumer', 'share', 'streams'] as const) {
@@ -77,7 +81,7 @@ function groupFault(get: Settings): string | undefined {
   return 'group.coordinator.rebalance.protocols must include classic.'
 }
 
-function cleanerFault(get: Settings): string | undefined {
+function validateCleanerKeys(get: Settings): string | undefined {
   const bytes = get('log.cleaner.dedupe.buffer.size')
   const threads = get('log.cleaner.threads')
   if (threads === 0)
@@ -85,14 +89,14 @@ function cleanerFault(get: Settings): string | undefined {
       'log.cleaner.threads must be at least 1. To disable compaction, set ' +
       'log.cleaner.enable=false.'
     )
-  if (Math.floor(bytes / threads) > LEAST_MAP_BYTES_PER_CLEANER) return undefined
+  if (Math.floor(bytes / threads) > MIN_MAP_BYTES_PER_CLEANER) return undefined
   return (
     'log.cleaner.dedupe.buffer.size must be more than 1 MB per cleaner thread ' +
     '(log.cleaner.threads).'
   )
 }
 
-function replicaFault(get: Settings): string | undefined {
+function validateReplicaKeys(get: Settings): string | undefined {
   const wait = 'replica.fetch.wait.max.ms'
   for (const longer of ['replica.socket.timeout.ms', 'replica.lag.time.max.ms'] as const) {
     if (get(wait) > get(longer)) return `${longer} must be at least ${wait} (${get(wait)}).`
@@ -100,7 +104,7 @@ function replicaFault(get: Settings): string | undefined {
   return undefined
 }
 
-function socketFault(get: Settings): string | undefined {
+function validateSocketKeys(get: Settings): string | undefined {
   const queued = get('queued.max.request.bytes')
   if (queued > 0 && queued < get('socket.request.max.bytes')) {
     return 'queued.max.request.bytes must be at least socket.request.max.bytes, or -1 for no limit.'
@@ -110,18 +114,20 @@ function socketFault(get: Settings): string | undefined {
   if (idleMs >= 0 && delayMs >= idleMs) {
     return `connections.max.idle.ms must be more than connection.failed.authentication.delay.ms (${delayMs}), or -1 for no limit.`
   }
-  const exceptions = exceptionsPerHost(get('max.connections.per.ip.overrides'))
+  const exceptions = parsePerIpOverrides(get('max.connections.per.ip.overrides'))
   if (typeof exceptions === 'string') return exceptions
   if (get('max.connections.per.ip') > 0 || exceptions.size > 0) return undefined
   return 'max.connections.per.ip can be 0 only if max.connections.per.ip.overrides is not empty.'
 }
 
-function nameFault(get: Settings): string | undefined {
+function validateNames(get: Settings): string | undefined {
   const directories = get('log.dirs') ?? get('log.dir')
   for (const [at, path] of directories.entries()) {
-    const twin = directories.slice(0, at).find((each) => each !== path && isSamePath(each, path))
-    if (twin !== undefined)
-      return `log.dirs lists the same directory twice, as ${twin} and ${path}.`
+    const duplicate = directories
+      .slice(0, at)
+      .find((each) => each !== path && isSamePath(each, path))
+    if (duplicate !== undefined)
+      return `log.dirs lists the same directory twice, as ${duplicate} and ${path}.`
     const outer = directories.find((each) => isInside(path, each))
     if (outer !== undefined)
       return `Directories in log.dirs must not be nested, but ${path} is inside ${outer}.`
@@ -129,9 +135,9 @@ function nameFault(get: Settings): string | undefined {
   const cordoned = get('cordoned.log.dirs')
   const isKnown = (name: string): boolean => directories.some((path) => isSamePath(path, name))
   const isAll = cordoned.length === 1 && cordoned[0] === '*'
-  const strange = isAll ? undefined : cordoned.find((name) => !isKnown(name))
-  if (strange !== undefined)
-    return `Directory ${strange} is in cordoned.log.dirs but not in log.dirs.`
+  const unknownDirectory = isAll ? undefined : cordoned.find((name) => !isKnown(name))
+  if (unknownDirectory !== undefined)
+    return `Directory ${unknownDirectory} is in cordoned.log.dirs but not in log.dirs.`
   const listeners = get('listeners').map((listener) => listener.split(':')[0]!.toUpperCase())
   const early = get('early.start.listeners')
   const unknown = early?.find((name) => !listeners.includes(name.toUpperCase()))

@@ -22,13 +22,13 @@ export class StartFailure extends Error {
    */
   readonly exitCode: number
 
-  constructor(sentence: string, exitCode: number = EXIT_FAILURE, cause?: unknown) {
-    super(sentence, cause === undefined ? undefined : { cause })
-    this.sentence = sentence
+  constructor(message: string, exitCode: number = EXIT_FAILURE, cause?: unknown) {
+    super(message, cause === undefined ? undefined : { cause })
+    this.sentence = message
     this.exitCode = exitCode
   }
 }
 
-export function usageFailure(sentence: string): StartFailure {
-  return new StartFailure(sentence, EXIT_USAGE)
+export function usageFailure(message: string): StartFailure {
+  return new StartFailure(message, EXIT_USAGE)
 }

@@ -36,7 +36,7 @@ const OPTIONS = {
  * Validates the options of startBroker. In plain JavaScript, a misspelled `memory` would otherwise
  * silently start a broker that writes to disk.
  */
-export function givenOptions(options: StartBrokerOptions): StartBrokerOptions {
+export function checkStartOptions(options: StartBrokerOptions): StartBrokerOptions {
   return checkedOptions('startBroker', OPTIONS, options)
 }
 
@@ -66,8 +66,8 @@ export function checkedOptions<Options extends object>(
     }
     const type = types[name]
     // The port may be a string, for example if it comes from an environment variable.
-    const isRight = name === 'port' ? isPort(value) : isOfType(value, type)
-    if (isRight && (name !== 'log' || isLogger(value))) continue
+    const isValid = name === 'port' ? isPort(value) : isOfType(value, type)
+    if (isValid && (name !== 'log' || isLogger(value))) continue
     throw usageFailure(
       `Invalid value ${JSON.stringify(value)} for option ${name}: expected ` +
         `${allowedFor(name, type)}.`,
@@ -100,8 +100,8 @@ function isPort(value: unknown): boolean {
 }
 
 /** Replaces the flags of `samsa start` in an error message with the equivalent API options. */
-export function inWordsOfOptions(sentence: string): string {
-  return sentence
+export function replaceFlagsWithOptions(message: string): string {
+  return message
     .replaceAll(/(?<=[ (])--set(?=[ )])/g, 'config')
     .replaceAll(/(?<=[ (])--port (?=\d)/g, 'port: ')
     .replaceAll(/(?<=[ (])--port(?=[ ).,])/g, 'port')

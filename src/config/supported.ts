@@ -1,7 +1,7 @@
 // Rejects, at startup, valid Kafka settings that Samsa does not support, and roles that conflict
 // with the listeners or voters. Failing to start is safer than silently ignoring an authorizer or
 // the node's role in the quorum.
-import { refuseForeignClasses } from './foreign-classes.ts'
+import { rejectCustomClasses } from './custom-classes.ts'
 import type { BrokerConfig } from './load.ts'
 import { usageFailure } from './start-failure.ts'
 
@@ -16,8 +16,8 @@ const OLD_AUTHORIZERS = [
 ]
 
 /** Throws StartFailure for the first setting that cannot be honoured. */
-export function refuseUnsupported(config: BrokerConfig): void {
-  refuseForeignClasses(config)
+export function rejectUnsupported(config: BrokerConfig): void {
+  rejectCustomClasses(config)
   const authorizer = config.get('authorizer.class.name')
   if (!['', STANDARD_AUTHORIZER, ...OLD_AUTHORIZERS].includes(authorizer)) {
     throw usageFailure(
@@ -25,15 +25,15 @@ export function refuseUnsupported(config: BrokerConfig): void {
         `cannot run. Use ${STANDARD_AUTHORIZER} instead.`,
     )
   }
-  const stray = superUsers(config).find((user) => !user.includes(':'))
-  if (stray !== undefined) {
+  const untyped = superUsers(config).find((user) => !user.includes(':'))
+  if (untyped !== undefined) {
     throw usageFailure(
-      `Entry '${stray}' in super.users has no principal type. Write User:${stray}, and ` +
+      `Entry '${untyped}' in super.users has no principal type. Write User:${untyped}, and ` +
         'separate entries with semicolons.',
     )
   }
-  const fault = roleFault(config)
-  if (fault !== undefined) throw usageFailure(fault)
+  const error = validateRoles(config)
+  if (error !== undefined) throw usageFailure(error)
 }
 
 /** Returns the entries of super.users, each in the form `type:name`. */
@@ -46,33 +46,33 @@ export function superUsers(config: BrokerConfig): string[] {
  * Checks that process.roles, the listeners and the voters are consistent, by Apache Kafka's rules.
  * Returns an error message if they are not.
  */
-function roleFault(config: BrokerConfig): string | undefined {
+function validateRoles(config: BrokerConfig): string | undefined {
   const { nodeId, listeners } = config
   const roles = config.get('process.roles') ?? []
   const voters = config.get('controller.quorum.voters').map((voter) => Number(voter.split('@')[0]))
-  const votes = voters.includes(nodeId)
-  const ofController = listeners.filter(({ isController }) => isController)
-  if (roles.includes('broker') && ofController.length === listeners.length) {
+  const isVoter = voters.includes(nodeId)
+  const controllerListeners = listeners.filter(({ isController }) => isController)
+  if (roles.includes('broker') && controllerListeners.length === listeners.length) {
     return (
       'This node is a broker, but `listeners` contains only controller listeners. Add a ' +
       'listener for clients.'
     )
   }
   if (roles.includes('controller')) {
-    if (voters.length > 0 && !votes) {
+    if (voters.length > 0 && !isVoter) {
       return (
         `process.roles makes node ${nodeId} a controller, but controller.quorum.voters ` +
         `lists only ${listed(voters)}. Add this node to the voters, or set ` +
         'process.roles=broker.'
       )
     }
-    if ((voters.length > 1 || !roles.includes('broker')) && ofController.length === 0) {
+    if ((voters.length > 1 || !roles.includes('broker')) && controllerListeners.length === 0) {
       return (
         'This controller has no listener that other nodes can connect to. Add ' +
         'CONTROLLER://:9093 to `listeners`, and set controller.listener.names=CONTROLLER.'
       )
     }
-    if (!roles.includes('broker') && ofController.length < listeners.length) {
+    if (!roles.includes('broker') && controllerListeners.length < listeners.length) {
       return (
         'A node with process.roles=controller does not serve clients. Remove every entry ' +
         'from `listeners` that is not in controller.listener.names.'
@@ -80,16 +80,16 @@ function roleFault(config: BrokerConfig): string | undefined {
     }
     return undefined
   }
-  if (votes) {
+  if (isVoter) {
     return (
       `controller.quorum.voters includes this node (${nodeId}), but process.roles is ` +
       'broker. Set process.roles=broker,controller, or remove this node from the voters.'
     )
   }
-  if (ofController.length > 0) {
+  if (controllerListeners.length > 0) {
     return (
       'process.roles is broker, but `listeners` contains the controller listener ' +
-      `${ofController[0]!.name}. Remove it from \`listeners\`.`
+      `${controllerListeners[0]!.name}. Remove it from \`listeners\`.`
     )
   }
   if (voters.length > 0 || config.get('controller.quorum.bootstrap.servers').length > 0) {

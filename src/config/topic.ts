@@ -43,8 +43,8 @@ export function validateTopicConfigs(
   overrides: Overrides,
 ): string | undefined {
   for (const [name, value] of overrides) {
-    const sentence = validateTopicConfig(name, value)
-    if (sentence !== undefined) return sentence
+    const message = validateTopicConfig(name, value)
+    if (message !== undefined) return message
   }
   const config = topicConfig(layers, overrides)
   if (config['min.compaction.lag.ms'] > config['max.compaction.lag.ms']) {
@@ -105,10 +105,10 @@ export function validateValue(
 ): string | undefined {
   const parsed = parse(key, value)
   if (typeof parsed !== 'string') return undefined
-  return notAllowed(name, value, parsed)
+  return invalidValueMessage(name, value, parsed)
 }
 
-export function notAllowed(name: string, value: string, allowed: string): string {
+export function invalidValueMessage(name: string, value: string, allowed: string): string {
   return `Invalid value ${value} for configuration ${name}: expected ${allowed}.`
 }
 

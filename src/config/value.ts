@@ -49,10 +49,10 @@ export function parseLenient(key: Key, text: string): ParsedValue | string {
 
 /** Returns the parsed default of a key, or null if it has none. */
 export function initialValue(key: Key): ConfigValue {
-  if (key.initial === null) return null
-  const parsed = parseValue(key, key.initial)
+  if (key.defaultValue === null) return null
+  const parsed = parseValue(key, key.defaultValue)
   // A default may be outside the bounds for user-supplied values, as some of Kafka's defaults are.
-  return typeof parsed === 'string' ? key.initial : parsed.value
+  return typeof parsed === 'string' ? key.defaultValue : parsed.value
 }
 
 /** Formats a parsed value as DescribeConfigs prints it. */
@@ -156,7 +156,7 @@ function parseList(key: Key, text: string): ParsedValue | string {
   if (key.notEmpty && value.length === 0) return allowed
   if (key.distinct && new Set(value).size !== value.length) return `${allowed}, without duplicates`
   if (key.distinct && value.includes('')) return `${allowed}, without empty entries`
-  if (value.some((element) => textFault(key, element))) return allowed
+  if (value.some((element) => isInvalidText(key, element))) return allowed
   return { value: key.directories ? value.map(directoryOfEntry) : value, text: value.join(',') }
 }
 
@@ -167,12 +167,12 @@ function allowedList(key: Key): string {
 }
 
 function parseText(key: Key, text: string): ParsedValue | string {
-  if (!textFault(key, text)) return { value: text, text }
+  if (!isInvalidText(key, text)) return { value: text, text }
   const among = key.oneOf ?? key.anyCaseOf
   return among ? alternatives(among) : (key.shape ?? 'a non-empty string')
 }
 
-function textFault(key: Key, text: string): boolean {
+function isInvalidText(key: Key, text: string): boolean {
   if (key.notEmpty && text === '') return true
   if (key.oneOf && !key.oneOf.includes(text)) return true
   const upper = text.toUpperCase()

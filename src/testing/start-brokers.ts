@@ -2,7 +2,7 @@
 import type { RunningBroker } from '../broker/assembly/running.ts'
 import { type BrokerConfig, loadConfig } from '../config/load.ts'
 import { usageFailure } from '../config/start-failure.ts'
-import { refuseUnsupported } from '../config/supported.ts'
+import { rejectUnsupported } from '../config/supported.ts'
 import type { Network } from '../net/network.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { isTestRunner } from '../../base/test-runner.ts'
@@ -50,7 +50,7 @@ async function startCluster(options: StartKafkaOptions, network?: Network): Prom
     const given = Object.entries(own ?? {}).map(([name, value]) => `${name}=${value}`)
     const set = [...DEFAULTS, ...more, ...given]
     const config = loadConfig(port === undefined ? { set } : { set, port })
-    refuseUnsupported(config)
+    rejectUnsupported(config)
     for (const warning of config.warnings) log.warn(warning)
     return config
   }

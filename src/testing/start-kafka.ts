@@ -1,6 +1,6 @@
 // startKafka: its options, and the fixture that it gives to a test.
 import { StartFailure } from '../config/start-failure.ts'
-import { checkedOptions, inWordsOfOptions } from '../config/start-options.ts'
+import { checkedOptions, replaceFlagsWithOptions } from '../config/start-options.ts'
 import type { Logger } from '../../base/logger.ts'
 import { checkUsers, type Users } from './access.ts'
 import { checkTopics } from './arguments.ts'
@@ -74,7 +74,7 @@ export function createKafkaOn(
       return await start(given)
     } catch (error) {
       if (!(error instanceof StartFailure)) throw error
-      throw new StartFailure(inWordsOfOptions(error.message), error.exitCode, error.cause)
+      throw new StartFailure(replaceFlagsWithOptions(error.message), error.exitCode, error.cause)
     }
   })
 }

@@ -6,8 +6,8 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Codecs } from '../../protocol/records/compression/codecs.ts'
 import { recordBytes } from '../../protocol/records/decode.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
-import { walkPieces } from '../../protocol/records/record-pieces.ts'
-import { batchWith, rewriteRecords, timestampOf } from '../../protocol/records/rewrite-pieces.ts'
+import { streamRecords } from '../../protocol/records/record-stream.ts'
+import { batchWith, rewriteRecords, timestampOf } from '../../protocol/records/rewrite.ts'
 import type { Producers } from '../producers/producers.ts'
 import type { TxnIndex } from '../segment/txn-index.ts'
 import type { OffsetMap } from './offset-map.ts'
@@ -92,7 +92,7 @@ export class BatchFilter {
       }
       return true
     }
-    const fault = dropsAll ? undefined : yield* walkPieces(batch, cursor, { maxBytes }, look)
+    const fault = dropsAll ? undefined : yield* streamRecords(batch, cursor, { maxBytes }, look)
     if (fault !== undefined || cursor.fault !== undefined) return fault ?? cursor.fault
     this.#counts.recordsKept += kept.count
     if (kept.count === 0) return this.#keepsEmpty(batch) ? emptyBatch(batch) : undefined

@@ -1,6 +1,6 @@
 // The second pass of a compaction, for one group of segments. It copies the surviving records into
 // one new segment in bounded steps, and then swaps that segment in for the group.
-import { isHeldWhole } from '../../protocol/records/record-pieces.ts'
+import { canDecompressAtOnce } from '../../protocol/records/record-stream.ts'
 import type { Log } from '../log/log.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { BatchFilter } from './batch-filter.ts'
@@ -120,7 +120,7 @@ export class GroupPass {
     const { sizeInBytes, recordCount } = batch
     const { filter } = this.#options
     this.bytesRead += sizeInBytes
-    if (!isHeldWhole(batch)) {
+    if (!canDecompressAtOnce(batch)) {
       this.#large = filter.filterInChunks(batch, this.#cleaned.txnIndex())
       return sizeInBytes
     }

@@ -5,7 +5,7 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Codecs } from '../../protocol/records/compression/codecs.ts'
 import { recordBytes } from '../../protocol/records/decode.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
-import { isHeldWhole, walkPieces } from '../../protocol/records/record-pieces.ts'
+import { canDecompressAtOnce, streamRecords } from '../../protocol/records/record-stream.ts'
 import type { Log } from '../log/log.ts'
 import type { Segment } from '../segment/segment.ts'
 import { BatchReader } from './batch-reader.ts'
@@ -122,7 +122,7 @@ export class KeyPass {
     let work = 0
     if (batch.isControl) this.#transactions.isObsoleteMarker(batch)
     else if (!this.#transactions.isAborted(batch)) {
-      if (!isHeldWhole(batch)) {
+      if (!canDecompressAtOnce(batch)) {
         this.#large = { lastOffset, steps: this.#noteInPieces(batch) }
         return 0
       }
@@ -147,7 +147,7 @@ export class KeyPass {
   *#noteInPieces(batch: BatchView): Generator<void, void> {
     const cursor = new RecordCursor()
     const { maxDecompressedBytes: maxBytes } = this.#options
-    const fault = yield* walkPieces(batch, cursor, { maxBytes }, () => {
+    const fault = yield* streamRecords(batch, cursor, { maxBytes }, () => {
       this.#put(batch, cursor)
       return this.#state === 'reading'
     })

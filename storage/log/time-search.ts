@@ -7,8 +7,8 @@ import { BatchView } from '../../protocol/records/batch.ts'
 import type { Codecs } from '../../protocol/records/compression/codecs.ts'
 import { recordBytes } from '../../protocol/records/decode.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
-import { isHeldWhole, walkPieces } from '../../protocol/records/record-pieces.ts'
-import { timestampOf } from '../../protocol/records/rewrite-pieces.ts'
+import { canDecompressAtOnce, streamRecords } from '../../protocol/records/record-stream.ts'
+import { timestampOf } from '../../protocol/records/rewrite.ts'
 import type { Log } from './log.ts'
 import { LogFailure } from '../segment/log-failure.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -146,7 +146,7 @@ function* firstIn(segment: Segment, from: number, search: Search): Generator<voi
     let large: BatchView | undefined
     position = segment.scanWhole(position, Buffer.allocUnsafe(WINDOW_BYTES), (batch) => {
       if (!search.wants(batch)) return true
-      if (isHeldWhole(batch)) found = inWhole(batch, search)
+      if (canDecompressAtOnce(batch)) found = inWhole(batch, search)
       else large = batch
       return found === undefined && large === undefined
     })
@@ -177,7 +177,7 @@ function* inChunks(batch: BatchView, search: Search): Generator<void, TimestampO
   const { maxDecompressedBytes: maxBytes } = search.decompression
   const cursor = new RecordCursor()
   let found: TimestampOffset | undefined
-  const fault = yield* walkPieces(batch, cursor, { maxBytes }, () => {
+  const fault = yield* streamRecords(batch, cursor, { maxBytes }, () => {
     found = firstAccepted(batch, cursor, search.accept)
     return found === undefined
   })

@@ -1,8 +1,9 @@
 // Kafka's own answers stand in test/oracle/scenarios/32-configs.ts.
 import { expect, test } from 'vitest'
-import { clientMetricsFault, fitsClient } from '../../src/config/client-metrics.ts'
+import { validateClientMetricsConfigs, matchesClient } from '../../src/config/client-metrics.ts'
 
-const faultOf = (values, name = 'all') => clientMetricsFault(name, new Map(Object.entries(values)))
+const faultOf = (values, name = 'all') =>
+  validateClientMetricsConfigs(name, new Map(Object.entries(values)))
 
 test.each([
   [{ 'interval.ms': '100' }],
@@ -31,7 +32,7 @@ test('a subscription has a name', () => {
   expect(faultOf({}, '')).toMatchObject({ kind: 'request' })
 })
 
-const fits = (id, ...patterns) => fitsClient(patterns, { client_id: id } as never)
+const fits = (id, ...patterns) => matchesClient(patterns, { client_id: id } as never)
 
 test('a pattern is about the whole value', () => {
   expect(['a', 'b', 'ab'].map((id) => fits(id, 'client_id = a|b'))).toEqual([true, true, false])

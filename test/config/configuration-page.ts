@@ -116,7 +116,7 @@ can override each key individually, or set \`samsa.profile=kafka\` to use Apache
 
 function profileRows(): string[][] {
   return Object.entries(DEVELOPMENT_VALUES).map(([name, value]) => {
-    const kafka = (brokerKeys as KeyTable)[name]!.initial
+    const kafka = (brokerKeys as KeyTable)[name]!.defaultValue
     return [`\`${name}\``, `\`${value}\``, `\`${kafka}\``]
   })
 }
@@ -147,7 +147,7 @@ function resourceTable(keys: KeyTable): string {
 }
 
 function shownDefault(key: Key): string {
-  return key.initial === null || key.initial === '' ? '' : `\`${key.initial}\``
+  return key.defaultValue === null || key.defaultValue === '' ? '' : `\`${key.defaultValue}\``
 }
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {

@@ -9,7 +9,7 @@ function limits(set: readonly string[], changed: Record<string, string> = {}) {
 }
 
 test('exceptions name addresses of both families', () => {
-  const { exceptions, usualPerHost } = limits([
+  const { exceptions, defaultPerHost: usualPerHost } = limits([
     'max.connections.per.ip=5',
     'max.connections.per.ip.overrides=10.0.0.1:7, ::1:9',
   ])
@@ -28,9 +28,9 @@ test('an exception without a count is one sentence', () => {
 
 test('a listener has a limit of its own, which can be altered', () => {
   const set = ['listener.name.external.max.connections=4', 'listener.name.x.max.connections=0']
-  expect([...limits(set).ofListeners]).toEqual([['EXTERNAL', 4]])
+  expect([...limits(set).perListener]).toEqual([['EXTERNAL', 4]])
   const changed = { 'listener.name.external.max.connections': '6' }
-  expect([...limits(set, changed).ofListeners]).toEqual([['EXTERNAL', 6]])
+  expect([...limits(set, changed).perListener]).toEqual([['EXTERNAL', 6]])
 })
 
 test('what is altered while the broker runs counts, but for a stored 0', () => {

@@ -7,7 +7,7 @@ import { writeClientFiles } from '../../src/cli/start/image-clients.ts'
 import { bitnamiClientFiles, withImageSecurity } from '../../src/config/image-security.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { parseProperties } from '../../src/config/properties.ts'
-import { refuseUnsupported } from '../../src/config/supported.ts'
+import { rejectUnsupported } from '../../src/config/supported.ts'
 import { clientSecurity } from '../../src/security/client-security.ts'
 import { ownCertificates } from '../../src/security/own-authority.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
@@ -56,7 +56,7 @@ async function start(environment, files: Record<string, string | Buffer> = {}) {
   const config = loadConfig({
     environment: { SAMSA_CONTAINER: 'true', ...withImageSecurity(environment, read) },
   })
-  refuseUnsupported(config)
+  rejectUnsupported(config)
   const set = [...config.explicit].filter(([name]) => !/^(log\.dir|samsa\.container)/.test(name))
   bench = await BrokerBench.start({
     set: [...set.map(([name, value]) => `${name}=${value}`), `log.dirs=${DATA}`],

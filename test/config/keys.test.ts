@@ -31,7 +31,7 @@ test('kind, default, update mode and visibility of every key are those of Apache
     const key = tables[scope]![name] as Key
     const own = [
       key.kind,
-      key.required ? '(required)' : String(key.initial),
+      key.required ? '(required)' : String(key.defaultValue),
       scope === 'broker' ? key.dynamic : '-',
       key.internal ? 'internal' : 'listed',
     ]

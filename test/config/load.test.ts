@@ -129,7 +129,7 @@ test('an unknown key in a file is a warning with the nearest known name', () => 
 
 test('a KAFKA_ variable that names no key is a remark for the debug level', () => {
   const config = loadConfig({ environment: { KAFKA_HEAP_OPTS: '-Xmx1g', PATH: '/bin' } })
-  expect(config.remarks).toEqual([
+  expect(config.debugMessages).toEqual([
     'Ignoring environment variable KAFKA_HEAP_OPTS, which is not a configuration key.',
   ])
 })

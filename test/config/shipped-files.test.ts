@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
-import { refuseUnsupported } from '../../src/config/supported.ts'
+import { rejectUnsupported } from '../../src/config/supported.ts'
 
 function shipped(path: string): { name: string; text: string } {
   return { name: path, text: readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8') }
@@ -11,7 +11,7 @@ test.each(['config/server.properties', 'config/kraft/server.properties'])(
   '%s starts without a warning',
   (path) => {
     const config = loadConfig({ file: shipped(path), strict: true })
-    refuseUnsupported(config)
+    rejectUnsupported(config)
     expect(config.warnings).toEqual([])
     expect(config.nodeId).toBe(1)
   },
@@ -28,7 +28,7 @@ test('the three files of a cluster name the same voters, each node among them', 
   ]
   const configs = files.map((file) => loadConfig({ file, strict: true }))
   for (const config of configs) {
-    refuseUnsupported(config)
+    rejectUnsupported(config)
     expect(config.warnings).toEqual([])
   }
   expect(configs.map(({ nodeId }) => nodeId)).toEqual([1, 2, 3])
@@ -88,7 +88,7 @@ test('the ZooKeeper file of Apache Kafka 3.9 starts', () => {
     ...COMMON,
   ].join('\n')
   const config = loadConfig({ file: { name: 'server.properties', text } })
-  refuseUnsupported(config)
+  rejectUnsupported(config)
   expect(config.nodeId).toBe(0)
   expect(config.logDirectories).toEqual(['/tmp/kafka-logs'])
   expect(config.warnings).toHaveLength(2)
@@ -105,7 +105,7 @@ test.each([
   ]
   const text = [quorum, ...COMBINED, ...COMMON, ...share].join('\n')
   const config = loadConfig({ file: { name: 'server.properties', text }, strict: true })
-  refuseUnsupported(config)
+  rejectUnsupported(config)
   expect(config.warnings).toEqual([])
   expect(config.get('samsa.profile')).toBe('development')
   expect(

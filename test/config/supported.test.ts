@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
-import { refuseUnsupported } from '../../src/config/supported.ts'
+import { rejectUnsupported } from '../../src/config/supported.ts'
 
 const THREE = 'controller.quorum.voters=1@a:9093,2@b:9093,3@c:9093'
 const BOTH = 'listeners=PLAINTEXT://:9092,CONTROLLER://:9093'
@@ -9,7 +9,7 @@ const CLIENTS = 'listeners=PLAINTEXT://:9092'
 const OTHERS = 'listeners=CONTROLLER://:9093'
 
 function refuse(set: readonly string[]): void {
-  refuseUnsupported(loadConfig({ set }))
+  rejectUnsupported(loadConfig({ set }))
 }
 
 test.each([

@@ -2,7 +2,7 @@
 // not.
 import { expect, test } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
-import { refuseUnsupported } from '../../src/config/supported.ts'
+import { rejectUnsupported } from '../../src/config/supported.ts'
 import { BrokerBench } from '../support/broker-bench.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b";'
@@ -17,7 +17,7 @@ const SASL = [
 ]
 
 async function start(set) {
-  refuseUnsupported(loadConfig({ set }))
+  rejectUnsupported(loadConfig({ set }))
   const bench = await BrokerBench.start({ set })
   await bench.stop()
   return bench.lines.join('\n')

@@ -67,7 +67,7 @@ export class Codecs {
  * Decompresses large inputs one block at a time. Output that the caller has consumed is dropped, so
  * the buffer holds little more than the codec's window. Each instance has its own buffer.
  */
-export class PieceDecoder {
+export class StreamingDecoder {
   readonly #scratch = new Scratch(true)
   readonly #decoding: Decoding
   /** The position in `bytes` at which the output ends. */
@@ -92,12 +92,12 @@ export class PieceDecoder {
    */
   next(used: number): number {
     const scratch = this.#scratch
-    const most = Math.min(used, this.end - scratch.window)
+    const droppable = Math.min(used, this.end - scratch.window)
     // Dropping requires moving the remaining output, so do it only when the buffer is nearly full
     // and the gain is large.
     const { length } = scratch.bytes
-    const isFull = length - this.end < DROPPED_BYTES && scratch.dropped + length < scratch.maxBytes
-    const dropped = isFull && most >= Math.max(DROPPED_BYTES, scratch.window) ? most : 0
+    const isFull = length - this.end < MIN_DROP_BYTES && scratch.dropped + length < scratch.maxBytes
+    const dropped = isFull && droppable >= Math.max(MIN_DROP_BYTES, scratch.window) ? droppable : 0
     if (dropped > 0) scratch.drop(dropped, this.end)
     const step = this.#decoding.next(dropped)
     if (step.done === true) {
@@ -109,7 +109,7 @@ export class PieceDecoder {
   }
 }
 
-const DROPPED_BYTES = 512 * 1024
+const MIN_DROP_BYTES = 512 * 1024
 
 function blocksOf(codec: number, bytes: Uint8Array, scratch: Scratch): Decoding {
   switch (codec) {
@@ -145,17 +145,17 @@ const STORED_STEP_BYTES = 128 * 1024
  * Returns true if the input may decompress to more than `maxBytes`. It uses an upper bound that
  * holds for valid input and is much cheaper than decompressing.
  */
-export function unfoldsToMore(codec: number, bytes: Uint8Array, most: number): boolean {
+export function mayDecompressToMoreThan(codec: number, bytes: Uint8Array, maxBytes: number): boolean {
   switch (codec) {
     case 1:
-      return gzipBound(bytes) > most
+      return gzipBound(bytes) > maxBytes
     case 2:
-      return snappyBound(bytes, most) > most
+      return snappyBound(bytes, maxBytes) > maxBytes
     case 3:
-      return lz4Bound(bytes) > most
+      return lz4Bound(bytes) > maxBytes
     case 4:
-      return zstdBound(bytes) > most
+      return zstdBound(bytes) > maxBytes
     default:
-      return bytes.length > most
+      return bytes.length > maxBytes
   }
 }

@@ -5,10 +5,10 @@ import { zlib } from '../native.ts'
 import { DEFLATE_MATCH_BYTES, DEFLATE_WINDOW_BYTES, Inflate } from './inflate.ts'
 import type { CodecFault, Decoding, Scratch } from './scratch.ts'
 
-const SMALLEST_CHUNK_BYTES = 4 * 1024
-const LARGEST_CHUNK_BYTES = 1024 * 1024
+const MIN_CHUNK_BYTES = 4 * 1024
+const MAX_CHUNK_BYTES = 1024 * 1024
 /** The size of an empty member's header and trailer. */
-const LEAST_BYTES = 18
+const MIN_MEMBER_BYTES = 18
 
 const MAGIC = Buffer.from([0x1f, 0x8b, 8])
 const HEADER_BYTES = 10
@@ -16,7 +16,7 @@ const FLAGS_AT = 3
 const [HEADER_CHECKSUM_BIT, EXTRA_BIT, NAME_BIT, COMMENT_BIT, RESERVED_BITS] = [2, 4, 8, 16, 0xe0]
 const STEP_BYTES = 128 * 1024
 /** The maximum compression ratio of deflate. */
-const LARGEST_RATIO = 1032
+const MAX_RATIO = 1032
 
 /**
  * Returns an upper bound on the decompressed size of valid input. The size in the trailer covers
@@ -24,22 +24,22 @@ const LARGEST_RATIO = 1032
  */
 export function gzipBound(bytes: Uint8Array): number {
   const { buffer, byteOffset, length } = bytes
-  if (length < LEAST_BYTES) return 0
+  if (length < MIN_MEMBER_BYTES) return 0
   const isOne = Buffer.from(buffer, byteOffset, length).indexOf(MAGIC, HEADER_BYTES) < 0
-  return isOne ? littleEndian(bytes, length - 4) : length * LARGEST_RATIO
+  return isOne ? littleEndian(bytes, length - 4) : length * MAX_RATIO
 }
 
 /** Decodes every member. Like zlib, it ignores any bytes after the last member. */
 export function* gzipBlocks(bytes: Uint8Array, scratch: Scratch): Decoding {
   scratch.window = DEFLATE_WINDOW_BYTES
-  const most = scratch.maxBytes
+  const maxBytes = scratch.maxBytes
   // Reserve room for one extra step, because only that step shows whether the stream ends exactly
   // at the limit.
   scratch.maxBytes += STEP_BYTES + DEFLATE_MATCH_BYTES
   let end = 0
   let at = 0
   do {
-    const start = behindHeader(bytes, at)
+    const start = skipHeader(bytes, at)
     if (start === undefined) return 'CORRUPT_MESSAGE'
     const inflate = new Inflate(bytes, start)
     let [history, checksum, size] = [end, 0, 0]
@@ -48,7 +48,7 @@ export function* gzipBlocks(bytes: Uint8Array, scratch: Scratch): Decoding {
       scratch.reserve(pause + DEFLATE_MATCH_BYTES, end)
       const next = inflate.run(scratch.bytes, end, { pause, history })
       if (next < 0) return 'CORRUPT_MESSAGE'
-      if (scratch.dropped + next > most) return 'MESSAGE_TOO_LARGE'
+      if (scratch.dropped + next > maxBytes) return 'MESSAGE_TOO_LARGE'
       checksum = zlib().crc32(scratch.bytes.subarray(end, next), checksum)
       size += next - end
       const dropped = yield next
@@ -57,8 +57,9 @@ export function* gzipBlocks(bytes: Uint8Array, scratch: Scratch): Decoding {
     }
     at = inflate.end + 8
     if (at > bytes.length) return 'CORRUPT_MESSAGE'
-    const isWhole = littleEndian(bytes, at - 8) === checksum && littleEndian(bytes, at - 4) === size
-    if (!isWhole) return 'CORRUPT_MESSAGE'
+    const isIntact =
+      littleEndian(bytes, at - 8) === checksum && littleEndian(bytes, at - 4) === size
+    if (!isIntact) return 'CORRUPT_MESSAGE'
   } while (bytes[at] === MAGIC[0] && bytes[at + 1] === MAGIC[1])
   return undefined
 }
@@ -67,7 +68,7 @@ export function* gzipBlocks(bytes: Uint8Array, scratch: Scratch): Decoding {
  * Returns the start of the deflate data of the member at `start`, or undefined if its header is
  * invalid.
  */
-function behindHeader(bytes: Uint8Array, start: number): number | undefined {
+function skipHeader(bytes: Uint8Array, start: number): number | undefined {
   if (!MAGIC.every((byte, i) => bytes[start + i] === byte)) return undefined
   const flags = bytes[start + FLAGS_AT]!
   if (flags & RESERVED_BITS) return undefined
@@ -90,12 +91,12 @@ function littleEndian(bytes: Uint8Array, at: number): number {
 }
 
 export function gzipDecompress(bytes: Uint8Array, maxBytes: number): Uint8Array | CodecFault {
-  if (bytes.length < LEAST_BYTES) return 'CORRUPT_MESSAGE'
+  if (bytes.length < MIN_MEMBER_BYTES) return 'CORRUPT_MESSAGE'
   // Use the size in the trailer as the chunk size, so that zlib does not have to concatenate
   // chunks.
   const trailer = bytes.length - 4
   const hint = bytes[trailer]! | (bytes[trailer + 1]! << 8) | (bytes[trailer + 2]! << 16)
-  const chunkSize = Math.min(Math.max(hint + 1, SMALLEST_CHUNK_BYTES), LARGEST_CHUNK_BYTES)
+  const chunkSize = Math.min(Math.max(hint + 1, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES)
   try {
     return zlib().gunzipSync(bytes, { maxOutputLength: Math.max(1, maxBytes), chunkSize })
   } catch (error) {

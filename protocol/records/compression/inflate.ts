@@ -8,7 +8,7 @@ export const DEFLATE_WINDOW_BYTES = 32 * 1024
 /** The maximum length of a match, and so the most that one step can write past `pause`. */
 export const DEFLATE_MATCH_BYTES = 258
 
-const LONGEST_CODE = 15
+const MAX_CODE_BITS = 15
 const END_OF_BLOCK = 256
 const LENGTH_CODES = 286
 const DISTANCE_CODES = 30
@@ -56,17 +56,17 @@ function fixedCodes(): { lengths: Codes; distances: Codes } {
  * over-subscribed, or incomplete with more than one symbol.
  */
 function codesOf(lengths: Uint8Array): Codes | undefined {
-  const next = new Uint16Array(LONGEST_CODE + 2)
+  const next = new Uint16Array(MAX_CODE_BITS + 2)
   let longest = 1
-  let room = 1 << LONGEST_CODE
+  let room = 1 << MAX_CODE_BITS
   for (const length of lengths) {
     if (length === 0) continue
     next[length + 1]!++
-    room -= 1 << (LONGEST_CODE - length)
+    room -= 1 << (MAX_CODE_BITS - length)
     if (length > longest) longest = length
   }
   if (room < 0 || (room > 0 && longest > 1)) return undefined
-  for (let length = 1, code = 0; length <= LONGEST_CODE; length++) {
+  for (let length = 1, code = 0; length <= MAX_CODE_BITS; length++) {
     code = (code + next[length]!) << 1
     next[length] = code
   }
@@ -203,7 +203,7 @@ export class Inflate {
   }
 
   #symbol({ table, mask }: Codes): number {
-    while (this.#count < LONGEST_CODE) {
+    while (this.#count < MAX_CODE_BITS) {
       this.#bits |= (this.#bytes[this.#at++] ?? 0) << this.#count
       this.#count += 8
     }

@@ -118,8 +118,8 @@ function* readFrame(state: FrameState): Decoding {
     const history = flags & INDEPENDENT_BIT ? state.produced : frameStart
     const fault =
       word & UNCOMPRESSED_BIT
-        ? storedBlock(state, end)
-        : packedBlock(state, end, maxBlockBytes, history)
+        ? readStoredBlock(state, end)
+        : readCompressedBlock(state, end, maxBlockBytes, history)
     if (fault !== undefined) return fault
     if (flags & BLOCK_CHECKSUM_BIT) {
       if (littleEndian(bytes, end) !== xxh32(bytes, state.at, end)) return 'CORRUPT_MESSAGE'
@@ -157,7 +157,7 @@ function readHeader(state: { bytes: Uint8Array; at: number }): FrameHeader | und
   return valid ? { flags, maxBlockBytes: 1 << (8 + 2 * sizeCode) } : undefined
 }
 
-function storedBlock(state: FrameState, end: number): CodecFault | undefined {
+function readStoredBlock(state: FrameState, end: number): CodecFault | undefined {
   const { bytes, scratch, produced } = state
   const size = end - state.at
   if (!scratch.reserve(produced + size, produced)) return 'MESSAGE_TOO_LARGE'
@@ -170,7 +170,7 @@ function storedBlock(state: FrameState, end: number): CodecFault | undefined {
  * Decodes a compressed block. Its decompressed size is not stored, so this reserves room for the
  * worst case, up to the output limit.
  */
-function packedBlock(
+function readCompressedBlock(
   state: FrameState,
   end: number,
   maxBlockBytes: number,

@@ -4,13 +4,13 @@
 
 /** The largest buffer that is kept between calls. */
 const RETAINED_BYTES = 4 * 1024 * 1024
-const SMALLEST_BYTES = 64 * 1024
+const MIN_BYTES = 64 * 1024
 const GROWN_BYTES = 256 * 1024
 /**
  * Extra room when streaming, for one incomplete record and one block, in addition to the window and
  * the droppable output.
  */
-const PASSING_BYTES = 1.25 * 1024 * 1024
+const STREAMING_EXTRA_BYTES = 1.25 * 1024 * 1024
 
 /** Why bytes could not be decompressed, as the name of a Kafka error. */
 export type CodecFault = 'MESSAGE_TOO_LARGE' | 'CORRUPT_MESSAGE' | 'UNSUPPORTED_COMPRESSION_TYPE'
@@ -32,10 +32,10 @@ export class Scratch {
   /** How far back the decoder's matches can refer. This much output must not be dropped. */
   window = 0
   /** True if output is consumed and dropped while decoding is still in progress. */
-  readonly isPassing: boolean
+  readonly isStreaming: boolean
 
-  constructor(isPassing = false) {
-    this.isPassing = isPassing
+  constructor(isStreaming = false) {
+    this.isStreaming = isStreaming
   }
 
   /** Starts a call that may produce at most `maxBytes`. */
@@ -58,7 +58,7 @@ export class Scratch {
    * false if it exceeds the limit.
    */
   expect(size: number, used: number): boolean {
-    if (this.isPassing) return this.dropped + size <= this.maxBytes
+    if (this.isStreaming) return this.dropped + size <= this.maxBytes
     return this.reserve(size, used)
   }
 
@@ -75,8 +75,8 @@ export class Scratch {
   reserve(size: number, used: number): boolean {
     if (this.dropped + size > this.maxBytes) return false
     if (size <= this.bytes.length) return true
-    const wanted = Math.max(size, this.bytes.length * 2, SMALLEST_BYTES)
-    const doubled = wanted > GROWN_BYTES ? Math.max(wanted, this.#passingBytes()) : wanted
+    const wanted = Math.max(size, this.bytes.length * 2, MIN_BYTES)
+    const doubled = wanted > GROWN_BYTES ? Math.max(wanted, this.#streamingBytes()) : wanted
     const larger = Buffer.allocUnsafeSlow(Math.max(size, Math.min(doubled, this.maxBytes)))
     larger.set(this.bytes.subarray(0, used))
     this.bytes = larger
@@ -87,8 +87,8 @@ export class Scratch {
    * Returns the final size of a streaming buffer. Growing straight to that size avoids repeatedly
    * copying a large window, and memory that has not been written costs nothing.
    */
-  #passingBytes(): number {
-    return this.isPassing ? 2 * this.window + PASSING_BYTES : 0
+  #streamingBytes(): number {
+    return this.isStreaming ? 2 * this.window + STREAMING_EXTRA_BYTES : 0
   }
 
   /**

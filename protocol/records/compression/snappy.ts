@@ -49,8 +49,8 @@ export function* snappyBlocks(bytes: Uint8Array, scratch: Scratch): Decoding {
  * Returns the decompressed size that the blocks declare. It may stop adding once the total exceeds
  * `maxBytes`.
  */
-export function snappyBound(bytes: Uint8Array, most: number): number {
-  if (startsXerial(bytes, 0)) return xerialBlocks(bytes, most)?.total ?? 0
+export function snappyBound(bytes: Uint8Array, maxBytes: number): number {
+  if (startsXerial(bytes, 0)) return xerialBlocks(bytes, maxBytes)?.total ?? 0
   return snappyLength({ from: bytes, start: 0, end: bytes.length, out: bytes, outAt: 0 }) ?? 0
 }
 
@@ -80,10 +80,10 @@ interface XerialBlocks {
   readonly total: number
 }
 
-function xerialBlocks(bytes: Uint8Array, most = Infinity): XerialBlocks | undefined {
+function xerialBlocks(bytes: Uint8Array, maxBytes = Infinity): XerialBlocks | undefined {
   const bounds: number[] = []
   let total = 0
-  for (let at = 0; at < bytes.length && total <= most;) {
+  for (let at = 0; at < bytes.length && total <= maxBytes;) {
     const left = bytes.length - at
     const size = left < 4 ? -1 : int32At(bytes, at)
     if (size === XERIAL_START && startsXerial(bytes, at)) {
@@ -112,7 +112,7 @@ function* readBlock(block: SnappyBlock, scratch: Scratch): Decoding {
   const size = snappyLength(block)
   if (size === undefined) return 'CORRUPT_MESSAGE'
   if (!scratch.expect(block.outAt + size, block.outAt)) return 'MESSAGE_TOO_LARGE'
-  const isWhole = !scratch.isPassing || size <= STEP_BYTES
+  const isWhole = !scratch.isStreaming || size <= STEP_BYTES
   scratch.window = isWhole ? 0 : snappyWindow(block)
   const last = block.outAt + size + scratch.dropped
   let history = block.outAt

@@ -53,9 +53,9 @@ const MATCH_LENGTHS: SequenceKind = {
   defaultLog: 6,
   largestLog: 9,
 }
-const LARGEST_LITERAL_LENGTH_CODE = 35
-const LARGEST_OFFSET_CODE = 31
-const LARGEST_MATCH_LENGTH_CODE = 52
+const MAX_LITERAL_LENGTH_CODE = 35
+const MAX_OFFSET_CODE = 31
+const MAX_MATCH_LENGTH_CODE = 52
 
 export class ZstdBlockDecoder {
   readonly #huffman = new HuffmanTable()
@@ -115,17 +115,17 @@ export class ZstdBlockDecoder {
           ? (word >> 4) & 0xfff
           : (word & 0xff) >> 3
     const at = start + headerBytes
-    const behind = at + (kind === 0 ? size : 1)
-    if (size > ZSTD_BLOCK_BYTES || behind > end) return -1
+    const sectionEnd = at + (kind === 0 ? size : 1)
+    if (size > ZSTD_BLOCK_BYTES || sectionEnd > end) return -1
     if (kind === 0) {
       this.#literals = bytes
       this.#literalAt = at
-      this.#literalEnd = behind
+      this.#literalEnd = sectionEnd
     } else {
       this.#useDecoded(size)
       this.#decoded.fill(bytes[at]!, 0, size)
     }
-    return behind
+    return sectionEnd
   }
 
   #useDecoded(size: number): void {
@@ -148,18 +148,18 @@ export class ZstdBlockDecoder {
     const size = Math.floor(word / 16) % 2 ** width
     const packed = Math.floor(word / 2 ** (4 + width)) % 2 ** width
     let at = start + headerBytes
-    const behind = at + packed
-    if (size > ZSTD_BLOCK_BYTES || behind > end) return -1
+    const sectionEnd = at + packed
+    if (size > ZSTD_BLOCK_BYTES || sectionEnd > end) return -1
     if (treeless) {
       if (this.#huffman.log < 0) return -1
     } else {
-      at = this.#huffman.read({ bytes, start: at, end: behind, counts: this.#counts })
+      at = this.#huffman.read({ bytes, start: at, end: sectionEnd, counts: this.#counts })
       if (at < 0) return -1
     }
     this.#useDecoded(size)
-    const stream = { bytes, start: at, end: behind, out: this.#decoded, from: 0, to: size }
+    const stream = { bytes, start: at, end: sectionEnd, out: this.#decoded, from: 0, to: size }
     const good = format === 0 ? this.#huffman.decode(stream) : this.#fourStreams(stream)
-    return good ? behind : -1
+    return good ? sectionEnd : -1
   }
 
   /**
@@ -317,10 +317,10 @@ function readSequenceCount(source: FseSource): number {
 function readTable(table: FseTable, source: FseSource, kind: SequenceKind, mode: number): boolean {
   const largestSymbol =
     kind === OFFSETS
-      ? LARGEST_OFFSET_CODE
+      ? MAX_OFFSET_CODE
       : kind === MATCH_LENGTHS
-        ? LARGEST_MATCH_LENGTH_CODE
-        : LARGEST_LITERAL_LENGTH_CODE
+        ? MAX_MATCH_LENGTH_CODE
+        : MAX_LITERAL_LENGTH_CODE
   switch (mode) {
     case 0:
       source.counts.normalized.set(kind.defaults)

@@ -17,7 +17,7 @@ const FRAME_MAGIC = 0xfd2f_b528
 const FRAME_FLAGS = 0x80
 /** Marks a frame whose window is its entire content. */
 const SINGLE_SEGMENT_BIT = 0x20
-const MOST_HEADER_BYTES = 10
+const MAX_HEADER_BYTES = 10
 /**
  * Limits the match distance, so that a decoder does not have to keep all of a large frame in
  * memory.
@@ -29,7 +29,7 @@ const RAW = 0
 const COMPRESSED = 2
 const LITERALS_HEADER_BYTES = 3
 const MIN_MATCH = 4
-const MOST_SEQUENCES = 0x7f00 + 0xffff
+const MAX_SEQUENCES = 0x7f00 + 0xffff
 const HASH_BITS = 16
 const HASH_PRIME = 0x9e37_79b1
 /**
@@ -47,7 +47,7 @@ interface Sequences {
 }
 
 export function zstdEncode(bytes: Uint8Array): Uint8Array {
-  const out = Buffer.allocUnsafe(MOST_HEADER_BYTES + roomFor(bytes))
+  const out = Buffer.allocUnsafe(MAX_HEADER_BYTES + roomFor(bytes))
   out.writeUInt32LE(FRAME_MAGIC, 0)
   let at = 5
   if (bytes.length > 1 << WINDOW_LOG) {
@@ -156,7 +156,7 @@ function findMatches(range: Range, found: Sequences, table: Int32Array): void {
 function packBlock(range: Range, found: Sequences, coders: Coders, out: Buffer): number {
   const { bytes, start, end } = range
   const { count, fields } = found
-  if (count === 0 || count > MOST_SEQUENCES) return 0
+  if (count === 0 || count > MAX_SEQUENCES) return 0
   let at = LITERALS_HEADER_BYTES
   let from = start
   for (let i = 0; i < count * 3; i += 3) {

@@ -2,11 +2,11 @@
 // are read into arrays that are reused between blocks. Each `read` method returns the position
 // after the description, or -1 if it is malformed.
 
-const FSE_LARGEST_LOG = 9
-const FSE_SMALLEST_LOG = 5
-const HUFFMAN_LARGEST_LOG = 11
-const WEIGHTS_LARGEST_LOG = 6
-const LARGEST_WEIGHT = 12
+const FSE_MAX_LOG = 9
+const FSE_MIN_LOG = 5
+const HUFFMAN_MAX_LOG = 11
+const WEIGHTS_MAX_LOG = 6
+const MAX_WEIGHT = 12
 const SYMBOLS = 256
 
 /**
@@ -27,9 +27,9 @@ export function newCounts(): Counts {
  * bits[s] bits of input.
  */
 export class FseTable {
-  readonly symbols = new Uint8Array(1 << FSE_LARGEST_LOG)
-  readonly bits = new Uint8Array(1 << FSE_LARGEST_LOG)
-  readonly base = new Uint16Array(1 << FSE_LARGEST_LOG)
+  readonly symbols = new Uint8Array(1 << FSE_MAX_LOG)
+  readonly bits = new Uint8Array(1 << FSE_MAX_LOG)
+  readonly base = new Uint16Array(1 << FSE_MAX_LOG)
   /**
    * The accuracy log, which is the number of bits in the initial state, or -1 if there is no table
    * yet.
@@ -86,7 +86,7 @@ export class FseTable {
       const word = bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16)
       return (word >> (at & 7)) & ((1 << count) - 1)
     }
-    const log = peek(4) + FSE_SMALLEST_LOG
+    const log = peek(4) + FSE_MIN_LOG
     at += 4
     if (log > largestLog) return -1
     let remaining = (1 << log) + 1
@@ -94,13 +94,13 @@ export class FseTable {
     let width = log + 1
     let symbol = 0
     while (remaining > 1 && symbol <= largestSymbol && at >> 3 < end) {
-      const most = 2 * threshold - 1 - remaining
+      const max = 2 * threshold - 1 - remaining
       let count = peek(width)
-      if ((count & (threshold - 1)) < most) {
+      if ((count & (threshold - 1)) < max) {
         count &= threshold - 1
         at += width - 1
       } else {
-        if (count >= threshold) count -= most
+        if (count >= threshold) count -= max
         at += width
       }
       count--
@@ -115,9 +115,9 @@ export class FseTable {
       }
       for (; remaining < threshold; threshold >>= 1) width--
     }
-    const behind = (at + 7) >> 3
-    if (remaining !== 1 || symbol > largestSymbol + 1 || behind > end) return -1
-    return this.build(counts, symbol, log) ? behind : -1
+    const after = (at + 7) >> 3
+    if (remaining !== 1 || symbol > largestSymbol + 1 || after > end) return -1
+    return this.build(counts, symbol, log) ? after : -1
   }
 }
 
@@ -134,8 +134,8 @@ export interface FseSource {
  * code.
  */
 export class HuffmanTable {
-  readonly symbols = new Uint8Array(1 << HUFFMAN_LARGEST_LOG)
-  readonly bits = new Uint8Array(1 << HUFFMAN_LARGEST_LOG)
+  readonly symbols = new Uint8Array(1 << HUFFMAN_MAX_LOG)
+  readonly bits = new Uint8Array(1 << HUFFMAN_MAX_LOG)
   /** The length of the longest code, or -1 if there is no table yet. */
   log = -1
   readonly #weights = new Uint8Array(SYMBOLS)
@@ -147,20 +147,20 @@ export class HuffmanTable {
     const header = bytes[start]!
     if (header >= 128) {
       const count = header - 127
-      const behind = start + 1 + ((count + 1) >> 1)
-      if (behind > end) return -1
+      const after = start + 1 + ((count + 1) >> 1)
+      if (after > end) return -1
       for (let i = 0; i < count; i++) {
         const pair = bytes[start + 1 + (i >> 1)]!
         this.#weights[i] = i & 1 ? pair & 15 : pair >> 4
       }
-      return this.#build(count) ? behind : -1
+      return this.#build(count) ? after : -1
     }
-    const behind = start + 1 + header
-    if (behind > end || header === 0) return -1
-    const packed = { ...source, start: start + 1, end: behind }
-    packed.start = this.#weightTable.read(packed, WEIGHTS_LARGEST_LOG, LARGEST_WEIGHT)
+    const after = start + 1 + header
+    if (after > end || header === 0) return -1
+    const packed = { ...source, start: start + 1, end: after }
+    packed.start = this.#weightTable.read(packed, WEIGHTS_MAX_LOG, MAX_WEIGHT)
     const count = packed.start < 0 ? 0 : this.#readWeights(packed)
-    return count > 0 && this.#build(count) ? behind : -1
+    return count > 0 && this.#build(count) ? after : -1
   }
 
   /**
@@ -203,15 +203,15 @@ export class HuffmanTable {
    */
   #build(given: number): boolean {
     const weights = this.#weights
-    const starts = new Uint16Array(LARGEST_WEIGHT + 2)
+    const starts = new Uint16Array(MAX_WEIGHT + 2)
     let total = 0
     for (let i = 0; i < given; i++) {
-      if (weights[i]! > LARGEST_WEIGHT) return false
+      if (weights[i]! > MAX_WEIGHT) return false
       total += (1 << weights[i]!) >> 1
     }
     const log = 32 - Math.clz32(total)
     const missing = (1 << log) - total
-    if (total === 0 || log > HUFFMAN_LARGEST_LOG || (missing & (missing - 1)) !== 0) return false
+    if (total === 0 || log > HUFFMAN_MAX_LOG || (missing & (missing - 1)) !== 0) return false
     weights[given] = 32 - Math.clz32(missing)
     for (let i = 0; i <= given; i++) {
       const weight = weights[i]!

@@ -19,10 +19,10 @@ const COMPRESSED = 2
  * The default window limit of the reference decoder, and so also of the clients that must read the
  * batch.
  */
-const LARGEST_WINDOW_BYTES = 2 ** 27
+const MAX_WINDOW_BYTES = 2 ** 27
 /** Padding after the input, so that whole words can be read at its end. */
 const PADDING_BYTES = 8
-const SMALLEST_INPUT_BYTES = 64 * 1024
+const MIN_INPUT_BYTES = 64 * 1024
 const RETAINED_INPUT_BYTES = 1024 * 1024
 /** For smaller inputs, setting up the native decoder costs more than decoding in JavaScript. */
 const NATIVE_FROM_BYTES = 2 * 1024
@@ -105,7 +105,7 @@ export class ZstdDecoder {
   #padded(compressed: Uint8Array): Uint8Array {
     const needed = compressed.length + PADDING_BYTES
     if (this.#input.length < needed || this.#input.length > RETAINED_INPUT_BYTES) {
-      this.#input = Buffer.allocUnsafeSlow(Math.max(needed, SMALLEST_INPUT_BYTES))
+      this.#input = Buffer.allocUnsafeSlow(Math.max(needed, MIN_INPUT_BYTES))
       this.#words = new DataView(this.#input.buffer)
     }
     this.#input.set(compressed)
@@ -193,7 +193,7 @@ function readFrame(bytes: Uint8Array, at: number): Frame | undefined {
     if (descriptor === undefined) return undefined
     const base = 2 ** (10 + (descriptor >> 3))
     windowBytes = base + (base / 8) * (descriptor & 7)
-    if (windowBytes > LARGEST_WINDOW_BYTES) return undefined
+    if (windowBytes > MAX_WINDOW_BYTES) return undefined
   }
   const dictionaryBytes = [0, 1, 2, 4][flags & 3]!
   if (littleEndian(bytes, next, dictionaryBytes) !== 0) return undefined

@@ -37,7 +37,7 @@ export function copiedSettings(described: Described | undefined): CopiedSettings
   const leftOut: string[] = []
   for (const { name, value, configSource } of described.configs) {
     const isOwn = configSource === OF_TOPIC
-    if (value === null || (!isOwn && value === topicKey(name)?.initial)) continue
+    if (value === null || (!isOwn && value === topicKey(name)?.defaultValue)) continue
     const fits = !OF_THE_CLUSTER.test(name) && validateTopicConfig(name, value) === undefined
     if (fits) values.set(name, value)
     else if (isOwn) leftOut.push(name)
@@ -45,6 +45,7 @@ export function copiedSettings(described: Described | undefined): CopiedSettings
   const policy = values.get('cleanup.policy') ?? 'delete'
   const mayHaveGaps = policy.includes('compact')
   const isLimited = !mayHaveGaps || policy.includes('delete')
-  const retention = values.get('delete.retention.ms') ?? topicKey('delete.retention.ms')!.initial
+  const retention =
+    values.get('delete.retention.ms') ?? topicKey('delete.retention.ms')!.defaultValue
   return { values, leftOut, mayHaveGaps, isLimited, deleteRetentionMs: Number(retention) }
 }

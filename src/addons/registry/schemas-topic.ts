@@ -215,13 +215,13 @@ export class SchemasTopic {
       else this.#beginAnew(topic)
     } else if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `fetch ${topic.name}`)
     let count = 0
-    for (const { records, batch, goesOn } of decodedParts(bytes, this.#codecs)) {
+    for (const { records, batch, hasMore } of decodedParts(bytes, this.#codecs)) {
       for (const record of records) {
         if (++count % SLICE === 0) await this.#reader.pause()
         if (place !== this.#place) return false
         if (record.offset >= place.offset) this.#apply(record)
       }
-      if (!goesOn) place.offset = Math.max(place.offset, batch.nextOffset)
+      if (!hasMore) place.offset = Math.max(place.offset, batch.nextOffset)
     }
     this.#conditions.changed()
     return true

@@ -1,6 +1,6 @@
 // Adapts the validation rules in src/config to the callbacks that the controller defines, so that
 // neither module depends on the other.
-import { clientMetricsFault } from '../../config/client-metrics.ts'
+import { validateClientMetricsConfigs } from '../../config/client-metrics.ts'
 import { describeTopicConfigs, type DescribedConfig } from '../../config/describe.ts'
 import { validateBrokerConfigs, validateOtherBrokerConfigs } from '../../config/dynamic.ts'
 import { validateGroupConfigs } from '../../config/group.ts'
@@ -22,7 +22,7 @@ export function configValidators(layers: () => ConfigLayers): ConfigValidators {
   return {
     validate: ({ type, name }, after) => validateResource(layers(), { type, name }, after),
     isList: (type, name) => keyOf(type, name)?.kind === 'list',
-    defaultValue: (type, name) => keyOf(type, name)?.initial ?? undefined,
+    defaultValue: (type, name) => keyOf(type, name)?.defaultValue ?? undefined,
     effectiveTopicConfigs: (overrides) =>
       describeTopicConfigs(layers(), overrides).map((config: DescribedConfig) => ({
         name: config.name,
@@ -57,9 +57,9 @@ function validateResource(
     case RESOURCE_GROUP:
       return toApiError(validateGroupConfigs(layers, after), errors.INVALID_CONFIG)
     case RESOURCE_CLIENT_METRICS: {
-      const found = clientMetricsFault(name, after)
+      const found = validateClientMetricsConfigs(name, after)
       const code = found?.kind === 'request' ? errors.INVALID_REQUEST : errors.INVALID_CONFIG
-      return toApiError(found?.sentence, code)
+      return toApiError(found?.message, code)
     }
     default:
       return apiError(

@@ -6,8 +6,8 @@ import type { Listener as ListenerConfig } from '../../config/listeners.ts'
 import {
   controllerListener,
   interBrokerListener,
-  isAlone,
-  isFirstNode,
+  isStandalone,
+  isSelfContained,
 } from '../../config/inter-broker.ts'
 import { listenerPrefix, listenerValues } from '../../config/listener-values.ts'
 import { usageFailure } from '../../config/start-failure.ts'
@@ -263,7 +263,7 @@ function createOutgoingNetwork(
 ): Network {
   const { config, network } = env
   const protocol = config.protocols.get(listener ?? '') ?? 'PLAINTEXT'
-  if (listener === undefined || protocol === 'PLAINTEXT' || isAlone(config)) return network
+  if (listener === undefined || protocol === 'PLAINTEXT' || isStandalone(config)) return network
   const value = listenerValues(staticLayers(config), listener)
   try {
     const tls = protocol.endsWith('SSL') ? certificates.of(listener) : undefined
@@ -285,7 +285,7 @@ function createOutgoingNetwork(
     const why =
       `Cannot set up ${protocol} connections to other nodes on listener ${listener}: ` +
       `${error.message}`
-    if (!isFirstNode(config)) throw usageFailure(why)
+    if (!isSelfContained(config)) throw usageFailure(why)
     env.log.warn(`Other nodes will not be able to join this node. ${why}`)
     return network
   }

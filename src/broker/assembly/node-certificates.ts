@@ -3,7 +3,7 @@
 // change. If new stores are rejected, the current ones stay in use and a warning is logged. This
 // module opens no connections itself.
 import type { X509Certificate } from 'node:crypto'
-import { controllerListener, interBrokerListener, isAlone } from '../../config/inter-broker.ts'
+import { controllerListener, interBrokerListener, isStandalone } from '../../config/inter-broker.ts'
 import { type ConfigLayers, type Overrides } from '../../config/layers.ts'
 import { listenerPrefix, listenerValues } from '../../config/listener-values.ts'
 import type { Certificates } from '../handlers/node.ts'
@@ -198,7 +198,7 @@ export class NodeCertificates implements Certificates {
     const dnChanges = value('ssl.allow.dn.changes')
     const fault = nameFault(inUse, next, { dnChanges, sanChanges: value('ssl.allow.san.changes') })
     const isBetweenNodes = [controllerListener(config), interBrokerListener(config)].includes(name)
-    if (fault !== undefined || !isBetweenNodes || isAlone(config)) return fault
+    if (fault !== undefined || !isBetweenNodes || isStandalone(config)) return fault
     const trustError = meetingFault(next, next, clock.now())
     if (trustError === undefined || meetingFault(inUse, inUse, clock.now()) !== undefined) {
       return undefined

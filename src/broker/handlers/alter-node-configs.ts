@@ -141,7 +141,7 @@ function altered(before: Overrides, configs: Resource['configs']): Overrides {
     if (operation === DELETE || value === null) after.delete(name)
     else if (operation === SET) after.set(name, value)
     else {
-      const initial = brokerKey(withoutListenerPrefix(name))?.initial
+      const initial = brokerKey(withoutListenerPrefix(name))?.defaultValue
       after.set(name, listAfter(before.get(name) ?? initial ?? '', operation, value))
     }
   }

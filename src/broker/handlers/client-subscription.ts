@@ -5,7 +5,7 @@ import { GetTelemetrySubscriptions } from '../../../protocol/api/71-get-telemetr
 import { PushTelemetry } from '../../../protocol/api/72-push-telemetry.ts'
 import { minOf } from '../../../base/arrays.ts'
 import { crc32c } from '../../../protocol/records/crc32c.ts'
-import { fitsClient } from '../../config/client-metrics.ts'
+import { matchesClient } from '../../config/client-metrics.ts'
 import { describeClientMetricsConfigs } from '../../config/describe.ts'
 import { type MetadataImage, RESOURCE_CLIENT_METRICS } from '../controller/image.ts'
 import type { Connection } from '../../net/connection.ts'
@@ -84,7 +84,7 @@ function fits(
   instanceId: string,
   { clientId, softwareName, softwareVersion, socket }: Parameters<typeof subscriptionOf>[2],
 ): boolean {
-  return fitsClient(patterns, {
+  return matchesClient(patterns, {
     client_instance_id: instanceId,
     client_id: clientId ?? '',
     client_software_name: softwareName,

@@ -17,11 +17,14 @@ import {
 } from '../../../protocol/records/batch.ts'
 import { int32At } from '../../../protocol/records/int.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
-import { type Codecs, unfoldsToMore } from '../../../protocol/records/compression/codecs.ts'
+import {
+  type Codecs,
+  mayDecompressToMoreThan,
+} from '../../../protocol/records/compression/codecs.ts'
 import { decodeRecords, recordBytes } from '../../../protocol/records/decode.ts'
 import { addTimestamp, RecordCursor } from '../../../protocol/records/record.ts'
-import { isHeldWhole, walkPieces } from '../../../protocol/records/record-pieces.ts'
-import { batchWith, rewriteRecords } from '../../../protocol/records/rewrite-pieces.ts'
+import { canDecompressAtOnce, streamRecords } from '../../../protocol/records/record-stream.ts'
+import { batchWith, rewriteRecords } from '../../../protocol/records/rewrite.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Log } from '../../../storage/log/log.ts'
 import { findRetried } from '../../../storage/log/sequence-search.ts'
@@ -165,7 +168,7 @@ export function isLarge(bytes: Uint8Array): boolean {
   if (bytes.length < RECORD_BATCH_OVERHEAD) return false
   const { codec } = view.at(bytes, 0)
   if (codec === NONE) return bytes.length > REBUILT_WHOLE_BYTES
-  return unfoldsToMore(codec, bytes.subarray(RECORD_BATCH_OVERHEAD), REBUILT_WHOLE_BYTES)
+  return mayDecompressToMoreThan(codec, bytes.subarray(RECORD_BATCH_OVERHEAD), REBUILT_WHOLE_BYTES)
 }
 
 /** Whether a large batch should be validated incrementally by `prevalidate` before its append. */
@@ -173,8 +176,8 @@ export function needsPrevalidation(bytes: Uint8Array, { targetCodec }: Partition
   const batch = view.at(bytes, 0)
   const { codec } = batch
   if (targetCodec !== -1 && targetCodec !== codec) return true
-  if (codec !== LZ4 || !accelerator().isNative) return !isHeldWhole(batch)
-  return unfoldsToMore(codec, bytes.subarray(RECORD_BATCH_OVERHEAD), ACCELERATED_BYTES)
+  if (codec !== LZ4 || !accelerator().isNative) return !canDecompressAtOnce(batch)
+  return mayDecompressToMoreThan(codec, bytes.subarray(RECORD_BATCH_OVERHEAD), ACCELERATED_BYTES)
 }
 
 /**
@@ -198,7 +201,7 @@ export function* prevalidate(
   const isPlainAfter = settings.targetCodec === NONE
   const maxStoredBytes = isPlainAfter ? settings.maxMessageBytes : Infinity
   const maxBytes = Math.min(settings.decompressedMaxBytes, maxStoredBytes)
-  const fault = yield* walkPieces(batch, records, { maxBytes }, () => {
+  const fault = yield* streamRecords(batch, records, { maxBytes }, () => {
     checks.check(records)
     return !checks.isTooLarge
   })

@@ -17,7 +17,7 @@ import { isWildcard } from '../../config/listeners.ts'
 import { effectiveValue, staticLayers } from '../../config/layers.ts'
 import { type BrokerConfig, loadConfig } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { refuseUnsupported } from '../../config/supported.ts'
+import { rejectUnsupported } from '../../config/supported.ts'
 import type { Address } from '../../net/network.ts'
 import { bracketed, shellWord } from '../shared/hints.ts'
 import { isDataAtUnescapedPath } from './unescaped-paths.ts'
@@ -221,7 +221,7 @@ export function checkPlan(plan: ClusterPlan, directory: string): readonly string
   const name = settingsFile(directory, plan.first)
   const withFile = (text: string, set: readonly string[]): readonly string[] => {
     const config = loadConfig({ file: { name, text }, set })
-    refuseUnsupported(config)
+    rejectUnsupported(config)
     return config.warnings
   }
   try {

@@ -2,7 +2,7 @@
 // internal topics print coordinator records in the same JSON as Apache Kafka's generated
 // converters.
 import { ownValue } from '../../../base/own-value.ts'
-import { bodyPlace, type Message } from '../../../protocol/schema/message.ts'
+import { bodyContext, type Message } from '../../../protocol/schema/message.ts'
 import { isPresent, isTagged, type Kind, type Member } from '../../../protocol/schema/kind.ts'
 import { int64Kind } from '../../../protocol/schema/scalars.ts'
 import { structReads } from '../../../protocol/schema/struct-closures.ts'
@@ -104,7 +104,7 @@ function messageJson(message: Message, version: number, reader: Reader): string 
   const members = message.kind
     .members()!
     .map((member) => (member.kind === int64Kind ? { ...member, kind: EXACT_INT64 } : member))
-  return jsonOf(structReads(members, bodyPlace(message, version))(reader), members, version)
+  return jsonOf(structReads(members, bodyContext(message, version))(reader), members, version)
 }
 
 /**

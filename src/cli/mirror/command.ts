@@ -6,7 +6,7 @@ import type { BrokerInternals } from '../../broker/broker.ts'
 import { type Client, connectClient } from '../../client/client.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { refuseUnsupported } from '../../config/supported.ts'
+import { rejectUnsupported } from '../../config/supported.ts'
 import { MirrorMemory } from '../../addons/mirror/memory.ts'
 import { Mirror, type MirrorWishes } from '../../addons/mirror/mirror.ts'
 import { Source } from '../../addons/mirror/source.ts'
@@ -88,7 +88,7 @@ function configurationOf(context: CommandContext, options: MirrorArguments): Bro
     set: ['samsa.log.level=warn', ...options.set, ...format],
     'strict-config': false,
   })
-  refuseUnsupported(config)
+  rejectUnsupported(config)
   return config
 }
 

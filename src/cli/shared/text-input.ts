@@ -1,6 +1,6 @@
 // Standard input as UTF-8, in whichever Unicode an editor or PowerShell wrote it: without the mark
 // at its beginning, and UTF-16 converted. Other bytes pass as they are.
-import { utf16HighFirst } from '../../config/file-text.ts'
+import { isUtf16BigEndian } from '../../config/file-text.ts'
 
 const MARK = Buffer.from([0xef, 0xbb, 0xbf])
 
@@ -30,7 +30,7 @@ function isUndecided(start: Buffer): boolean {
 }
 
 function converterFor(start: Buffer): (chunk: Uint8Array) => Uint8Array {
-  const isBigEndian = utf16HighFirst(start.subarray(0, 2))
+  const isBigEndian = isUtf16BigEndian(start.subarray(0, 2))
   if (isBigEndian === undefined) return (chunk) => chunk
   // Characters may be cut between two chunks: the decoder keeps their halves, and drops the mark.
   const decoder = new TextDecoder(isBigEndian ? 'utf-16be' : 'utf-16le')

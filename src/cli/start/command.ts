@@ -5,7 +5,7 @@ import { createLogger, type Logger, type LogLevel } from '../../../base/logger.t
 import { brokerKey } from '../../config/keys/index.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { EXIT_FAILURE } from '../../config/start-failure.ts'
-import { refuseUnsupported } from '../../config/supported.ts'
+import { rejectUnsupported } from '../../config/supported.ts'
 import { zooKeeperNotice } from '../../config/zookeeper.ts'
 import { NEWEST_RELEASED_LEVEL } from '../../broker/controller/releases.ts'
 import type { Question, Reports } from '../../telemetry/report.ts'
@@ -130,7 +130,7 @@ export async function start(
     log.warn(`Everything is kept in memory (--memory): --data-dir ${dataDir} is not used`)
   }
   remarkOn(config, log)
-  refuseUnsupported(config)
+  rejectUnsupported(config)
   writeClientFiles(context, log)
   const token = portToken(config, context.random)
   const ports = await OtherPorts.take({ context, config, log, token }, parsed.options)
@@ -180,7 +180,7 @@ export async function start(
 }
 
 function remarkOn(config: BrokerConfig, log: Logger): void {
-  for (const remark of config.remarks) log.debug(remark)
+  for (const remark of config.debugMessages) log.debug(remark)
   const idle = [...config.explicit.keys()].filter((name) => brokerKey(name)?.used === false)
   if (idle.length > 0) log.debug('Settings that have no effect here', { keys: idle.join(' ') })
 }

@@ -55,7 +55,7 @@ export interface Synonym {
   readonly times: number
 }
 
-export interface Facts extends Rules {
+export interface KeyOptions extends Rules {
   /** A one-sentence description, shown by DescribeConfigs and in docs/configuration.md. */
   readonly doc: string
   readonly dynamic?: Dynamic
@@ -74,12 +74,12 @@ export interface Facts extends Rules {
 
 /** A key definition. The `Value` parameter exists only for type inference. */
 export interface Key<out Value extends ConfigValue = ConfigValue> extends Omit<
-  Facts,
+  KeyOptions,
   'dynamic' | 'used'
 > {
   readonly kind: Kind
   /** The default as DescribeConfigs prints it, or null if there is no default. */
-  readonly initial: string | null
+  readonly defaultValue: string | null
   readonly dynamic: Dynamic
   readonly used: boolean
   readonly value?: Value
@@ -93,57 +93,67 @@ export const LONG_MAX = '9223372036854775807'
 
 type Widened<Default, Value> = Default extends null ? Value | null : Value
 
-function key(kind: Kind, initial: boolean | number | string | null, facts: Facts): Key<never> {
+function key(
+  kind: Kind,
+  defaultValue: boolean | number | string | null,
+  options: KeyOptions,
+): Key<never> {
   return {
-    ...facts,
+    ...options,
     kind,
-    initial: initial === null ? null : String(initial),
-    dynamic: facts.dynamic ?? 'read-only',
-    used: facts.used ?? true,
+    defaultValue: defaultValue === null ? null : String(defaultValue),
+    dynamic: options.dynamic ?? 'read-only',
+    used: options.used ?? true,
   }
 }
 
-export function boolean(initial: boolean, facts: Facts): Key<boolean> {
-  return key('boolean', initial, facts)
+export function boolean(defaultValue: boolean, options: KeyOptions): Key<boolean> {
+  return key('boolean', defaultValue, options)
 }
 
-export function string<D extends string | null>(initial: D, facts: Facts): Key<Widened<D, string>> {
-  return key('string', initial, facts)
+export function string<D extends string | null>(
+  defaultValue: D,
+  options: KeyOptions,
+): Key<Widened<D, string>> {
+  return key('string', defaultValue, options)
 }
 
-export function int<D extends number | null>(initial: D, facts: Facts): Key<Widened<D, number>> {
-  return key('int', initial, facts)
+export function int<D extends number | null>(
+  defaultValue: D,
+  options: KeyOptions,
+): Key<Widened<D, number>> {
+  return key('int', defaultValue, options)
 }
 
-export function short(initial: number, facts: Facts): Key<number> {
-  return key('short', initial, facts)
+export function short(defaultValue: number, options: KeyOptions): Key<number> {
+  return key('short', defaultValue, options)
 }
 
 export function long<D extends number | typeof LONG_MAX | null>(
-  initial: D,
-  facts: Facts,
+  defaultValue: D,
+  options: KeyOptions,
 ): Key<Widened<D, number>> {
-  return key('long', initial, facts)
+  return key('long', defaultValue, options)
 }
 
 /** Pass the default as a string to keep Java's formatting of the number. */
-export function double(initial: number | string, facts: Facts): Key<number> {
-  return key('double', initial, facts)
+export function double(defaultValue: number | string, options: KeyOptions): Key<number> {
+  return key('double', defaultValue, options)
 }
 
 /** The default is a comma-separated string. */
 export function list<D extends string | null>(
-  initial: D,
-  facts: Facts,
+  defaultValue: D,
+  options: KeyOptions,
 ): Key<Widened<D, readonly string[]>> {
-  return key('list', initial, facts)
+  return key('list', defaultValue, options)
 }
 
 /** Defines a key whose value is a Java class name. Samsa never loads the class. */
-export function javaClass(initial: string | null, facts: Facts): Key<string | null> {
-  return key('class', initial, facts)
+export function javaClass(defaultValue: string | null, options: KeyOptions): Key<string | null> {
+  return key('class', defaultValue, options)
 }
 
-export function password(facts: Facts): Key<string | null> {
-  return key('password', null, facts)
+export function password(options: KeyOptions): Key<string | null> {
+  return key('password', null, options)
 }

@@ -15,7 +15,7 @@ import {
   writePlan,
 } from '../../../src/cli/cluster/plan.ts'
 import { loadConfig } from '../../../src/config/load.ts'
-import { refuseUnsupported } from '../../../src/config/supported.ts'
+import { rejectUnsupported } from '../../../src/config/supported.ts'
 import { formatDirectory } from '../../../src/broker/controller/format.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
@@ -33,7 +33,7 @@ beforeEach(() => {
 function configOf(id: number) {
   const text = readFile(fs, settingsFile('/c', id))!.toString()
   const config = loadConfig({ file: { name: 'node', text }, strict: true })
-  refuseUnsupported(config)
+  rejectUnsupported(config)
   expect(config.warnings).toEqual([])
   return config
 }

@@ -8,13 +8,13 @@ import { BatchView, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/batc
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import {
   Codecs,
-  PieceDecoder,
-  unfoldsToMore,
+  StreamingDecoder,
+  mayDecompressToMoreThan,
 } from '../../../protocol/records/compression/codecs.ts'
 import { zstdEncode } from '../../../protocol/records/compression/zstd-encode.ts'
 import { decodeRecords, recordBytes } from '../../../protocol/records/decode.ts'
-import { batchWith, rewriteRecords } from '../../../protocol/records/rewrite-pieces.ts'
-import { walkPieces } from '../../../protocol/records/record-pieces.ts'
+import { batchWith, rewriteRecords } from '../../../protocol/records/rewrite.ts'
+import { streamRecords } from '../../../protocol/records/record-stream.ts'
 import { RecordCursor } from '../../../protocol/records/record.ts'
 import { runsOf } from '../../support/seeds.ts'
 
@@ -25,7 +25,7 @@ const codecs = new Codecs()
 
 /** All output, what it took at most, and in how many pieces it came. */
 function inPieces(codec: number, bytes: Uint8Array, maxBytes: number) {
-  const decoder = new PieceDecoder(codec, bytes, maxBytes)
+  const decoder = new StreamingDecoder(codec, bytes, maxBytes)
   const parts: Buffer[] = []
   let [used, count, room] = [0, 0, 0]
   for (let moved = 0; (moved = decoder.next(used)) >= 0; count++) {
@@ -84,8 +84,8 @@ describe('a decoder in pieces', () => {
       const cut = inPieces(codec, packed, 10 * MB)
       expect(cut.fault).toBe('MESSAGE_TOO_LARGE')
       expect(cut.output.length).toBeLessThanOrEqual(10 * MB)
-      expect(unfoldsToMore(codec, packed, 23 * MB)).toBe(true)
-      expect(unfoldsToMore(codec, packed, 25 * MB)).toBe(false)
+      expect(mayDecompressToMoreThan(codec, packed, 23 * MB)).toBe(true)
+      expect(mayDecompressToMoreThan(codec, packed, 25 * MB)).toBe(false)
     },
   )
 
@@ -105,7 +105,7 @@ describe('a decoder in pieces', () => {
       packed[bit >> 3]! ^= 1 << (bit & 7)
     }
     for (let cut = 0; cut < packed.length; cut++) {
-      unfoldsToMore(codec, packed.subarray(0, cut), MB)
+      mayDecompressToMoreThan(codec, packed.subarray(0, cut), MB)
       const { fault, output } = inPieces(codec, packed.subarray(0, cut), MB)
       if (fault === undefined) expect(output.length).toBeLessThan(9000)
     }
@@ -150,7 +150,7 @@ describe('records in pieces', () => {
     const view = new BatchView(batch)
     const cursor = new RecordCursor()
     const fields: (number | null)[][] = []
-    const steps = walkPieces(view, cursor, { maxBytes: 256 * MB }, () => {
+    const steps = streamRecords(view, cursor, { maxBytes: 256 * MB }, () => {
       while (cursor.next()) fields.push(fieldsOf(cursor))
       return true
     })

@@ -2,26 +2,30 @@
 // batch is never held in memory in full, and neither is a large record unless the caller needs
 // values.
 import { type BatchView, RECORD_BATCH_OVERHEAD } from './batch.ts'
-import { PieceDecoder, unfoldsToMore } from './compression/codecs.ts'
+import { StreamingDecoder, mayDecompressToMoreThan } from './compression/codecs.ts'
 import type { CodecFault } from './compression/scratch.ts'
 import { LongRecord } from './long-record.ts'
 import type { RecordCursor } from './record.ts'
 
 const MEBIBYTE = 1024 * 1024
 /** For each codec, the decompressed size that takes about 20 ms to decompress and iterate. */
-const WHOLE_BYTES = [undefined, 4 * MEBIBYTE, MEBIBYTE, MEBIBYTE, MEBIBYTE] as const
+const MAX_ONE_STEP_BYTES = [undefined, 4 * MEBIBYTE, MEBIBYTE, MEBIBYTE, MEBIBYTE] as const
 
 /** Returns true if the batch is uncompressed, or small enough to decompress in one step. */
-export function isHeldWhole({ codec, buffer, start, end }: BatchView): boolean {
-  const most = WHOLE_BYTES[codec]
-  if (most === undefined) return true
-  return !unfoldsToMore(codec, buffer.subarray(start + RECORD_BATCH_OVERHEAD, end), most)
+export function canDecompressAtOnce({ codec, buffer, start, end }: BatchView): boolean {
+  const maxBytes = MAX_ONE_STEP_BYTES[codec]
+  if (maxBytes === undefined) return true
+  return !mayDecompressToMoreThan(
+    codec,
+    buffer.subarray(start + RECORD_BATCH_OVERHEAD, end),
+    maxBytes,
+  )
 }
 
 /** If values are not needed, records larger than this are streamed instead of buffered. */
-const HELD_BYTES = 1024 * 1024
+const MAX_BUFFERED_RECORD_BYTES = 1024 * 1024
 
-export interface PieceLimits {
+export interface StreamOptions {
   readonly maxBytes: number
   /**
    * Set if the caller needs values. Every record is then buffered in full, regardless of its size.
@@ -34,15 +38,15 @@ export interface PieceLimits {
  * available records with `cursor.next()` and can return false to stop early. Returns a
  * decompression error, if any. Invalid records are reported in `cursor.fault`.
  */
-export function* walkPieces(
+export function* streamRecords(
   batch: BatchView,
   cursor: RecordCursor,
-  { maxBytes, hasValues = false }: PieceLimits,
-  look: () => boolean,
+  { maxBytes, hasValues = false }: StreamOptions,
+  onRecords: () => boolean,
 ): Generator<void, CodecFault | undefined> {
-  const mostHeld = hasValues ? Infinity : HELD_BYTES
+  const maxBuffered = hasValues ? Infinity : MAX_BUFFERED_RECORD_BYTES
   const compressed = batch.buffer.subarray(batch.start + RECORD_BATCH_OVERHEAD, batch.end)
-  const decoder = new PieceDecoder(batch.codec, compressed, maxBytes)
+  const decoder = new StreamingDecoder(batch.codec, compressed, maxBytes)
   let long: LongRecord | undefined
   let used = 0
   cursor.at(decoder.bytes, 0, 0, batch.recordCount)
@@ -58,9 +62,9 @@ export function* walkPieces(
         long = undefined
       }
       cursor.resume(bytes, used, end, true)
-      if (!look()) return undefined
+      if (!onRecords()) return undefined
       used = cursor.position
-      if ((cursor.nextSize() ?? 0) <= mostHeld) break
+      if ((cursor.nextSize() ?? 0) <= maxBuffered) break
       long = new LongRecord()
     }
     if (cursor.fault !== undefined) return undefined
@@ -70,6 +74,6 @@ export function* walkPieces(
   // Any remaining bytes are an incomplete record. Let the cursor report the error.
   if (long !== undefined) cursor.fault = 'A record is larger than the remaining bytes.'
   cursor.resume(decoder.bytes, used, decoder.end, false)
-  look()
+  onRecords()
   return undefined
 }

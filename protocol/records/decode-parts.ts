@@ -5,7 +5,7 @@ import { type BatchFault, BatchView, checkBatch, nextBatch } from './batch.ts'
 import type { Codecs } from './compression/codecs.ts'
 import { type DecodedRecord, decodeRecord, decodeRecords } from './decode.ts'
 import { RecordCursor } from './record.ts'
-import { isHeldWhole, walkPieces } from './record-pieces.ts'
+import { canDecompressAtOnce, streamRecords } from './record-stream.ts'
 
 /** The approximate decompressed size of one part of a large batch. */
 const PART_BYTES = 1024 * 1024
@@ -18,7 +18,7 @@ export interface DecodedPart {
    * True if more records of the same batch follow. The caller should let other work run before it
    * continues.
    */
-  readonly goesOn: boolean
+  readonly hasMore: boolean
 }
 
 /**
@@ -34,11 +34,11 @@ export function* decodeParts(
   let at = 0
   for (let size = nextBatch(bytes, 0, bytes.length); size > 0;) {
     batch.at(bytes, at)
-    if (batch.isControl) yield { records: [], batch, goesOn: false }
-    else if (isHeldWhole(batch)) {
+    if (batch.isControl) yield { records: [], batch, hasMore: false }
+    else if (canDecompressAtOnce(batch)) {
       const records = decodeRecords(bytes, codecs, maxBytes, at)
       if ('error' in records) return records
-      yield { records, batch, goesOn: false }
+      yield { records, batch, hasMore: false }
     } else {
       const fault = yield* decodeLarge(batch, maxBytes)
       if (fault !== undefined) return fault
@@ -58,7 +58,7 @@ function* decodeLarge(
   const cursor = new RecordCursor()
   let records: DecodedRecord[] = []
   let size = 0
-  const steps = walkPieces(batch, cursor, { maxBytes, hasValues: true }, () => {
+  const steps = streamRecords(batch, cursor, { maxBytes, hasValues: true }, () => {
     while (cursor.next()) {
       records.push(copied(decodeRecord(batch, cursor)))
       size += cursor.sizeInBytes
@@ -72,20 +72,20 @@ function* decodeLarge(
       if (fault !== undefined)
         return { error: fault, reason: 'The records of the batch cannot be decompressed.' }
       if (cursor.fault !== undefined) return { error: 'INVALID_RECORD', reason: cursor.fault }
-      yield { records, batch, goesOn: false }
+      yield { records, batch, hasMore: false }
       return undefined
     }
     if (size < PART_BYTES) continue
-    yield { records, batch, goesOn: true }
+    yield { records, batch, hasMore: true }
     records = []
     size = 0
   }
 }
 
 /** Copies a record, because the streaming decoder overwrites its buffer. */
-function copied({ key, value, headers, ...facts }: DecodedRecord): DecodedRecord {
+function copied({ key, value, headers, ...rest }: DecodedRecord): DecodedRecord {
   return {
-    ...facts,
+    ...rest,
     key: copyOf(key),
     value: copyOf(value),
     headers: headers.map((header) => ({ key: header.key, value: copyOf(header.value) })),

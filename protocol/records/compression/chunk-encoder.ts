@@ -13,32 +13,47 @@ import { nativeZstdCompress } from './zstd-native.ts'
  * The target chunk size. Smaller chunks compress poorly, and larger ones block the event loop for
  * too long.
  */
-export const ENCODED_PIECE_BYTES = 256 * 1024
+export const CHUNK_BYTES = 256 * 1024
 /**
  * Up to this much input is buffered for the zstd in node:zlib, which compresses better but cannot
  * work in chunks.
  */
 const NATIVE_ZSTD_BYTES = 8 * 1024 * 1024
 
-export interface PieceEncoder {
+export interface ChunkEncoder {
   /** Adds a chunk. The caller may reuse its buffer after the call. */
-  add(piece: Uint8Array): void
+  add(chunk: Uint8Array): void
   end(): Uint8Array
 }
 
-export function pieceEncoder(codec: number, level?: number): PieceEncoder {
+export function createChunkEncoder(codec: number, level?: number): ChunkEncoder {
   switch (codec) {
     case 0:
-      return joined({ pack: (piece) => Buffer.from(piece), front: 0, back: 0, last: EMPTY })
+      return independentBlockEncoder({
+        pack: (chunk) => Buffer.from(chunk),
+        front: 0,
+        back: 0,
+        last: EMPTY,
+      })
     case 1:
-      return new GzipPieces(level)
+      return new GzipChunkEncoder(level)
     case 2:
-      return joined({ pack: snappyCompress, front: XERIAL_HEADER_BYTES, back: 0, last: EMPTY })
+      return independentBlockEncoder({
+        pack: snappyCompress,
+        front: XERIAL_HEADER_BYTES,
+        back: 0,
+        last: EMPTY,
+      })
     case 3:
-      return joined({ pack: lz4Compress, front: LZ4_HEADER_BYTES, back: 4, last: LZ4_END })
+      return independentBlockEncoder({
+        pack: lz4Compress,
+        front: LZ4_HEADER_BYTES,
+        back: 4,
+        last: LZ4_END,
+      })
     default:
       assert(codec === 4, `unknown compression codec ${codec}`)
-      return new ZstdPieces(level)
+      return new ZstdChunkEncoder(level)
   }
 }
 
@@ -51,17 +66,17 @@ const LZ4_END = Buffer.alloc(4)
  * Creates an encoder for a codec with independent blocks. It compresses each chunk as its own
  * stream, and joins the blocks under a single header.
  */
-function joined(form: {
-  readonly pack: (piece: Uint8Array) => Uint8Array
+function independentBlockEncoder(form: {
+  readonly pack: (chunk: Uint8Array) => Uint8Array
   readonly front: number
   readonly back: number
   readonly last: Buffer
-}): PieceEncoder {
+}): ChunkEncoder {
   const { pack, front, back, last } = form
   const parts = [Buffer.from(pack(EMPTY).subarray(0, front))]
   return {
-    add(piece) {
-      const packed = pack(piece)
+    add(chunk) {
+      const packed = pack(chunk)
       parts.push(Buffer.from(packed.subarray(front, packed.length - back)))
     },
     end: () => Buffer.concat([...parts, last]),
@@ -71,7 +86,7 @@ function joined(form: {
 // The gzip magic, the deflate method, no flags, no timestamp and an unknown operating system.
 const GZIP_HEADER = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff])
 
-class GzipPieces implements PieceEncoder {
+class GzipChunkEncoder implements ChunkEncoder {
   readonly #parts: Uint8Array[] = [GZIP_HEADER]
   readonly #level: number
   #before: Uint8Array = EMPTY
@@ -82,12 +97,12 @@ class GzipPieces implements PieceEncoder {
     this.#level = level ?? zlib().constants.Z_DEFAULT_COMPRESSION
   }
 
-  add(piece: Uint8Array): void {
+  add(chunk: Uint8Array): void {
     // A sync flush ends on a byte boundary and leaves the stream open.
-    this.#deflate(piece, zlib().constants.Z_SYNC_FLUSH)
-    this.#checksum = zlib().crc32(piece, this.#checksum)
-    this.#size += piece.length
-    this.#before = Buffer.from(piece.subarray(-DEFLATE_WINDOW_BYTES))
+    this.#deflate(chunk, zlib().constants.Z_SYNC_FLUSH)
+    this.#checksum = zlib().crc32(chunk, this.#checksum)
+    this.#size += chunk.length
+    this.#before = Buffer.from(chunk.subarray(-DEFLATE_WINDOW_BYTES))
   }
 
   end(): Uint8Array {
@@ -98,10 +113,10 @@ class GzipPieces implements PieceEncoder {
     return Buffer.concat([...this.#parts, trailer])
   }
 
-  #deflate(piece: Uint8Array, finishFlush: number): void {
+  #deflate(chunk: Uint8Array, finishFlush: number): void {
     const dictionary = this.#before.length === 0 ? undefined : this.#before
     const options = { level: this.#level, finishFlush, ...(dictionary && { dictionary }) }
-    this.#parts.push(zlib().deflateRawSync(piece, options))
+    this.#parts.push(zlib().deflateRawSync(chunk, options))
   }
 }
 
@@ -113,37 +128,38 @@ const ZSTD_HEADER = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 10 << 3])
 /** An empty raw block that is marked as the last block. */
 const ZSTD_END = Buffer.from([1, 0, 0])
 
-class ZstdPieces implements PieceEncoder {
+class ZstdChunkEncoder implements ChunkEncoder {
   readonly #level: number | undefined
   /**
    * Input buffered for the zstd in node:zlib. It is undefined if that is unavailable or the input
    * has grown too large.
    */
-  #kept: Buffer[] | undefined = []
-  #keptBytes = 0
+  #buffered: Buffer[] | undefined = []
+  #bufferedBytes = 0
   readonly #parts: Uint8Array[] = [ZSTD_HEADER]
 
   constructor(level?: number) {
     this.#level = level
-    if (nativeZstdCompress(EMPTY) === undefined) this.#kept = undefined
+    if (nativeZstdCompress(EMPTY) === undefined) this.#buffered = undefined
   }
 
-  add(piece: Uint8Array): void {
-    if (this.#kept === undefined) return this.#encode(piece)
-    this.#kept.push(Buffer.from(piece))
-    this.#keptBytes += piece.length
-    if (this.#keptBytes <= NATIVE_ZSTD_BYTES) return
-    const kept = this.#kept
-    this.#kept = undefined
+  add(chunk: Uint8Array): void {
+    if (this.#buffered === undefined) return this.#encode(chunk)
+    this.#buffered.push(Buffer.from(chunk))
+    this.#bufferedBytes += chunk.length
+    if (this.#bufferedBytes <= NATIVE_ZSTD_BYTES) return
+    const kept = this.#buffered
+    this.#buffered = undefined
     for (const one of kept) this.#encode(one)
   }
 
   end(): Uint8Array {
-    if (this.#kept !== undefined) return nativeZstdCompress(Buffer.concat(this.#kept), this.#level)!
+    if (this.#buffered !== undefined)
+      return nativeZstdCompress(Buffer.concat(this.#buffered), this.#level)!
     return Buffer.concat([...this.#parts, ZSTD_END])
   }
 
-  #encode(piece: Uint8Array): void {
-    if (piece.length > 0) this.#parts.push(zstdEncodeBlocks(piece))
+  #encode(chunk: Uint8Array): void {
+    if (chunk.length > 0) this.#parts.push(zstdEncodeBlocks(chunk))
   }
 }

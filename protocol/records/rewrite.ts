@@ -13,11 +13,11 @@ import {
   RECORD_BATCH_OVERHEAD,
   RECORD_COUNT_AT,
 } from './batch.ts'
-import { ENCODED_PIECE_BYTES, pieceEncoder } from './compression/piece-encoder.ts'
+import { CHUNK_BYTES, createChunkEncoder } from './compression/chunk-encoder.ts'
 import type { CodecFault } from './compression/scratch.ts'
 import { putInt16, putInt32, putInt64 } from './int.ts'
 import { RecordCursor, addTimestamp } from './record.ts'
-import { walkPieces } from './record-pieces.ts'
+import { streamRecords } from './record-stream.ts'
 import { putVarint, putVarlong, sizeOfVarint, sizeOfVarlong } from './varint.ts'
 
 export interface RecordRewrite {
@@ -47,24 +47,29 @@ export function* rewriteRecords(
   rewrite: RecordRewrite,
 ): Generator<void, RewrittenRecords | string> {
   const cursor = new RecordCursor()
-  const pieces = new RecordPieces(rewrite)
+  const chunker = new RecordChunker(rewrite)
   let baseTimestamp = rewrite.baseTimestamp
   let count = 0
-  const steps = walkPieces(batch, cursor, { maxBytes: rewrite.maxBytes, hasValues: true }, () => {
-    while (cursor.next()) {
-      const timestamp = timestampOf(batch, cursor)
-      if (!rewrite.keeps(cursor, timestamp)) continue
-      baseTimestamp ??= timestamp
-      const offsetDelta = rewrite.isDense ? count : cursor.offsetDelta
-      pieces.add(cursor, timestamp - baseTimestamp, offsetDelta)
-      count++
-    }
-    return true
-  })
+  const steps = streamRecords(
+    batch,
+    cursor,
+    { maxBytes: rewrite.maxBytes, hasValues: true },
+    () => {
+      while (cursor.next()) {
+        const timestamp = timestampOf(batch, cursor)
+        if (!rewrite.keeps(cursor, timestamp)) continue
+        baseTimestamp ??= timestamp
+        const offsetDelta = rewrite.isDense ? count : cursor.offsetDelta
+        chunker.add(cursor, timestamp - baseTimestamp, offsetDelta)
+        count++
+      }
+      return true
+    },
+  )
   let fault: CodecFault | undefined
   for (;;) {
     const step = steps.next()
-    yield* pieces.encode(ENCODED_PIECE_BYTES)
+    yield* chunker.encode(CHUNK_BYTES)
     if (step.done === true) {
       fault = step.value
       break
@@ -72,8 +77,8 @@ export function* rewriteRecords(
     yield
   }
   if (fault !== undefined || cursor.fault !== undefined) return fault ?? cursor.fault!
-  yield* pieces.encode(1)
-  return { records: pieces.end(), count, baseTimestamp: baseTimestamp ?? -1 }
+  yield* chunker.encode(1)
+  return { records: chunker.end(), count, baseTimestamp: baseTimestamp ?? -1 }
 }
 
 /** Returns the timestamp of the cursor's current record. */
@@ -108,13 +113,13 @@ export function batchWith(batch: BatchView, records: Uint8Array, change: HeaderC
 }
 
 /** Buffers rewritten records until there are enough to compress a chunk. */
-class RecordPieces {
-  readonly #encoder: ReturnType<typeof pieceEncoder>
-  #waiting = Buffer.allocUnsafe(2 * ENCODED_PIECE_BYTES)
+class RecordChunker {
+  readonly #encoder: ReturnType<typeof createChunkEncoder>
+  #waiting = Buffer.allocUnsafe(2 * CHUNK_BYTES)
   #end = 0
 
   constructor({ codec, level }: RecordRewrite) {
-    this.#encoder = pieceEncoder(codec, level)
+    this.#encoder = createChunkEncoder(codec, level)
   }
 
   /**
@@ -123,8 +128,8 @@ class RecordPieces {
    */
   add(cursor: RecordCursor, timestampDelta: number, offsetDelta: number): void {
     const { bytes, start, sizeInBytes } = cursor
-    const attributes = behindVarint(bytes, start)
-    const rest = behindVarint(bytes, behindVarint(bytes, attributes + 1))
+    const attributes = skipVarint(bytes, start)
+    const rest = skipVarint(bytes, skipVarint(bytes, attributes + 1))
     const end = start + sizeInBytes
     const deltas = sizeOfVarlong(timestampDelta) + sizeOfVarint(offsetDelta)
     const size = 1 + deltas + end - rest
@@ -139,11 +144,11 @@ class RecordPieces {
   }
 
   /** Compresses one chunk per step, until fewer than `minBytes` bytes are buffered. */
-  *encode(least: number): Generator<void, void> {
+  *encode(minBytes: number): Generator<void, void> {
     let at = 0
-    for (; this.#end - at >= least; at = Math.min(this.#end, at + ENCODED_PIECE_BYTES)) {
+    for (; this.#end - at >= minBytes; at = Math.min(this.#end, at + CHUNK_BYTES)) {
       if (at > 0) yield
-      this.#encoder.add(this.#waiting.subarray(at, Math.min(this.#end, at + ENCODED_PIECE_BYTES)))
+      this.#encoder.add(this.#waiting.subarray(at, Math.min(this.#end, at + CHUNK_BYTES)))
     }
     if (at === 0) return
     this.#waiting.copyWithin(0, at, this.#end)
@@ -163,7 +168,7 @@ class RecordPieces {
   }
 }
 
-function behindVarint(bytes: Uint8Array, start: number): number {
+function skipVarint(bytes: Uint8Array, start: number): number {
   let at = start
   while (bytes[at]! >= 0x80) at++
   return at + 1

@@ -5,7 +5,7 @@ import { withoutListenerPrefix } from './keys/index.ts'
 import type { BrokerConfig } from './load.ts'
 import { usageFailure } from './start-failure.ts'
 
-const DECIDING = [
+const SECURITY_CLASS_KEYS = [
   'principal.builder.class',
   'ssl.engine.factory.class',
   'sasl.oauthbearer.jwt.validator.class',
@@ -15,10 +15,10 @@ const DECIDING = [
  * Throws StartFailure if one of these keys, with or without a listener prefix, names a custom
  * class.
  */
-export function refuseForeignClasses({ explicit }: BrokerConfig): void {
+export function rejectCustomClasses({ explicit }: BrokerConfig): void {
   for (const [key, text] of explicit) {
     const name = text.trim()
-    if (!DECIDING.includes(withoutListenerPrefix(key))) continue
+    if (!SECURITY_CLASS_KEYS.includes(withoutListenerPrefix(key))) continue
     if (name === '' || name.startsWith('org.apache.kafka.')) continue
     throw usageFailure(
       `${key} is set to ${name}, a custom Java class that controls authentication. Samsa ` +
