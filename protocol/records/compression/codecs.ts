@@ -145,7 +145,11 @@ const STORED_STEP_BYTES = 128 * 1024
  * Returns true if the input may decompress to more than `maxBytes`. It uses an upper bound that
  * holds for valid input and is much cheaper than decompressing.
  */
-export function mayDecompressToMoreThan(codec: number, bytes: Uint8Array, maxBytes: number): boolean {
+export function mayDecompressToMoreThan(
+  codec: number,
+  bytes: Uint8Array,
+  maxBytes: number,
+): boolean {
   switch (codec) {
     case 1:
       return gzipBound(bytes) > maxBytes
