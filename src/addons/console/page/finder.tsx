@@ -25,11 +25,9 @@ export function Finder({ places, onClose }: FinderProps) {
   const groups = usePolled('groups', 0, (signal) => ask('groups', {}, signal))
   const targets = useMemo(
     () => [
-      ...places.map(({ title, path }): Target => ({
-        kind: 'page',
-        name: title,
-        to: pathTo(path),
-      })),
+      ...places.map(({ title, path }): Target => {
+        return { kind: 'page', name: title, to: pathTo(path) }
+      }),
       ...(topics.answer ?? []).map(({ name }): Target => {
         return { kind: 'topic', name, to: pathTo('topics', name) }
       }),
