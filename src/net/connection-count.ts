@@ -24,14 +24,14 @@ export interface ConnectionLimits {
   /** max.connections */
   readonly total: number
   /** `listener.name.<listener>.max.connections`, by listener. */
-  readonly ofListeners?: ReadonlyMap<string, number>
+  readonly perListener?: ReadonlyMap<string, number>
   /** The listeners for traffic between nodes, to which `total` does not apply. */
-  readonly ofNodes?: ReadonlySet<string>
+  readonly internalListeners?: ReadonlySet<string>
   /** max.connections.per.ip, for addresses without an override. */
-  readonly usualPerHost: number
+  readonly defaultPerHost: number
   readonly exceptions: HostLimits
   /** socket.listen.backlog.size: the number of clients that may wait for a connection slot. */
-  readonly waiting?: number
+  readonly maxWaiting?: number
 }
 
 export interface Denial {
@@ -95,7 +95,7 @@ export class ConnectionCount {
 
   /** Adds a client to the wait queue. Returns false if the queue is full. */
   wait(client: Waiting): boolean {
-    if (this.#waiting.size >= (this.#limits().waiting ?? 0)) return false
+    if (this.#waiting.size >= (this.#limits().maxWaiting ?? 0)) return false
     this.#waiting.add(client)
     return true
   }
@@ -135,24 +135,24 @@ export class ConnectionCount {
   }
 
   #denial(host: string, listener: string, limits: ConnectionLimits): Denial | undefined {
-    const { total, ofListeners, ofNodes, usualPerHost, exceptions } = limits
-    const reserve = ofNodes?.has(listener) === true ? DESCRIPTORS_OF_NODES : 0
+    const { total, perListener, internalListeners, defaultPerHost, exceptions } = limits
+    const reserve = internalListeners?.has(listener) === true ? DESCRIPTORS_OF_NODES : 0
     if (this.#total + this.#waiting.size >= this.#descriptors + reserve) {
       const left = `allows only ${this.#descriptors} connections`
       return forGood(`the open file limit of the process (ulimit -n) ${left}`)
     }
-    const most = ofListeners?.get(listener) ?? Infinity
+    const most = perListener?.get(listener) ?? Infinity
     if ((this.#byListener.get(listener) ?? 0) >= most) {
       const key = `listener.name.${listener.toLowerCase()}.max.connections`
       return { reason: `the limit of ${most} connections (${key}) is reached`, isPassing: true }
     }
-    if (this.#total >= total && ofNodes?.has(listener) !== true) {
+    if (this.#total >= total && internalListeners?.has(listener) !== true) {
       return {
         reason: `the limit of ${total} connections (max.connections) is reached`,
         isPassing: true,
       }
     }
-    const allowed = this.#names?.limitOf(host, exceptions) ?? usualPerHost
+    const allowed = this.#names?.limitOf(host, exceptions) ?? defaultPerHost
     if ((this.#byHost.get(host) ?? 0) < allowed) return undefined
     return forGood(
       `the limit of ${allowed} connections from ${host} (max.connections.per.ip) is reached`,
@@ -163,13 +163,13 @@ export class ConnectionCount {
    * Closes the longest-idle client connections. This is needed when another node connects while all
    * slots are taken, or when the limit is lowered.
    */
-  #closeExcess({ total, ofNodes }: ConnectionLimits): void {
+  #closeExcess({ total, internalListeners }: ConnectionLimits): void {
     const clients: Occupant[] = []
     let leaving = 0
     for (const [listener, connections] of this.#connections) {
       for (const connection of connections) {
         if (!connection.isServing()) leaving++
-        else if (ofNodes?.has(listener) !== true) clients.push(connection)
+        else if (internalListeners?.has(listener) !== true) clients.push(connection)
       }
     }
     const excess = this.#total - leaving - total

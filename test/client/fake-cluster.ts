@@ -92,7 +92,11 @@ export class FakeCluster {
       name: 'PLAINTEXT',
       address: { host: HOST, port: 0 },
       network: this.network,
-      count: new ConnectionCount(() => ({ total: 100, usualPerHost: 100, exceptions: new Map() })),
+      count: new ConnectionCount(() => ({
+        total: 100,
+        defaultPerHost: 100,
+        exceptions: new Map(),
+      })),
       context: {
         clock: this.clock,
         deadlines,

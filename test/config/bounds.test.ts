@@ -46,7 +46,7 @@ const takes: Record<string, (name: string, value: string) => boolean> = {
 const OTHERWISE: readonly (readonly [RegExp, string])[] = [
   [/^(group\.\w+\.assignors|metric\.reporters|config\.providers)=/, 'Samsa loads no Java classes'],
   [/^(inter\.broker\.listener\.name|security\.inter\.broker\.protocol)=/, 'no other broker is met'],
-  [/^(controller\.quorum\.voters|node\.id|process\.roles)=/, 'refuseUnsupported judges these'],
+  [/^(controller\.quorum\.voters|node\.id|process\.roles)=/, 'rejectUnsupported checks these'],
   [/^(cordoned\.log\.dirs|group\.streams\.rack\.aware\.assignment\.tags)=/, 'these are not used'],
 ]
 

@@ -25,7 +25,7 @@ test.each([
   [{ match: 'client_id=(?x)a' }, 'value', 'client_id=(?x)a (the flag x is not supported)'],
   [{ match: 'colour=red' }, 'value', 'Illegal client matching pattern: colour=red'],
 ])('%j may not be set', (values, kind, words) => {
-  expect(faultOf(values)).toMatchObject({ kind, sentence: expect.stringContaining(words) })
+  expect(faultOf(values)).toMatchObject({ kind, message: expect.stringContaining(words) })
 })
 
 test('a subscription has a name', () => {

@@ -9,11 +9,11 @@ function limits(set: readonly string[], changed: Record<string, string> = {}) {
 }
 
 test('exceptions name addresses of both families', () => {
-  const { exceptions, defaultPerHost: usualPerHost } = limits([
+  const { exceptions, defaultPerHost } = limits([
     'max.connections.per.ip=5',
     'max.connections.per.ip.overrides=10.0.0.1:7, ::1:9',
   ])
-  expect(usualPerHost).toBe(5)
+  expect(defaultPerHost).toBe(5)
   expect([...exceptions]).toEqual([
     ['10.0.0.1', 7],
     ['::1', 9],
@@ -37,8 +37,8 @@ test('what is altered while the broker runs counts, but for a stored 0', () => {
   const set = ['max.connections=50', 'max.connections.per.ip=5']
   expect(limits(set, { 'max.connections.per.ip': '3' })).toMatchObject({
     total: 50,
-    usualPerHost: 3,
+    defaultPerHost: 3,
   })
   const none = { 'max.connections': '0', 'max.connections.per.ip': '0' }
-  expect(limits(set, none)).toMatchObject({ total: 50, usualPerHost: 5 })
+  expect(limits(set, none)).toMatchObject({ total: 50, defaultPerHost: 5 })
 })

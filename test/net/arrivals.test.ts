@@ -22,7 +22,7 @@ async function start(options: Record<string, object | boolean> = {}) {
   })
   const count = new ConnectionCount(() => ({
     total: 100,
-    usualPerHost: 100,
+    defaultPerHost: 100,
     exceptions: new Map(),
     ...(limits as object),
   }))
@@ -83,7 +83,7 @@ describe.each([
   })
 
   test('does not keep a place among those that wait', async () => {
-    const { count, peer, until } = await start({ hasTls, limits: { total: 1, waiting: 1 } })
+    const { count, peer, until } = await start({ hasTls, limits: { total: 1, maxWaiting: 1 } })
     await peer()
     await until(() => count.total() === 1)
     const check = (await peer()).end()
@@ -121,7 +121,7 @@ test('the handshake has thirty seconds, however its bytes drip', async () => {
 })
 
 test('silent connections count against max.connections.per.ip before any handshake', async () => {
-  const { count, peer, until } = await start({ limits: { usualPerHost: 2 } })
+  const { count, peer, until } = await start({ limits: { defaultPerHost: 2 } })
   const peers = await Promise.all(Array.from({ length: 6 }, peer))
   await until(() => peers.filter(isLetGo).length === 4)
   expect(count.total()).toBe(2)
@@ -129,7 +129,7 @@ test('silent connections count against max.connections.per.ip before any handsha
 
 test('a client too many has its handshake when it gets a place, however late', async () => {
   const { world, count, listener, peer, ask, until } = await start({
-    limits: { total: 1, waiting: 1 },
+    limits: { total: 1, maxWaiting: 1 },
     isOpen: false,
   })
   const first = await peer()
@@ -186,6 +186,8 @@ describe.each(['requested', 'required'])('where a certificate is %s', (clientCer
     const client = ask(shown)
     await until(() => client.isClosed && count.total() === 0)
     expect(client.replies).toEqual([])
-    expect(world.lines).toEqual([expect.stringMatching(/^127.0.0.1: the client certificate was rej/)])
+    expect(world.lines).toEqual([
+      expect.stringMatching(/^127.0.0.1: the client certificate was rej/),
+    ])
   })
 })

@@ -18,7 +18,7 @@ async function start(places) {
 }
 
 test('a client too many is served when another one has gone, in the order in which they came', async () => {
-  const { world, ask, leave } = await start({ total: 1, waiting: 2 })
+  const { world, ask, leave } = await start({ total: 1, maxWaiting: 2 })
   const [first, second, third] = [world.connect(), world.connect(), world.connect()]
   for (const peer of [first, second, third]) ask(peer, 'hello')
   expect([first, second, third].map((peer) => peer.replies())).toEqual([['hello'], [], []])
@@ -31,7 +31,7 @@ test('a client too many is served when another one has gone, in the order in whi
 })
 
 test('so many may wait, and no more', async () => {
-  const { world, leave } = await start({ total: 1, waiting: 1 })
+  const { world, leave } = await start({ total: 1, maxWaiting: 1 })
   const [first, second] = [world.connect(), world.connect()]
   expect(world.connect().failure).not.toBeNull()
   expect(world.lines.join()).toContain('limit of 1 connections (max.connections)')
@@ -44,7 +44,7 @@ test('so many may wait, and no more', async () => {
 })
 
 test('a node does not wait for clients: the one that was silent for longest goes', async () => {
-  const { world, ask } = await start({ total: 2, waiting: 1 })
+  const { world, ask } = await start({ total: 2, maxWaiting: 1 })
   const nodes = await world.listen('NODES')
   nodes.open()
   const [silent, busy] = [world.connect(), world.connect()]
@@ -58,7 +58,7 @@ test('a node does not wait for clients: the one that was silent for longest goes
 })
 
 test('a listener that closes lets those go that wait', async () => {
-  const { world } = await start({ total: 1, waiting: 1 })
+  const { world } = await start({ total: 1, maxWaiting: 1 })
   const [served, waiting] = [world.connect(), world.connect()]
   const closed = world.listener!.close()
   world.clock.settle()
@@ -69,8 +69,8 @@ test('a listener that closes lets those go that wait', async () => {
 })
 
 test('nodes have 16 descriptors beyond those that clients have used up', () => {
-  const limits = { total: Infinity, usualPerHost: Infinity, exceptions: new Map() }
-  const count = new ConnectionCount(() => ({ ...limits, ofNodes: new Set(['NODES']) }), 3)
+  const limits = { total: Infinity, defaultPerHost: Infinity, exceptions: new Map() }
+  const count = new ConnectionCount(() => ({ ...limits, internalListeners: new Set(['NODES']) }), 3)
   const entered = (listener) =>
     Array.from({ length: 30 }, () => count.enter('host', listener)).filter((denial) => !denial)
   expect([entered('CLIENTS').length, entered('NODES').length]).toEqual([3, 16])

@@ -27,7 +27,7 @@ export interface WorldOptions {
   readonly budgetBytes?: number
   readonly maxPerHost?: number
   /** max.connections; so many more may wait. */
-  readonly places?: { readonly total: number; readonly waiting: number }
+  readonly places?: { readonly total: number; readonly maxWaiting: number }
   readonly closed?: boolean
 }
 
@@ -72,8 +72,8 @@ export class World {
     this.#count = new ConnectionCount(() => ({
       total: 1000,
       ...options.places,
-      ofNodes: new Set(['NODES']),
-      usualPerHost: options.maxPerHost ?? 1000,
+      internalListeners: new Set(['NODES']),
+      defaultPerHost: options.maxPerHost ?? 1000,
       exceptions: new Map(),
     }))
     this.network = memoryNetwork(this.clock, options.window)

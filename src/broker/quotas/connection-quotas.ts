@@ -25,7 +25,7 @@ export interface ConnectionQuotasOptions {
    * Returns max.connection.creation.rate for the whole broker, and for this listener (prefix
    * `listener.name.<listener>.`). Infinity means no limit.
    */
-  limits(listener: string): { readonly ofBroker: number; readonly ofListener: number }
+  limits(listener: string): { readonly brokerRate: number; readonly listenerRate: number }
   quotas(): MetadataImage['quotas']
   readonly names: HostNames
 }
@@ -63,10 +63,10 @@ export class ConnectionQuotas {
       const refusal = `${host} exceeded its connection_creation_rate quota of ${ofAddress} per second`
       return { waitMs: tooSoonMs, refusal }
     }
-    const { ofBroker, ofListener } = this.#options.limits(listener)
-    if (ofBroker === Infinity && ofListener === Infinity) return NO_DELAY
+    const { brokerRate, listenerRate } = this.#options.limits(listener)
+    if (brokerRate === Infinity && listenerRate === Infinity) return NO_DELAY
     const now = this.#options.clock.monotonic()
-    const paces = [this.#pace('', ofBroker), this.#pace(listener, ofListener)].flat()
+    const paces = [this.#pace('', brokerRate), this.#pace(listener, listenerRate)].flat()
     const jammed = paces.find(({ pace }) => pace.queuedMs(now) > MAX_WAIT_MS)
     if (jammed === undefined) {
       return { waitMs: Math.max(...paces.map(({ pace, perSecond }) => pace.next(perSecond, now))) }
