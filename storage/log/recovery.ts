@@ -215,7 +215,7 @@ class LogLoader {
       if (!(error instanceof LogDamage)) throw error
       this.#report({
         file: error.file,
-        what: 'corruption after a clean shutdown',
+        what: 'clean marker disproved',
         position: error.position,
       })
     }
@@ -244,7 +244,7 @@ class LogLoader {
     if (reached < active.writtenSize || !sound) {
       this.#report({
         file: active.path,
-        what: 'corruption after a clean shutdown',
+        what: 'clean marker disproved',
         position: reached,
       })
       return undefined
@@ -285,7 +285,7 @@ class LogLoader {
     const { path, writtenSize } = this.segments.active()
     const cause = `the log was synced up to offset ${recoveryPoint} but ends at offset ${end}`
     if (cleanShutdown && !repair) throw new LogDamage(path, writtenSize, cause)
-    const what = 'log ends before the recovery point'
+    const what = 'end before the recovery point'
     this.#report({ file: path, what, position: writtenSize, cause })
   }
 

@@ -123,7 +123,7 @@ export class SegmentRecovery {
     // Remove later segments first, so that an interrupted recovery finds the corruption again.
     if (verdict !== 'padding') this.#dropAfter(segments, index)
     const lostBytes = segment.writtenSize - position
-    const what = verdict === 'padding' ? 'trailing zeros truncated' : 'tail truncated'
+    const what = verdict === 'padding' ? 'zeros cut off' : 'tail truncated'
     this.#report({ file: segment.path, what, position, lostBytes, cause: why })
     segment.truncateTo(position, end)
   }

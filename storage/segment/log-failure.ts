@@ -52,16 +52,20 @@ export class LogFailure extends Error {
 export interface LogReport {
   readonly directory: string
   readonly file: string
+  /**
+   * The kind of report. 'zeros cut off' means that unused preallocated space was truncated, and
+   * 'clean marker disproved' that the end of the log was corrupt despite a clean shutdown.
+   */
   readonly what:
     | 'index rebuilt'
     | 'tail truncated'
-    | 'trailing zeros truncated'
+    | 'zeros cut off'
     | 'segment dropped'
     | 'epochs rebuilt'
     | 'snapshot dropped'
     | 'stray file removed'
-    | 'corruption after a clean shutdown'
-    | 'log ends before the recovery point'
+    | 'clean marker disproved'
+    | 'end before the recovery point'
     | 'log emptied'
     | 'clean-up failed'
     | 'snapshot not written'

@@ -5,13 +5,20 @@ import { join, nameOf } from '../../../storage/fs/path.ts'
 import { type LogDamage, LogFailure, type LogReport } from '../../../storage/segment/log-failure.ts'
 import { LOG_SUFFIX } from '../../../storage/segment/segment-file.ts'
 
+/** Log wording for the kinds of report whose public names do not explain themselves. */
+const DESCRIPTIONS: Partial<Record<LogReport['what'], string>> = {
+  'zeros cut off': 'trailing zeros truncated',
+  'clean marker disproved': 'corruption found after a clean shutdown',
+  'end before the recovery point': 'log ends before its recovery point',
+}
+
 /** Describes a repair in one line. */
 export function reportLine({ file, what, position, lostBytes, cause }: LogReport): string {
   const where = position === undefined ? file : `${file} at byte ${position}`
   const lost = lostBytes === undefined ? '' : `, ${lostBytes} bytes truncated`
   const reason = isError(cause) ? cause.message : cause
   const why = typeof reason === 'string' ? ` (${reason})` : ''
-  return `${what}: ${where}${lost}${why}`
+  return `${DESCRIPTIONS[what] ?? what}: ${where}${lost}${why}`
 }
 
 /** Returns repair advice to append to the message about a damaged partition, or an empty string. */

@@ -86,9 +86,7 @@ describe('after a clean stop, the end of the log', () => {
     expect(log.logEndOffset).toBe(60)
     expect(replayed(log)).toHaveLength(30)
     expect(readFile(kit.memory, `${ZERO}.log`)).toEqual(whole)
-    const cut = kit.reports.filter(({ what }) =>
-      /^(tail truncated|trailing zeros truncated)$/.test(what),
-    )
+    const cut = kit.reports.filter(({ what }) => /^(tail truncated|zeros cut off)$/.test(what))
     expect(cut).toHaveLength(1)
     expect(indexFaults(log)).toEqual([])
   })
@@ -187,7 +185,7 @@ describe('after an unclean stop', () => {
     change(kit, first!, (bytes) => Buffer.concat([bytes, Buffer.alloc(2000)]))
     const log = kit.open({ cleanShutdown: false, recoveryPoint: 0 })
     expect(replayed(log)).toHaveLength(30)
-    expect(kit.reports.map(({ what }) => what)).toEqual(['trailing zeros truncated'])
+    expect(kit.reports.map(({ what }) => what)).toEqual(['zeros cut off'])
   })
 
   test('an end before the recovery point is told', () => {
@@ -195,7 +193,7 @@ describe('after an unclean stop', () => {
     const tenth = startsIn(kit, NAME)[10]
     change(kit, NAME, (bytes) => bytes.subarray(0, tenth))
     expect(kit.open({ cleanShutdown: false, recoveryPoint: 60 }).logEndOffset).toBe(20)
-    expect(kit.reports.map(({ what }) => what)).toContain('log ends before the recovery point')
+    expect(kit.reports.map(({ what }) => what)).toContain('end before the recovery point')
   })
 })
 

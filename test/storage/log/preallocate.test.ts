@@ -61,7 +61,7 @@ describe('a preallocated segment', () => {
     kit.memory.crash()
     expect(sizeOf(kit, 0)).toBe(kit.log.sizeInBytes())
     expect(kit.open({}).logEndOffset).toBe(3)
-    expect(kit.reports.map(({ what }) => what)).not.toContain('trailing zeros truncated')
+    expect(kit.reports.map(({ what }) => what)).not.toContain('zeros cut off')
   })
 
   test('can be truncated, and goes on', () => {
@@ -130,7 +130,7 @@ test('zeros behind a full segment, as Apache Kafka leaves them, cost no later se
     [3, 4],
   ])
   expect(kit.reports).toEqual([
-    expect.objectContaining({ what: 'trailing zeros truncated', lostBytes: expect.any(Number) }),
+    expect.objectContaining({ what: 'zeros cut off', lostBytes: expect.any(Number) }),
   ])
   const bytes = readFile(kit.memory, '/logs/t-0/00000000000000000000.log')
   expect(bytes?.length).toBe(log.segments().first().size)
