@@ -1,5 +1,5 @@
-// The words after `samsa COMMAND` as options and operands, with one sentence for what is wrong. The
-// parsing is node:util's parseArgs; the declarations also make the help text.
+// Parses the arguments of `samsa COMMAND` into options and operands, using parseArgs from
+// node:util. The same declarations generate the help text and docs/cli.md.
 import { parseArgs } from 'node:util'
 import { nearest } from '../config/nearest.ts'
 import { usageFailure } from '../config/start-failure.ts'
@@ -7,9 +7,9 @@ import { usageFailure } from '../config/start-failure.ts'
 export interface OptionDeclaration {
   readonly type: 'string' | 'boolean'
   readonly short?: string
-  /** May be given several times. */
+  /** The option may be repeated. */
   readonly multiple?: true
-  /** What the help calls the value. */
+  /** The placeholder for the value in the help, such as `FILE`. */
   readonly value?: string
   readonly doc: string
 }
@@ -19,10 +19,10 @@ export interface CommandDeclaration {
   readonly summary: string
   /** Operands as the help shows them: `TOPIC`, `[FILE]`. */
   readonly operands: readonly string[]
-  /** Values of the first operand and what they do. */
+  /** The subcommands, which are passed as the first operand, and their descriptions. */
   readonly actions?: Readonly<Record<string, string>>
   readonly options: Readonly<Record<string, OptionDeclaration>>
-  /** Lines to copy. */
+  /** Example command lines for the help. */
   readonly examples?: readonly string[]
 }
 
@@ -37,7 +37,10 @@ export interface Arguments<D extends CommandDeclaration> {
   readonly operands: readonly string[]
 }
 
-/** Throws StartFailure (exit code 2). */
+/**
+ * Parses `words` according to the declaration. Throws StartFailure with exit code 2 on a usage
+ * error.
+ */
 export function parseArguments<D extends CommandDeclaration>(
   declaration: D,
   words: readonly string[],
@@ -110,14 +113,14 @@ function checkOperands(declaration: CommandDeclaration, operands: readonly strin
 
 const USAGE = 'Usage: '
 
-/** The help of one command, line end included. */
+/** Returns the help text of a command, including the final line break. */
 export function helpOf(declaration: CommandDeclaration): string {
   const { name, summary, operands, actions, options, examples } = declaration
   const rows = Object.entries(options).map(([option, { short, value, type, doc }]) => {
     const names = `${short ? `-${short}, ` : ''}--${option}`
     return [type === 'boolean' ? names : `${names} ${value ?? 'VALUE'}`, doc] as const
   })
-  // Words after `--` are not options of this command.
+  // Arguments after `--` are not options of this command.
   const optionsAt = operands.includes('--') ? operands.indexOf('--') : operands.length
   const shown = rows.length > 0 ? operands.toSpliced(optionsAt, 0, '[OPTIONS]') : operands
   const usage = ['samsa', name, ...shown].join(' ')
@@ -130,12 +133,12 @@ export function helpOf(declaration: CommandDeclaration): string {
   return parts.join('\n')
 }
 
-/** Help fits into a terminal of so many columns. */
+/** The help is wrapped to this width. */
 const TERMINAL_COLUMNS = 80
-/** A longer name has a line of its own. */
+/** A name that is longer than this is printed on a line of its own. */
 const MOST_NAME_COLUMNS = 30
 
-/** Rows of name and text, aligned and wrapped. */
+/** Formats rows of name and description as two aligned, wrapped columns. */
 export function columns(rows: readonly (readonly [string, string])[], indent = 2): string {
   const fitting = rows.map(([name]) => name.length).filter((width) => width <= MOST_NAME_COLUMNS)
   const width = Math.max(0, ...fitting)
@@ -150,7 +153,7 @@ export function columns(rows: readonly (readonly [string, string])[], indent = 2
     .join('')
 }
 
-/** Lines of at most `width` columns, broken between words. */
+/** Wraps `text` at spaces into lines of at most `width` columns. */
 export function wrapped(text: string, width = TERMINAL_COLUMNS): string[] {
   const lines: string[] = []
   for (const word of text.split(' ')) {

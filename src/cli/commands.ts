@@ -1,4 +1,5 @@
-// The commands of `samsa`, each loaded when it is called: `start` must not wait for the others.
+// The table of `samsa` commands and the dispatcher. Each command is imported on demand, so that
+// `start` does not pay for loading the others.
 import { columns, type CommandDeclaration, helpOf } from './arguments.ts'
 import type { CommandContext } from './context.ts'
 import { asTyped } from './shared/hints.ts'
@@ -10,7 +11,7 @@ import { nameAndVersion } from './version.ts'
 interface Command {
   readonly name: string
   readonly summary: string
-  /** Settles with the exit code. */
+  /** Runs the command and resolves with its exit code. */
   readonly run: (context: CommandContext, words: readonly string[]) => Promise<number>
   /** Missing for `kafka`, whose tools have their own options. */
   readonly declaration?: () => Promise<CommandDeclaration>
@@ -145,7 +146,7 @@ const COMMANDS: readonly Command[] = [
   },
 ]
 
-/** Runs one command line, without the program's own name. Settles with the exit code. */
+/** Runs one command line, given without the program name. Resolves with the exit code. */
 export async function runCommand(
   context: CommandContext,
   words: readonly string[],
@@ -171,7 +172,7 @@ async function dispatch(context: CommandContext, words: readonly string[]): Prom
   const end = rest.indexOf('--')
   const own = end === -1 ? rest : rest.slice(0, end)
   const wantsHelp = own.includes('--help') || own.includes('-h')
-  // Apache's tools have an option of this name, and print something else for each tool.
+  // The `kafka` tools handle --help themselves, because each has its own help.
   if (wantsHelp && name !== 'kafka') return help(context, name)
   const { environment } = context
   const declaration = environment[RUN_SERVERS] ? await command.declaration?.() : undefined

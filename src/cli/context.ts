@@ -1,5 +1,5 @@
-// What a command may touch: streams, environment, files, time and signals, passed in by main.ts, so
-// that a test runs a command without a process.
+// Everything outside the program that a command uses: streams, environment, files, time and
+// signals. main.ts supplies the real ones, so that tests can run a command without a process.
 import type { Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'
@@ -15,48 +15,57 @@ import type { Machine } from './process/machine.ts'
 import type { Programs } from './run/programs.ts'
 
 export interface CommandContext {
-  /** How this program is called, for commands that people paste: `bin/samsa` or `samsa`. */
+  /**
+   * The command that runs this program, such as `bin/samsa` or `samsa`. It is used in commands that
+   * users copy.
+   */
   readonly program: string
   readonly environment: Environment
   readonly fs: FileSystem
-  /** Loaded when asked for: not every command talks. */
+  /** Loads the network layer on demand, because not every command needs it. */
   readonly network: () => Promise<Network>
-  /** The Java client properties of --command-config, with which `network` is secured. */
+  /**
+   * The Java client properties from --command-config, which configure TLS and SASL for `network`.
+   */
   readonly clientProperties?: ReadonlyMap<string, string>
   readonly clock: Clock
   readonly random: Random
-  /** Settles after so many milliseconds, for which it keeps the process alive. */
+  /** Resolves after `ms` milliseconds and keeps the process alive until then. */
   readonly pause: (ms: number) => Promise<void>
-  /** Milliseconds that the process has run. */
+  /** Returns the uptime of the process in milliseconds. */
   readonly uptime: () => number
   readonly out: (text: string | Uint8Array) => void
-  /** As `out`, for a command that goes on when its output cannot be written. */
+  /** Like `out`, but the command keeps running if its output cannot be written. */
   readonly log: (text: string) => void
-  /** Settles when what was printed has left. */
+  /** Resolves when the buffered output has drained. */
   readonly flushed: () => Promise<void>
   readonly error: (text: string) => void
-  /** A person types what `input` gives and reads what is printed. */
+  /** Whether standard input and standard output are both terminals. */
   readonly isInteractive?: boolean
   /** Chunks of standard input. */
   readonly input: () => AsyncIterable<Uint8Array>
-  /** Whoever started this process hears that it is ready, and may ask it questions. */
+  /** Notifies the parent process that this one is ready. `answers` handles the parent's queries. */
   readonly ready?: (answers?: (question: Question) => Promise<unknown>) => void
-  /** What the terminal shows at once; it may change. */
+  /** Returns the current size of the terminal. */
   readonly screen?: () => { readonly rows: number; readonly columns: number }
   readonly machine?: Machine
-  /** Offers the console on a port. Rejects with StartFailure. */
+  /** Opens the port of the web console. Rejects with StartFailure. */
   readonly openConsole?: (options: DoorOptions) => Promise<ConsoleDoor>
-  /** Runs a program on this terminal and hands signals on to it. Settles with its exit code;
-   * rejects with StartFailure where there is no such program. */
+  /**
+   * Runs a program on this terminal, forwards signals to it, and resolves with its exit code.
+   * Rejects with StartFailure if the program does not exist.
+   */
   readonly run: (words: readonly string[], environment: Environment) => Promise<number>
-  /** Tells which program has opened a connection to this one. */
+  /** Loads the lookup that finds which local process opened a connection to this one. */
   readonly programs?: () => Promise<Programs>
-  /** Settles at the first SIGTERM or SIGINT, or when the terminal is closed; a second one ends the
-   * process. */
+  /**
+   * Resolves on the first SIGTERM or SIGINT, or when the terminal is closed. A second signal
+   * terminates the process.
+   */
   readonly stopSignal: () => Promise<string>
 }
 
-/** Text of a file named on the command line. Throws StartFailure. */
+/** Reads a text file that was named on the command line. Throws StartFailure. */
 export function readText(context: CommandContext, path: string): string {
   let bytes
   try {
@@ -74,13 +83,15 @@ export function readText(context: CommandContext, path: string): string {
   )
 }
 
-/** For a file that may be replaced while a command runs. Where it is empty or cannot be read, the
- * function returns the text from before, in the beginning `first`. */
+/**
+ * Returns a function that rereads a file which may be replaced while the command runs. If the file
+ * is empty or unreadable, that function returns the previous text, which is initially `first`.
+ */
 export function latestText(context: CommandContext, path: string, first: string): () => string {
   let last = first
   return () => {
     try {
-      // A pipe would wait for another writer.
+      // Reread only regular files, because reading a pipe again would block.
       if (context.fs.stat(path)?.kind === 'file') last = readText(context, path) || last
     } catch (error) {
       if (!(error instanceof StartFailure) && codeOf(error) === '') throw error

@@ -1,5 +1,5 @@
-// The `samsa` program. Owns the process: arguments, environment, streams, signals, exit code. It
-// hands them to the commands as one context; nothing else in src/cli touches the process.
+// The entry point of the `samsa` program. It passes the process's arguments, environment, streams
+// and signals to the commands as a CommandContext, and sets the exit code.
 import tty from 'node:tty'
 import { pause, systemClock } from '../../base/clock.ts'
 import { systemRandom } from '../../base/random.ts'
@@ -18,7 +18,7 @@ import {
   watchOutput,
 } from './process/process-life.ts'
 
-/** Runs the command line of this process; ends by setting the exit code. */
+/** Runs the command line of this process and sets the exit code. */
 export async function main(): Promise<void> {
   watchOutput()
   outliveTerminal()
@@ -49,7 +49,7 @@ function contextOfProcess(): CommandContext {
     error: (text) => {
       process.stderr.write(text)
     },
-    // process.stdin would load and open a stream, which most commands never read.
+    // Avoid process.stdin here, because it would open a stream that most commands never read.
     isInteractive: tty.isatty(0) && tty.isatty(1),
     input: () => process.stdin,
     ready: tellLauncher,

@@ -6,7 +6,10 @@ import { addressText, clientAddress, type ClusterPlan, isHandedOver, settingsFil
 export const ADD_ON_NOTE =
   'The node does not open the ports of --mqtt-port, --schema-registry-port and --rest-port.'
 
-/** Names the commands that serve the add-ons with the program that runs the node now. */
+/**
+ * Returns a message with the commands that provide the add-ons, depending on whether Samsa or
+ * Apache Kafka runs the node.
+ */
 export function addOnCommands(plan: ClusterPlan, directory: string): string {
   const server = `-b ${addressText(clientAddress(plan, plan.first))}`
   const separate = [

@@ -1,6 +1,6 @@
-// One node that Apache Kafka runs, as a process: started by its script, or found running. It has no
-// pid file and no channel to the launcher, so that it outlives one and the next finds it again by
-// its command line, whoever started it.
+// Starts an Apache Kafka process for one node, or finds one that is already running. The process
+// has no pid file and no IPC channel, so it can outlive the launcher. The next launcher finds it by
+// its command line, no matter who started it.
 import { spawn } from 'node:child_process'
 import { closeSync, existsSync, fstatSync, openSync, realpathSync, statSync } from 'node:fs'
 import path from 'node:path'
@@ -25,7 +25,7 @@ export function startApache(directory: string, id: number, events: ProcessEvents
   const output = openSync(log, 'a')
   const { size: start } = fstatSync(output)
   const child = spawn('sh', [path.resolve(apacheScript(directory, id))], {
-    // Ctrl-C reaches the launcher alone, which stops the nodes.
+    // Only the launcher receives Ctrl-C, and it then stops the nodes.
     ...IN_BACKGROUND,
     stdio: ['ignore', output, output],
   })
@@ -76,7 +76,10 @@ export function findApache(
   return nodeProcess(pid, (name) => signalTo(pid, name), apache)
 }
 
-/** The Apache Kafka that reads one of the two settings files of that node. */
+/**
+ * Returns the running Apache Kafka process that uses one of the node's two properties files, if
+ * there is one.
+ */
 export function runningApache(
   directory: string,
   id: number,
@@ -99,7 +102,7 @@ function nodeProcess(
   return {
     pid,
     signal: (name) => void signal(name),
-    // The console has only Kafka's protocol for it.
+    // Apache Kafka has no IPC channel, so the console can only query it over the Kafka protocol.
     ask: () => Promise.resolve(undefined),
     end: () => void signal('SIGTERM'),
     apache,
@@ -114,7 +117,10 @@ function sizeOf(file: string): number {
   return statSync(file, { throwIfNoEntry: false })?.size ?? 0
 }
 
-/** Several stack traces follow the first failure. */
+/**
+ * How much of the log is searched for the reason. The first failure is followed by several stack
+ * traces.
+ */
 const REASON_BYTES = 256 * 1024
 
 function reasonSince(log: string, start: number): string {
@@ -122,7 +128,10 @@ function reasonSince(log: string, start: number): string {
   return `${reason === undefined ? '' : `${reason}; `}see ${log}.`
 }
 
-/** Why Java or Apache Kafka ended, by its output: the deepest cause of the last exception. */
+/**
+ * Extracts the reason for an exit from the output of Java or Apache Kafka: the root cause of the
+ * last exception.
+ */
 export function javaReason(text: string): string | undefined {
   const lines = text.split('\n').map((line) => line.trimEnd())
   const thrown =

@@ -1,5 +1,5 @@
-// `samsa cluster`: several nodes on this machine, started in one terminal, watched, killed and
-// paused from another, and handed over to Apache Kafka.
+// `samsa cluster` runs several nodes on this machine. One terminal runs the launcher. From another,
+// the user can watch, kill and pause nodes, or hand them over to Apache Kafka.
 import { nearest } from '../../config/nearest.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
@@ -116,7 +116,7 @@ export async function cluster(
   }
 }
 
-/** Throws StartFailure. */
+/** Throws StartFailure if the action, the node IDs and the options do not fit together. */
 function checkWords(action: string, nodes: readonly string[], options: Options): void {
   const all = [...ON_ALL, ...ON_ALL_OR_NODES, ...ON_NODES]
   if (!all.includes(action)) {
@@ -146,7 +146,7 @@ function start(context: CommandContext, directory: string, options: Options): Pr
   return launch(context, { ...wishesOf(options), host, directory })
 }
 
-/** What the launcher does, for each node in turn. */
+/** Sends the command to the launcher, once for each node, and prints the replies. */
 async function command(
   context: CommandContext,
   directory: string,
@@ -156,7 +156,7 @@ async function command(
     nodes.length > 0
       ? nodes.map((node) => ({ name, node: Number(node) }))
       : [{ name, ...(options.voter && { voter: true }) }]
-  // One after the other, so that a restart of all leaves a majority at any time.
+  // Nodes are handled one at a time, so that restarting all of them never loses the quorum.
   for (const each of commands) {
     const reply = (await obeyed(context, directory, each)) as { readonly text: string } | undefined
     if (reply === undefined) throw noCluster(directory)
@@ -185,9 +185,9 @@ function noCluster(directory: string): StartFailure {
 }
 
 const LOOK_MS = 300
-/** Changes that stay on the screen. */
+/** The number of recent changes that stay on the screen. */
 const MOST_NEWS = 10
-/** Of a terminal that says how many it has. */
+/** An upper limit for the height that a terminal reports. */
 const MOST_ROWS = 1000
 
 async function status(
@@ -202,7 +202,7 @@ async function status(
   const size = () => context.screen?.() ?? { rows: Infinity, columns: Infinity }
   const news: string[] = []
   let before: ClusterView | undefined
-  // What the terminal shows moves up, where it can be scrolled back to.
+  // Scroll the current screen content into the scrollback, so that it is not overwritten.
   if (isScreen) context.out('\n'.repeat(Math.min(size().rows, MOST_ROWS) - 1))
   try {
     for (;;) {
@@ -213,7 +213,7 @@ async function status(
         return 0
       }
       let view = await observer.look(found as LauncherStatus)
-      // While no node answers, the partitions are as they were.
+      // While no node responds, keep showing the last known partitions.
       if (view.controller === null && before) view = { ...view, partitions: before.partitions }
       const changes = before === undefined ? [] : changesOf(before, view)
       const time = new Date(context.clock.now()).toISOString().slice(11, 23)
@@ -224,7 +224,7 @@ async function status(
         news.push(...told)
         news.splice(0, news.length - MOST_NEWS)
         const { rows, columns } = size()
-        // A line that is wrapped would move all that follow.
+        // Truncate long lines, because a wrapped line would shift all lines below it.
         const lines = drawn(view, { news, height: rows - 1 })
           .slice(0, rows - 1)
           .map((line) => line.slice(0, columns))

@@ -1,5 +1,6 @@
-// How `samsa cluster kill 2` in one terminal reaches the launcher in another: one line of JSON each
-// way over a local socket of the cluster's directory, which only its owner may write to.
+// The control channel through which a command such as `samsa cluster kill 2` reaches the launcher
+// in another terminal. Request and response are one line of JSON each. They use a local socket in
+// the cluster's directory, which only its owner may write to.
 import { connect, createServer, type Server } from 'node:net'
 import { StartFailure } from '../../config/start-failure.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
@@ -7,8 +8,10 @@ import { type LocalSocket, localSocket } from '../platform/local-socket.ts'
 import type { ApacheKafka } from './plan.ts'
 
 export interface Command {
-  /** swap: stops a node and starts it with another program or address. leave: the launcher ends and
-   * the nodes go on, which only those of Apache Kafka can. */
+  /**
+   * `swap` restarts a node with another program or address. `leave` makes the launcher exit and
+   * leaves the nodes running, which is only possible if Apache Kafka runs them.
+   */
   readonly name:
     | 'status'
     | 'kill'
@@ -19,26 +22,32 @@ export interface Command {
     | 'stop'
     | 'swap'
     | 'leave'
-  /** stop: all where there is none. */
+  /** The ID of the node. Without it, `stop` stops all nodes. */
   readonly node?: number
-  /** add: with a vote. */
+  /** For `add`: the new node joins the controller quorum. */
   readonly voter?: boolean
-  /** swap: its next program; Samsa where there is none. */
+  /**
+   * For `swap`: the Apache Kafka installation that runs the node next. Without it, Samsa runs the
+   * node.
+   */
   readonly apache?: ApacheKafka
-  /** swap: its next address. */
+  /** For `swap`: the host that the node listens on next. */
   readonly host?: string
 }
 
-/** What the launcher answers: a value for JSON, or the sentence of a failure. */
+/** The launcher's response: a JSON value, or an error message with an exit code. */
 type Answer = { readonly reply: unknown } | { readonly failure: string; readonly exitCode: number }
 
 const SOCKET = 'control.sock'
-/** Of a request; an answer has some hundred bytes for each node. */
+/** The maximum size of a request. A response has a few hundred bytes per node. */
 const MAX_BYTES = 64 * 1024
-/** Before a command is whole. */
+/** The idle timeout for a connection that has not sent a complete command yet. */
 const SILENCE_MS = 30_000
 
-/** Rejects with StartFailure when the socket cannot be made. */
+/**
+ * Listens for commands on the control socket. Rejects with StartFailure if the socket cannot be
+ * created.
+ */
 export async function serveCommands(
   directory: string,
   run: (command: Command) => Promise<unknown>,
@@ -52,7 +61,7 @@ export async function serveCommands(
       text += chunk
       if (text.length > MAX_BYTES) socket.destroy()
       else if (text.endsWith('\n')) {
-        // A command may take long.
+        // Disable the idle timeout, because a command may run for a long time.
         socket.setTimeout(0)
         void answerTo(text, run).then((answer) => socket.end(`${JSON.stringify(answer)}\n`))
       }
@@ -84,7 +93,10 @@ async function answerTo(
   }
 }
 
-/** undefined when no launcher runs there. Rejects with StartFailure when it refuses. */
+/**
+ * Sends a command to the launcher and returns its reply, or undefined if no launcher is running.
+ * Rejects with StartFailure if the command fails.
+ */
 export function sendCommand(directory: string, command: Command): Promise<unknown> {
   return new Promise((resolve, reject) => {
     let text = ''

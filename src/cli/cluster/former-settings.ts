@@ -1,5 +1,6 @@
-// A broker that ran alone leaves its settings behind when it becomes a node: they were in a file,
-// in variables or on its command line. Compares what its metadata log tells with the node's own.
+// A single broker loses its settings when it is converted into a cluster node, because they came
+// from a file, the environment or the command line. This file infers what it can from the broker's
+// metadata log and compares that with the node's settings.
 import path from 'node:path'
 import type { Clock } from '../../../base/clock.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
@@ -20,9 +21,9 @@ import {
 } from './plan.ts'
 import { retentionFindings } from './retention-check.ts'
 
-/** The broker at its last start. */
+/** What the metadata log reveals about the broker's last start. */
 interface Former {
-  /** Of the listeners for clients. */
+  /** The security protocols of the client listeners. */
   readonly protocols: readonly string[]
   /** The listeners with TLS or SASL. */
   readonly secured: readonly {
@@ -34,7 +35,10 @@ interface Former {
   readonly hasAcls: boolean
 }
 
-/** `directory` is still that of the broker. Throws StartFailure. */
+/**
+ * Reports the settings that the broker would lose. `directory` must still have the layout of a
+ * single broker. Throws StartFailure.
+ */
 export function formerFindings(
   { fs, environment }: { readonly fs: FileSystem; readonly environment: Environment },
   directory: string,
@@ -155,19 +159,22 @@ function additionalListeners(secured: Former['secured'], plan: ClusterPlan): str
 
 const AUTHORIZER = 'authorizer.class.name'
 
-/** An empty value that was given says that none is wanted. */
+/** An explicitly empty authorizer.class.name means that the user wants no authorizer. */
 function authorizerFindings({ hasAcls, protocols }: Former, config: BrokerConfig): Finding[] {
   if (config.explicit.has(AUTHORIZER)) return []
   const advice =
     `the node has no authorizer, so every client may do everything. Give it ${AUTHORIZER} and ` +
     `super.users with --set; --set ${AUTHORIZER}= goes on without one.`
   if (hasAcls) return [obstacle(`The broker has ACLs, and ${advice}`)]
-  // One without ACLs lets in its super users alone, and leaves no trace.
+  // An authorizer without ACLs admits only super users and leaves no trace in the metadata log.
   const knewAll = protocols.length > 0 && !protocols.includes('PLAINTEXT')
   return knewAll ? [risk(`The broker may have had super users, and ${advice}`)] : []
 }
 
-/** The broker may have been started in a shell like this one. */
+/**
+ * Reports configuration in environment variables, because the broker may have been started with the
+ * same environment.
+ */
 function variableFindings(environment: Environment, config: BrokerConfig): Finding[] {
   const unheard = environmentEntries(environment).filter(({ name }) => {
     const isKey = brokerKey(withoutListenerPrefix(name)) !== undefined

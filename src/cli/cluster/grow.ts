@@ -1,6 +1,6 @@
-// From one node to a cluster: the data directory of a node that was alone becomes that of the first
-// node. Its files move into node1/, meta.properties first, so that nothing takes the rest for a
-// whole data directory; a start after a crash goes on with it.
+// Converts the data directory of a single broker into that of a cluster's first node by moving its
+// files into node1/. meta.properties moves first, so that the remaining files are never mistaken
+// for a complete data directory. After a crash, the next start resumes the move.
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
@@ -8,7 +8,10 @@ import { inspectDirectory } from '../../broker/assembly/inspect-directory.ts'
 import { claimDataDirectory } from '../../config/data-directory.ts'
 import { CLUSTER_FILE, type ClusterPlan, dataDirectory, nodeIds } from './plan.ts'
 
-/** Throws StartFailure, and leaves everything as it is, where this node cannot get others. */
+/**
+ * Moves the files. Throws StartFailure without changing anything if the broker cannot become part
+ * of a cluster.
+ */
 export async function moveIntoNode(
   fs: FileSystem,
   directory: string,
@@ -37,7 +40,10 @@ export async function moveIntoNode(
   }
 }
 
-/** Of the cluster, or of the lock that is held while files move. */
+/**
+ * The files that are not moved: those of the cluster itself, and the lock that is held during the
+ * move.
+ */
 const STAYING = new RegExp(
   `^(node\\d+(\\.(log|pid|properties)(\\.tmp)?)?|${CLUSTER_FILE}(\\.tmp)?|control\\.sock|\\.gitignore|` +
     '\\.lock|\\.samsa-lock.*|lost\\+found)$',

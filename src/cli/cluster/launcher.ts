@@ -1,6 +1,7 @@
-// `samsa cluster start`: runs the nodes as processes of their own, says who listens where, and does
-// what other terminals ask for until it is stopped. Nodes of Apache Kafka need no launcher: when it
-// runs all of them, the launcher ends and they go on.
+// The launcher behind `samsa cluster start`. It runs each node as a separate process, prints their
+// addresses, and executes commands from other terminals until it is stopped. Apache Kafka nodes
+// need no launcher, so once Apache Kafka runs all nodes, the launcher exits and leaves them
+// running.
 import { isError } from '../../../base/built-in-types.ts'
 import { removeFile } from '../../../storage/fs/whole-file.ts'
 import { directoryFailure } from '../../config/data-directory.ts'
@@ -50,17 +51,19 @@ export interface LaunchOptions extends PlanWishes {
   readonly directory: string
   readonly json: boolean
   readonly console: ConsoleWishes
-  /** Work of the command that started this launcher; it begins when all nodes run. */
+  /**
+   * Called once all nodes are running, to do the work of the command that started this launcher.
+   */
   readonly whenReady?: () => Promise<void>
 }
 
-/** How nodes become processes. */
+/** The functions that start or find the process of a node. */
 export interface Processes extends Required<Pick<ClusterNodesOptions, 'find'>> {
   readonly samsa: ClusterNodesOptions['start']
   readonly apache: ClusterNodesOptions['start']
 }
 
-/** What `status` needs to know of the processes. */
+/** The launcher's reply to the `status` command. */
 export interface LauncherStatus {
   readonly clusterId: string
   readonly directory: string
@@ -70,9 +73,9 @@ export interface LauncherStatus {
     readonly state: string
     readonly pid: number | null
     readonly votes: boolean
-    /** `Samsa`, or such as `Apache Kafka 4.4.0`. Launchers of earlier releases do not say. */
+    /** `Samsa`, or a name such as `Apache Kafka 4.4.0`. Launchers of earlier releases omit it. */
     readonly program?: string
-    /** Somebody started Apache Kafka on its directory, without a hand-over. */
+    /** Apache Kafka was started manually on the node's directory, without a hand-over. */
     readonly isByHand?: true
   }[]
 }
@@ -95,8 +98,10 @@ export async function launch(context: CommandContext, options: LaunchOptions): P
   return new Launcher(context, options, plan).run(stopSignal)
 }
 
-/** As sendCommand. Where no launcher runs and Apache Kafka has nodes, this process is one for as
- * long as the command takes. */
+/**
+ * Like sendCommand, but if no launcher is running and Apache Kafka runs some nodes, this process
+ * acts as the launcher for the duration of the command.
+ */
 export async function obeyed(
   context: CommandContext,
   directory: string,
@@ -130,7 +135,7 @@ function localProcesses(context: CommandContext, directory: string): Processes {
   }
 }
 
-/** Writes what the nodes read. Rejects with StartFailure. */
+/** Validates the plan and writes the files that the nodes read. Rejects with StartFailure. */
 async function prepared(context: CommandContext, options: LaunchOptions): Promise<ClusterPlan> {
   const { fs, random, program } = context
   const { directory, json } = options
@@ -196,11 +201,17 @@ export class Launcher {
   #plan: ClusterPlan
   readonly #nodes: ClusterNodes
   #stop: (how: string) => void = () => undefined
-  /** 'leaves': the nodes of a cluster that was handed over outlive this launcher. */
+  /**
+   * What the launcher does with the nodes when it exits. It leaves them running after a complete
+   * hand-over.
+   */
   #atEnd: 'stops' | 'leaves' = 'stops'
-  /** The node that is on its way to another program or address. */
+  /** The node that is being moved to another program or address. */
   #swapping: number | undefined
-  /** A node was put back on a full disk: cluster.json still names its other program. */
+  /**
+   * A node was rolled back while the disk was full, so cluster.json still names the wrong program
+   * for it.
+   */
   #isUnwritten = false
   #console: ConsoleDoor | undefined
 
@@ -232,7 +243,7 @@ export class Launcher {
       this.#stop = resolve
     })
     const socket = controlSocket(directory)
-    // A launcher that was killed has left it.
+    // Remove the socket file that a killed launcher may have left behind.
     if (socket.isFile) removeFile(this.#context.fs, socket.address)
     const server = await serveCommands(directory, (command) => this.obey(command))
     let exitCode = 0
@@ -243,7 +254,7 @@ export class Launcher {
       const started = this.startAll()
       const first = await Promise.race([started, stopSignal, asked])
       if (typeof first !== 'string') await this.#serve(Promise.race([stopSignal, asked]))
-      // What is still starting ends with the rest.
+      // Nodes that are still starting are stopped with the others, so their failure is ignored.
       started.catch(() => undefined)
     } catch (error) {
       if (!(error instanceof StartFailure)) throw error
@@ -266,7 +277,7 @@ export class Launcher {
     await Promise.all(nodeIds(this.#plan).map((id) => this.#nodes.start(id)))
   }
 
-  /** From the moment that all nodes run until `end`. */
+  /** Runs from the moment that all nodes are up until `end` settles. */
   async #serve(end: Promise<unknown>): Promise<void> {
     const { whenReady } = this.#options
     if (isHandedOver(this.#plan)) this.#atEnd = 'leaves'
@@ -275,15 +286,19 @@ export class Launcher {
     if (whenReady === undefined) this.#announce()
     void this.#setMinimum().then(() => this.#widen())
     const work = whenReady?.()
-    // Work that the end cuts short has nothing more to say.
+    // Ignore a failure that is caused by the shutdown itself.
     work?.catch(() => undefined)
     await Promise.race([work?.then(() => end) ?? end, end])
   }
 
-  /** For one command, without a socket: it starts no node unasked, and all go on after it. */
+  /**
+   * Executes a single command without opening the control socket. It starts no other nodes, and
+   * leaves all nodes running afterwards.
+   */
   async obeyOnce(command: Command): Promise<unknown> {
     try {
-      // A restart that waits for a majority answers early: the old process has to be gone by then.
+      // A restart that has to wait for a quorum replies early, and the old process must have exited
+      // by then.
       if (command.name === 'restart') await this.obey({ ...command, name: 'stop' })
       return await this.obey(command)
     } finally {
@@ -356,7 +371,8 @@ export class Launcher {
       this.#isUnwritten = true
     }
     this.#swapping = node
-    // Samsa's nodes end with the launcher, and those of Apache Kafka should not go on without them.
+    // Samsa nodes exit with the launcher, and the Apache Kafka nodes should not keep running
+    // without them.
     this.#atEnd = 'stops'
     const wasHandedOver = isHandedOver(this.#plan)
     try {
@@ -376,11 +392,14 @@ export class Launcher {
     const { program, address } = this.#status().nodes.find(({ id }) => id === node)!
     const event = { event: 'swapped', node, program, address }
     const text = `${program} runs node ${node} at ${address}.`
-    // The command in this terminal says it itself.
+    // A hand-over in this terminal prints its own progress.
     return whenReady === undefined ? this.#did(event, text) : { ...event, text }
   }
 
-  /** Alone it would wait for its successors without an end: then the answer says for whom. */
+  /**
+   * Restarts a node. Without a quorum it would never become ready, so the reply is then sent early
+   * and names a node that has to be started.
+   */
   async #restart(node: number): Promise<unknown> {
     const restarted = this.#nodes.restart(node)
     const plan = this.#plan
@@ -411,7 +430,10 @@ export class Launcher {
     )
   }
 
-  /** Where the metadata has it, the settings that were written for this start do not reach it. */
+  /**
+   * Updates min.insync.replicas in the cluster metadata. If it is stored there, the value in the
+   * properties files has no effect.
+   */
   async #setMinimum(): Promise<void> {
     const { set, directory } = this.#options
     if (this.#plan.growing === undefined && !namesMinimum(set)) return
@@ -431,7 +453,10 @@ export class Launcher {
     }
   }
 
-  /** Of the nodes that get the copies of a partition. */
+  /**
+   * Returns the addresses of the nodes that receive the replicas when a single broker grows into a
+   * cluster.
+   */
   #addresses(): Address[] {
     return this.#copies().map((id) => clientAddress(this.#plan, id))
   }
@@ -440,7 +465,10 @@ export class Launcher {
     return nodeIds(this.#plan).slice(0, Math.min(this.#plan.voters, 3))
   }
 
-  /** Until it is done, each start begins it again. */
+  /**
+   * Adds replicas to the partitions of a former single broker. Every start retries this until it
+   * has succeeded.
+   */
   async #widen(): Promise<void> {
     if (this.#plan.growing === undefined) return
     const { fs, clock, pause, network } = this.#context
@@ -474,7 +502,9 @@ export class Launcher {
     return this.#did({ event: 'added', node: id, address }, text)
   }
 
-  /** Its vote counts for good: a majority of all voters is needed from then on. */
+  /**
+   * Adds a node to the controller quorum permanently. From then on it counts toward the majority.
+   */
   async #addVoter(): Promise<unknown> {
     const { nodes, first, joined = [] } = this.#plan
     const voting = nodeIds(this.#plan).filter((id) => votes(this.#plan, id))
@@ -509,7 +539,9 @@ export class Launcher {
     return { clusterId, directory: this.#options.directory, nodes }
   }
 
-  /** For both terminals. */
+  /**
+   * Prints the event in the launcher's terminal and returns it as the reply for the other terminal.
+   */
   #did(event: object, text: string): unknown {
     this.#tell(event, text)
     return { ...event, text }
@@ -521,7 +553,10 @@ export class Launcher {
     log(`${json ? JSON.stringify(event) : asTyped(withPlace(text, directory), program)}\n`)
   }
 
-  /** One for all nodes, which outlives each of them. */
+  /**
+   * Opens one web console for all nodes. It runs in the launcher, so it survives the loss of any
+   * node.
+   */
   #openConsole(wishes = this.#options.console): Promise<ConsoleDoor | undefined> {
     const ids = nodeIds(this.#plan)
     const isWanted = wishes['console-port'] !== undefined || !isAsApache(this.#plan)
@@ -538,7 +573,7 @@ export class Launcher {
     })
   }
 
-  /** At the same port, for nodes that have another address now. */
+  /** Reopens the console on the same port after the nodes' addresses have changed. */
   async #reopenConsole(): Promise<void> {
     if (this.#console === undefined) return
     const { port } = this.#console
@@ -570,7 +605,7 @@ function isAsApache({ set }: ClusterPlan): boolean {
   return set.some((setting) => /^samsa\.profile\s*=\s*kafka\s*$/.test(setting))
 }
 
-/** Commands in it get the directory of the cluster where they need it. */
+/** Returns the startup banner. The caller adds --data-dir to the commands in it if necessary. */
 export function readyText(
   { directory, nodes }: LauncherStatus,
   took: number,
@@ -586,7 +621,7 @@ export function readyText(
   const page = consolePort === undefined ? '' : `  console    http://localhost:${consolePort}\n`
   const at = first!.address === 'localhost:9092' ? '' : ` --bootstrap-server ${first!.address}`
   const ready = nodes.length === 1 ? '1 node is ready' : `${nodes.length} nodes are ready`
-  // Commands ask the first node, which goes on.
+  // Suggest killing the second node, because the other example commands connect to the first.
   const victim = nodes[1] ?? first!
   return (
     `\n${nameAndVersion()}: ${ready} after ${took} ms.\n${rows}${page}  data       ${directory}\n\n` +

@@ -1,5 +1,5 @@
-// A cluster that keeps eligible leader replicas (KIP-966) has min.insync.replicas in its metadata
-// log, and the settings of its nodes count no longer: a new value is altered there.
+// With eligible leader replicas (KIP-966), min.insync.replicas is stored in the metadata log and
+// the nodes' static setting is ignored. This file changes the value there.
 import { CLIENT_SOFTWARE } from '../../../base/version.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
@@ -14,7 +14,10 @@ import type { Address, Network } from '../../net/network.ts'
 const KEY = 'min.insync.replicas'
 const SET = 0
 
-/** Resolves with the former value if it was another one. Does nothing where the settings count. */
+/**
+ * Sets min.insync.replicas and returns the previous value if it changed. Does nothing if eligible
+ * leader replicas are disabled.
+ */
 export async function alterMinimum(
   seams: { readonly network: Network; readonly clock: Clock },
   bootstrap: readonly Address[],

@@ -1,5 +1,6 @@
 // Checks the settings of a start or a hand-over against the directory, before anything in it is
-// changed: the nodes must be able to open their listeners, and must not delete records unasked.
+// changed. The nodes must be able to open their listeners, and must not delete records
+// unexpectedly.
 import { checkListeners } from '../../broker/assembly/listener-security.ts'
 import { layersOnDisk, storedLayers } from '../../broker/assembly/stored-layers.ts'
 import { inspectDirectory } from '../../broker/assembly/inspect-directory.ts'
@@ -33,7 +34,7 @@ export function checkChangedStart(
   if (before !== undefined) return findings.map(({ text }) => text)
   const lost = formerFindings(context, directory, plan).filter(({ kind }) => kind !== 'note')
   const warnings = [...findings, ...lost].map(({ text }) => text)
-  // The launcher names them at every start of a cluster with one node.
+  // For a cluster with one node, the launcher already prints the add-on commands at every start.
   return plan.nodes === 1 ? warnings : [...warnings, addOnCommands(plan, directory)]
 }
 

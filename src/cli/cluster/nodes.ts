@@ -1,5 +1,5 @@
-// The nodes of a cluster as processes: starts, kills and pauses them, and knows how each of them
-// is. How a process is made is the caller's affair.
+// Starts, stops, kills and pauses the processes of a cluster's nodes, and tracks their state. The
+// caller supplies the function that spawns a process.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Question } from '../../telemetry/report.ts'
 import type { Report } from '../process/asking.ts'
@@ -11,36 +11,45 @@ export type NodeState = 'starting' | 'running' | 'paused' | 'stopping' | 'killed
 export interface NodeProcess {
   readonly pid: number
   signal(name: NodeSignal): void
-  /** Settles with undefined when it does not answer. */
+  /** Queries the node over IPC. Resolves with undefined if it does not respond. */
   ask(question: Question): Promise<unknown>
-  /** Asks for a stop without successors, as all nodes stop. */
+  /**
+   * Stops the node as part of stopping the whole cluster, without moving its leaderships to other
+   * nodes.
+   */
   end(): void
-  /** Only where Apache Kafka runs the node. */
+  /** Set only if Apache Kafka runs the node. */
   readonly apache?: ApacheProcess
 }
 
 export interface ApacheProcess {
-  /** Somebody started it on the settings of Samsa's node. The launcher never stops it unasked. */
+  /**
+   * The process was started manually with the properties file of the Samsa node. The launcher never
+   * stops it on its own initiative.
+   */
   readonly isByHand: boolean
-  /** It stood still when it was found. */
+  /** The process was suspended when it was found. */
   readonly wasPaused: boolean
-  /** Stops watching it: it goes on without the launcher. */
+  /** Stops watching the process and leaves it running. */
   release(): void
 }
 
 export interface ProcessEvents {
-  /** Clients can connect. */
+  /** Called when the node accepts client connections. */
   ready(): void
-  /** `how` is an exit code or a signal; `why` what the process said of it last. */
+  /**
+   * Called when the process exits. `how` is the exit code or signal, and `why` is the reason from
+   * its log.
+   */
   ended(how: string, why: string): void
 }
 
 export interface NodeStatus {
   readonly id: number
   readonly state: NodeState
-  /** undefined without a process. */
+  /** The process ID, or undefined if the node has no process. */
   readonly pid: number | undefined
-  /** Apache Kafka runs it, and not because of a hand-over. */
+  /** Apache Kafka was started manually for this node, not by a hand-over. */
   readonly isByHand?: true
 }
 
@@ -56,18 +65,26 @@ interface Node {
 export interface ClusterNodesOptions {
   readonly clock: Clock
   start(id: number, events: ProcessEvents): NodeProcess
-  /** An Apache Kafka that runs on the directory of that node, and that nobody watches yet. */
+  /** Finds an Apache Kafka process that uses the node's directory and is not being watched yet. */
   find?(id: number, events: Pick<ProcessEvents, 'ended'>): NodeProcess | undefined
-  /** A node ended although nobody asked for it. */
+  /** Called when a node exits unexpectedly. */
   lost(id: number, how: string, why: string): void
 }
 
-/** A stop may take 5 s: who has not ended by then is killed, and its logs are read at the next
- * start as after any kill. */
+/**
+ * Stopping must finish within 5 s. A node that has not exited after this time is killed, and
+ * recovers its logs at the next start.
+ */
 const STOP_MS = 4000
-/** For a node that gives its partitions to others first, and for any stop of Apache Kafka alone. */
+/**
+ * The timeout for a controlled shutdown, which moves leaderships first, and for stopping a single
+ * Apache Kafka node.
+ */
 const ORDERLY_STOP_MS = 120_000
-/** Apache Kafka waits for a controller before it ends, and when all nodes stop none may be left. */
+/**
+ * The timeout for Apache Kafka when the whole cluster stops. It waits for a controller before it
+ * exits, and none may be left.
+ */
 const APACHE_END_MS = 20_000
 
 const STOPPING = 'The cluster is stopping.'
@@ -90,8 +107,10 @@ export class ClusterNodes {
     }))
   }
 
-  /** Whether the node has a process, which may be an Apache Kafka that this launcher did not start.
-   * Two programs on one directory would damage it. */
+  /**
+   * Returns whether the node has a process, adopting an Apache Kafka process that this launcher did
+   * not start. Running two programs on one directory would corrupt it.
+   */
   adopt(id: number): boolean {
     const node: Node = this.#nodes.get(id) ?? {
       id,
@@ -113,7 +132,10 @@ export class ClusterNodes {
     return true
   }
 
-  /** Resolves when clients can connect. Rejects with StartFailure when the process ends before. */
+  /**
+   * Starts the node and resolves when clients can connect. Rejects with StartFailure if the process
+   * exits first.
+   */
   async start(id: number): Promise<void> {
     if (this.#isStopping) throw new StartFailure(STOPPING)
     if (!this.adopt(id)) this.#spawn(this.#known(id))
@@ -140,14 +162,14 @@ export class ClusterNodes {
     node.state = 'starting'
   }
 
-  /** What each running node says. */
+  /** Queries all running nodes and returns the responses. */
   async ask(question: Question): Promise<Report[]> {
     const running = [...this.#nodes.values()].filter(({ state }) => state === 'running')
     const answers = await Promise.all(running.map(({ process }) => process!.ask(question)))
     return answers.filter((answer): answer is Report => answer !== undefined)
   }
 
-  /** kill -9. */
+  /** Kills the node with SIGKILL and waits for it to exit. */
   async kill(id: number): Promise<void> {
     const node = this.#withProcess(id)
     node.state = 'killed'
@@ -167,11 +189,11 @@ export class ClusterNodes {
     if (node.state !== 'paused') throw usageFailure(`Node ${id} is not paused.`)
     node.process!.signal('SIGCONT')
     node.state = 'running'
-    // It may have been paused while it started.
+    // Wake up start(), in case the node was paused during startup.
     wake(node)
   }
 
-  /** Stops the node, if it runs, and starts it. */
+  /** Starts the node, stopping it first if it is running. */
   async restart(id: number): Promise<void> {
     const node = this.#own(id)
     const isApache = node.process?.apache !== undefined
@@ -179,14 +201,16 @@ export class ClusterNodes {
     await this.start(id)
   }
 
-  /** Stops the node, if it runs, with the time to give its partitions to others. */
+  /** Stops the node if it is running, allowing time for a controlled shutdown. */
   async stop(id: number): Promise<void> {
     const node = this.#own(id)
     if (node.process !== undefined) await this.#stop(node, ORDERLY_STOP_MS)
   }
 
-  /** Samsa's nodes end within 5 s, a majority or none. Those of Apache Kafka go before them, while
-   * there are controllers to let them go. */
+  /**
+   * Stops all nodes. Samsa nodes exit within 5 s, with or without a quorum. Apache Kafka nodes are
+   * stopped first, while there are still controllers to approve their shutdown.
+   */
   async stopAll(): Promise<void> {
     this.#isStopping = true
     this.#release(({ isByHand }) => isByHand)
@@ -198,7 +222,7 @@ export class ClusterNodes {
     await Promise.all(running().map((node) => this.#stop(node, STOP_MS, true)))
   }
 
-  /** The nodes of Apache Kafka go on without this launcher. */
+  /** Stops watching the Apache Kafka nodes and leaves them running. */
   releaseAll(): void {
     this.#release(() => true)
   }

@@ -1,8 +1,8 @@
-// What a directory of `samsa cluster` holds: cluster.json says which nodes there are, and each node
-// has its data (node1/), its settings (node1.properties, written anew at each start of the cluster)
-// and its log (node1.log). Every node can be started by hand with `samsa start node1.properties`.
-// A node that was handed over to Apache Kafka has node1.apache.properties and node1.apache.sh
-// besides, which no start writes again.
+// The layout of a `samsa cluster` directory. cluster.json, the plan, lists the nodes. Each node has
+// a data directory (node1/), a log (node1.log) and a properties file (node1.properties), which is
+// rewritten whenever the cluster starts. A node can also be started manually with `samsa start
+// node1.properties`. A node that was handed over to Apache Kafka additionally has
+// node1.apache.properties and node1.apache.sh, which a start never rewrites.
 import path from 'node:path'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Random } from '../../../base/random.ts'
@@ -24,12 +24,14 @@ import { isDataAtUnescapedPath } from './unescaped-paths.ts'
 
 export const DEFAULT_DIRECTORY = './samsa-cluster'
 
-/** What commands about the cluster in `directory` need besides their own words. */
+/** Returns the --data-dir option that selects `directory`, or '' for the default directory. */
 export function placeOf(directory: string): string {
   return directory === DEFAULT_DIRECTORY ? '' : ` --data-dir ${shellWord(directory)}`
 }
 
-/** A sentence whose commands are about the cluster in `directory`. */
+/**
+ * Adds --data-dir to every `samsa cluster` command in a message, unless `directory` is the default.
+ */
 export function withPlace(text: string, directory: string): string {
   return text.replace(ABOUT_CLUSTER, (command) => command + placeOf(directory))
 }
@@ -38,7 +40,7 @@ const ABOUT_CLUSTER =
   /\bsamsa cluster (?:start|status|kill|pause|resume|restart|add|stop|hand-over)\b(?: \d+)?/g
 
 export const CLUSTER_FILE = 'cluster.json'
-/** Controllers listen so far above the port of their node's clients. */
+/** A node's controller port is its client port plus this offset. */
 export const CONTROLLER_PORTS = 100
 export const SECURE_LISTENER = 'SECURE'
 /** The SECURE listener of every node but the first is this far above its client port. */
@@ -48,26 +50,32 @@ export const MOST_VOTERS = 9
 
 export interface ClusterPlan {
   readonly clusterId: string
-  /** Id of the first node; the others have the next ones. */
+  /** The ID of the first node. The other nodes have consecutive IDs. */
   readonly first: number
-  /** Of the first node's clients; the next node has the next one. */
+  /** The client port of the first node. The other nodes use the following ports. */
   readonly port: number
-  /** So many of the nodes, from the first on, are controllers, too. */
+  /**
+   * The number of initial voters. This many nodes, starting with the first, are also controllers.
+   */
   readonly voters: number
-  /** All nodes, also those that were added. */
+  /** The total number of nodes, including those added later. */
   readonly nodes: number
-  /** Ids of those that were added with a vote. */
+  /** The IDs of the nodes that were added with --voter. */
   readonly joined?: readonly number[]
-  /** key=value for every node, over the settings of a cluster. */
+  /** The key=value settings from --set, which override the cluster defaults on every node. */
   readonly set: readonly string[]
-  /** The first node was alone before: 'files' are on their way into its directory, then 'topics'
-   * get their other replicas. */
+  /**
+   * The phase of converting a single broker into a cluster. In 'files', its files are moved into
+   * the node's directory. In 'topics', its topics get more replicas.
+   */
   readonly growing?: 'files' | 'topics'
   /** Name or address on which the nodes listen; localhost by default. */
   readonly host?: string
-  /** By node id, where it differs from `host`: the nodes get a new address one after the other. */
+  /**
+   * The nodes whose host differs from `host`, by node ID. Nodes change their address one at a time.
+   */
   readonly hosts?: Readonly<Record<number, string>>
-  /** By node id: the nodes that Apache Kafka runs. Samsa runs the others. */
+  /** The nodes that Apache Kafka runs, by node ID. Samsa runs the others. */
   readonly apache?: Readonly<Record<number, ApacheKafka>>
   /** The listener that the first node had from `samsa start --secure`: its port there, and its
    * key=value settings, which every node gets before those of `set`. */
@@ -76,28 +84,28 @@ export interface ClusterPlan {
   readonly hasUnescapedPaths?: true
 }
 
-/** An unpacked Apache Kafka. */
+/** An Apache Kafka installation. */
 export interface ApacheKafka {
-  /** Absolute. */
+  /** The absolute path of the installation directory. */
   readonly folder: string
-  /** Such as 4.4.0. */
+  /** The version, such as 4.4.0. */
   readonly release: string
 }
 
 export const SAMSA = 'Samsa'
 export const APACHE_KAFKA = 'Apache Kafka'
 
-/** For people: `Samsa` or `Apache Kafka 4.4.0`. */
+/** Returns the display name: `Samsa`, or a name such as `Apache Kafka 4.4.0`. */
 export function programName(apache: ApacheKafka | undefined): string {
   return apache === undefined ? SAMSA : `${APACHE_KAFKA} ${apache.release}`
 }
 
-/** Apache Kafka runs every node: none needs a launcher. */
+/** Whether Apache Kafka runs every node, in which case no launcher is needed. */
 export function isHandedOver(plan: ClusterPlan): boolean {
   return nodeIds(plan).every((id) => plan.apache?.[id] !== undefined)
 }
 
-/** `apache` undefined: Samsa runs that node. */
+/** Returns a plan in which `apache` runs the node, or Samsa if `apache` is undefined. */
 export function withProgram(
   { apache: before, ...plan }: ClusterPlan,
   id: number,
@@ -115,7 +123,10 @@ export function withHost(before: ClusterPlan, id: number, host: string): Cluster
   return isOfAll ? { ...plan, host } : { ...plan, hosts }
 }
 
-/** undefined where no cluster has been. Throws StartFailure. */
+/**
+ * Reads cluster.json. Returns undefined if it does not exist, and throws StartFailure if it is
+ * corrupt.
+ */
 export function readPlan(fs: FileSystem, directory: string): ClusterPlan | undefined {
   const plan = readClusterFile(fs, directory)
   if (plan === undefined || plan.hasUnescapedPaths === true) return plan
@@ -146,7 +157,10 @@ function readClusterFile(fs: FileSystem, directory: string): ClusterPlan | undef
   )
 }
 
-/** undefined unless `directory` is that of one node. */
+/**
+ * Returns the plan fields for converting the single broker in `directory`, or undefined if it is
+ * not a broker's data directory.
+ */
 export function planOfNode(
   fs: FileSystem,
   directory: string,
@@ -157,16 +171,19 @@ export function planOfNode(
 }
 
 export interface PlanWishes {
-  /** undefined: as before, or 3. */
+  /** The number of voters. Defaults to the previous value, or 3. */
   readonly voters: number | undefined
-  /** undefined: as before, or 9092. */
+  /** The first node's port. Defaults to the previous value, or 9092. */
   readonly port: number | undefined
   readonly set: readonly string[]
-  /** undefined: as before, or localhost. */
+  /** The host to listen on. Defaults to the previous value, or localhost. */
   readonly host?: string | undefined
 }
 
-/** The nodes of the next start. Throws StartFailure. */
+/**
+ * Returns the plan for the next start. Throws StartFailure if the options conflict with the
+ * existing cluster.
+ */
 export function planFor(
   before: ClusterPlan | undefined,
   wishes: PlanWishes,
@@ -199,7 +216,10 @@ export function planFor(
   }
 }
 
-/** The settings of Apache Kafka, and the metadata log where voters change, name the old one. */
+/**
+ * Rejects a change of address, because the old one is stored in Apache Kafka's properties files
+ * and, with a dynamic quorum, in the metadata log.
+ */
 function refuseOtherAddress(before: ClusterPlan, port: number, host: string | undefined): void {
   if (host !== undefined && nodeIds(before).some((id) => hostOf(before, id) !== host)) {
     throw usageFailure(
@@ -215,8 +235,10 @@ function refuseOtherAddress(before: ClusterPlan, port: number, host: string | un
   }
 }
 
-/** Warnings of the settings that the nodes would get. Throws StartFailure for what no node starts
- * with: a plan that was written is that of the next start, too. */
+/**
+ * Validates the nodes' settings and returns warnings. Throws StartFailure if no node could start
+ * with them. Call it before writing the plan, because later starts reuse a written plan.
+ */
 export function checkPlan(plan: ClusterPlan, directory: string): readonly string[] {
   const name = settingsFile(directory, plan.first)
   const withFile = (text: string, set: readonly string[]): readonly string[] => {
@@ -228,7 +250,7 @@ export function checkPlan(plan: ClusterPlan, directory: string): readonly string
     return withFile(settingsOf({ ...plan, set: [] }, directory, plan.first), plan.set)
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
-    // The nodes read a file, in which an unknown key is no error.
+    // The nodes read these settings from a file, where an unknown key is only a warning.
     try {
       withFile(settingsOf(plan, directory, plan.first), [])
     } catch {
@@ -244,12 +266,12 @@ export function configOf(plan: ClusterPlan, directory: string, id: number): Brok
   return loadConfig({ file: { name: settingsFile(directory, id), text } })
 }
 
-/** What the settings of the nodes say of min.insync.replicas. */
+/** Returns min.insync.replicas from the nodes' settings. */
 export function minimumOf(plan: ClusterPlan, directory: string): string {
   return configOf(plan, directory, plan.first).text('min.insync.replicas') ?? '1'
 }
 
-/** This start of the cluster was told another one. */
+/** Whether the --set options include min.insync.replicas. */
 export function namesMinimum(set: readonly string[]): boolean {
   return set.some((setting) => /^\s*min\.insync\.replicas\s*=/.test(setting))
 }
@@ -264,7 +286,7 @@ export function writePlan(
 ): void {
   if (fs.stat(directory) === undefined) {
     makeDirectory(fs, directory)
-    // A data directory inside a checkout is nobody's to commit.
+    // Keep the data out of Git if the directory is inside a repository.
     writeFile(fs, join(directory, '.gitignore'), Buffer.from('*\n'))
   }
   replaceFile(fs, join(directory, CLUSTER_FILE), `${JSON.stringify(plan, null, 2)}\n`)
@@ -275,7 +297,7 @@ export function writePlan(
   }
 }
 
-/** The file of that node is not what the plan says. */
+/** Whether the node's properties file differs from what the plan would write. */
 export function hasOtherSettings(
   fs: FileSystem,
   directory: string,
@@ -295,7 +317,10 @@ export function clientPort({ first, port, secure }: ClusterPlan, id: number): nu
   return secure !== undefined && port < secure.port && secure.port <= next ? next + 1 : next
 }
 
-/** `option` is its name for messages. Throws StartFailure. */
+/**
+ * Parses a host name or address. `option` is the option's name for the error message. Throws
+ * StartFailure.
+ */
 export function hostIn(option: string, text: string): string {
   const host = text.replace(/^\[(.*)\]$/, '$1')
   const isName = /^\w[\w.-]*$/.test(host) || /^[\da-f]*(:[\da-f.]*){2,}$/i.test(host)
@@ -307,7 +332,7 @@ export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127(\.\d+){3}$/.test(host)
 }
 
-/** undefined unless nodes on that address would let in other machines without a login. */
+/** Returns a warning if other machines could connect to nodes on `host` without authentication. */
 export function openWarning(
   plan: ClusterPlan,
   directory: string,
@@ -352,7 +377,10 @@ export function apacheSettingsFile(directory: string, id: number): string {
   return `${dataDirectory(directory, id)}.apache.properties`
 }
 
-/** Starts Apache Kafka on the directory of that node, for the launcher and for people. */
+/**
+ * Returns the path of the script that starts Apache Kafka for the node. Both the launcher and the
+ * user can run it.
+ */
 export function apacheScript(directory: string, id: number): string {
   return `${dataDirectory(directory, id)}.apache.sh`
 }
@@ -361,12 +389,15 @@ export function logFile(directory: string, id: number): string {
   return `${dataDirectory(directory, id)}.log`
 }
 
-/** Process id of a node that runs, and the settings file it was started with. */
+/**
+ * Returns the path of the file with the process ID of a running node and the properties file it was
+ * started with.
+ */
 export function pidFile(directory: string, id: number): string {
   return `${dataDirectory(directory, id)}.pid`
 }
 
-/** In a properties file a backslash changes what follows it. */
+/** Escapes backslashes and line breaks for a properties file. */
 function escaped(assignment: string): string {
   return assignment.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('\r', '\\r')
 }
@@ -381,7 +412,8 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
   const first = nodeIds(plan).slice(0, plan.voters)
   const voters = first.map((voter) => `${voter}@${controller(voter)}`)
   const servers = first.map(controller)
-  // Who voted at first stands in the settings, who got a vote later in the log alone.
+  // The initial voters are listed in the settings. Voters that were added later are recorded only
+  // in the metadata log.
   const quorum =
     plan.joined?.includes(id) === true
       ? [
@@ -405,10 +437,10 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
     'controller.listener.names=CONTROLLER',
     ...quorum,
     `samsa.cluster.id=${plan.clusterId}`,
-    // By hand a node may be started from anywhere.
+    // The path is absolute, because a node may be started manually from any directory.
     `log.dirs=${plan.hasUnescapedPaths === true ? data : escaped(directoryEntry(data))}`,
     'samsa.profile=development',
-    // A node that was started again soon leads its partitions again; Apache Kafka waits 300 s.
+    // A restarted node soon leads its preferred partitions again. Apache Kafka's default is 300 s.
     'leader.imbalance.check.interval.seconds=10',
     `default.replication.factor=${copies}`,
     `min.insync.replicas=${inSync}`,

@@ -1,13 +1,16 @@
-// The processes of this machine, for those that are no children of this one: nodes that a killed
-// launcher has left, and nodes of Apache Kafka. Reads /proc on Linux and asks `ps` on macOS.
-// Finds nothing on Windows, where no node is handed over to Apache Kafka.
+// Looks up processes that are not children of this one: nodes left behind by a killed launcher, and
+// Apache Kafka nodes. It reads /proc on Linux and runs `ps` on macOS. It finds nothing on Windows,
+// where an in-place hand-over is not supported.
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { hasPosixTools } from '../platform/spawn.ts'
 
 export interface ListedProcess {
   readonly pid: number
-  /** Its command line. Empty while it ends, when it may still hold its files and ports. */
+  /**
+   * The command line. It is empty while the process is exiting, when it may still hold its files
+   * and ports.
+   */
   readonly words: readonly string[]
   readonly isPaused: boolean
 }
@@ -18,8 +21,10 @@ export function isApacheKafka(words: readonly string[]): boolean {
   return words.includes(MAIN_CLASS)
 }
 
-/** What follows the main class: the settings file, then any overrides. `ps` splits a path at its
- * spaces, so that they are joined here. */
+/**
+ * Returns the properties file on Apache Kafka's command line, between the main class and any
+ * overrides. The parts are joined, because `ps` splits a path at spaces.
+ */
 export function settingsArgument({ words }: ListedProcess): string {
   const rest = words.slice(words.indexOf(MAIN_CLASS) + 1)
   const end = rest.indexOf('--override')
@@ -34,20 +39,28 @@ export function apacheProcesses(): ListedProcess[] {
     .flatMap((name) => processOf(Number(name)) ?? [])
 }
 
-/** Places in /proc/PID/stat, counted from the state behind the name. */
+/**
+ * The index of num_threads in /proc/PID/stat, counted from the state field that follows the name.
+ */
 const THREADS = 17
 
-/** undefined when it has ended. Another program may have the pid now. */
+/**
+ * Returns the process with this ID, or undefined if there is none. The ID may have been reused by
+ * another program.
+ */
 export function processOf(pid: number): ListedProcess | undefined {
   if (process.platform !== 'linux') return fromPs(['-p', `${pid}`])[0]
   const stat = procFile(pid, 'stat')
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  // The first thread is a zombie before the last one has closed the files.
+  // The main thread becomes a zombie before the last thread has closed the files.
   if (stat === '' || (fields[0] === 'Z' && Number(fields[THREADS]) <= 1)) return undefined
   return { pid, words: wordsOf(pid), isPaused: fields[0] === 'T' }
 }
 
-/** That of this process where the system does not tell. */
+/**
+ * Returns the working directory of a process, or that of the current process if it cannot be
+ * determined.
+ */
 export function workingDirectoryOf(pid: number): string {
   try {
     return readlinkSync(`/proc/${pid}/cwd`)
@@ -68,7 +81,7 @@ function procFile(pid: number, name: string): string {
   }
 }
 
-/** Class paths are long. */
+/** The output limit is generous, because Java class paths are long. */
 const MOST_PS_BYTES = 64 * 1024 * 1024
 
 function fromPs(which: readonly string[]): ListedProcess[] {

@@ -1,5 +1,6 @@
-// One node of `samsa cluster` as a process: its log, its pid file, and what it said last. A
-// launcher that was killed leaves paused nodes behind, which the next one ends by these files.
+// Runs one Samsa node of `samsa cluster` as a child process, with a log file and a pid file. A
+// killed launcher leaves paused nodes behind, and the next launcher uses the pid files to stop
+// them.
 import { spawn } from 'node:child_process'
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import path from 'node:path'
@@ -23,7 +24,7 @@ export function startProcess(
   const log = logFile(directory, id)
   const output = openSync(log, 'a')
   const { size: start } = fstatSync(output)
-  // Variables that configure one broker would give all nodes the same ports.
+  // Drop the variables that configure a broker, because they would give all nodes the same ports.
   const others = Object.entries(context.environment).filter(
     ([name]) => !/^(KAFKA|SAMSA)_/.test(name),
   )
@@ -31,7 +32,7 @@ export function startProcess(
     process.execPath,
     [...process.execArgv, process.argv[1]!, 'start', settingsFile(directory, id)],
     {
-      // Ctrl-C reaches the launcher alone, which stops the nodes.
+      // Only the launcher receives Ctrl-C, and it then stops the nodes.
       ...IN_BACKGROUND,
       stdio: [nodeInput(process.platform), output, output, 'ipc'],
       env: { ...Object.fromEntries(others), [OF_CLUSTER]: path.basename(directory) },
@@ -42,7 +43,7 @@ export function startProcess(
   try {
     writeFile(context.fs, pidFile(directory, id), Buffer.from(started))
   } catch (error) {
-    // A node starts on a full disk, and only a paused one that was left behind needs this file.
+    // A node must start even on a full disk. The pid file is only needed to clean up a paused node.
     if (shortageOf(error) !== 'space') throw error
   }
   const asker = new Asker((message) => {
@@ -63,14 +64,14 @@ export function startProcess(
     signal,
     ask: (question) => asker.ask(question),
     end: () => {
-      // Before it listens to the launcher there is nothing to close.
+      // Disconnecting the IPC channel stops the node. Without a channel, fall back to a signal.
       if (child.connected) child.disconnect()
       else signal('SIGTERM')
     },
   }
 }
 
-/** The end of a log, where a process says why it ended. */
+/** How much of the end of a log is searched for the reason of an exit. */
 const TAIL_BYTES = 16 * 1024
 
 export function textFrom(file: string, start: number, mostBytes = TAIL_BYTES): string {
@@ -82,11 +83,11 @@ export function textFrom(file: string, start: number, mostBytes = TAIL_BYTES): s
   return bytes.toString()
 }
 
-/** Why a process ended, by what it has written to `log`. */
+/** Extracts the reason for an exit from `text`, the output that the process wrote to `log`. */
 export function reasonIn(text: string, log: string): string {
   const lines = text.trimEnd().split('\n')
   const sentence = lines.findLast((line) => line.startsWith('samsa: '))?.slice('samsa: '.length)
-  // The node advises another port for itself alone.
+  // Replace the node's own advice, which suggests changing only its own port.
   const taken = sentence === undefined ? undefined : /^Port \d+ is taken/.exec(sentence)?.[0]
   if (taken !== undefined) {
     return `${taken}: stop what listens there, or start the cluster with another --port.`
@@ -99,7 +100,10 @@ const LOOK_MS = 50
 /** A node stops within 5 s. */
 const LONGEST_MS = 5000
 
-/** Nodes end with their launcher, unless they are paused: those go on here, and end. */
+/**
+ * Stops nodes left behind by a previous launcher. Nodes exit with their launcher unless they are
+ * paused, so resuming them is usually enough.
+ */
 export async function endLeftovers(
   { fs, pause }: Pick<CommandContext, 'fs' | 'pause'>,
   directory: string,

@@ -37,12 +37,12 @@ interface Machine {
   readonly clock: Clock
 }
 
-/** The limits of a topic; Infinity if there is none. */
+/** The retention limits of a topic. Infinity means no limit. */
 interface Retention {
   readonly ms: number
   /** `ms` is a topic config or a dynamic broker config, so it applied before too. */
   readonly isTimeStored: boolean
-  /** Only a limit from the static configuration. */
+  /** The size limit, if it comes from the static configuration. */
   readonly bytes: number
   readonly agesByArrival: boolean
 }
@@ -120,7 +120,9 @@ function lossesOf(machine: Machine, node: NodeData): Loss[] {
   })
 }
 
-/** By name, for each topic whose cleanup.policy includes delete. */
+/**
+ * Returns the retention limits of each topic whose cleanup.policy includes delete, by topic name.
+ */
 function retentionsOf(fs: FileSystem, node: NodeData): Map<string, Retention> {
   // Only the records matter here. The node checks its voters and log directories when it starts.
   const anyLayout = { isObserver: true, hasSeveralDirectories: true }
@@ -164,7 +166,7 @@ function topicOverrides(inspection: Inspection): Map<string, Overrides> {
   return topics
 }
 
-/** By the name of the partition's directory. */
+/** Returns the log start offsets, keyed by the name of the partition directory. */
 function logStartOffsets(fs: FileSystem, directory: string): Map<string, number> {
   const entries = readOffsetCheckpoint(fs, join(directory, LOG_START_OFFSET_CHECKPOINT))
   if (entries === 'garbled') return new Map()

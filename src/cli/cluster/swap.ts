@@ -1,6 +1,6 @@
-// One step of a hand-over, in the launcher: a node stops and continues its directory with another
-// program or at another address. Where that does not start, the node is put back. Whether the
-// cluster can spare the node is the caller's affair.
+// One step of a hand-over, run in the launcher: restarts a node on the same directory with another
+// program or address, and rolls it back if it does not start. The caller must check that the
+// cluster can tolerate the restart.
 import type { Clock } from '../../../base/clock.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
@@ -24,16 +24,16 @@ export interface Swapping {
   readonly clock: Clock
   readonly directory: string
   readonly nodes: ClusterNodes
-  /** The plan by which nodes start from now on. */
+  /** Sets the plan with which nodes are started from now on. */
   readonly usePlan: (plan: ClusterPlan) => void
-  /** cluster.json could not be given the plan by which they start. */
+  /** Called if the plan in use could not be written to cluster.json. */
   readonly unwritten: () => void
 }
 
-/** A start that takes longer waits for something that does not come. */
+/** A node that is not ready after this time is considered stuck. */
 const START_MS = 300_000
 
-/** Rejects with StartFailure, which says what runs the node now. */
+/** Swaps the node. Rejects with a StartFailure that says how the node is running now. */
 export async function swap(
   on: Swapping,
   before: ClusterPlan,
@@ -43,13 +43,14 @@ export async function swap(
   const { fs, directory, nodes } = on
   const after = host === undefined ? withProgram(before, id, apache) : withHost(before, id, host)
   await nodes.stop(id)
-  // The plan is written while no program has the directory: after a crash either may continue it.
+  // Write the plan while the node is stopped, so that either program can take over after a crash.
   const why = written(on, after) ?? (await started(on, after, id))
   if (why === undefined) {
     if (after.apache?.[id] === undefined) removeFile(fs, apacheScript(directory, id))
     return
   }
-  // Apache Kafka does not see Samsa's lock: no script may invite it to a directory in use.
+  // Remove the start script, because Apache Kafka ignores Samsa's lock and must not be started on a
+  // directory in use.
   if (before.apache?.[id] === undefined) removeFile(fs, apacheScript(directory, id))
   if (written(on, before) !== undefined) on.unwritten()
   const whyNotBack = await started(on, before, id)
@@ -62,7 +63,7 @@ export async function swap(
   throw new StartFailure(`Node ${id} did not start ${place(after)}: ${why} ${now}`)
 }
 
-/** undefined, or why the plan could not be written. */
+/** Writes the plan. Returns an error message if that fails, and undefined otherwise. */
 export function written(
   { fs, directory }: Pick<Swapping, 'fs' | 'directory'>,
   plan: ClusterPlan,
@@ -77,7 +78,7 @@ export function written(
   }
 }
 
-/** undefined, or why the node does not run. */
+/** Starts the node. Returns an error message if that fails, and undefined otherwise. */
 async function started(
   { clock, directory, nodes, usePlan }: Swapping,
   plan: ClusterPlan,
@@ -87,7 +88,7 @@ async function started(
   let lateness: string | undefined
   const late = clock.at(clock.monotonic() + START_MS, () => {
     lateness = `it was not ready after ${START_MS / 60_000} minutes; see ${logFile(directory, id)}.`
-    // It may have ended just now.
+    // The node may have just exited.
     nodes.kill(id).catch(() => undefined)
   })
   try {

@@ -1,5 +1,5 @@
-// What `samsa cluster status` shows: the processes as the launcher knows them, and leaders, epochs,
-// in-sync replicas and high watermarks as the running nodes tell them.
+// Collects and formats the output of `samsa cluster status`. The state of the processes comes from
+// the launcher. Leaders, epochs, in-sync replicas and high watermarks come from the running nodes.
 import { maxOf, pushAll } from '../../../base/arrays.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
@@ -14,18 +14,21 @@ import { SAMSA } from './plan.ts'
 export interface PartitionView {
   readonly name: string
   readonly isInternal: boolean
-  /** -1: none. */
+  /** The ID of the leader, or -1 if there is none. */
   readonly leader: number
   readonly epoch: number
   readonly inSync: readonly number[]
   readonly replicas: readonly number[]
-  /** null while its leader does not answer. */
+  /** The high watermark, or null if the leader did not report one. */
   readonly highWatermark: number | null
 }
 
 export interface ClusterView {
   readonly status: LauncherStatus
-  /** -1: none that the asked node knows; null: no node answers. */
+  /**
+   * The active controller, or null if no node responds. Its ID is -1 if the queried node knows of
+   * none.
+   */
   readonly controller: ControllerView | null
   readonly partitions: readonly PartitionView[]
 }
@@ -33,14 +36,14 @@ export interface ClusterView {
 export interface ControllerView {
   readonly id: number
   readonly epoch: number
-  /** Nodes that the launcher does not know vote too, such as those on other machines. */
+  /** The quorum has voters that the launcher does not manage, such as nodes on other machines. */
   readonly hasOtherVoters?: true
 }
 
-/** A paused node takes connections and answers nothing. */
+/** The request timeout is short, because a paused node accepts connections but never responds. */
 const PATIENCE_MS = 1000
 
-/** Asks the nodes; keeps its connections until it is closed. */
+/** Queries the running nodes. It keeps its connections open until it is closed. */
 export class Observer {
   readonly #context: Pick<CommandContext, 'network' | 'clock'>
   readonly #clients = new Map<string, Client>()
@@ -55,7 +58,7 @@ export class Observer {
       try {
         const client = await this.#clientOf(address)
         const { topics } = await client.send(Metadata, { topics: null })
-        // Without a majority a broker still tells of its topics, and finds no controller to ask.
+        // Without a quorum, a broker still returns topic metadata but cannot reach a controller.
         const controller = await controllerOf(client, status).catch(() => ({ id: -1, epoch: -1 }))
         const ends = await this.#highWatermarks(status, topics)
         const partitions = topics.flatMap(({ name, isInternal, partitions: all }) =>
@@ -75,7 +78,7 @@ export class Observer {
         partitions.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
         return { status, controller, partitions }
       } catch {
-        // The next one may know; which nodes do not answer stands in their states.
+        // Try the next node. The node table already shows which nodes are down.
         await this.#forget(address)
       }
     }
@@ -152,10 +155,10 @@ async function controllerOf(client: Client, { nodes }: LauncherStatus): Promise<
   return hasOthers ? { ...leader, hasOtherVoters: true } : leader
 }
 
-/** More changed partitions of a topic than these are told in one line. */
+/** If more partitions of a topic than this have changed, they are summarized in one line. */
 const MOST_CHANGES = 4
 
-/** One line for each thing that has changed between two looks. */
+/** Returns one line for each difference between two views. */
 export function changesOf(before: ClusterView, after: ClusterView): string[] {
   const lines: string[] = []
   for (const { id, state, program } of after.status.nodes) {
@@ -241,17 +244,22 @@ function byTopic(partitions: readonly PartitionView[]): Map<string, PartitionVie
 
 export interface DrawOptions {
   readonly news?: readonly string[]
-  /** Lines that the terminal shows. A topic with more partitions than fit gets one line. */
+  /**
+   * The height of the terminal in lines. A topic whose partitions do not fit is summarized in one
+   * line.
+   */
   readonly height: number
-  /** The command that shows every partition. With it no topic is left out here, although the first
-   * lines may leave the screen. */
+  /**
+   * A command that shows every partition. If it is set, all topics are listed, even if the first
+   * lines scroll off the screen.
+   */
   readonly longer?: string
 }
 
-/** At most `height` lines, unless all topics are wanted. */
+/** Renders the view as lines. There are at most `height` lines unless `longer` is set. */
 export function drawn(view: ClusterView, { news = [], height, longer }: DrawOptions): string[] {
   const { status, partitions } = view
-  // The end of a long line is cut off: the cluster stays the same.
+  // The cluster ID and directory come last, because they never change and long lines are truncated.
   const head = [`${leaderText(view)}; cluster ${status.clusterId} in ${status.directory}`]
   const lack = lackText(view)
   if (lack !== undefined) head.push(lack)
@@ -293,7 +301,7 @@ function leaderText({ controller, partitions }: ClusterView): string {
   return `Active controller: node ${controller.id}, epoch ${controller.epoch}`
 }
 
-/** What follows from too few controllers; undefined where there are enough. */
+/** Returns a warning if too few controllers are running for a quorum. */
 function lackText({ status, controller }: ClusterView): string | undefined {
   if (controller?.hasOtherVoters === true) return undefined
   const voters = status.nodes.filter(({ votes }) => votes)
@@ -302,8 +310,10 @@ function lackText({ status, controller }: ClusterView): string | undefined {
   return `${count} of ${voters.length} controllers run, no majority: leaders and topics cannot change`
 }
 
-/** A row for each partition; a topic whose partitions need more room than there is gets one row, as
- * every internal topic. */
+/**
+ * Returns one row per partition. Internal topics, and topics whose partitions do not fit into
+ * `room` rows, get a single summary row.
+ */
 function rowsFor(
   partitions: readonly PartitionView[],
   room: number,

@@ -1,6 +1,5 @@
-// Gives one more node of `samsa cluster` a vote in the election of controllers: the log of the
-// metadata has to name the voters for that (kraft.version 1), and the node asks for its vote
-// itself.
+// Adds a voter to the controller quorum of `samsa cluster`. This requires a dynamic quorum
+// (kraft.version 1). The new node then joins the quorum on its own.
 import type { Clock } from '../../../base/clock.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
@@ -20,7 +19,7 @@ const LOOK_MS = 200
 const PATIENCE_MS = 60_000
 const UPGRADE = 1
 
-/** Rejects with StartFailure where the voters are fixed and stay so. */
+/** Upgrades the cluster to a dynamic quorum. Rejects with StartFailure if the upgrade fails. */
 export async function nameVoters(asking: Asking): Promise<void> {
   const feature = { feature: 'kraft.version', maxVersionLevel: 1, upgradeType: UPGRADE }
   const reply = await withClient(asking, (client) =>
@@ -34,7 +33,7 @@ export async function nameVoters(asking: Asking): Promise<void> {
   )
 }
 
-/** Resolves when that node votes. */
+/** Resolves when the node has become a voter. Rejects with StartFailure on timeout. */
 export async function awaitVote(asking: Asking, node: number): Promise<void> {
   const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
   await withClient(asking, async (client) => {

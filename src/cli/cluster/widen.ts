@@ -1,5 +1,6 @@
-// After a node that was alone got others: its topics get replicas on them, so that it may be
-// killed, too. A partition that has enough already is left as it is.
+// Raises the replication factor of existing topics after a single broker has grown into a cluster,
+// so that they survive the loss of that broker. Partitions that already have enough replicas are
+// not changed.
 import type { Clock } from '../../../base/clock.ts'
 import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
@@ -8,7 +9,10 @@ import type { Address, Network } from '../../net/network.ts'
 
 type Topics = ClusterMetadata['topics']
 
-/** The request that gives each partition `nodes` as its replicas. Leaders are spread over them. */
+/**
+ * Returns the reassignments that give each partition `nodes` as its replicas, with the leaders
+ * spread evenly.
+ */
 export function widening(topics: Topics, nodes: readonly number[]) {
   return topics
     .map(({ name, partitions }) => ({
@@ -23,7 +27,7 @@ export function widening(topics: Topics, nodes: readonly number[]) {
     .filter(({ partitions }) => partitions.length > 0)
 }
 
-/** All replicas are there and hold everything. */
+/** Whether every partition has at least `copies` in-sync replicas. */
 export function areWhole(topics: Topics, copies: number): boolean {
   return topics.every(({ partitions }) =>
     partitions.every(({ isrNodes }) => isrNodes.length >= copies),
@@ -32,7 +36,10 @@ export function areWhole(topics: Topics, copies: number): boolean {
 
 const LOOK_MS = 500
 
-/** Resolves with the number of partitions when each has its replicas in sync. */
+/**
+ * Reassigns the partitions and waits until all replicas are in sync. Resolves with the number of
+ * reassigned partitions.
+ */
 export async function widen(
   seams: { readonly network: Network; readonly clock: Clock; pause(ms: number): Promise<void> },
   bootstrap: readonly Address[],

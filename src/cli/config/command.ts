@@ -1,5 +1,5 @@
-// `samsa config`: the effective configuration and where each value comes from, before anything is
-// started with it.
+// `samsa config` prints the effective configuration and the source of each value, without starting
+// a broker.
 import { accelerator } from '../../../base/accelerator.ts'
 import { brokerKey, brokerKeyNames } from '../../config/keys/index.ts'
 import type { BrokerConfig } from '../../config/load.ts'

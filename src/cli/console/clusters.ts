@@ -1,5 +1,6 @@
-// The clusters that `samsa console` shows, and their schema registries. Only its command line names
-// them: a web page chooses among these names and can never point the console at another address.
+// Resolves the clusters that `samsa console` shows, and their schema registries. They come only
+// from the command line. A web page can choose among their names, but can never point the console
+// at another address.
 import { parseProperties } from '../../config/properties.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { RegistryOptions } from '../../addons/registry/serde/index.ts'
@@ -15,29 +16,29 @@ export interface ClusterWishes {
 }
 
 export interface NamedCluster {
-  /** Empty where --cluster is not used. */
+  /** The display name. It is empty if --cluster is not used. */
   readonly name: string
-  /** As --bootstrap-server takes them. */
+  /** The bootstrap servers, in the format of --bootstrap-server. */
   readonly servers: string | undefined
-  /** The properties of a Java client. */
+  /** The path of a Java client properties file. */
   readonly file: string | undefined
   /** The URL of its schema registry. */
   readonly registry: string | undefined
-  /** Of the file; empty without one. */
+  /** The properties from `file`, or an empty map if there is no file. */
   readonly properties: ReadonlyMap<string, string>
   readonly isReadOnly: boolean
   readonly dataDirectories: readonly string[]
 }
 
-/** Of the cluster of --bootstrap-server beside others. */
+/** The name of the --bootstrap-server cluster when --cluster adds others. */
 const UNNAMED = 'default'
-/** It stands in paths as it is. */
+/** A valid cluster name. Names are used in URL paths without escaping. */
 const NAME = /^\w[\w.-]{0,63}$/
 const READ_ONLY = 'samsa.console.read.only'
 const OF_REGISTRY = 'schema.registry.'
 const USER = 'basic.auth.user.info'
 
-/** Throws StartFailure. */
+/** Returns the clusters that the options name. Throws StartFailure. */
 export function clustersOf(context: CommandContext, wishes: ClusterWishes): NamedCluster[] {
   const { 'bootstrap-server': servers, 'command-config': file, cluster, logs } = wishes
   const named = cluster.map((word) => namedBy(context, word))
@@ -61,12 +62,16 @@ export function clustersOf(context: CommandContext, wishes: ClusterWishes): Name
   }))
 }
 
-/** By the name of the cluster. No sentence shows a URL: it may hold a password. */
+/**
+ * Returns the registry URLs by cluster name. Error messages never include a URL, because it may
+ * contain a password.
+ */
 function registriesOf(words: readonly string[], all: readonly NamedCluster[]): Map<string, string> {
   const found = new Map<string, string>()
   for (const word of words) {
     const [, given, url = ''] = /^(?:([\w.-]+)=)?(.*)$/s.exec(word)!
-    // The same id means another schema in another registry: none is guessed.
+    // Never guess the cluster, because the same schema ID means different schemas in different
+    // registries.
     const name = given ?? (all.length === 1 ? all[0]!.name : undefined)
     if (name === undefined) {
       throw usageFailure('With several clusters --schema-registry is NAME=URL.')
@@ -111,8 +116,11 @@ function settingsIn(context: CommandContext, file: string | undefined) {
   }
 }
 
-/** How the file says to log in at the registry and to trust it, in the keys of Confluent's
- * serializers. Rejects with StartFailure. */
+/**
+ * Returns the credentials and TLS settings for the cluster's schema registry. They are read from
+ * the client properties, under the keys that Confluent's serializers use. Rejects with
+ * StartFailure.
+ */
 export async function registryOf(
   context: CommandContext,
   { registry: url, properties, file }: NamedCluster,

@@ -1,6 +1,6 @@
-// `samsa console`: the console for any cluster, in a process of its own. `samsa start` and `samsa
-// cluster start` run it too, at the first visit, and hand over the connections that they accept
-// (door.ts).
+// `samsa console` serves the web console for any cluster, in its own process. `samsa start` and
+// `samsa cluster start` also spawn it when the console is first visited, and pass it the
+// connections that they accept (see door.ts).
 import { withCommandConfig } from '../shared/command-config.ts'
 import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
@@ -82,8 +82,8 @@ export async function runConsole(
   const port = options.port === undefined ? undefined : portNumber('--port', options.port)
   const isHanded = context.environment[HANDED_SOCKETS] !== undefined
   const clusters = clustersOf(context, options)
-  // A wrong address is said here, and not by a page that stays empty. Of several clusters one may
-  // be down: its page says so.
+  // Connect once, so that a wrong address fails here instead of showing an empty page. With several
+  // clusters, one may be down, and its page reports that.
   if (!isHanded && clusters.length === 1) {
     const { file, servers } = clusters[0]!
     await withClient(withCommandConfig(context, file), servers, () => Promise.resolve())
@@ -132,7 +132,7 @@ async function optionsOf(
     clock,
     random,
     fs,
-    // A thread cannot be given the connections of this one, which know how to log in.
+    // A worker thread cannot share this thread's authenticated connections.
     startSearch:
       file === undefined
         ? searchInThread(
@@ -156,17 +156,22 @@ function firstRecord(program: string, bootstrap: readonly Address[], login?: str
   return `${produceHello(program)}${at}${as}`
 }
 
-/** The broker, or the launcher of several, that started this process. */
+/**
+ * Returns a function that queries the parent process, which is a broker or the cluster launcher.
+ */
 function askParent(): AskNodes {
   const asker = new Asker((message) => process.send?.(message))
   process.on('message', (message) => asker.heard(message))
   return async (question) => ((await asker.ask(question)) as Awaited<ReturnType<AskNodes>>) ?? []
 }
 
-/** So long after the last connection was closed the process is not needed any more. */
+/** The process exits this long after its last connection has closed. */
 const IDLE_MS = 10 * 60_000
 
-/** Settles when the process that accepts the connections does not need this one any more. */
+/**
+ * Serves the connections that the parent process passes over IPC. Resolves when the parent
+ * disconnects.
+ */
 function serveHanded(server: Server): Promise<void> {
   let taken = 0
   let open = 0
@@ -183,7 +188,7 @@ function serveHanded(server: Server): Promise<void> {
     const closed = (): void => {
       if (--open === 0) idle = setTimeout(tell, IDLE_MS).unref()
     }
-    // The browser was faster, and is gone.
+    // The browser closed the connection before it arrived here.
     if (socket === undefined) return closed()
     socket.once('close', closed)
     server.emit('connection', socket)
@@ -191,7 +196,8 @@ function serveHanded(server: Server): Promise<void> {
   })
   return new Promise((resolve) => {
     process.once('disconnect', resolve)
-    // Ctrl-C reaches the whole terminal; the broker, which stops, ends this process.
+    // Ignore Ctrl-C, which reaches every process of the terminal. The broker ends this process when
+    // it stops.
     process.on('SIGINT', () => undefined)
   })
 }

@@ -1,6 +1,6 @@
-// The console's port in the process of a broker, which must not feel the console: it accepts
-// connections and does nothing else. The first one starts a process that serves them all; until
-// then there is a socket that listens, and no more.
+// Listens on the console's port inside a broker process, without loading the console. The first
+// connection spawns a console process, and all connections are passed to it. This keeps the
+// console's work and memory out of the broker.
 import { createServer } from 'node:net'
 import type { AskNodes } from '../process/asking.ts'
 import type { ConsoleProcess } from './process.ts'
@@ -13,22 +13,28 @@ export interface ConsoleDoor {
 
 export interface DoorOptions {
   readonly host: string
-  /** undefined: the first free one. */
+  /** The port to listen on. By default, the first free port from 8092 on is used. */
   readonly port: number | undefined
   /** HOST:PORT of the brokers. */
   readonly bootstrap: string
-  /** Asks the brokers what Kafka's protocol does not tell. */
+  /** Queries the brokers for information that the Kafka protocol does not provide. */
   readonly askNodes: AskNodes
   /** The URL of the brokers' schema registry. */
   readonly registry?: string | undefined
-  /** Password of the page; without it there is none. */
+  /** The console's password. Without it, the console requires none. */
   readonly token?: string
 }
 
-/** Connections that the console has not taken yet: they hold descriptors of the broker. */
+/**
+ * The limit on connections that the console process has not taken over yet. Each holds one of the
+ * broker's file descriptors.
+ */
 const MOST_WAITING = 256
 
-/** `start` makes the process that takes the connections. Rejects with StartFailure. */
+/**
+ * Opens the console's port. `start` spawns the process that serves the connections. Rejects with
+ * StartFailure.
+ */
 export async function openConsoleDoor(
   options: DoorOptions,
   start = startProcess,
@@ -46,9 +52,9 @@ export async function openConsoleDoor(
   })
   server.maxConnections = MOST_WAITING
   const port = await listenNear(server, options.host, options.port)
-  // What fails from now on is one accept (too many open files), which must not end the broker.
+  // Any later error is a failed accept, such as too many open files, and must not crash the broker.
   server.on('error', () => undefined)
-  // The broker decides how long its process lives.
+  // The console's port must not keep the broker process alive.
   server.unref()
   return {
     port,

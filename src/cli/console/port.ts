@@ -1,12 +1,15 @@
-// The port of the console: the one that is asked for, or the first free one from a known one on.
+// Chooses the port of the console: the requested one, or the first free one from the default on.
 import type { Server } from 'node:net'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 
-/** Beside Kafka's 9092. */
+/** The default port, chosen to resemble Kafka's 9092. */
 export const CONSOLE_PORT = 8092
 const MOST_TRIES = 100
 
-/** Listens and says where; undefined: wherever is room. Rejects with StartFailure. */
+/**
+ * Listens on `port`, or on the first free port if it is undefined, and returns the port. Rejects
+ * with StartFailure.
+ */
 export async function listenNear(
   server: Server,
   host: string,

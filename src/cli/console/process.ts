@@ -1,22 +1,25 @@
-// The process that serves the console of a broker: it gets its connections from the broker's
-// process and ends when nobody has looked for a while, or with the broker.
+// Spawns the process that serves a broker's console. It receives its connections from the broker
+// process, and exits when it has been idle for a while or when the broker exits.
 import { spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import process from 'node:process'
 import { answerTo } from '../process/asking.ts'
 import type { DoorOptions } from './door.ts'
 
-/** Set for a console that gets its connections from its parent. */
+/** The environment variable that tells a console to receive its connections from its parent. */
 export const HANDED_SOCKETS = 'CONSOLE_GETS_SOCKETS'
 
-/** Password of such a console's page. */
+/** The environment variable that passes the password to such a console. */
 export const PAGE_TOKEN = 'CONSOLE_TOKEN'
 
-/** Comes with a connection. */
+/** The IPC message that accompanies a socket. */
 export const CONNECTION = 'connection'
 export type HandedSocket = typeof CONNECTION
 
-/** Nobody has looked for a while; so many connections were taken until then. */
+/**
+ * The message with which the console reports that it is idle. `taken` is the number of connections
+ * it has received.
+ */
 export interface IdleConsole {
   readonly taken: number
 }
@@ -26,7 +29,7 @@ export interface ConsoleProcess {
   end(): void
 }
 
-/** `ended` is called when it takes no more connections. */
+/** Spawns the console process. `ended` is called when it no longer accepts connections. */
 export function startConsole(options: DoorOptions, ended: () => void): ConsoleProcess {
   const { bootstrap, askNodes, token, registry } = options
   const words = ['console', '-b', bootstrap]
@@ -40,7 +43,7 @@ export function startConsole(options: DoorOptions, ended: () => void): ConsolePr
     ended()
     if (child.connected) child.disconnect()
   }
-  // Node hands over one at a time, and forgets the others when the process ends.
+  // Node sends sockets one at a time, and leaks the queued ones if the child exits.
   const waiting = new Set<Socket>()
   const gone = (): void => {
     ended()
@@ -53,7 +56,7 @@ export function startConsole(options: DoorOptions, ended: () => void): ConsolePr
       void answerTo(message, askNodes, (answer) => {
         if (child.connected) child.send(answer)
       })
-      // One that is on its way still has to be served.
+      // Keep the process if a connection is still on its way to it.
     } else if (message.taken === given) end()
   })
   child.unref()
@@ -63,7 +66,7 @@ export function startConsole(options: DoorOptions, ended: () => void): ConsolePr
     take: (socket) => {
       given++
       waiting.add(socket)
-      // A process that has just ended: the browser tries again by itself.
+      // Sending fails if the process has just exited. The browser then retries automatically.
       child.send(CONNECTION, socket, (error) => {
         waiting.delete(socket)
         if (error !== null) socket.destroy()

@@ -1,5 +1,6 @@
-// `samsa consume TOPIC`: records as lines. From the beginning it ends at the end; otherwise, or
-// with --follow, it goes on until it is stopped. No group is joined and nothing is committed.
+// `samsa consume TOPIC` prints records as lines. With --from-beginning it exits at the end of the
+// topic. Otherwise, or with --follow, it runs until it is stopped. It joins no group and commits no
+// offsets.
 import { withCommandConfig } from '../shared/command-config.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { type Client, consume as read } from '../../client/index.ts'
@@ -83,7 +84,7 @@ export async function consume(context: CommandContext, words: readonly string[])
       try {
         const hasWaited = options.wait && (await waitFor(context, client, topic, signal))
         if (signal.aborted) return 0
-        // All records of a topic that had to be waited for are new.
+        // If the topic had to be waited for, all of its records are new.
         const isNew = hasWaited || wasDeleted
         await printRecords(client, options['from-beginning'] || isNew ? 'earliest' : 'latest')
         return reader.finish()
@@ -99,7 +100,7 @@ export async function consume(context: CommandContext, words: readonly string[])
   })
 }
 
-/** A user who adds partitions expects their records soon. */
+/** Refresh metadata often, so that records in newly added partitions appear soon. */
 const METADATA_MAX_AGE_MS = 5000
 const SILENCE_MS = 1000
 
@@ -131,8 +132,10 @@ async function checkPartition(client: Client, topic: string, partition: number):
 
 const LOOK_AGAIN_MS = 200
 
-/** Settles when the topic is there or nobody wants it any more; true when it was not there at
- * first. */
+/**
+ * Waits until the topic exists or `signal` is aborted. Returns true if the topic did not exist at
+ * first.
+ */
 async function waitFor(
   context: CommandContext,
   client: Client,
@@ -168,7 +171,10 @@ function textLine(options: Options): (record: ShownRecord) => Uint8Array {
   }
 }
 
-/** Decoded JSON goes in as text, which keeps the digits of its numbers. */
+/**
+ * Formats a record as JSON. Decoded JSON is inserted as text, so that large numbers keep all their
+ * digits.
+ */
 function jsonLine(record: ShownRecord): Uint8Array {
   const { partition, offset, timestamp, headers, decoded } = record
   const part = (of: 'key' | 'value') => decoded?.[of]?.json ?? JSON.stringify(textOf(record[of]))
@@ -181,7 +187,7 @@ function jsonLine(record: ShownRecord): Uint8Array {
   return Buffer.from(`${before},"key":${part('key')},"value":${part('value')},${behind}\n`)
 }
 
-/** Text where the bytes are UTF-8, otherwise { base64 }. */
+/** Returns the bytes as text if they are valid UTF-8, and as { base64 } otherwise. */
 function textOf(bytes: Uint8Array | null): string | { base64: string } | null {
   if (bytes === null) return null
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)

@@ -1,5 +1,5 @@
-// The file in which `samsa learn` keeps a learner's progress. A browser keeps its storage by port,
-// and the port changes whenever 8092 is taken.
+// Stores a learner's progress in a file for `samsa learn`. Browser storage is not enough, because
+// it is tied to the port, which changes whenever 8092 is in use.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import path from 'node:path'
 import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
@@ -10,17 +10,23 @@ import { endResponse, readBody } from '../../net/http-messages.ts'
 import type { CommandContext } from '../context.ts'
 
 const MOST_BOOKMARK_BYTES = 64 * 1024
-/** A foreign site that points its own name at this machine sends another Host. */
+/**
+ * The allowed Host headers. This guards against DNS rebinding, where another site points its name
+ * at this machine.
+ */
 const THIS_MACHINE = /^(localhost|127\.0\.0\.1)(:\d+)?$/
 
-/** undefined for a user without a home. */
+/** Returns the path of the progress file, or undefined if the user has no home directory. */
 export function bookmarksFile({ environment }: CommandContext): string | undefined {
   const { XDG_STATE_HOME, LOCALAPPDATA, HOME } = environment
   const folder = XDG_STATE_HOME || LOCALAPPDATA || (HOME && path.join(HOME, '.local/state'))
   return folder ? path.join(folder, 'samsa/lab.json') : undefined
 }
 
-/** After any answer but 200 and 204 the page relies on the browser's storage. */
+/**
+ * Handles GET and PUT of the progress. After any status other than 200 or 204, the page falls back
+ * to browser storage.
+ */
 export function serveBookmarks(
   { fs }: CommandContext,
   file: string,

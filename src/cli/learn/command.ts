@@ -1,5 +1,5 @@
-// `samsa learn`: the lab, a page in which a cluster runs. This process only hands out its
-// files and a teacher's lessons, or writes them into a folder for another web server.
+// `samsa learn` serves the lab, a web page that runs a cluster in the browser. This process only
+// serves the lab's files and a teacher's lessons, or exports them for another web server.
 import { ownValue } from '../../../base/own-value.ts'
 import { spawn } from 'node:child_process'
 import path from 'node:path'
@@ -56,7 +56,7 @@ export async function learn(context: CommandContext, words: readonly string[]): 
   const library = withOwnFiles(context, built, operands)
   if (options.site !== undefined) return writeSite(context, options.site, library)
   const bookmarks = bookmarksFile(context)
-  // Commands in the lessons call this program as it was called.
+  // Rewrite the commands in the lessons to match how this program was invoked.
   const files = library.files.map(({ name, text }) => {
     return { name, text: asTyped(text, context.program) }
   })
@@ -114,7 +114,7 @@ function builtFile(name: string): string {
   return path.join(builtFiles(), 'pages/lab', name)
 }
 
-/** The address is printed as well, so it does no harm where there is no browser. */
+/** Errors are ignored, because the URL is also printed. */
 function openBrowser(address: string): void {
   spawn(browserOpener(process.platform), [address], { stdio: 'ignore', detached: true })
     .on('error', () => undefined)

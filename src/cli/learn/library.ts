@@ -1,4 +1,4 @@
-// The lessons of `samsa learn`: a teacher's files in front of those that came with the package.
+// Loads the lessons for `samsa learn`. A teacher's own files are listed before the built-in ones.
 import path from 'node:path'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
@@ -15,7 +15,10 @@ interface OwnFile extends NamedText {
   readonly path: string
 }
 
-/** Throws StartFailure for a file that cannot be read. Warns of steps that stay untranslated. */
+/**
+ * Adds the files in `paths` to the built-in library and warns about untranslated steps. Throws
+ * StartFailure if a file is unreadable or invalid.
+ */
 export function withOwnFiles(
   context: CommandContext,
   built: LibraryFile,
@@ -50,7 +53,7 @@ export function withOwnFiles(
   return { ...built, files: files.map(withoutPath), languages: languages.map(withoutPath) }
 }
 
-/** mine.de.md and mine.fr.md for mine.md. */
+/** Returns the translations next to a lesson, such as mine.de.md and mine.fr.md for mine.md. */
 function filesBeside({ fs }: CommandContext, file: OwnFile): string[] {
   const folder = path.dirname(file.path)
   try {
@@ -60,7 +63,7 @@ function filesBeside({ fs }: CommandContext, file: OwnFile): string[] {
       .filter((name) => /^\.[a-z]{2,3}(-[A-Z]{2})?\.md$/.test(name.slice(file.name.length)))
       .map((name) => path.join(folder, name))
   } catch (error) {
-    // A folder may hand out a file without listing its others.
+    // A directory's permissions may allow reading a file but not listing the directory.
     if (!codeOf(error)) throw error
     return []
   }

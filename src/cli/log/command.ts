@@ -1,6 +1,6 @@
-// `samsa log dump|verify|index|repair PATH`: the files of a partition or of a data directory,
-// printed, checked, cut. Only `repair --cut` writes, so a broker may have them open; that is said,
-// as its newest files are then still being written.
+// `samsa log dump|verify|index|repair PATH` prints, checks or truncates the files of a partition or
+// a data directory. Only `repair --cut` writes, so the other actions also work while a broker is
+// running. In that case a notice is printed, because the newest files are still being written.
 import { ownValue } from '../../../base/own-value.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
 import type { CommandContext } from '../context.ts'
@@ -44,7 +44,7 @@ export interface LogRequest {
   readonly context: CommandContext
   readonly place: Place
   readonly options: LogOptions
-  /** A broker has the directory open. */
+  /** Whether a running broker has the directory open. */
   readonly isLive: boolean
   readonly max: number
   readonly from: number
@@ -57,7 +57,7 @@ const ACTIONS: Readonly<Record<string, (request: LogRequest) => Promise<number>>
   repair,
 }
 
-/** Settles with 0; with 1 when damage was found. */
+/** Resolves with exit code 0, or 1 if corruption was found. */
 export async function log(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(logDeclaration, words)
   const [action, path] = operands as [string, string]
@@ -81,7 +81,10 @@ export async function log(context: CommandContext, words: readonly string[]): Pr
   return act({ context, place, options, isLive, max, from })
 }
 
-/** A directory whose lock cannot be looked at is read all the same. */
+/**
+ * Whether a broker holds the directory's lock. If the lock cannot be checked, the directory is read
+ * anyway.
+ */
 function isHeld(context: CommandContext, directory: string): Promise<boolean> {
   return context.fs.isHeld(directory).catch(() => false)
 }

@@ -1,5 +1,5 @@
-// The records of Samsa's own topics in words: what a commit, a group, a transaction or a record of
-// the metadata log says. Other topics hold what their producers put in.
+// Decodes the records of the internal topics: offset commits, groups, transactions, share groups
+// and cluster metadata. Records of other topics are opaque.
 import { ownValue } from '../../../base/own-value.ts'
 import type { DecodedRecord } from '../../../protocol/records/index.ts'
 import {
@@ -25,13 +25,13 @@ import { decodeForward } from '../../../protocol/state/prefixed.ts'
 import { int16At, int32At } from '../../../protocol/records/int.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
 
-/** What a record says, by the name of its type. */
+/** A decoded record and the name of its type. */
 export interface Said {
   readonly name: string
-  /** Of the schema; undefined where there is none. */
+  /** The schema version, if the type has one. */
   readonly version?: number
   readonly key?: unknown
-  /** null: a tombstone. */
+  /** The decoded value, or null for a tombstone. */
   readonly value: unknown
 }
 
@@ -43,8 +43,10 @@ const TABLES: Readonly<Record<string, CoordinatorRecords>> = {
 
 export const METADATA_TOPIC = '__cluster_metadata'
 
-/** undefined: the topic's records have no meaning of ours. Bytes that should have one and do not
- * are said to be so. */
+/**
+ * Decodes a record of an internal topic. Returns undefined for other topics, and the type
+ * 'unreadable' for malformed bytes.
+ */
 export function said(topic: string | undefined, record: DecodedRecord): Said | undefined {
   if (topic === undefined) return undefined
   const table = ownValue(TABLES, topic)
@@ -57,7 +59,7 @@ export function said(topic: string | undefined, record: DecodedRecord): Said | u
   }
 }
 
-/** The record of a control batch. */
+/** Decodes the record of a control batch. */
 export function saidByControl({ key, value }: DecodedRecord): Said {
   const type = key === null || key.length < 4 ? -1 : int16At(key, 2)
   const bytes = value ?? new Uint8Array(0)
@@ -103,7 +105,7 @@ interface Member {
   readonly assignment: Uint8Array
 }
 
-/** What the members of a classic consumer group said and were given, decoded too. */
+/** Also decodes the subscriptions and assignments of the members of a classic consumer group. */
 function withMembers(value: unknown): unknown {
   const group = value as { protocolType: string; members: readonly Member[] } | null
   if (group === null || group.protocolType !== 'consumer') return group

@@ -1,5 +1,5 @@
-// `samsa log dump`: batches and records of a log, or what another file of a log directory holds. Of
-// a whole data directory without a topic: its partitions, one a line.
+// `samsa log dump` prints the batches and records of a log, or the content of another file in a log
+// directory. For a data directory without --topic or --partition, it lists the partitions.
 import { COMPRESSION_TYPES, type BatchView } from '../../../protocol/records/batch.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { type DecodedRecord, decodeRecords } from '../../../protocol/records/decode.ts'
@@ -113,7 +113,10 @@ class BatchDump {
     }
   }
 
-  /** None where they are not asked for, but of a control batch. */
+  /**
+   * Returns the records if --records is given or the batch is a control batch, and an empty list
+   * otherwise.
+   */
   #recordsOf(batch: BatchView): readonly DecodedRecord[] {
     if (!this.#options.records && !batch.isControl) return []
     const bytes = batch.buffer.subarray(batch.start, batch.end)

@@ -1,4 +1,4 @@
-// `samsa log index`: the entries of index files, each with the batch that it leads to.
+// `samsa log index` prints the entries of index files, each with the batch that it points to.
 import { join, nameOf, parentOf } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import {
@@ -20,7 +20,7 @@ const KINDS: readonly (readonly [string, IndexEntry['kind']])[] = [
   [names.TXN_INDEX_SUFFIX, 'transaction'],
 ]
 
-/** undefined: no index file by its name. */
+/** Returns the kind of index by file name, or undefined if the file is not an index. */
 export function indexKindOf(path: string): IndexEntry['kind'] | undefined {
   const name = nameOf(path)
   const found = KINDS.find(([suffix]) => names.offsetInName(name, suffix) !== undefined)
@@ -48,7 +48,9 @@ export async function printIndex(request: LogRequest): Promise<number> {
   return code
 }
 
-/** Settles with 1 when an entry leads to no batch, or to another one. */
+/**
+ * Prints one index. Resolves with exit code 1 if an entry points to no batch or to the wrong one.
+ */
 export async function printIndexFile(
   { context, options }: LogRequest,
   printer: LinePrinter,

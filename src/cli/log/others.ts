@@ -1,5 +1,5 @@
-// What `samsa log dump` prints of files that hold no batches: producer snapshots, transaction
-// indexes, checkpoints and the other text files.
+// Prints files without record batches for `samsa log dump`: producer snapshots, indexes,
+// checkpoints and other text files.
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { nameOf } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
@@ -14,7 +14,7 @@ import { indexKindOf, printIndexFile } from './indexes.ts'
 import { type LinePrinter, json, right } from './print.ts'
 import { timeOf } from './time.ts'
 
-/** Text files of a log directory are small; whatever is not is none. */
+/** The files handled here are small. A larger file does not belong in a log directory. */
 const MOST_TEXT_BYTES = 16 * 1024 * 1024
 
 export async function dumpOther(
@@ -88,7 +88,7 @@ function producerJson(entry: ProducerEntry): string {
   })
 }
 
-/** As it stands there, each line with the byte at which it begins. */
+/** Prints the text unchanged, each line preceded by its byte position. */
 function printText(bytes: Buffer, printer: LinePrinter, isJson: boolean): number {
   for (const { text, position } of linesOf(bytes)) {
     printer.line(isJson ? json({ kind: 'line', position, text }) : `${right(position, 8)}  ${text}`)

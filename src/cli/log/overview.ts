@@ -1,4 +1,4 @@
-// `samsa log dump DATA-DIRECTORY`: its partitions, one a line, by their headers alone.
+// `samsa log dump DATA-DIRECTORY` lists the partitions, one per line. It reads only batch headers.
 import { scanHeaders } from '../../../storage/segment/batch-scan.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
@@ -50,7 +50,10 @@ function overviewOf(fs: FileSystem, dataDirectory: string, partition: string): O
   return { partition, segments: bases.length, bytes, startOffset: bases[0] ?? 0, endOffset }
 }
 
-/** Behind the last batch header of the newest segment, from its last index entry on. */
+/**
+ * Returns the log end offset, by scanning the batch headers of the newest segment from its last
+ * index entry on.
+ */
 function endOf(fs: FileSystem, directory: string, base: number): number {
   const path = pathOf(directory, base)
   if (fs.stat(path) === undefined) return base
@@ -62,7 +65,7 @@ function endOf(fs: FileSystem, directory: string, base: number): number {
     const scan = (from: number, first: number | undefined): number => {
       let end = base
       scanHeaders(file, { from, to: file.size() }, window, (batch, position) => {
-        // An index that leads astray is not believed.
+        // Do not trust an index entry that points to the wrong batch.
         if (position === from && first !== undefined && batch.lastOffset !== first) return false
         end = batch.nextOffset
         return true

@@ -1,5 +1,5 @@
-// What a path on the command line of `samsa log` names: a data directory, a partition's directory
-// or one of their files.
+// Resolves the PATH argument of `samsa log` to a data directory, a partition directory or a single
+// file.
 import { join, nameOf, parentOf, withoutTrailingSeparators } from '../../../storage/fs/path.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
@@ -12,11 +12,11 @@ import { usageFailure } from '../../config/start-failure.ts'
 export interface Place {
   readonly kind: 'data directory' | 'partition' | 'file'
   readonly path: string
-  /** The data directory, as far as the path tells. */
+  /** The data directory, inferred from the path. */
   readonly dataDirectory: string
-  /** Names of the partitions that are wanted; of a data directory only. */
+  /** The names of the selected partitions. It is empty unless the path is a data directory. */
   readonly partitions: readonly string[]
-  /** Not all partitions of the data directory are wanted. */
+  /** Whether --topic or --partition was given. */
   readonly isChosen: boolean
 }
 
@@ -25,7 +25,10 @@ export interface Choice {
   readonly partition: number | undefined
 }
 
-/** Throws StartFailure. */
+/**
+ * Determines what the path refers to. Throws StartFailure if it is missing, unreadable or holds no
+ * logs.
+ */
 export function placeOf(fs: FileSystem, given: string, choice: Choice): Place {
   const path = withoutTrailingSeparators(given)
   const isChosen = choice.topic !== undefined || choice.partition !== undefined
@@ -50,7 +53,10 @@ export function placeOf(fs: FileSystem, given: string, choice: Choice): Place {
   }
 }
 
-/** Such a folder would count as sound. Names tell little: `disk-1` is one of a partition too. */
+/**
+ * Rejects a directory without logs, which would otherwise pass verification. Its name is not enough
+ * to decide, because `disk-1` also looks like a partition.
+ */
 function refuseWithoutLogs(fs: FileSystem, path: string): void {
   const names = fs.readdir(path)
   if (names.includes(META_PROPERTIES)) return
@@ -77,12 +83,14 @@ function hasMetaProperties(fs: FileSystem, path: string): boolean {
   }
 }
 
-/** Of the partitions that are wanted; none where a file is named. */
+/** Returns the directories of the selected partitions, or an empty list if the path is a file. */
 export function directoriesOf({ kind, path, partitions }: Place): string[] {
   return kind === 'partition' ? [path] : partitions.map((name) => join(path, name))
 }
 
-/** The topic whose records a file or directory holds; undefined when the path does not say. */
+/**
+ * Returns the topic of a partition directory, or undefined if its name is not that of a partition.
+ */
 export function topicOf(directory: string): string | undefined {
   return parsePartitionDirectory(nameOf(directory))?.topic
 }
@@ -94,7 +102,7 @@ function partOf(path: string, kind: 'partition' | 'file'): Place {
   return { kind, path, dataDirectory, partitions: [], isChosen: false }
 }
 
-/** By topic, then by number. */
+/** Returns the selected partitions, sorted by topic and partition number. */
 function partitionsOf(fs: FileSystem, path: string, { topic, partition }: Choice): string[] {
   return fs
     .readdir(path)

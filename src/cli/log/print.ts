@@ -1,5 +1,5 @@
-// How `samsa log` prints: lines that leave in pieces, so that a log of any size is printed in
-// little memory; bytes as text where they are text; JSON that holds every number a log can.
+// Output helpers for `samsa log`. Lines are written in chunks, so that a log of any size needs
+// little memory. Bytes are shown as text if possible, and JSON output preserves 64-bit numbers.
 import { isBytes } from '../../../base/built-in-types.ts'
 import type { CommandContext } from '../context.ts'
 
@@ -16,24 +16,27 @@ export class LinePrinter {
     this.#left = max
   }
 
-  /** False when no more lines are wanted. */
+  /** False once the line limit has been reached. */
   get wantsMore(): boolean {
     return this.#left > 0
   }
 
-  /** A line that counts towards the wanted number. */
+  /** Prints a line that counts toward the limit. */
   line(text: string): void {
     if (this.#left <= 0) return
     this.#left--
     this.plain(text)
   }
 
-  /** A heading, or whatever else nobody counts. */
+  /** Prints a line that does not count toward the limit, such as a heading. */
   plain(text: string): void {
     this.#pending += `${text}\n`
   }
 
-  /** To be awaited now and then. */
+  /**
+   * Writes the buffered lines once a chunk is full, or always if `isEnd` is set. Await it
+   * regularly.
+   */
   async flush(isEnd = false): Promise<void> {
     if (!isEnd && this.#pending.length < CHUNK_CHARACTERS) return
     this.#context.out(this.#pending)
@@ -42,12 +45,15 @@ export class LinePrinter {
   }
 }
 
-/** Right-aligned in `width` columns; longer text moves what follows. */
+/** Right-aligns a value in `width` columns. A longer value is not truncated. */
 export function right(value: string | number, width: number): string {
   return String(value).padStart(width)
 }
 
-/** Bytes as JSON text where they are UTF-8, otherwise as hexadecimal digits; shortened. */
+/**
+ * Formats bytes as a JSON string if they are valid UTF-8, and as hexadecimal otherwise. Long values
+ * are truncated.
+ */
 export function shownBytes(bytes: Uint8Array | null): string {
   if (bytes === null) return 'null'
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -58,7 +64,7 @@ export function shownBytes(bytes: Uint8Array | null): string {
   return `${shown.slice(0, LONGEST_TEXT)}... (${bytes.length} bytes)`
 }
 
-/** Text where the bytes are UTF-8, otherwise { base64 }. */
+/** Returns the bytes as text if they are valid UTF-8, and as { base64 } otherwise. */
 export function jsonBytes(bytes: Uint8Array | null): string | { base64: string } | null {
   if (bytes === null) return null
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -66,10 +72,14 @@ export function jsonBytes(bytes: Uint8Array | null): string | { base64: string }
   return Buffer.from(text).equals(buffer) ? text : { base64: buffer.toString('base64') }
 }
 
-/** One line. What JSON has no number for is text; bytes are as jsonBytes has them. */
+/**
+ * Serializes a value as one line of JSON. Bigints and non-finite numbers become strings, and bytes
+ * are converted with jsonBytes.
+ */
 export function json(value: unknown): string {
   return JSON.stringify(value, function (this: Record<string, unknown>, key: string) {
-    // Not the second argument: a Buffer has become something else there.
+    // Read the original value, because toJSON has already converted a Buffer in the second
+    // argument.
     const one = this[key]
     if (typeof one === 'bigint') return one.toString()
     if (typeof one === 'number' && !Number.isFinite(one)) return String(one)
@@ -77,7 +87,7 @@ export function json(value: unknown): string {
   })
 }
 
-/** 1234567 as '1.2 MB'. */
+/** Formats a size: 1234567 becomes '1.2 MB'. */
 export function size(bytes: number): string {
   const units = ['KB', 'MB', 'GB', 'TB']
   let unit = 'B'
@@ -89,7 +99,7 @@ export function size(bytes: number): string {
   return unit === 'B' ? `${value} B` : `${value.toFixed(1)} ${unit}`
 }
 
-/** 1234567 as '1,234,567'. */
+/** Adds thousands separators: 1234567 becomes '1,234,567'. */
 export function grouped(count: number): string {
   return String(count).replaceAll(/\B(?=(\d{3})+$)/g, ',')
 }

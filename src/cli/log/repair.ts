@@ -1,6 +1,6 @@
-// `samsa log repair`: says where a damaged log would be cut and what would be lost with that; with
-// --cut it cuts. The log itself does the cutting, as at a start with samsa.log.repair=true, of the
-// damaged partitions alone.
+// `samsa log repair` reports where a corrupt log would be truncated and what would be lost. With
+// --cut, it opens each corrupt log for recovery, which truncates it just as a start with
+// samsa.log.repair=true does.
 import {
   HIGH_WATERMARK_CHECKPOINT,
   LOG_START_OFFSET_CHECKPOINT,
@@ -23,7 +23,7 @@ import { directoriesOf } from './place.ts'
 import { grouped, json, LinePrinter, plural } from './print.ts'
 import type { LogRequest } from './command.ts'
 
-/** Settles with 0 when every log is whole now; with 1 when one is damaged still. */
+/** Resolves with exit code 0 if all logs are intact afterwards, and 1 if one is still corrupt. */
 export async function repair(request: LogRequest): Promise<number> {
   const { context, place, options } = request
   const directories = directoriesOf(place).filter((path) => nameOf(path) !== METADATA_DIRECTORY)
@@ -99,7 +99,7 @@ function cut(request: LogRequest, directory: string): void {
       ...(typeof topicId === 'string' ? { topicId } : {}),
     })
     log.close()
-    // A clean stop has promised more than there is now.
+    // The checkpoints from a clean shutdown now point past the end of the log.
     for (const name of [HIGH_WATERMARK_CHECKPOINT, RECOVERY_POINT_CHECKPOINT]) {
       const path = join(place.dataDirectory, name)
       const rows = readOffsetCheckpoint(fs, path)
@@ -121,7 +121,7 @@ function cut(request: LogRequest, directory: string): void {
 
 const TAIL_BYTES = 8 * 1024 * 1024
 
-/** Nothing is appended: of these only the distance of index entries matters. */
+/** Nothing is appended, so only indexIntervalBytes matters. */
 const LIMITS = {
   segmentBytes: 2 ** 31 - 1,
   segmentMs: Infinity,

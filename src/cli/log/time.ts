@@ -1,7 +1,10 @@
-// Timestamps of logs for people, in a column.
+// Formats timestamps for a column of `samsa log` output.
 import { isoTime } from '../../../base/clock.ts'
 
-/** As wide as every other; what is no time (-1, or a number beyond all calendars) as it is. */
+/**
+ * Returns the ISO time, padded to a fixed width. A value that is not a valid time, such as -1, is
+ * printed as a number.
+ */
 export function timeOf(timestamp: number): string {
   const isTime = timestamp >= 0 && timestamp < 8.64e15
   return (isTime ? isoTime(timestamp) : String(timestamp)).padEnd(24)

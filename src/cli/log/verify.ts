@@ -1,5 +1,5 @@
-// `samsa log verify`: what storage/inspect/verify.ts finds, in the order of files and bytes, and
-// what to do about it. Says one line when all is well.
+// `samsa log verify` prints the findings of storage/inspect/verify.ts, ordered by file and
+// position, followed by advice. If there are no problems, it prints one line.
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type {
   Finding,
@@ -44,7 +44,7 @@ export async function verify(request: LogRequest): Promise<number> {
 
 interface Found {
   readonly findings: readonly Finding[]
-  /** Of a partition. */
+  /** The result for a partition. It is absent for findings about the directory itself. */
   readonly verdict?: PartitionVerdict
 }
 
@@ -71,13 +71,13 @@ function printFinding(printer: LinePrinter, { place }: LogRequest, finding: Find
   const { file, position, severity, what } = finding
   const prefix = join(place.path, '')
   const name = file.startsWith(prefix) ? file.slice(prefix.length) : file
-  // Byte 0 may also stand for the file as a whole.
+  // Position 0 can also refer to the file as a whole.
   const isByte = position > 0 || (severity === 'error' && name.includes('.'))
   const byte = isByte ? `, byte ${position}` : ''
   printer.line(`${severity.padEnd(7)}  ${name}${byte}\n         ${what}`)
 }
 
-/** Counts, and what is to be done. */
+/** Accumulates the totals and the advice for the summary. */
 class Sum {
   readonly #counts = { error: 0, warning: 0, note: 0 }
   readonly #remedies = new Set<Remedy>()

@@ -1,5 +1,5 @@
-// `samsa mirror`: a broker in this process, and a mirror that fills it from another cluster. Owns
-// the order of their start and end, and what people see of both.
+// `samsa mirror` runs a broker in this process, and a mirror that copies another cluster into it.
+// This file starts and stops both in the right order and prints their status.
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { MirrorTarget } from '../../broker/assembly/mirror-target.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
@@ -27,7 +27,7 @@ import { consoleOf, forClients, logOf, type RunningBroker } from '../start/comma
 
 export { mirrorDeclaration }
 
-/** Makes the broker of the copy, and the way to it from this process. */
+/** Creates the local broker and a network through which this process reaches it. */
 export type LocalBroker = (
   watch: (parts: BrokerInternals) => void,
 ) => Pick<OwnBroker, 'startBroker' | 'network'>
@@ -62,7 +62,7 @@ export async function mirror(
   const log = createLogger({ format: options.json ? 'json' : 'text', clock, write: context.log })
   const network = await withCommandConfig(context, options['command-config']).network()
   let source: Source | undefined
-  // While the source cannot be reached nothing else may keep the process.
+  // Keep the process alive while the source is unreachable and no socket is open.
   const awake = setInterval(() => undefined, 60_000)
   try {
     source = new Source(await connectClient({ network, clock, bootstrap, clientId: CLIENT_ID }))
@@ -82,7 +82,7 @@ function configurationOf(context: CommandContext, options: MirrorArguments): Bro
   const format = options.json ? ['samsa.log.format=json'] : []
   const namesPlace = options.set.some((text) => /^log\.dirs?=/.test(text))
   const config = loadConfiguration(context, undefined, {
-    // A single run is in nobody's way.
+    // With --once no clients are expected, so use a free port instead of taking 9092.
     port: options.port ?? (options.once ? '0' : undefined),
     'data-dir': options['data-dir'] ?? (namesPlace ? undefined : DIRECTORY),
     set: ['samsa.log.level=warn', ...options.set, ...format],
@@ -108,7 +108,8 @@ async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string)
   void context.stopSignal().then(() => ended.abort('signal'))
   let made: MirrorTarget | undefined
   const here = localBroker((parts) => {
-    // Clients may come before the mirror has looked at the source.
+    // Guard the mirrored topics now, because clients may connect before the mirror has contacted
+    // the source.
     made = new MirrorTarget(parts)
     for (const name of memory.topics.keys()) if (wishes.topics.has(name)) made.guarded.add(name)
   })
@@ -141,7 +142,10 @@ async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string)
   }
 }
 
-/** The first run makes the directory that of a mirror. */
+/**
+ * Marks the data directory as a mirror of this cluster. Rejects a directory that has topics but is
+ * not a mirror.
+ */
 async function claim(run: Run, target: MirrorTarget, clusterId: string): Promise<void> {
   const { context, config, memory } = run
   if (memory.clusterId === undefined && target.topicNames().length > 0) {

@@ -1,4 +1,4 @@
-// The command line of `samsa mirror`, and what it wishes of the mirror.
+// Declares the options of `samsa mirror` and converts them into the mirror's settings.
 import { usageFailure } from '../../config/start-failure.ts'
 import type { MirrorWishes } from '../../addons/mirror/mirror.ts'
 import { Selection } from '../../addons/mirror/selection.ts'
@@ -79,7 +79,9 @@ const BYTES_OF = { b: 1, kb: 2 ** 10, mb: 2 ** 20, gb: 2 ** 30, tb: 2 ** 40 }
 const TIME = { units: new Map(Object.entries(MS_OF)), examples: '10s, 30m, 12h or 7d' }
 const SIZE = { units: new Map(Object.entries(BYTES_OF)), examples: '500KB, 100MB or 2GB' }
 
-/** Throws StartFailure (exit code 2). */
+/**
+ * Validates the options and returns the mirror's settings. Throws StartFailure with exit code 2.
+ */
 export function wishesOf(options: MirrorArguments): MirrorWishes {
   if (options['no-groups'] && options.group.length > 0) {
     throw usageFailure('--group and --no-groups exclude each other.')
@@ -101,7 +103,10 @@ export function wishesOf(options: MirrorArguments): MirrorWishes {
   }
 }
 
-/** No topic has a comma in its name. */
+/**
+ * Splits and validates topic patterns. Splitting at commas is safe, because topic names cannot
+ * contain them.
+ */
 function patterns(option: string, texts: readonly string[]): string[] {
   const all = texts.flatMap((text) => text.split(','))
   const wrong = all.find((pattern) => !/^[\w.*?-]+$/.test(pattern))

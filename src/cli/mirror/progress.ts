@@ -1,5 +1,5 @@
-// What `samsa mirror` says of its progress: a line every two seconds until it has caught up, then
-// one a minute while records come, and one when it begins and ceases to wait.
+// Logs the progress of `samsa mirror`: every two seconds until it has caught up, then once a minute
+// while records arrive. It also logs when the mirror stalls and when it resumes.
 import type { Clock } from '../../../base/clock.ts'
 import type { Progress } from '../../addons/mirror/mirror.ts'
 import type { Logger } from '../../../base/logger.ts'
@@ -7,7 +7,7 @@ import { grouped, plural, size } from '../log/print.ts'
 
 const COPYING_MS = 2000
 const FOLLOWING_MS = 60_000
-/** Leaders that move are no news. */
+/** Shorter stalls, such as those caused by a leader change, are not reported. */
 const WAITING_MS = 3000
 
 export class ProgressLines {

@@ -1,4 +1,4 @@
-// `samsa mqtt`: carries messages between an MQTT broker and Kafka until it is stopped.
+// `samsa mqtt` bridges messages between an MQTT broker and Kafka until it is stopped.
 import { type BridgeOptions, startBridge } from '../../addons/mqtt/bridge.ts'
 import type { WebPlace } from '../../addons/mqtt/web-handshake.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
@@ -93,7 +93,7 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
     },
     failed: (sentence) => fail(sentence),
   })
-  // While neither broker can be reached nothing else keeps the process.
+  // Keep the process alive while neither broker is reachable and no socket is open.
   const awake = setInterval(() => undefined, 60_000)
   try {
     const end = await Promise.race([stopSignal, failure])
@@ -125,13 +125,16 @@ const DEFAULT_PORTS: Readonly<Record<string, number>> = {
 interface Remote {
   readonly address: Address
   readonly isSecure: boolean
-  /** Of a WebSocket. */
+  /** The host and path of a WebSocket URL. */
   readonly place: WebPlace | undefined
   readonly username?: string
   readonly password?: string
 }
 
-/** No message of this function repeats the URL, which may hold a password. */
+/**
+ * Parses the value of --connect. Error messages never include the URL, because it may contain a
+ * password.
+ */
 function parseMqttUrl(text: string, environment: CommandContext['environment']): Remote {
   const allowed =
     'allowed is mqtt://[USER:PASSWORD@]HOST[:PORT], mqtts:// for TLS, or ws:// and wss://.'

@@ -1,5 +1,5 @@
-// The options that say which MQTT messages become which records, for `samsa mqtt` and `samsa
-// start`. Apart from what reads them: a broker without MQTT does not load that.
+// Declares the MQTT routing options of `samsa mqtt` and `samsa start`. They are parsed in
+// routes.ts, so that a broker without MQTT does not load the parser.
 
 export const DEFAULT_DEAD_LETTER_TOPIC = 'mqtt-dead-letters'
 

@@ -1,5 +1,4 @@
-// The options that say which MQTT messages become which records, for `samsa mqtt` and `samsa
-// start`.
+// Parses the MQTT routing options of `samsa mqtt` and `samsa start`.
 import { pushAll } from '../../../base/arrays.ts'
 import {
   type AnyRoute,
@@ -20,7 +19,7 @@ export interface RouteOptions {
   readonly 'dead-letter-topic': string | undefined
 }
 
-/** The routes of the command line, then those of the file. Throws StartFailure. */
+/** Returns the routes from --route, followed by those from --routes. Throws StartFailure. */
 export function routesOf(context: CommandContext, options: RouteOptions): AnyRoute[] {
   try {
     const routes = options.route.map((text) => parseAnyRoute(text, '--route'))

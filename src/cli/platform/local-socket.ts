@@ -1,5 +1,5 @@
-// The address at which processes of this machine reach the owner of a directory: a Unix domain
-// socket in the directory, or a named pipe on Windows.
+// Computes the address of a local socket that belongs to a directory: a Unix domain socket in the
+// directory, or a named pipe on Windows.
 import { createHash } from 'node:crypto'
 import { realpathSync } from 'node:fs'
 import path from 'node:path'
@@ -12,7 +12,7 @@ export interface LocalSocket {
   readonly isFile: boolean
 }
 
-/** The limit of macOS; Linux allows a few more bytes. */
+/** The maximum length of a socket path on macOS. Linux allows a few more bytes. */
 const MAX_PATH_BYTES = 103
 
 /** `resolve` returns the canonical path of a directory. Throws StartFailure if the path is

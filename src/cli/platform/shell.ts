@@ -1,5 +1,5 @@
-// Commands that people paste into a terminal. On Windows they have to work in cmd.exe, PowerShell
-// and Git Bash alike.
+// Formats commands that users copy into a terminal. On Windows they must work in cmd.exe,
+// PowerShell and Git Bash alike.
 import path from 'node:path'
 import type { Environment } from '../../config/environment.ts'
 
@@ -38,7 +38,9 @@ export interface Invocation {
 
 const RUNTIME_COMMANDS = { node: 'node', bun: 'bun', deno: 'deno run -A' } as const
 
-/** Returns what a person types in the working directory to run this program again. */
+/**
+ * Returns the command that a user would type in the working directory to run this program again.
+ */
 export function programName(invocation: Invocation): string {
   const { platform, runtime, script, workingDirectory } = invocation
   const installed = runtime === 'node' ? installedName(invocation) : undefined

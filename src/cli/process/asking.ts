@@ -1,5 +1,5 @@
-// Questions from one process of Samsa to another, over the channel between parent and child: the
-// console asks the broker that started it, the launcher of a cluster asks its nodes.
+// Request and response over the IPC channel between a parent and a child process. The console
+// queries the broker that started it, and the cluster launcher queries its nodes.
 import type { Question, Reports } from '../../telemetry/report.ts'
 
 interface Asking {
@@ -14,10 +14,10 @@ interface Answering {
 
 export type Report = Reports[keyof Reports]
 
-/** One report of each node that answers. */
+/** Returns one report from each node that responds. */
 export type AskNodes = (question: Question) => Promise<readonly Report[]>
 
-/** A paused node does not answer at all. */
+/** A timeout is needed, because a paused node never responds. */
 const PATIENCE_MS = 3000
 
 export class Asker {
@@ -29,7 +29,7 @@ export class Asker {
     this.#send = send
   }
 
-  /** Settles with undefined when nobody answers in time. */
+  /** Sends a query. Resolves with the response, or with undefined on timeout. */
   ask(question: Question): Promise<unknown> {
     const ask = this.#next++
     return new Promise((resolve) => {
@@ -45,7 +45,7 @@ export class Asker {
     })
   }
 
-  /** For every message of the other side. */
+  /** Call this for every incoming message. Messages that are not responses are ignored. */
   heard(message: unknown): void {
     if (typeof message !== 'object' || message === null || !('answered' in message)) return
     const { answered, answer } = message as Answering
@@ -53,7 +53,7 @@ export class Asker {
   }
 }
 
-/** Answers a message if it is a question. */
+/** Responds to `message` if it is a query, and ignores it otherwise. */
 export async function answerTo(
   message: unknown,
   answers: (question: Question) => Promise<unknown>,
@@ -61,7 +61,7 @@ export async function answerTo(
 ): Promise<void> {
   if (typeof message !== 'object' || message === null || !('ask' in message)) return
   const { ask, question } = message as Asking
-  // An error here must not cost anybody a broker.
+  // A failed query must not crash the broker.
   const answer = await answers(question).catch(() => undefined)
   const reply: Answering = { answered: ask, answer }
   send(reply)

@@ -1,4 +1,5 @@
-// Another program on the terminal of this one: it gets the signals, and its end is ours.
+// Runs another program on this process's terminal, forwards signals to it, and returns its exit
+// code.
 import type { ChildProcess } from 'node:child_process'
 import { constants } from 'node:os'
 import process from 'node:process'
@@ -9,11 +10,14 @@ import { StartFailure } from '../../config/start-failure.ts'
 import { forwardSignals, signalChild } from '../platform/signals.ts'
 import { commandSpawner } from '../platform/spawn.ts'
 
-/** As shells say it. */
+/** The exit codes that shells use. */
 const EXIT_NOT_FOUND = 127
 const EXIT_SIGNAL = 128
 
-/** Settles with its exit code, as a shell gives it. Rejects with StartFailure. */
+/**
+ * Resolves with the exit code, or 128 plus the signal number, as a shell does. Rejects with
+ * StartFailure if the program cannot be started.
+ */
 export async function runProgram(
   words: readonly string[],
   environment: Environment,

@@ -1,16 +1,17 @@
-// What logins need of the machine: its names, and files that only their owner reads.
+// The access to the local machine that TLS and SASL setup needs: its host names, and files that
+// only their owner can read.
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, networkInterfaces, tmpdir } from 'node:os'
 import path from 'node:path'
 
 export interface Machine {
-  /** Names and addresses by which clients reach it; the first is a name. */
+  /** Returns the host names and addresses of this machine. The first is always a name. */
   names(): readonly string[]
-  /** A path that holds in any working directory. */
+  /** Resolves a path against the working directory. */
   absolute(path: string): string
-  /** Writes a file for its owner alone. */
+  /** Writes a file that only its owner can read. */
   keepSecret(path: string, text: string): void
-  /** A new directory for its owner alone. */
+  /** Creates a temporary directory that only its owner can access. */
   temporary(): { readonly path: string; remove(): void }
 }
 
@@ -19,7 +20,7 @@ export function thisMachine(): Machine {
     names() {
       const addresses = Object.values(networkInterfaces())
         .flatMap((ones) => ones ?? [])
-        // An address of one link only is not reached by its number alone.
+        // Skip link-local addresses, which cannot be reached without a zone ID.
         .filter(({ address }) => !address.startsWith('fe80:'))
         .map(({ address }) => address)
       return [...new Set(['localhost', hostname(), ...addresses.sort()])]

@@ -1,17 +1,21 @@
-// What may end this process: an output that nobody reads any more, a closed terminal, signals.
+// Handles the events that can end this process: a closed output pipe, a closed terminal, and
+// signals.
 import { readFileSync } from 'node:fs'
 import process from 'node:process'
 import tty from 'node:tty'
 import type { Question } from '../../telemetry/report.ts'
 import { answerTo } from './asking.ts'
 
-/** Whether output that cannot be written ends the process. A broker lives on without its log. */
+/**
+ * Whether a failed write to standard output ends the process. A broker keeps running without its
+ * log.
+ */
 let needsOutput = true
 
 export function watchOutput(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (!needsOutput) return
-    // `samsa consume | head` closes the pipe: that is a normal end.
+    // A closed pipe, as in `samsa consume | head`, is a normal way to exit.
     if (error.code === 'EPIPE') process.exit(0)
     process.stderr.write(`samsa: the output cannot be written: ${error.message}\n`)
     process.exit(1)
@@ -19,28 +23,33 @@ export function watchOutput(): void {
   process.stderr.on('error', () => undefined)
 }
 
-/** Writes a line of a log. From here on what cannot be written is lost. */
+/** Writes a log line. After the first call, failed writes no longer end the process. */
 export function logLine(text: string): void {
   needsOutput = false
   process.stdout.write(text)
 }
 
-/** Node takes back that `nohup` had SIGHUP ignored. What nohup leaves to be seen is that neither
- * output is a terminal's; then the end of a terminal is none of our affair. */
+/**
+ * Makes `nohup` work. Node resets the ignored SIGHUP that it inherits from nohup, so ignore it
+ * again if neither standard output nor standard error is a terminal.
+ */
 export function outliveTerminal(): void {
   if (!isOfTerminal()) process.on('SIGHUP', () => undefined)
 }
 
-/** Set for the nodes of `samsa cluster`, which end with their launcher. */
+/** The environment variable that marks a node of `samsa cluster`, which exits with its launcher. */
 export const OF_CLUSTER = 'NODE_OF_CLUSTER'
 
-/** What stopSignal settles with when all nodes of the cluster stop. */
+/** The value of stopSignal() when the whole cluster is stopping. */
 export const WITH_CLUSTER = 'the end of the cluster'
 
-/** The launcher of a cluster waits for this. */
+/** The IPC message with which a node tells the launcher that it is ready. */
 export const READY = 'ready'
 
-/** `answers` are those to the launcher's questions. */
+/**
+ * Notifies the launcher, if there is one, that this node is ready. `answers` handles the launcher's
+ * queries.
+ */
 export function tellLauncher(answers?: (question: Question) => Promise<unknown>): void {
   if (process.env[OF_CLUSTER] === undefined) return
   if (answers !== undefined) {
@@ -51,8 +60,11 @@ export function tellLauncher(answers?: (question: Question) => Promise<unknown>)
   process.send?.(READY)
 }
 
-/** Settles at the first signal that asks for an end; after it that signal's own effect is back. The
- * end of a terminal is told twice, by the kernel and by the shell. */
+/**
+ * Resolves on the first stop signal. After that, SIGTERM or SIGINT has its default effect again.
+ * SIGHUP stays handled, because a closing terminal sends it twice, from the kernel and from the
+ * shell.
+ */
 export function stopSignal(): Promise<string> {
   return new Promise((resolve) => {
     for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => resolve(signal))
@@ -60,7 +72,7 @@ export function stopSignal(): Promise<string> {
     if (isChildOfNpm()) whenParentIsGone(() => resolve('the end of npm'))
     if (process.env[OF_CLUSTER] !== undefined) {
       process.once('disconnect', () => resolve(WITH_CLUSTER))
-      // A start that failed ends although the launcher is there.
+      // The IPC channel must not keep the process alive after a failed start.
       process.channel?.unref()
       if (!process.connected) resolve(WITH_CLUSTER)
     }
@@ -76,7 +88,7 @@ function isChildOfNpm(): boolean {
     const commandLine = readFileSync(`/proc/${process.ppid}/cmdline`, 'utf8')
     return isWaitingShell(commandLine.split('\0'), script)
   } catch {
-    // The parent is gone already: nothing tells whether it waited for this process.
+    // The parent has already exited, so it is unknown whether it was waiting for this process.
     return false
   }
 }
@@ -93,12 +105,12 @@ function whenParentIsGone(tell: () => void): void {
   const parent = process.ppid
   let wasGone = false
   const checks = setInterval(() => {
-    // Only the second check counts: the end of a terminal reaches the shell and this process at
-    // once, and SIGHUP has to be seen first.
+    // Act only on the second check. A closing terminal signals the shell and this process at the
+    // same time, and the SIGHUP must be handled first.
     if (wasGone) tell()
     wasGone = process.ppid !== parent
   }, PARENT_CHECK_MS).unref()
-  // Under `nohup npm start` the shell ends with its terminal, the broker does not.
+  // Under `nohup npm start`, the shell exits with its terminal but the broker must keep running.
   process.once('SIGHUP', () => clearInterval(checks))
 }
 

@@ -1,5 +1,5 @@
-// The figures of this process under the names that a JVM with Kafka has in Prometheus. Counted from
-// the first question on.
+// Process metrics under the Prometheus names that Apache Kafka's JVM exposes. Garbage collections
+// are counted from the first scrape on.
 import { readFileSync } from 'node:fs'
 import { constants, performance, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks'
 import process from 'node:process'
@@ -58,7 +58,10 @@ export function processMetrics(): MetricFamily[] {
   ]
 }
 
-/** One thread does the work of both kinds of Kafka's. */
+/**
+ * One event loop does the work of Kafka's network threads and request handler threads, so both
+ * metrics have the same value.
+ */
 const IDLE = [
   'kafka_network_socketserver_networkprocessoravgidlepercent',
   'kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent_oneminuterate',
@@ -82,7 +85,10 @@ function watchCollections(): Map<string, Collections> {
   return found
 }
 
-/** [] where the system does not tell. */
+/**
+ * Returns the bytes read from and written to disk, or an empty list if the system does not report
+ * them.
+ */
 function diskBytes(): (readonly [way: 'read' | 'write', bytes: number])[] {
   try {
     const text = readFileSync('/proc/self/io', 'utf8')

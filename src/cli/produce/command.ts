@@ -1,7 +1,7 @@
-// `samsa produce TOPIC`: each line of standard input becomes a record. A part of the input is sent
-// as soon as it is there, so a person typing sees each line arrive; the next part is read when the
-// brokers have it, so a large file needs no memory. A line that is refused is named, and costs the
-// others nothing; a broker that is away is waited for.
+// `samsa produce TOPIC` sends each line of standard input as a record. Each chunk of input is sent
+// immediately, so typed lines arrive at once. The next chunk is read only after the brokers have
+// acknowledged it, so a large file needs little memory. A rejected line is reported and does not
+// affect the others. If a broker is unavailable, the command retries.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
@@ -83,12 +83,15 @@ export async function produce(context: CommandContext, words: readonly string[])
   )
 }
 
-/** How long a broker may be away before the command gives up: Kafka's delivery.timeout.ms. */
+/**
+ * How long to retry while a broker is unavailable. This is the default of Kafka's
+ * delivery.timeout.ms.
+ */
 const PATIENCE_MS = 120_000
 const MOST_NAMED_LINES = 10
 
 class Sender {
-  /** Lines that no broker takes, or that do not fit their schema. */
+  /** The number of lines that the broker rejected or that do not match their schema. */
   refused = 0
   readonly #context: CommandContext
   readonly #client: Client
@@ -97,7 +100,7 @@ class Sender {
   #sent = 0
   #line = 0
   #patience: Alarm | undefined
-  /** Why nothing more can be sent, and the first line that was not. */
+  /** The fatal error, and the first line that was not sent because of it. */
   #failure: Error | undefined
   #lostFrom = Infinity
 
@@ -114,7 +117,7 @@ class Sender {
     this.#producer = new Producer({ client, ...sending, trouble })
   }
 
-  /** Settles when each record has arrived or is refused; rejects when no more can be sent. */
+  /** Resolves when every record has been acknowledged or rejected. Rejects on a fatal error. */
   async send(records: readonly (ProducerRecord | Error | undefined)[]): Promise<void> {
     if (records.length === 0) return
     await new Promise<void>((resolve) => {
@@ -166,12 +169,13 @@ class Sender {
       return
     }
     if (hasCode(error, errors.THROTTLING_QUOTA_EXCEEDED)) {
-      // The broker has said how long it takes, so this wait does not count towards the timeout.
+      // The broker has announced the throttle time, so this wait does not count toward the timeout.
       this.#troubled(null)
       this.#context.error(`samsa: ${error.message}; waiting\n`)
       return
     }
-    // Where the address of another broker is right, this one is more likely down than misnamed.
+    // If another broker's advertised address worked, this broker is probably down rather than
+    // misconfigured, so keep retrying.
     const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
     if (isUnreachable && !this.#client.hasReachedAdvertised) this.#giveUp(error)
     if (this.#patience !== undefined || this.#failure !== undefined) return

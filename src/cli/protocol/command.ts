@@ -1,5 +1,5 @@
-// `samsa protocol`: the messages this program knows, as a table or as JSON in the vocabulary of
-// Kafka's own message files.
+// `samsa protocol` lists the protocol messages that Samsa knows, as a table or as JSON with the
+// field names of Apache Kafka's message definitions.
 import { protocolTables } from '../../../protocol/tables.ts'
 import { type CommandDeclaration, columns, parseArguments } from '../arguments.ts'
 import type { CommandContext } from '../context.ts'

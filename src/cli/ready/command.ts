@@ -1,5 +1,5 @@
-// `samsa ready`: whether a broker answers, for health checks and for scripts that start one and go
-// on.
+// `samsa ready` checks whether a broker responds. It is meant for health checks and for scripts
+// that wait for a broker to start.
 import type { Client } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
@@ -62,7 +62,10 @@ export async function ready(context: CommandContext, words: readonly string[]): 
   }
 }
 
-/** Throws StartFailure. A controller does not serve Metadata: it is ready when it responds. */
+/**
+ * Throws StartFailure if fewer than `min` brokers are live. A controller does not serve Metadata,
+ * so it counts as ready when it responds.
+ */
 async function requireBrokers(client: Client, servers: string, min: number): Promise<void> {
   if (await client.isAtControllers()) return
   const count = (await client.metadata([])).brokers.length
@@ -74,11 +77,13 @@ async function requireBrokers(client: Client, servers: string, min: number): Pro
 interface Asked {
   readonly servers: string
   readonly context: CommandContext
-  /** It has no login there, and is told only that somebody answers. */
+  /**
+   * The command has no credentials for this listener, so it only checks that the broker responds.
+   */
   readonly isGuest: boolean
 }
 
-/** The broker of this file and environment. */
+/** Finds the local broker's address from the properties file, the options and the environment. */
 async function configured(
   context: CommandContext,
   file: string | undefined,

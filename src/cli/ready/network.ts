@@ -1,5 +1,5 @@
-// How `samsa ready` reaches a broker that listens with TLS: whose certificate it is does not matter
-// to who only asks whether requests are served.
+// Connects `samsa ready` to a TLS listener. The broker's certificate is not verified, because the
+// command only checks whether requests are served.
 import type { Listener } from '../../config/listeners.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { usageFailure } from '../../config/start-failure.ts'
@@ -9,7 +9,10 @@ import { StoreError } from '../../security/stores.ts'
 import type { CommandContext } from '../context.ts'
 import { storedTls } from '../shared/stored-tls.ts'
 
-/** Shows the broker its own certificate, which it accepts where it asks for one. */
+/**
+ * Presents the broker's own certificate as the client certificate, in case the listener requires
+ * one.
+ */
 export async function readyNetwork(
   context: CommandContext,
   config: BrokerConfig,

@@ -1,4 +1,4 @@
-// `samsa rest-proxy`: a REST proxy for any Kafka cluster, in a process of its own.
+// `samsa rest-proxy` runs a REST proxy for any Kafka cluster, in its own process.
 import { keepProcessAlive } from '../../../base/clock.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Network } from '../../net/network.ts'
@@ -90,7 +90,10 @@ export async function restProxy(
   }
 }
 
-/** Users with a login reach Kafka with it. Without logins all have the proxy's `own` way there. */
+/**
+ * Returns the function that authenticates HTTP callers. Authenticated users connect to Kafka with
+ * their own credentials. Without authentication, everyone shares the proxy's `own` network.
+ */
 async function usersOf(
   context: CommandContext,
   given: { settings: ProxySettings; file: string | undefined; network: Network; own: Network },
@@ -122,7 +125,7 @@ async function usersOf(
   }
 }
 
-/** Throws StartFailure. */
+/** Loads the TLS settings for the schema registry. Throws StartFailure. */
 function registryTls(context: CommandContext, { registryTls: tls }: ProxySettings): ClientTls {
   try {
     return storesOf(context, { tls })

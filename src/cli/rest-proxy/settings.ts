@@ -1,5 +1,5 @@
-// The settings of `samsa rest-proxy`, under the keys of Confluent's proxy and its variables
-// KAFKA_REST_...
+// Reads the settings of `samsa rest-proxy`, which uses the keys of Confluent REST Proxy and its
+// KAFKA_REST_* environment variables.
 import { usageFailure } from '../../config/start-failure.ts'
 import type { ProtobufJson } from '../../addons/rest-proxy/schemas.ts'
 import type { CommandContext } from '../context.ts'
@@ -12,7 +12,10 @@ import {
 
 export interface ProxySettings extends ServerSettings {
   readonly registryUrl: string | undefined
-  /** At the registry: that of its URL, this one, or that of the proxy's user. */
+  /**
+   * The credentials for the registry. If undefined, those in the registry's URL are used. 'of the
+   * user' passes on those of the proxy's caller.
+   */
   readonly registryLogin: undefined | { username: string; password: string } | 'of the user'
   readonly registryTls: ReadonlyMap<string, string>
   readonly advertised: string | undefined
@@ -22,10 +25,13 @@ export interface ProxySettings extends ServerSettings {
 
 const DEFAULT_PORT = 8082
 const OF_CLIENT = /^client\.((security|sasl|ssl)\..*)$/
-/** For Java, and what Kubernetes sets for a service of this name. */
+/**
+ * Keys that are ignored without a warning: JVM options, and the variables that Kubernetes sets for
+ * a service of this name.
+ */
 const NO_SETTING = /^((.+\.)?opts|jmx\..*|cub\..*|log4j\..*|service\..*|port\.\d+.*)$/
 
-/** Throws StartFailure. */
+/** Returns the proxy's settings. Throws StartFailure if one is invalid. */
 export function proxySettings(
   context: CommandContext,
   words: ServerWords & { readonly registry: string | undefined },
@@ -71,6 +77,6 @@ function checkedUrl(url: string | undefined): string | undefined {
       ? /^https?:\/\//i.test(one) && URL.canParse(one)
       : URL.canParse(`http://${one}`)
   if (url === undefined || url.split(/,\s*(?=https?:)/).every(isUrl)) return url
-  // The text is not shown: it may hold a password.
+  // The message omits the value, because it may contain a password.
   throw usageFailure('The address of a schema registry is a URL such as http://localhost:8081.')
 }

@@ -1,5 +1,5 @@
-// What stands behind the two ports of `samsa run`: a broker, and one more for each further test
-// worker.
+// Creates the brokers behind the Kafka port and the control port of `samsa run`: one at first, and
+// another for each additional test worker.
 import type { Network } from '../../net/network.ts'
 import { Clusters } from '../../testing/clusters.ts'
 import type { ControlTarget } from '../../testing/control-port.ts'
@@ -14,7 +14,7 @@ import { Workers } from './workers.ts'
 interface Surroundings {
   readonly programs: Programs
   readonly network: Network
-  /** A line for people. */
+  /** Prints a message for the user. */
   readonly say: (sentence: string) => void
 }
 
@@ -31,7 +31,8 @@ export function brokerForEach(
   const workers = new Workers({
     programs,
     clusters,
-    // Otherwise clients are told the address to which they connected, which is that of the first.
+    // Give each worker's broker its own port. Otherwise it would advertise the address that the
+    // client connected to, which is the first broker's.
     own: answersByConnection(options) ? { config: { listeners: 'PLAINTEXT://127.0.0.1:0' } } : {},
     before: async () => {
       const { requests } = started!.instruments.traffic

@@ -1,4 +1,4 @@
-// `samsa run -- COMMAND`: a command with a broker of its own, in memory, for as long as it takes.
+// `samsa run -- COMMAND` runs a command with an in-memory broker that lives as long as the command.
 import { usageFailure } from '../../config/start-failure.ts'
 import { createLogger } from '../../../base/logger.ts'
 import { Clusters } from '../../testing/clusters.ts'
@@ -69,7 +69,7 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
     ...(options.user.length > 0 && { users: Object.fromEntries(options.user.map(userIn)) }),
     ...(options.tls && { tls: true }),
     ...(options['schema-registry'] && { schemaRegistry: true }),
-    // The terminal is the command's.
+    // Log only errors, because the terminal belongs to the command.
     log: createLogger({ level: 'error', clock: context.clock, write: context.error }),
   }
   const programs = options.shared ? undefined : await context.programs?.()
@@ -124,7 +124,7 @@ function setting(text: string): readonly [string, string] {
   throw usageFailure(`--set is '${text}': expected is KEY=VALUE.`)
 }
 
-/** No message repeats the password. */
+/** Parses NAME:PASSWORD. The error message omits the value, because it contains a password. */
 function userIn(text: string): readonly [string, string] {
   const at = text.indexOf(':')
   if (at > 0 && at < text.length - 1) return [text.slice(0, at), text.slice(at + 1)]

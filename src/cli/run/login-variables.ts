@@ -1,5 +1,5 @@
-// How the command of `samsa run` logs in where its broker asks for it: variables, and files for
-// what programs read from files.
+// Passes TLS and SASL settings to the command of `samsa run`, in environment variables and
+// temporary files.
 import type { ClientSettings } from '../../testing/access.ts'
 import type { CommandContext } from '../context.ts'
 
@@ -9,7 +9,7 @@ export interface LoginVariables {
   forget(): void
 }
 
-/** By the properties of librdkafka that say the same. */
+/** The environment variable for each librdkafka property. */
 const NAMES = {
   'security.protocol': 'KAFKA_SECURITY_PROTOCOL',
   'sasl.mechanisms': 'KAFKA_SASL_MECHANISM',
@@ -31,7 +31,7 @@ export function loginVariables(
   const folder = machine.temporary()
   const forget = (): void => folder.remove()
   const properties = `${folder.path}/client.properties`
-  // A line break would end the value.
+  // Escape the values, because a line break would end them.
   const lines = Object.entries(java).map(([key, value]) => `${key}=${escaped(value)}\n`)
   machine.keepSecret(properties, lines.join(''))
   const variables = { ...Object.fromEntries(found), KAFKA_CLIENT_PROPERTIES: properties }

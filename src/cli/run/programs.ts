@@ -1,6 +1,6 @@
-// Which program of this machine has opened a connection, and who has started it. Linux tells it in
-// /proc, other systems through lsof and ps. A program that cannot be found, such as one in a
-// container, has no answer here.
+// Finds the local process that opened a TCP connection, and its ancestors. It reads /proc on Linux
+// and runs lsof and ps elsewhere. Processes that are not visible, such as those in a container, are
+// not found.
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import process from 'node:process'
@@ -8,23 +8,25 @@ import { hasPosixTools } from '../platform/spawn.ts'
 
 export interface Program {
   readonly pid: number
-  /** Tells it from a later one with the same pid. */
+  /** The start time, which distinguishes the process from a later one with the same pid. */
   readonly begun: string
   readonly parent: number
-  /** Its words with spaces between them. */
+  /** The command line, joined with spaces. */
   readonly command: string
 }
 
 export interface Connection {
-  /** Port of the program that has connected. */
+  /** The client's port. */
   readonly from: number
-  /** The port to which it has connected. */
+  /** The server's port. */
   readonly to: number
 }
 
 export interface Programs {
-  /** The one that holds the connection, the one that has started it, and so on; empty where it is
-   * not known. */
+  /**
+   * Returns the process that holds the connection, then its parent, and so on. The list is empty if
+   * the process is unknown.
+   */
   behind(connection: Connection): Promise<readonly Program[]>
   isRunning(program: Program): Promise<boolean>
 }
@@ -34,7 +36,10 @@ export function programsHere(): Programs {
 }
 
 export class LinuxPrograms implements Programs {
-  /** Those that have held a connection: most of them make several. */
+  /**
+   * Processes that have held a connection before. They are checked first, because most clients open
+   * several.
+   */
   readonly #known = new Set<number>()
 
   behind(connection: Connection): Promise<readonly Program[]> {
@@ -48,7 +53,10 @@ export class LinuxPrograms implements Programs {
     return Promise.resolve(linuxProgram(pid)?.begun === begun)
   }
 
-  /** What this process has started comes first; of the others only a daemon that runs tests. */
+  /**
+   * Searches the descendants of this process first. Among the other processes, only a daemon that
+   * runs tests is likely to match.
+   */
   #find(socket: string): number | undefined {
     const all = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
     const parents = new Map(all.map((name) => [Number(name), statOf(Number(name))?.parent ?? 0]))
@@ -66,10 +74,10 @@ export class LinuxPrograms implements Programs {
   }
 }
 
-/** `socket:[12345]`, as it is called among the open files of its program. */
+/** Returns the socket's name in /proc/PID/fd, such as `socket:[12345]`. */
 function socketOf({ from, to }: Connection): string | undefined {
   const hex = (port: number): string => port.toString(16).toUpperCase().padStart(4, '0')
-  // Addresses, state, queues, timer, retransmits, user, timeout, inode.
+  // The columns are addresses, state, queues, timer, retransmits, user, timeout and inode.
   const line = new RegExp(`:${hex(from)} [0-9A-F]+:${hex(to)}(?: +\\S+){5} +\\d+ +(\\d+) `)
   for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {
     const inode = line.exec(textOf(table) ?? '')?.[1]
@@ -85,12 +93,12 @@ function holds(pid: number, socket: string): boolean {
       try {
         return readlinkSync(`${folder}/${name}`) === socket
       } catch {
-        // It was closed meanwhile.
+        // The descriptor has just been closed.
         return false
       }
     })
   } catch {
-    // It has ended, or belongs to another user.
+    // The process has exited or belongs to another user.
     return false
   }
 }
@@ -105,7 +113,7 @@ function linuxProgram(pid: number): Program | undefined {
 function statOf(pid: number): { readonly parent: number; readonly begun: string } | undefined {
   const text = textOf(`/proc/${pid}/stat`)
   if (text === undefined) return undefined
-  // The name in front may have spaces and brackets of its own.
+  // Skip the process name, which may itself contain spaces and parentheses.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
   return { parent: Number(fields[1]), begun: fields[19]! }
 }
@@ -118,7 +126,7 @@ function textOf(file: string): string | undefined {
   }
 }
 
-/** For macOS and its like. */
+/** The implementation for macOS and other Unix systems without /proc. */
 export class ListedPrograms implements Programs {
   async behind({ from, to }: Connection): Promise<readonly Program[]> {
     const files = await output('lsof', ['-nP', `-iTCP:${from}`, '-Fpn'])
@@ -136,7 +144,10 @@ export class ListedPrograms implements Programs {
 
 const PS_COLUMNS = 'pid=,ppid=,lstart=,command='
 
-/** lsof names a process, then its files: p123, f7, n127.0.0.1:50000->127.0.0.1:9092. */
+/**
+ * Parses the output of lsof, which lists a process and then its files: p123, f7,
+ * n127.0.0.1:50000->127.0.0.1:9092.
+ */
 export function holderIn(text: string, { from, to }: Connection): number | undefined {
   let pid: number | undefined
   for (const line of text.split('\n')) {
@@ -149,7 +160,7 @@ export function holderIn(text: string, { from, to }: Connection): number | undef
 }
 
 export function programsIn(text: string): ReadonlyMap<number, Program> {
-  // The start is five words: Mon Dec 21 00:12:54 2026.
+  // The start time consists of five words, such as Mon Dec 21 00:12:54 2026.
   const lines = text.matchAll(/^ *(\d+) +(\d+) +((?:\S+ +){4}\S+) +(.*)$/gm)
   return new Map(
     Array.from(lines, ([, pid, parent, begun, command]) => [
@@ -159,7 +170,7 @@ export function programsIn(text: string): ReadonlyMap<number, Program> {
   )
 }
 
-/** Empty where there is no such tool. */
+/** Returns the tool's output, or '' if it is not installed. */
 function output(program: string, words: readonly string[]): Promise<string> {
   if (!hasPosixTools(process.platform)) return Promise.resolve('')
   return new Promise((resolve) => {

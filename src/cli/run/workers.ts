@@ -1,5 +1,5 @@
-// Parallel test workers of `samsa run`: they inherit one address, and behind it each finds a broker
-// of its own. The program that connects tells to which worker it belongs.
+// Gives each parallel test worker of `samsa run` its own broker. All workers inherit the same
+// address, so each connection is routed by looking up the process that opened it.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Socket } from '../../net/network.ts'
 import type { Cluster, Clusters } from '../../testing/clusters.ts'
@@ -8,12 +8,12 @@ import type { StartKafkaOptions } from '../../testing/start-kafka.ts'
 import type { Accept, Porter } from '../../net/shared-port.ts'
 import type { Connection, Program, Programs } from './programs.ts'
 
-/** What the processes look like in which test runners run tests beside each other. */
+/** Patterns that match the command lines of the worker processes of common test runners. */
 const WORKERS: readonly RegExp[] = [
-  // pytest-xdist; the second with setproctitle.
+  // pytest-xdist, without and with setproctitle.
   / -c import sys;exec\(eval\(sys\.stdin\.readline\(\)\)\)$/,
   /^\[pytest-xdist /,
-  // go test, for each package.
+  // go test, which runs one process per package.
   /^(?:.*\/)?[^/]+\.test -test\./,
   // Maven's Surefire and Failsafe.
   /\/surefirebooter[^/]*\.jar /,
@@ -21,45 +21,54 @@ const WORKERS: readonly RegExp[] = [
   /\/vitest\/dist\/workers\/forks\.js$/,
 ]
 
-/** The worker to which the first of these belongs, the eldest where they are nested. */
+/**
+ * Finds the worker among a process and its ancestors. If workers are nested, it returns the
+ * outermost.
+ */
 export function workerAmong(programs: readonly Program[]): Program | undefined {
   return programs.findLast(({ command }) => WORKERS.some((pattern) => pattern.test(command)))
 }
 
-/** What others have left at the first broker before the first worker came. */
+/** The state of the first broker before the first worker connected. */
 export interface Before {
   readonly topics: Readonly<Record<string, TopicDeclaration>>
-  /** Records on which tests may rely. */
+  /** Whether records were produced, which tests may rely on. */
   readonly hasRecords: boolean
 }
 
 export interface WorkersOptions {
   readonly programs: Programs
   readonly clusters: Clusters
-  /** What the broker of a further worker has besides the usual. */
+  /** Extra options for the brokers of additional workers. */
   readonly own: StartKafkaOptions
-  /** Asked once, before the first worker is served. */
+  /** Called once, before the first worker is served. */
   before(): Promise<Before>
-  /** Of the first broker's schema registry, behind which each worker finds its own too. */
+  /**
+   * Returns the port of the first broker's schema registry. Connections to it are also routed per
+   * worker.
+   */
   readonly registryPort?: () => number | undefined
-  /** A line for people. */
+  /** Prints a message for the user. */
   readonly say: (sentence: string) => void
 }
 
 /**
- * The first worker has the first broker, so that nothing changes where there is only one. Others
- * share it where they have to: it holds records that were written before, or a program that is no
- * worker, such as a server that all of them test, is connected.
+ * Routes connections to the broker of their worker. The first worker uses the first broker, so
+ * nothing changes if there is only one worker. Later workers share that broker if it already held
+ * records, or if another process is connected to it, such as a server under test.
  */
 export class Workers implements Porter {
   readonly #options: WorkersOptions
-  /** By pid and start of the worker; undefined: the first broker. */
+  /**
+   * The cluster of each worker, keyed by its pid and start time. undefined stands for the first
+   * broker.
+   */
   readonly #homes = new Map<string, Promise<Cluster | undefined>>()
-  /** The workers with a broker of their own, by its name. */
+  /** The workers that have their own broker, keyed by the name of its cluster. */
   readonly #owners = new Map<string, Program>()
-  /** Who holds the connections to the first port. */
+  /** The processes behind each connection to the shared port. */
   readonly #connections = new Map<Socket, Promise<readonly Program[]>>()
-  /** Pids of the workers and of what has started them. */
+  /** The pids of the workers and their relatives in the process chain. */
   readonly #runners = new Set<number>()
   #before: Promise<Before> | undefined
   #mustShare = false
@@ -85,7 +94,7 @@ export class Workers implements Porter {
     this.#connections.delete(socket)
   }
 
-  /** The broker of the program that has opened this connection to the control port. */
+  /** Returns the broker of the process that opened this connection to the control port. */
   async kafkaOf(connection: Connection): Promise<TestKafka> {
     const home = await this.#homeOf(await this.#options.programs.behind(connection))
     return home?.kafka ?? this.#options.clusters.first
@@ -126,12 +135,12 @@ export class Workers implements Porter {
     return cluster
   }
 
-  /** Whether a program is connected that neither is a worker nor has started one. */
+  /** Whether a process is connected that is neither a worker nor the ancestor of one. */
   async #hasGuest(): Promise<boolean> {
     for (const looking of Array.from(this.#connections.values())) {
       const [guest, ...others] = await looking
       if (guest === undefined || !this.#isGuest([guest, ...others])) continue
-      // Its end may not have been noticed yet.
+      // The process may have exited without its connection being closed yet.
       if (await this.#options.programs.isRunning(guest)) return true
     }
     return false

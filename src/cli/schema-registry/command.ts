@@ -1,4 +1,4 @@
-// `samsa schema-registry`: a registry for any Kafka cluster, in a process of its own.
+// `samsa schema-registry` runs a schema registry for any Kafka cluster, in its own process.
 import { keepProcessAlive } from '../../../base/clock.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { ClientTls } from '../../net/tls-network.ts'

@@ -1,5 +1,5 @@
-// What `samsa schema-registry` and `samsa start --schema-registry-port` put together alike: the
-// port, and a registry over a Kafka cluster that parses schemas in a thread.
+// The setup that `samsa schema-registry` and `samsa start --schema-registry-port` share: the HTTP
+// port, and a registry that is backed by Kafka and parses schemas in a worker thread.
 import path from 'node:path'
 import type { ClientOptions } from '../../client/client.ts'
 import {
@@ -16,7 +16,7 @@ import type { CommandContext } from '../context.ts'
 import { taken } from '../servers/rest-ports.ts'
 import { version } from '../version.ts'
 
-/** Those of Confluent's registry. */
+/** The defaults of Confluent Schema Registry. */
 export const USUAL = {
   topic: '_schemas',
   groupId: 'schema-registry',
@@ -26,7 +26,10 @@ export const USUAL = {
 
 const REQUEST_TIMEOUT_MS = 10_000
 
-/** `option` chooses the port, for the message. Rejects with StartFailure. */
+/**
+ * Opens the registry's port. `option` is the option to suggest if that fails. Rejects with
+ * StartFailure.
+ */
 export function takePort(
   options: Parameters<typeof openRegistryPort>[0],
   option: string,

@@ -1,5 +1,6 @@
-// The settings of `samsa schema-registry`, under the keys of Confluent's registry: from its
-// properties file, then from variables SCHEMA_REGISTRY_..., then from the command line.
+// Reads the settings of `samsa schema-registry`, which uses the keys of Confluent Schema Registry.
+// The command line overrides SCHEMA_REGISTRY_* environment variables, which override the properties
+// file.
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Level } from '../../addons/registry/config.ts'
 import { LEVELS } from '../../addons/registry/index.ts'
@@ -22,12 +23,15 @@ export interface RegistrySettings extends ServerSettings {
 
 const PREFIX = 'SCHEMA_REGISTRY_'
 const OF_CLIENT = /^kafkastore\.((security|sasl|ssl)\..*)$/
-/** For clients of a registry, for Java, and what Kubernetes sets for a service of this name. */
+/**
+ * Keys that are ignored without a warning: settings for registry clients, JVM options, and the
+ * variables that Kubernetes sets for a service of this name.
+ */
 const NO_SETTING =
   /^(url|basic\.auth\..*|(.+\.)?opts|jmx\..*|cub\..*|log4j\..*|service\..*|port\.\d+.*)$/
 const DEFAULT_PORT = 8081
 
-/** Throws StartFailure. */
+/** Returns the registry's settings. Throws StartFailure if one is invalid. */
 export function registrySettings(context: CommandContext, words: ServerWords): RegistrySettings {
   const keys = keysOf(context, PREFIX, words)
   const { take, section, choice } = keys

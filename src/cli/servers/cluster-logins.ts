@@ -1,5 +1,5 @@
-// Logins by Basic at a port that stands beside any cluster: name and password are right if the
-// cluster lets that user in, and the cluster says what the user may do.
+// HTTP Basic authentication for a standalone registry or proxy. Credentials are valid if the Kafka
+// cluster accepts them over SASL, and the cluster's ACLs decide what the user may do.
 import { createHmac } from 'node:crypto'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { type Client, connectClient } from '../../client/client.ts'
@@ -15,15 +15,15 @@ import type { CommandContext } from '../context.ts'
 export interface LoginCluster {
   readonly network: Network
   readonly bootstrap: readonly Address[]
-  /** Of this program; users log in by the same mechanism. */
+  /** The server's own client settings. Users are authenticated with the same SASL mechanism. */
   readonly security: ClientSecurity & { readonly login: ClientLogin }
 }
 
-/** A password that was changed is accepted for so long. */
+/** How long a successful authentication is cached. An old password stays valid for this long. */
 const KNOWN_MS = 30_000
 const MOST_KNOWN = 1000
 const REQUEST_TIMEOUT_MS = 10_000
-/** The bit of WRITE among a topic's authorized operations. */
+/** The bit for WRITE in a topic's authorized operations. */
 const MAY_WRITE = 1 << 4
 
 export function clusterLogins(

@@ -1,11 +1,14 @@
-// The ports of schema registry and REST proxy: how they are taken, named, and tell users apart.
+// Helpers for the HTTP ports of the schema registry and the REST proxy.
 import { createHmac } from 'node:crypto'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { Address } from '../../net/network.ts'
 import type { CommandContext } from '../context.ts'
 import { bracketed } from '../shared/hints.ts'
 
-/** `what` names the port and `option` chooses it, for the message. Rejects with StartFailure. */
+/**
+ * Waits for a port to open and converts a failure into StartFailure. `what` names the service and
+ * its port, and `option` is the option that changes the port.
+ */
 export async function taken<Port>(
   opening: Promise<Port>,
   what: string,
@@ -25,13 +28,16 @@ export function isWildcard(host: string): boolean {
   return ['', '0.0.0.0', '::'].includes(host)
 }
 
-/** For people on this machine. */
+/** Returns the URL to print for users on this machine. */
 export function localUrl(scheme: string, { host, port }: Address): string {
   const isHere = isWildcard(host) || host === '127.0.0.1'
   return `${scheme}://${isHere ? 'localhost' : bracketed(host)}:${port}`
 }
 
-/** Names a login without keeping its password. */
+/**
+ * Returns a function that derives a session key from credentials, so that the password need not be
+ * stored.
+ */
 export function sessionKeys({ random }: CommandContext): (...parts: unknown[]) => string {
   const secret = random.bytes(32)
   return (...parts) => createHmac('sha256', secret).update(JSON.stringify(parts)).digest('base64')

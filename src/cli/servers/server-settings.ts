@@ -1,5 +1,6 @@
-// How `samsa schema-registry` and `samsa rest-proxy` are set up, as Confluent's servers are: by a
-// properties file, then by variables with a prefix, then by the command line.
+// Reads the settings of `samsa schema-registry` and `samsa rest-proxy` in the same way as
+// Confluent's servers do. The command line overrides prefixed environment variables, which override
+// the properties file.
 import { dotted } from '../../config/environment.ts'
 import { parseProperties } from '../../config/properties.ts'
 import { usageFailure } from '../../config/start-failure.ts'
@@ -9,17 +10,19 @@ import { type CommandContext, readText } from '../context.ts'
 import { isWildcard } from './rest-ports.ts'
 
 export interface ServerSettings {
-  /** HOST:PORT with commas; undefined: the usual one. */
+  /** The bootstrap servers, separated by commas. Defaults to localhost:9092. */
   readonly servers: string | undefined
-  /** Properties of the client of the cluster. */
+  /** The client properties for connecting to the cluster. */
   readonly client: ReadonlyMap<string, string>
   readonly listeners: readonly (Address & { readonly scheme: 'http' | 'https' })[]
-  /** The keys that begin with `ssl.`, for listeners and for other registries. */
+  /** The `ssl.*` keys, used for the listeners and for connections to other registries. */
   readonly tls: ReadonlyMap<string, string>
   readonly hostName: string | undefined
-  /** undefined: as the cluster asks for a login. */
+  /**
+   * Whether callers must authenticate. By default they must if the cluster requires authentication.
+   */
   readonly asksForLogin: boolean | undefined
-  /** Keys that were given and have no effect here. */
+  /** The keys that were set but are not supported. */
   readonly idle: readonly string[]
 }
 
@@ -30,12 +33,15 @@ export interface ServerWords {
   readonly set: readonly string[]
 }
 
-/** Each key is given out once. Of several names, the first with a value counts. */
+/**
+ * Consumes configuration keys, so that the unused ones can be reported. If several names are given,
+ * the first that has a value is used.
+ */
 export interface Keys {
   readonly take: (...names: string[]) => string | undefined
-  /** By the pattern's first group. */
+  /** Takes all keys that match, and returns them under the name in the pattern's first group. */
   readonly section: (pattern: RegExp) => Map<string, string>
-  /** Throws StartFailure. */
+  /** Takes a key whose value must be one of `words`. Throws StartFailure otherwise. */
   readonly choice: <Word extends string>(
     words: readonly Word[],
     ...names: string[]
@@ -43,7 +49,7 @@ export interface Keys {
   readonly left: () => string[]
 }
 
-/** Throws StartFailure. */
+/** Collects the settings from all sources. Throws StartFailure. */
 export function keysOf(context: CommandContext, prefix: string, typed: ServerWords): Keys {
   const given = entriesOf(context, prefix, typed)
   const take = (...names: string[]): string | undefined => {
@@ -86,7 +92,10 @@ function entriesOf(
   return given
 }
 
-/** Outside a container the default is this machine's own interface. */
+/**
+ * Parses the listeners. Outside a container, the default is to listen on the loopback interface
+ * only.
+ */
 export function listenersOf(
   { environment }: CommandContext,
   { take }: Keys,

@@ -1,5 +1,5 @@
-// What `samsa schema-registry` and `samsa rest-proxy` do alike at their start: wait for the cluster,
-// and find out how their users come in.
+// The startup steps that `samsa schema-registry` and `samsa rest-proxy` share: waiting for the
+// cluster, and setting up authentication and TLS.
 import { parseProperties } from '../../config/properties.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { Network } from '../../net/network.ts'
@@ -27,13 +27,16 @@ export const WAIT_OPTION = {
 
 const RETRY_MS = 250
 
-/** Throws StartFailure. */
+/** Parses the value of --wait. Throws StartFailure. */
 export function secondsToWait(wait = '0'): number {
   if (/^\d{1,6}$/.test(wait)) return Number(wait)
   throw usageFailure(`--wait is '${wait}': allowed is a whole number of seconds.`)
 }
 
-/** False: the program is to stop. Rejects with StartFailure when the time is over. */
+/**
+ * Waits until the cluster has a live broker. Returns false if a stop signal arrives first, and
+ * rejects with StartFailure on timeout.
+ */
 export async function reached(
   context: CommandContext,
   servers: string | undefined,
@@ -54,8 +57,11 @@ export async function reached(
   }
 }
 
-/** A server is no way around the login of its cluster, unless it is told so: undefined. `who` names
- * it in messages. */
+/**
+ * Returns the cluster against which callers are authenticated, or undefined if they need no
+ * password. The server must not become a way around the cluster's authentication, unless the user
+ * turns the check off. `who` names the server in messages.
+ */
 export async function loginCluster(
   context: CommandContext,
   {
@@ -107,12 +113,15 @@ export function listeningTls(
   }
 }
 
-/** Throws StoreError. */
+/** Loads the keystore and truststore. Throws StoreError. */
 export function storesOf({ fs }: CommandContext, { tls }: Pick<ServerSettings, 'tls'>): ClientTls {
   return clientTls((name) => tls.get(name) ?? null, storeReader(fs))
 }
 
-/** Throws StartFailure. */
+/**
+ * Returns whether clients must present a certificate. Throws StartFailure if the setting is
+ * invalid.
+ */
 function clientCertificateOf({ tls }: ServerSettings): 'none' | 'requested' | 'required' {
   const old = tls.get('ssl.client.auth')?.toLowerCase() === 'true' ? 'required' : 'none'
   const word = tls.get('ssl.client.authentication')?.toLowerCase() ?? old

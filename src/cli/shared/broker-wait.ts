@@ -5,7 +5,7 @@ import { PeerError } from '../../net/peer.ts'
 import { LoginUnanswered } from '../../net/session.ts'
 
 export interface BrokerWait {
-  /** Infinity waits until `signal` is aborted. */
+  /** The maximum time to wait. With Infinity, only `signal` ends the wait. */
   readonly timeoutMs: number
   readonly signal?: AbortSignal | undefined
   /** Called once, with the latest error, if the wait is long enough for a user to notice. */

@@ -1,8 +1,8 @@
-// Where the files are that the build makes.
+// Locates the build output.
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** dist/, also when the program runs from its source. */
+/** Returns the path of dist/, even if the program is running from source. */
 export function builtFiles(): string {
   const here = path.dirname(fileURLToPath(import.meta.url))
   return path.basename(here) === 'dist' ? here : path.resolve(here, '../../../dist')

@@ -1,12 +1,14 @@
-// --command-config FILE: how a command logs in, in the properties of Java's clients.
+// Implements --command-config FILE, which configures TLS and SASL with Java client properties.
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { parseProperties } from '../../config/properties.ts'
 import type { ClientProperties } from '../../security/client-security.ts'
 import { type CommandContext, latestText, readText } from '../context.ts'
 
-/** The same command on a network whose connections are encrypted and logged in as the file says.
- * `given` are properties of the command line, which win over those of the file. Throws StartFailure
- * when somebody connects and they are wrong. */
+/**
+ * Returns a context whose network uses the TLS and SASL settings in the file. `given` holds
+ * properties from the command line, which take precedence. If the settings are invalid, `network()`
+ * rejects with StartFailure.
+ */
 export function withCommandConfig(
   context: CommandContext,
   path: string | undefined,
@@ -43,7 +45,10 @@ export function withCommandConfig(
   }
 }
 
-/** The file may come to name other stores. One that is gone or half written changes nothing. */
+/**
+ * Returns a function that rereads the file, which may come to name other keystores. A missing or
+ * half-written file is ignored.
+ */
 function latestProperties(
   context: CommandContext,
   path: string,

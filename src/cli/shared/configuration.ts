@@ -1,4 +1,4 @@
-// The options with which `start`, `config` and `storage` say what the configuration is.
+// The options with which `start`, `config`, `ready` and `mirror` specify the broker configuration.
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { Environment } from '../../config/environment.ts'
@@ -32,8 +32,10 @@ export const CONFIGURATION_OPTIONS = {
   'strict-config': { type: 'boolean', doc: 'Makes an unknown key in the file an error.' },
 } as const
 
-/** Settings of a broker that tests control: every Fetch says whole what it asks for, and records
- * age on the clock that a test moves. */
+/**
+ * The settings for a broker that is controlled by tests. Fetch sessions are off, so that every
+ * Fetch request lists all its partitions, and records age by the clock that the test advances.
+ */
 export const CONTROLLED = [
   'max.incremental.fetch.session.cache.slots=0',
   'samsa.record.age=arrival',
@@ -48,7 +50,7 @@ export interface ConfigurationOptions {
   readonly defaultListeners?: string | undefined
 }
 
-/** Throws StartFailure (exit code 2). */
+/** Loads the broker configuration. Throws StartFailure with exit code 2 if it is invalid. */
 export function loadConfiguration(
   context: CommandContext,
   file: string | undefined,
@@ -73,7 +75,10 @@ export function loadConfiguration(
   })
 }
 
-/** In a container it may have what the images of others know. Throws StartFailure. */
+/**
+ * Returns the environment. In a container, it also translates the security variables of other Kafka
+ * images. Throws StartFailure.
+ */
 function environmentOf({ environment, fs }: CommandContext): Environment {
   if (environment['SAMSA_CONTAINER'] !== 'true') return environment
   return withImageSecurity(environment, imageFiles(fs))
@@ -86,7 +91,7 @@ export function imageFiles(fs: FileSystem): ReadText {
   }
 }
 
-/** Throws StartFailure. */
+/** Parses a port number. Throws StartFailure. */
 export function portNumber(option: string, text: string): number {
   const port = Number(text)
   if (!/^\d{1,5}$/.test(text) || port > 65_535) {

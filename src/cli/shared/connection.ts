@@ -1,5 +1,4 @@
-// How the commands that talk to a broker reach it, and one sentence for what a broker or the way to
-// it can answer instead.
+// Connects a command to a cluster, and turns client errors into messages for the user.
 import { errors } from '../../../protocol/errors.ts'
 import { Client, ClientError, KafkaError } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
@@ -23,7 +22,7 @@ export const CONNECTION_OPTIONS = {
 } as const
 
 const DEFAULT_PORT = 9092
-/** Their messages say all. */
+/** The error codes whose messages need no further explanation. */
 const REFUSALS: readonly string[] = ['UNREACHABLE', 'LOGIN_REFUSED']
 
 interface ClientSettings {
@@ -32,8 +31,10 @@ interface ClientSettings {
   readonly wait?: BrokerWait
 }
 
-/** Runs `use` with a connected client and closes it. Throws StartFailure for what a person can
- * mend. */
+/**
+ * Runs `use` with a connected client and then closes it. Client and broker errors are thrown as
+ * StartFailure.
+ */
 export async function withClient<Result>(
   context: CommandContext,
   servers: string | undefined,
@@ -43,7 +44,7 @@ export async function withClient<Result>(
   const bootstrap = bootstrapOf(servers)
   const network = await context.network()
   const client = new Client({ network, clock: context.clock, bootstrap, clientId })
-  // While no broker can be reached nothing else keeps the process, which tries again.
+  // Keep the process alive while the client is retrying and no socket is open.
   const awake = setInterval(() => undefined, 60_000)
   try {
     await (wait === undefined ? client.bootstrap() : waitForBroker(client, wait))
@@ -56,7 +57,7 @@ export async function withClient<Result>(
   }
 }
 
-/** The brokers that --bootstrap-server, or another option, names. Throws StartFailure. */
+/** Parses the addresses in --bootstrap-server or a similar option. Throws StartFailure. */
 export function bootstrapOf(servers: string | undefined, option = '--bootstrap-server'): Address[] {
   return (servers ?? `localhost:${DEFAULT_PORT}`).split(',').map((text) => addressOf(text, option))
 }
@@ -74,8 +75,10 @@ function addressOf(text: string, option: string): Address {
   return { host: match[1] ?? match[2]!, port }
 }
 
-/** What a client failed with as a StartFailure; other errors are returned as they are. `ifNobody`
- * is the advice where nothing listens. */
+/**
+ * Converts a client error into a StartFailure, and returns other errors unchanged. `ifNobody` is
+ * the advice to give if nothing is listening.
+ */
 export function asSentence(
   error: unknown,
   bootstrap: readonly Address[],
@@ -109,13 +112,17 @@ export function asSentence(
   return error
 }
 
-/** What makes `samsa start` answer at the address that was tried. */
+/**
+ * Returns the --port option with which `samsa start` would listen on the address that was tried.
+ */
 function portOption([first]: readonly Address[]): string {
   return first === undefined || first.port === DEFAULT_PORT ? '' : ` --port ${first.port}`
 }
 
-/** The sentence for a topic that is not there; other failures are returned as they are. `more` is
- * what else the command can do. */
+/**
+ * Converts an unknown-topic error into a StartFailure, and returns other errors unchanged. `more`
+ * is appended to the advice.
+ */
 export function unknownTopic(error: unknown, topic: string, more = ''): unknown {
   const isUnknown =
     error instanceof KafkaError && error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION

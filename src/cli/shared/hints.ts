@@ -1,12 +1,14 @@
-// Commands that people paste: the program as it was started, and the address at which a client on
-// this machine reaches the broker.
+// Helpers for printing commands that users can copy. They use the name under which the program was
+// started, and an address that works from this machine.
 import type { BrokerConfig } from '../../config/load.ts'
 import type { Listener } from '../../config/listeners.ts'
 import { nameOfLevel, NEWEST_RELEASED_LEVEL } from '../../broker/controller/releases.ts'
 import { echoInto, quoted } from '../platform/shell.ts'
 
-/** Sentences and examples call this program `samsa`; here it gets the name by which it was started
- * (`npx samsa`, `bin/samsa`), where a command follows. */
+/**
+ * Replaces `samsa` in the commands in `text` with the way the program was invoked, such as `npx
+ * samsa` or `bin/samsa`.
+ */
 export function asTyped(text: string, program: string): string {
   return text.replace(COMMAND, () => program)
 }
@@ -15,24 +17,26 @@ const COMMANDS =
   'start|run|cluster|ready|topics|produce|consume|transactions|mqtt|mirror|config|protocol|log|kafka|storage|schema-registry|rest-proxy'
 const COMMAND = new RegExp(`(?<![\\w/.-])samsa(?= (?:${COMMANDS})\\b)`, 'g')
 
-/** A topic wants more replicas than there are brokers: the way to go on. */
+/** Returns a hint if the error says that the replication factor exceeds the number of brokers. */
 export function moreBrokers(refusal: string): string | undefined {
   const isShort = /replication factor of \d+ cannot be reached/.test(refusal)
   return isShort ? 'samsa cluster start runs three brokers.' : undefined
 }
 
-/** Of a new directory that nobody chose a level for: who needs a lower one has to know before there
- * are records. */
+/**
+ * The banner line for a new data directory with the default metadata.version. Users who need a
+ * lower version must find out before they write records.
+ */
 export const LEVEL_LINE =
   `  level      ${nameOfLevel(NEWEST_RELEASED_LEVEL)}, ` +
   'which can never be lowered (samsa.release.version)\n'
 
-/** A word of a command that people paste: quoted where a shell would split or change it. */
+/** Quotes an argument for this platform's shell, if necessary. */
 export function shellWord(text: string): string {
   return quoted(process.platform, text)
 }
 
-/** The command that produces a first record. */
+/** Returns the example command that produces a first record. */
 export function produceHello(program: string): string {
   return `${echoInto(process.platform, 'hello')} ${program} produce greetings`
 }
@@ -43,8 +47,10 @@ interface BoundListener {
   readonly port: number
 }
 
-/** What a client on this machine has to add to reach the broker: '' where the default leads there.
- * */
+/**
+ * Returns the --bootstrap-server option that a local client needs, or '' if the default address
+ * works.
+ */
 export function bootstrapOption(config: BrokerConfig, bound: readonly BoundListener[]): string {
   const address = localAddress(config, bound)
   return address === DEFAULT_ADDRESS ? '' : ` --bootstrap-server ${address}`
@@ -52,7 +58,7 @@ export function bootstrapOption(config: BrokerConfig, bound: readonly BoundListe
 
 export const DEFAULT_ADDRESS = 'localhost:9092'
 
-/** Where a client on this machine reaches the broker, or a controller-only node. */
+/** Returns the address at which a local client reaches the broker or controller-only node. */
 export function localAddress(config: BrokerConfig, bound: readonly BoundListener[]): string {
   const forClients = bound.flatMap((listener) => {
     const known = config.listeners.find((one) => one.name === listener.name)
@@ -66,7 +72,7 @@ export function localAddress(config: BrokerConfig, bound: readonly BoundListener
   return `${isHere(host) ? 'localhost' : bracketed(host)}:${port}`
 }
 
-/** Whether a client that connects here is then told an address that it reaches from here. */
+/** Whether the listener advertises an address that leads back to this port from this machine. */
 function leadsBack(known: Listener | undefined, port: number): boolean {
   const told = known?.advertised ?? null
   return told === null || (isHere(told.host) && (told.port === 0 || told.port === port))
@@ -76,7 +82,7 @@ function isHere(host: string): boolean {
   return host === '' || host === 'localhost' || host === '::1' || host.startsWith('127.')
 }
 
-/** An IPv6 address as it stands before a port. */
+/** Puts an IPv6 address in brackets, so that a port can follow. */
 export function bracketed(host: string): string {
   return host.includes(':') ? `[${host}]` : host
 }

@@ -1,13 +1,14 @@
-// Lines out of chunks of bytes. A line ends with \n or \r\n; the bytes of a line are its own.
+// Splits chunks of bytes into lines that end with \n or \r\n. Each line is a copy, so the chunks
+// can be reused.
 
 const NEWLINE = 0x0a
 const RETURN = 0x0d
 
 export class Lines {
-  /** The beginning of a line whose end has not come yet. */
+  /** The start of a line whose end has not arrived yet. */
   #rest: Uint8Array[] = []
 
-  /** The lines that `chunk` completes. */
+  /** Returns the lines that `chunk` completes. */
   take(chunk: Uint8Array): Uint8Array[] {
     const lines: Uint8Array[] = []
     let from = 0
@@ -19,7 +20,7 @@ export class Lines {
     return lines
   }
 
-  /** What stands after the last line end, if anything. */
+  /** Returns the last line if it has no line ending. */
   end(): Uint8Array[] {
     return this.#rest.length === 0 ? [] : [this.#complete(new Uint8Array())]
   }

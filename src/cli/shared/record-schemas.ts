@@ -1,5 +1,6 @@
-// The schemas of `samsa consume` and `samsa produce`: keys and values as JSON, through a registry
-// or by a file. The formats are loaded only if one of these options is given.
+// Schema support for `samsa consume` and `samsa produce`. Keys and values are converted to and from
+// JSON with a schema from a registry or a file. The formats are loaded only if one of these options
+// is given.
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { ConsumedRecord, ProducerRecord } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
@@ -79,7 +80,7 @@ export interface ShownRecord extends ConsumedRecord {
 }
 
 export interface RecordReader {
-  /** Rejects with StartFailure if the registry cannot be asked. */
+  /** Decodes the records. Rejects with StartFailure if a registry request fails. */
   read(records: readonly ConsumedRecord[]): Promise<readonly ShownRecord[]>
   /** Returns the exit code. */
   finish(): number
@@ -88,7 +89,10 @@ export interface RecordReader {
 const MOST_NAMED_RECORDS = 10
 const ID = /^\d{1,9}$/
 
-/** A key or value that cannot be decoded is named and shown as it is. */
+/**
+ * Returns a reader that decodes records. A key or value that cannot be decoded is reported and
+ * printed unchanged.
+ */
 export async function recordReader(
   context: CommandContext,
   options: Options,
@@ -116,7 +120,7 @@ export async function recordReader(
       const found = await records
         ?.decode(bytes, schemaHeader(record.headers, part))
         .catch((error) => {
-          // Data without a prefix may begin like one.
+          // Data without a schema ID prefix may happen to start like one.
           const isUnknown = isRefusal(error) && (error.status ?? 404) === 404
           if (file === undefined || !isUnknown) throw error
           return undefined
@@ -125,7 +129,7 @@ export async function recordReader(
       return { json: found.json, schema: { id: found.id, type: found.type, name: found.name } }
     } catch (error) {
       if (!isRefusal(error) || (error.status ?? 404) !== 404) throw asFailure(error)
-      // A key of eight bytes is often a number that only looks like the id of a schema.
+      // An eight-byte key is often a number that only looks like a schema ID prefix.
       if (part === 'key' && error.status === 404) return undefined
       exitCode = EXIT_FAILURE
       const what = `the ${part} at offset ${record.offset} of partition ${record.partition}`
@@ -158,7 +162,10 @@ export async function recordReader(
   }
 }
 
-/** Tells a person once why the values look like that. */
+/**
+ * Returns a reader that does not decode. On a terminal it prints one hint if the values seem to
+ * have a schema.
+ */
 function plainReader(context: CommandContext): RecordReader {
   let mayHint = context.isInteractive === true
   return {
@@ -178,7 +185,10 @@ function plainReader(context: CommandContext): RecordReader {
   }
 }
 
-/** The function gives an error for a line that does not fit, and undefined for an empty one. */
+/**
+ * Returns a function that encodes a line. That function returns an error if the line does not match
+ * its schema, and undefined if the line is empty.
+ */
 export async function recordWriter(
   context: CommandContext,
   options: Options & { readonly 'key-separator'?: string | undefined },
@@ -225,7 +235,7 @@ export async function recordWriter(
   return (line) => encodedLine(line, writers, options['key-separator'])
 }
 
-/** The JSON `null` is no value. */
+/** Encodes the key and value of a line. The JSON text `null` becomes a null key or value. */
 function encodedLine(
   line: ProducerRecord,
   writers: Readonly<Record<Part, Pick<RecordCodec, 'encode'> | undefined>>,
@@ -244,7 +254,7 @@ function encodedLine(
       encoded[part] = json.trim() === 'null' ? null : writer.encode(json)
     } catch (error) {
       if (!isRefusal(error)) throw error
-      // The number of the line is said before this.
+      // The message is already prefixed with the input line number.
       const why = error.message.replace(' at line 1, column ', ' at column ')
       if (line.key === null) return new Error(why)
       const advice = isCutJson(Buffer.from(line.key).toString())
@@ -325,7 +335,7 @@ function fileCodec(
   const isFile = context.fs.stat(path)?.kind === 'file'
   if (!isFile && (path === 'latest' || ID.test(path)) && options['schema-registry'] === undefined)
     throw usageFailure(`--${part}-schema ${path} needs --schema-registry.`)
-  // For a file that cannot be read, this has the sentence.
+  // If the path is not a file, schemaOfFile throws the error message for it.
   const schema = isSchemaText(path) || !isFile ? schemaOfFile(context, path) : undefined
   try {
     return formats.codecOfFile({

@@ -1,9 +1,10 @@
-// The schema in a file that `--value-schema` or `--key-schema` names: its format, text and references.
+// Reads the schema file that `--value-schema` or `--key-schema` names, and determines its format
+// and references.
 import { usageFailure } from '../../config/start-failure.ts'
 import type { RegistryClient, SchemaToRegister } from '../../addons/registry/serde/index.ts'
 import { type CommandContext, readText } from '../context.ts'
 
-/** Other files are taken for Protobuf's descriptors. */
+/** Whether the file is a schema in text form. Other files are treated as Protobuf descriptors. */
 export function isSchemaText(path: string): boolean {
   return /\.(avsc|json|proto)$/i.test(path)
 }
@@ -11,7 +12,7 @@ export function isSchemaText(path: string): boolean {
 export function schemaOfFile(context: CommandContext, path: string): SchemaToRegister {
   const text = readText(context, path)
   if (!/\.(avsc|json)$/i.test(path)) return { type: 'PROTOBUF', text }
-  // Avro's schemas are kept in .json files too.
+  // Avro schemas are also stored in .json files.
   const isAvro = /\.avsc$/i.test(path) || /"type"\s*:\s*"record"/.test(text)
   return wrappedSchema(text) ?? { type: isAvro ? 'AVRO' : 'JSON', text }
 }
@@ -38,13 +39,16 @@ export async function withReferences(
   return { ...schema, references: await registry.importsOf(schema, [...references.values()]) }
 }
 
-/** A request to a registry, or its answer. Read as a JSON Schema it would allow every value. */
+/**
+ * Unwraps a saved registry request or response. Read as a JSON Schema, such a file would accept
+ * every value.
+ */
 function wrappedSchema(text: string): SchemaToRegister | undefined {
   let json: Record<string, unknown> | null
   try {
     json = JSON.parse(text) as typeof json
   } catch {
-    // The schema's own parser says what is wrong.
+    // The schema parser will report the syntax error.
     return undefined
   }
   if (typeof json?.['schema'] !== 'string' || 'type' in json || '$schema' in json) return undefined
@@ -52,12 +56,12 @@ function wrappedSchema(text: string): SchemaToRegister | undefined {
   return {
     type: schemaType === 'PROTOBUF' || schemaType === 'JSON' ? schemaType : 'AVRO',
     text: schema,
-    // The registry checks them.
+    // The registry validates the references.
     references: Array.isArray(references) ? references : undefined,
   }
 }
 
-/** The import of a .proto file that a refusal names. */
+/** Returns the missing .proto import that an error message names, if any. */
 export function missingImport(refusal: Error): string | undefined {
   return /the import "([^"]+)" is not among the references/.exec(refusal.message)?.[1]
 }

@@ -1,4 +1,5 @@
-// The TLS settings with which a listener of this machine's broker starts, for what runs beside it.
+// Loads the TLS settings of a local broker's listener, for the add-ons and commands that share
+// them.
 import { layersOnDisk } from '../../broker/assembly/stored-layers.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { ServerTls } from '../../net/tls-server.ts'
@@ -6,7 +7,10 @@ import { storeReader } from '../../security/configured-stores.ts'
 import { serverTls, startingTls } from '../../security/listener-tls.ts'
 import type { CommandContext } from '../context.ts'
 
-/** Those of AlterConfigs where they can be read, else the configured ones. Throws StoreError. */
+/**
+ * Uses the dynamic configs from the metadata log if they are readable, and the static ones
+ * otherwise. Throws StoreError.
+ */
 export function storedTls(
   { fs }: Pick<CommandContext, 'fs'>,
   config: BrokerConfig,

@@ -1,5 +1,5 @@
-// Standard input as UTF-8, in whichever Unicode an editor or PowerShell wrote it: without the mark
-// at its beginning, and UTF-16 converted. Other bytes pass as they are.
+// Normalizes standard input to UTF-8, because editors and PowerShell may write other encodings. It
+// removes a byte order mark and converts UTF-16. Other bytes pass through unchanged.
 import { isUtf16BigEndian } from '../../config/file-text.ts'
 
 const MARK = Buffer.from([0xef, 0xbb, 0xbf])
@@ -18,12 +18,11 @@ export async function* utf8Input(input: AsyncIterable<Uint8Array>): AsyncGenerat
     yield convert(first.subarray(0, 3).equals(MARK) ? first.subarray(3) : first)
     first = undefined
   }
-  // So short an input has no mark and something behind it.
+  // The input is too short to hold a byte order mark and any data.
   if (first !== undefined && first.length > 0) yield first
 }
 
-/** Whether more is needed to know how the input is written. A line that somebody types waits for
- * nothing. */
+/** Whether more bytes are needed to detect the encoding. A typed line is never delayed. */
 function isUndecided(start: Buffer): boolean {
   if (start.length === 1) return start[0] !== 0x0a
   return start.length < MARK.length && start.equals(MARK.subarray(0, start.length))
@@ -32,7 +31,8 @@ function isUndecided(start: Buffer): boolean {
 function converterFor(start: Buffer): (chunk: Uint8Array) => Uint8Array {
   const isBigEndian = isUtf16BigEndian(start.subarray(0, 2))
   if (isBigEndian === undefined) return (chunk) => chunk
-  // Characters may be cut between two chunks: the decoder keeps their halves, and drops the mark.
+  // The streaming decoder handles characters that are split across chunks, and drops the byte order
+  // mark.
   const decoder = new TextDecoder(isBigEndian ? 'utf-16be' : 'utf-16le')
   return (chunk) => Buffer.from(decoder.decode(chunk, { stream: true }))
 }

@@ -1,5 +1,5 @@
-// `samsa start`: from words to a running broker, and to a clean stop. Owns what people see of a
-// start: the message, the log, the sentence when it fails.
+// `samsa start` runs a broker from the command line until it is stopped. This file also prints the
+// startup banner and sets up the log.
 import { nameAndVersion } from '../version.ts'
 import { createLogger, type Logger, type LogLevel } from '../../../base/logger.ts'
 import { brokerKey } from '../../config/keys/index.ts'
@@ -37,10 +37,10 @@ export interface RunningBroker {
     readonly port: number
   }[]
   readonly nodeId: number
-  /** null: in memory. */
+  /** The data directory, or null for an in-memory broker. */
   readonly dataDirectory: string | null
   readonly clusterId: string
-  /** metadata.version of the cluster where this start made the data directory. */
+  /** The cluster's metadata.version, if this start created the data directory. */
   readonly firstLevel?: number | undefined
   readonly startedInMs: number
   report?(question: Question): Promise<Reports[keyof Reports] | undefined>
@@ -174,8 +174,7 @@ export async function start(
   await ports.stop()
   await broker.stop({ withAll: signal === WITH_CLUSTER })
   log.info(`[KafkaServer id=${broker.nodeId}] shut down completed`)
-  // A broker that cannot write its metadata has lost its reason to live; a supervisor starts it
-  // again.
+  // A broker that cannot write its metadata exits with an error, so that a supervisor restarts it.
   return signal === 'failure' ? EXIT_FAILURE : 0
 }
 
@@ -203,7 +202,10 @@ async function reportOf(
   return { nodeId, families: [...families, ...processMetrics()] }
 }
 
-/** Costs a start no more than a socket: the console is loaded at the first visit. */
+/**
+ * Opens the console's port, if the broker has a console. This costs only a socket, because the
+ * console is loaded on the first visit.
+ */
 export function consoleOf(
   { context, config, token }: Omit<PortSurroundings, 'log'>,
   options: ConsoleWishes,
@@ -216,7 +218,8 @@ export function consoleOf(
     return protocol === 'PLAINTEXT' && !isController
   })
   const found = listeners.find(({ name }) => open.some((one) => one.name === name))
-  // It has no password: `samsa console --command-config` is told one.
+  // The built-in console has no credentials, so it needs a PLAINTEXT listener. Use `samsa console
+  // --command-config` otherwise.
   if (found === undefined) return undefined
   return openConsole(context, options, {
     addresses: [found],
@@ -230,7 +233,7 @@ export function consoleOf(
   })
 }
 
-/** Begins with the warnings of the configuration. */
+/** Creates the broker's logger and logs the configuration warnings. */
 export function logOf(context: CommandContext, config: BrokerConfig): Logger {
   const log = createLogger({
     level: config.get('samsa.log.level') as LogLevel,
@@ -264,7 +267,7 @@ function configurationOf(
 interface Announced {
   readonly log: Logger
   readonly others: OtherPorts
-  /** Its port. */
+  /** The console's port. */
   readonly console: number | undefined
   readonly token: PortToken | undefined
 }
@@ -327,7 +330,7 @@ function announce(
   )
 }
 
-/** A line for each directory. */
+/** Formats the data directories for the banner, one per line. */
 function dataOf({ logDirectories }: BrokerConfig, ofMetadata: string | null): string {
   if (ofMetadata === null) return 'in memory, gone when the broker stops'
   const others = logDirectories.filter((path) => path !== ofMetadata)

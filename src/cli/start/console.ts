@@ -1,4 +1,4 @@
-// The console beside a broker or a cluster: when there is one, where, and what it is told.
+// Decides whether a broker or cluster gets a web console, and opens its port.
 import { EXIT_USAGE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { Address } from '../../net/network.ts'
@@ -25,19 +25,24 @@ export interface ConsoleWishes {
 }
 
 export interface Looked {
-  /** Where clients connect. */
+  /** The addresses of the brokers' client listeners. */
   readonly addresses: readonly Address[]
   readonly askNodes: AskNodes
-  /** '' in a container, whose own loopback is of no use to anyone. */
+  /**
+   * The host to listen on. It is '' (all interfaces) in a container, whose loopback cannot be
+   * reached from outside.
+   */
   readonly host: string
   /** The URL of the brokers' schema registry. */
   readonly registry?: string | undefined
-  /** Password of the page. */
+  /** The console's password. */
   readonly token?: string
 }
 
-/** undefined: it is not wanted. Rejects with StartFailure when a port that was asked for is
- * taken. */
+/**
+ * Opens the console's port. Returns undefined if the console is disabled or no default port is
+ * free. Rejects with StartFailure if an explicitly requested port is unavailable.
+ */
 export async function openConsole(
   context: CommandContext,
   wishes: ConsoleWishes,
@@ -55,7 +60,7 @@ export async function openConsole(
   try {
     return await context.openConsole?.({ ...looked, port, bootstrap })
   } catch (error) {
-    // Without a wish for it, it must not cost anybody a broker.
+    // A console that nobody asked for must not prevent the broker from starting.
     if (port === undefined && error instanceof StartFailure && error.exitCode !== EXIT_USAGE) {
       return undefined
     }
@@ -63,8 +68,10 @@ export async function openConsole(
   }
 }
 
-/** What a broker remembers of its clients; undefined where nobody can look at it: it has no console
- * and is not of a cluster, which has one for all. */
+/**
+ * Creates the recorder of client activity that the console displays. Returns undefined if neither
+ * the broker nor its cluster has a console.
+ */
 export function telemetryOf(
   context: CommandContext,
   config: BrokerConfig,
@@ -77,8 +84,11 @@ export function telemetryOf(
   return isSeen ? new Telemetry(context.clock) : undefined
 }
 
-/** Whether a broker has a console by itself: as Apache Kafka it has none, and the nodes of a
- * cluster share that of their launcher. */
+/**
+ * Whether the broker's own console has to be set up. There is none by default with
+ * samsa.profile=kafka, on a controller-only node, or on a cluster node, which shares the launcher's
+ * console.
+ */
 export function hasConsole(
   { environment }: CommandContext,
   config: BrokerConfig,

@@ -1,4 +1,4 @@
-// The broker of `samsa start --control-port`: one that a test controls over HTTP.
+// The broker of `samsa start --control-port`, which tests control over HTTP.
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import type { RunningBroker } from '../../broker/assembly/running.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
@@ -16,12 +16,17 @@ import type { OwnBroker } from './own-broker.ts'
 import { version } from '../version.ts'
 
 export interface Controlled extends ControlPort, OwnBroker {
-  /** After the start: requests that have come are served. `port` is the one for clients. */
+  /**
+   * Starts serving requests, including queued ones, once the broker is running. `port` is the
+   * broker's client port.
+   */
   serve(port: number, registry?: StartedRegistry): Promise<void>
 }
 
-/** Opens the port, so that it is there when the broker is. Callers have to bring the token, if
- * there is one. Rejects with StartFailure. */
+/**
+ * Opens the control port before the broker starts. If there is a `token`, callers must present it.
+ * Rejects with StartFailure.
+ */
 export async function openControlled(address: Address, token?: string): Promise<Controlled> {
   const instruments = new Instruments()
   let broker: RunningBroker

@@ -1,5 +1,5 @@
-// Another port of a broker lets clients in as one of the broker's listeners does: with its TLS, its
-// users and the names that it makes of certificates.
+// Authenticates clients on a broker's MQTT, registry and proxy ports in the same way as one of its
+// Kafka listeners, with that listener's TLS settings, users and principal mapping rules.
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import { scramKey } from '../../broker/controller/access.ts'
@@ -24,18 +24,23 @@ export interface GuardSurroundings {
   readonly context: CommandContext
   readonly config: BrokerConfig
   readonly refused: TlsListening['refused']
-  /** Of the broker; undefined before it starts. */
+  /** Returns the broker's components, or undefined before it has started. */
   readonly parts: () => BrokerInternals | undefined
 }
 
-/** The one whose interface, TLS and users another port has: where some listeners are open and
- * others are not, its clients come in by the door that is locked. */
+/**
+ * Returns the listener whose interface, TLS settings and users the other ports share. A secured
+ * listener is preferred over a plaintext one.
+ */
 export function guardingListener(config: BrokerConfig): Listener | undefined {
   const all = config.listeners.filter(({ isController }) => !isController)
   return all.find(({ protocol }) => protocol !== 'PLAINTEXT') ?? all[0]
 }
 
-/** `option` opens the port for `who`, in messages. Throws StartFailure. */
+/**
+ * Returns the TLS settings and the authentication for a port. `option` and `who` name the port and
+ * its clients in messages. Throws StartFailure.
+ */
 export function entrance(
   { name, protocol }: Listener,
   around: GuardSurroundings,
@@ -91,7 +96,7 @@ function certified(
   try {
     return { type: 'User', name: map(distinguishedName(peerCertificate)) }
   } catch {
-    // No rule names this certificate.
+    // No principal mapping rule matches this certificate.
     return undefined
   }
 }

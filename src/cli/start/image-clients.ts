@@ -1,5 +1,6 @@
-// The two files of Bitnami's image with which the tools in a container log in: written at the start
-// from its variables. A file that somebody else has put in their place stays as it is.
+// Writes producer.properties and consumer.properties from the environment at startup, as Bitnami's
+// image does, so that tools in the container can authenticate. A file that the user has replaced is
+// left unchanged.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { bitnamiClientFiles } from '../../config/image-security.ts'
@@ -7,7 +8,7 @@ import type { Logger } from '../../../base/logger.ts'
 import { imageFiles } from '../shared/configuration.ts'
 import type { CommandContext } from '../context.ts'
 
-/** A file that cannot be written is no reason not to start. */
+/** Writes the files. A failure is only logged, and does not prevent the start. */
 export function writeClientFiles(
   { environment, fs }: CommandContext,
   log: Pick<Logger, 'warn'>,

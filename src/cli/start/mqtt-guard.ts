@@ -1,6 +1,5 @@
-// The MQTT port of a broker lets devices in as one of the broker's listeners does: with its TLS,
-// its users and the names that it makes of certificates, with the broker's ACLs, quotas and limits
-// of connections.
+// Applies the broker's security to its MQTT port: the TLS settings, users and principal mapping
+// rules of one listener, and the broker's ACLs, quotas and connection limits.
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { ALL_RIGHTS, type Guard } from '../../addons/mqtt/guard.ts'
@@ -19,12 +18,15 @@ import { javaAddress } from '../../net/java-address.ts'
 import { SCRAM_TYPES } from '../../security/scram.ts'
 import { entrance, type GuardSurroundings } from './entrance.ts'
 
-/** In the log, and in keys such as listener.name.mqtt.max.connections. */
+/** The listener name in the log and in keys such as listener.name.mqtt.max.connections. */
 const LISTENER_NAME = 'MQTT'
 
-/** Throws StartFailure. */
+/**
+ * Returns the guard for the MQTT port. Throws StartFailure if the listener's settings cannot be
+ * used.
+ */
 export function mqttGuard(listener: Listener, around: GuardSurroundings): Guard {
-  // The port asks these when the broker has started.
+  // The port calls these functions only after the broker has started.
   const broker = (): BrokerInternals => around.parts()!
   return {
     ...entrance(listener, around, { option: '--mqtt-port', who: 'devices' }),
@@ -39,7 +41,10 @@ export function mqttGuard(listener: Listener, around: GuardSurroundings): Guard 
   }
 }
 
-/** There is no second login on a connection: the device has to connect again. */
+/**
+ * Returns the session lifetime from connections.max.reauth.ms. A connection cannot reauthenticate,
+ * so the device has to reconnect.
+ */
 function loginTime({ name, protocol }: Listener, config: BrokerConfig): Pick<Guard, 'loginMs'> {
   if (!protocol.startsWith('SASL')) return {}
   const value = listenerValues(staticLayers(config), name)
@@ -50,7 +55,7 @@ function loginTime({ name, protocol }: Listener, config: BrokerConfig): Pick<Gua
   return times.length === 0 ? {} : { loginMs: Math.min(...times) }
 }
 
-/** By the ACLs of Kafka's topics. */
+/** Derives a device's permissions from the broker's ACLs. */
 function rightsBy({ parts }: GuardSurroundings): Guard['rightsOf'] {
   return (principal, host) => {
     const rights = parts()?.authorizer?.permissionsOf(principal, javaAddress(host))
@@ -65,17 +70,20 @@ function rightsBy({ parts }: GuardSurroundings): Guard['rightsOf'] {
   }
 }
 
-/** Answers of the controller to a client that has the right. */
+/** The controller's responses that mean the client is authorized. */
 const PERMITTED: ReadonlySet<number> = new Set([
   errors.NONE,
   errors.TOPIC_ALREADY_EXISTS,
-  // The device's own meter slows it down.
+  // The device's own quota meter throttles it.
   errors.THROTTLING_QUOTA_EXCEEDED,
 ])
 const CONTROLLER_PATIENCE_MS = 30_000
 
-/** The port creates topics with the rights of its process. The active controller may have an
- * authorizer where this broker has none, so it is asked first, in the name of the device. */
+/**
+ * Asks the controller whether the device may create the topic. The port creates topics with the
+ * broker's own permissions, and the active controller may have an authorizer even if this broker
+ * has none.
+ */
 async function controllerLetsCreate(
   { authorizer, metadata }: BrokerInternals,
   client: Client,

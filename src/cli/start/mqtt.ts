@@ -1,4 +1,5 @@
-// The MQTT port of `samsa start`: joins the running broker with the bridge, which is its client.
+// The MQTT port of `samsa start`. It connects the MQTT bridge, as a client, to the broker in this
+// process.
 import { descriptorShares } from '../../broker/assembly/budgets.ts'
 import { openMqttPort, type RunningMqttPort } from '../../addons/mqtt/port.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -17,7 +18,10 @@ import { nameAndVersion } from '../version.ts'
 
 export interface MqttDoor {
   readonly address: Address
-  /** Serves the devices that have connected. `listener` is the broker's one for clients. */
+  /**
+   * Starts serving devices, including those that are already waiting. `listener` is the broker's
+   * client listener.
+   */
   serve(listener: Address): Promise<void>
   stop(): Promise<void>
 }
@@ -29,7 +33,10 @@ export interface MqttSurroundings {
   readonly own: OwnBroker
 }
 
-/** Devices may connect, and wait until there is a broker. Rejects with StartFailure. */
+/**
+ * Opens the port. Devices can connect at once, but wait until the broker has started. Rejects with
+ * StartFailure.
+ */
 export async function takeMqttPort(
   { context, config, log, own }: MqttSurroundings,
   port: number,
@@ -86,14 +93,17 @@ export async function takeMqttPort(
       })
     },
     async stop() {
-      // Whoever still waits is sent away.
+      // Disconnect the devices that are still waiting.
       accepting.reject(new Error('the broker has not started'))
       await (running ?? { stop: () => listening.close() }).stop()
     },
   }
 }
 
-/** As a browser names the site. `null` is its name for files and sandboxed frames. */
+/**
+ * Normalizes a URL to the form of an Origin header. Browsers send `null` for local files and
+ * sandboxed frames.
+ */
 function originOf(text: string): string {
   if (text === '*' || text === 'null') return text
   const url = URL.canParse(text) ? new URL(text) : undefined
@@ -105,7 +115,10 @@ function originOf(text: string): string {
   )
 }
 
-/** Until the broker counts them, devices must not take the descriptors with which it starts. */
+/**
+ * Holds devices until the broker has started. Their number is limited, so that they cannot use up
+ * the file descriptors that the broker needs.
+ */
 function waitingRoom(
   served: Promise<Accept>,
   config: BrokerConfig,
@@ -149,7 +162,7 @@ function deferred<Value>(): Deferred<Value> {
     resolve = fulfil
     reject = refuse
   })
-  // Nobody need be waiting.
+  // Avoid an unhandled rejection if nothing awaits the promise.
   promise.catch(() => undefined)
   return { promise, resolve, reject }
 }

@@ -1,6 +1,6 @@
-// The ports of `samsa start` besides those of Kafka. They are taken before the broker starts, and
-// who connects to them waits: so each of them is there when the broker answers, which is all that
-// `samsa ready` and health checks ask.
+// The non-Kafka ports of `samsa start`: MQTT, schema registry, REST proxy and control API. They are
+// opened before the broker starts, and connections to them wait. So all are available as soon as
+// the broker responds, which is all that `samsa ready` and health checks test.
 import type { BrokerConfig } from '../../config/load.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Address } from '../../net/network.ts'
@@ -28,7 +28,7 @@ export interface PortSurroundings {
   readonly context: CommandContext
   readonly config: BrokerConfig
   readonly log: Logger
-  /** Of the ports that speak HTTP. */
+  /** The password of the control port and the console. */
   readonly token?: PortToken | undefined
 }
 
@@ -47,7 +47,9 @@ export class OtherPorts {
     this.#own = own
   }
 
-  /** Loads only what there is a port for. Rejects with StartFailure. */
+  /**
+   * Opens the requested ports, loading only the add-ons that they need. Rejects with StartFailure.
+   */
   static async take(around: PortSurroundings, options: PortOptions): Promise<OtherPorts> {
     const control = await takeControl(around, options['control-port'])
     let registry: RegistryDoor | undefined
@@ -70,7 +72,7 @@ export class OtherPorts {
     }
   }
 
-  /** Starts the broker where these ports need more of it than its listeners. */
+  /** The function that starts the broker, if these ports need access to its internals. */
   get startBroker(): OwnBroker['startBroker'] | undefined {
     return (this.#control ?? this.#own)?.startBroker
   }
@@ -83,17 +85,20 @@ export class OtherPorts {
     return this.#control?.address
   }
 
-  /** Its URL. */
+  /** The URL of the schema registry. */
   get registry(): string | undefined {
     return this.#registry?.url
   }
 
-  /** Its URL. */
+  /** The URL of the REST proxy. */
   get proxy(): string | undefined {
     return this.#proxy?.url
   }
 
-  /** The broker has started, and `listener` is its one for clients. */
+  /**
+   * Starts serving on all ports. Call it after the broker has started, with the broker's client
+   * listener.
+   */
   async serve(listener: Address): Promise<void> {
     await this.#mqtt?.serve(listener)
     const registry = this.#registry?.serve(listener)
@@ -161,7 +166,7 @@ async function takeControl(
 ): Promise<Controlled | undefined> {
   if (port === undefined) return undefined
   const { openControlled } = await import('./control-port.ts')
-  // A container's own loopback is of no use to anyone.
+  // Listen on all interfaces in a container, whose loopback cannot be reached from outside.
   const host = config.get('samsa.container') ? '' : '127.0.0.1'
   return openControlled({ host, port: portNumber('--control-port', port) }, token?.text)
 }

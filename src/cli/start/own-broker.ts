@@ -1,5 +1,5 @@
-// A broker of this process that the process uses itself, as the MQTT port does: through memory,
-// where no listener asks for a login.
+// A broker that add-ons in the same process, such as the MQTT port, connect to in memory and
+// without authentication.
 import { systemClock } from '../../../base/clock.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import { startBroker } from '../../broker/local-broker.ts'
@@ -12,19 +12,19 @@ import type { StartBroker } from './command.ts'
 
 export interface OwnBroker {
   readonly startBroker: StartBroker
-  /** Connects to the broker. */
+  /** The in-memory network that connects to the broker. */
   readonly network: Network
-  /** Hands a connection to the broker's listener at that port. */
+  /** Passes a connection to the broker's listener on `port`. */
   accept(socket: Socket, port: number): SocketEvents | undefined
-  /** undefined before the start. */
+  /** Returns the broker's components, or undefined before it has started. */
   parts(): BrokerInternals | undefined
 }
 
-/** `watch` is told the parts of the broker before they start. */
+/** Creates the broker. `watch` is called with its components before they start. */
 export function ownBroker(watch?: (parts: BrokerInternals) => void): OwnBroker {
   const tcp = tcpNetwork()
   const network = new InsideNetwork(tcp, systemClock(), 0)
-  // Other nodes are other processes, also where their ports have the same numbers as those here.
+  // Always connect to other nodes over TCP, even if they use the same port numbers as this one.
   const outer: Network = { ...network.outer, connect: tcp.connect.bind(tcp) }
   let parts: BrokerInternals | undefined
   return {
@@ -41,9 +41,11 @@ export function ownBroker(watch?: (parts: BrokerInternals) => void): OwnBroker {
 
 const WILDCARDS: readonly string[] = ['', '0.0.0.0', '::']
 
-/** How a client in this process reaches every broker of the cluster, beginning `here`. `listener`
- * is the started broker's one for clients. Others are asked on the listener between brokers, for
- * which this node has a login. */
+/**
+ * Returns a bootstrap address and a connect function with which a client in this process reaches
+ * every broker. The last parameter is this broker's client listener. Other brokers are reached on
+ * the inter-broker listener, for which this node has credentials.
+ */
 export function toOwnCluster(
   own: OwnBroker,
   config: BrokerConfig,
@@ -58,15 +60,18 @@ export function toOwnCluster(
         advertised === here
           ? undefined
           : otherBroker(parts, interBrokerListener(config), advertised)
-      // The own broker advertises an address for others, which may lead nowhere from here.
+      // Connect to this broker in memory, because its advertised address may not be reachable from
+      // here.
       if (other === undefined) own.network.connect(here, events, connected)
       else parts.toBrokers.connect(other, events, connected)
     },
   }
 }
 
-/** The address on `listener` of the broker that advertises an address to clients. undefined: no
- * other broker advertises it. */
+/**
+ * Finds the other broker that advertises this address, and returns its address on `listener`.
+ * Returns undefined if no other broker advertises it.
+ */
 export function otherBroker(
   { id, metadata }: BrokerInternals,
   listener: string,
@@ -76,7 +81,8 @@ export function otherBroker(
     [...endpoints.values()].some((one) => one.host === host && one.port === port),
   )
   if (found.some(([brokerId]) => brokerId === id)) return undefined
-  // A broker that has gone stays registered, and another one may have its address by now.
+  // Prefer an unfenced broker, because a stopped one stays registered and its address may have been
+  // reused.
   const [, broker] = found.find(([, { fenced }]) => !fenced) ?? found[0] ?? []
   return broker && (broker.endpoints.get(listener) ?? { host, port })
 }

@@ -1,5 +1,5 @@
-// The REST proxy of `samsa start`. Its port is open to those to whom the broker's listener is, and
-// each of them is a client of the cluster under their own name, never under that of this node.
+// The REST proxy of `samsa start`. It authenticates callers in the same way as the broker's
+// listener. Each caller accesses the cluster as their own principal, never as this node.
 import { scramKey } from '../../broker/controller/access.ts'
 import { interBrokerListener } from '../../config/inter-broker.ts'
 import { staticLayers } from '../../config/layers.ts'
@@ -25,14 +25,14 @@ import { storedTls } from '../shared/stored-tls.ts'
 
 export interface ProxyDoor {
   readonly url: string
-  /** Serves the requests that have come. `listener` is the broker's one for clients. */
+  /** Starts serving requests, including queued ones. `listener` is the broker's client listener. */
   serve(listener: Address, registry: StartedRegistry | undefined): void
   stop(): Promise<void>
 }
 
 type Surroundings = PortSurroundings & { readonly own: OwnBroker }
 
-/** What is there when the broker has started. */
+/** The dependencies that are available once the broker has started. */
 interface Running extends Surroundings {
   readonly network: Network
   readonly listener: Listener
@@ -42,7 +42,10 @@ interface Running extends Surroundings {
 
 const OPTION = '--rest-port'
 
-/** Clients may connect, and wait until there is a broker. Rejects with StartFailure. */
+/**
+ * Opens the port. Clients can connect at once, but wait until the broker has started. Rejects with
+ * StartFailure.
+ */
 export async function takeProxyPort(
   around: Surroundings,
   number: number,
@@ -72,7 +75,7 @@ export async function takeProxyPort(
       return undefined
     }
     const name = `${principal.type}:${principal.name}`
-    // ACLs can name hosts.
+    // The key includes the host, because ACLs can depend on it.
     const key = keyOf(name, caller.host, hasLogin(listener) && caller.password)
     return { name, key, access: () => accessOf(running, caller, principal) }
   }
@@ -97,7 +100,10 @@ export async function takeProxyPort(
   }
 }
 
-/** This broker and its registry are reached through memory, and see the caller's host. */
+/**
+ * Returns the caller's connections to Kafka and the registry. The local broker and registry are
+ * reached in memory, and see the caller's host.
+ */
 function accessOf(running: Running, caller: Caller, principal: Principal): Access {
   const { own, network, forClients, registry } = running
   const inside = (
@@ -106,7 +112,7 @@ function accessOf(running: Running, caller: Caller, principal: Principal): Acces
     options: MemoryNetworkOptions,
   ): Network => {
     const memory = memoryNetwork(running.context.clock, options)
-    // It listens at once, and ends with its last connection.
+    // The in-memory listener is ready at once, and needs no cleanup after its last connection.
     void memory.listen({ host: 'localhost', port }, accept)
     return memory
   }
@@ -141,13 +147,18 @@ function hasLogin({ protocol }: Listener): boolean {
   return protocol.startsWith('SASL')
 }
 
-/** Open listeners are all alike, and the one between brokers is sure to lead there from here. */
+/**
+ * Returns the listener on which other brokers are reached. Plaintext listeners are interchangeable,
+ * and the inter-broker one is known to be reachable from here.
+ */
 function listenerOfOthers({ config, listener }: Running): string {
   return listener.protocol === 'PLAINTEXT' ? interBrokerListener(config) : listener.name
 }
 
-/** At other brokers a user logs in with the password. They are never shown this node's certificate,
- * which would give the user its rights. */
+/**
+ * Returns the settings with which a caller authenticates to other brokers by password. This node's
+ * certificate is never presented, because it would give the caller the node's permissions.
+ */
 function securityOf(running: Running, caller: Caller): Parameters<typeof securedNetwork>[1] {
   const { context, config, listener, own } = running
   const { username: user = '', password = '' } = caller

@@ -1,5 +1,5 @@
-// The schema registry of `samsa start`: a client of the running broker, whose port is open to those
-// to whom the broker's listener is.
+// The schema registry of `samsa start`. It is a client of the broker in this process, and
+// authenticates callers in the same way as the broker's listener.
 import type { BrokerInternals } from '../../broker/broker.ts'
 import type { Listener } from '../../config/listeners.ts'
 import { usageFailure } from '../../config/start-failure.ts'
@@ -18,7 +18,7 @@ import { storedTls } from '../shared/stored-tls.ts'
 
 export interface RegistryDoor {
   readonly url: string
-  /** Serves the requests that have come. `listener` is the broker's one for clients. */
+  /** Starts serving requests, including queued ones. `listener` is the broker's client listener. */
   serve(listener: Address): StartedRegistry
   stop(): Promise<void>
 }
@@ -27,7 +27,10 @@ type Surroundings = PortSurroundings & { readonly own: OwnBroker }
 
 const OPTION = '--schema-registry-port'
 
-/** Clients may connect, and wait until there is a broker. Rejects with StartFailure. */
+/**
+ * Opens the port. Clients can connect at once, but wait until the broker has started. Rejects with
+ * StartFailure.
+ */
 export async function takeRegistryPort(
   around: Surroundings,
   number: number,
@@ -83,7 +86,10 @@ export async function takeRegistryPort(
   }
 }
 
-/** Throws StartFailure. */
+/**
+ * Returns the guard for the registry's port. Throws StartFailure if the listener's settings cannot
+ * be used.
+ */
 function guardOf(listener: Listener, { context, config, log, own }: Surroundings): RestGuard {
   const peers = new PeerLog(context.clock, (level, line) => log[level](line))
   const refused = (host: string, why: string): void =>
@@ -108,8 +114,10 @@ function guardOf(listener: Listener, { context, config, log, own }: Surroundings
   }
 }
 
-/** The name under which registries of other nodes reach this one. Brokers in containers advertise
- * localhost to the host, and their own name on another listener. */
+/**
+ * Returns the host name at which the registries of other nodes reach this one. A broker in a
+ * container often advertises localhost on one listener and its real name on another.
+ */
 function hostForOthers(
   { id, metadata }: BrokerInternals,
   { name }: Listener,

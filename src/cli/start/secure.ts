@@ -1,5 +1,5 @@
-// `samsa start --secure`: a listener with TLS and a login, without anything to prepare. Authority,
-// certificate and password are made once and lie beside the data directory.
+// `samsa start --secure` adds a listener with TLS and SASL that needs no setup. The CA, the
+// certificate and the password are generated once and stored next to the data directory.
 import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -20,24 +20,27 @@ const OTHER_PORTS = ['mqtt-port', 'control-port', 'console-port'] as const
 
 type PortOptions = Readonly<Record<'port' | (typeof OTHER_PORTS)[number], string | undefined>>
 
-/** What the configuration is loaded with. */
+/** The changes that --secure makes when the configuration is loaded. */
 export interface SecureWishes {
   readonly defaultListeners: string | undefined
-  /** key=value settings, below those of the command line. */
+  /** key=value settings, which --set can override. */
   readonly set: readonly string[]
-  /** In place of --port. */
+  /** The value to use instead of --port. */
   readonly port: string | undefined
 }
 
 export interface SecureSetup {
   readonly config: BrokerConfig
-  /** Says what people paste to connect. */
+  /** Prints the client settings for the secure listener. */
   announce(bound: readonly { readonly name: string; readonly port: number }[], log: Logger): void
-  /** The failure of a start, with advice that can be followed together with --secure. */
+  /** Rewrites a startup error so that its advice also works with --secure. */
   explained(error: unknown): unknown
 }
 
-/** Throws StartFailure. */
+/**
+ * Creates any missing secrets and loads the configuration with the secure listener. Throws
+ * StartFailure.
+ */
 export async function secureSetup(
   context: CommandContext,
   options: PortOptions,
@@ -64,7 +67,7 @@ export async function secureSetup(
     config,
     announce(bound, log) {
       const facts = { port: bound.find(({ name }) => name === LISTENER)!.port, directory }
-      // A log that programs read and keep gets no password.
+      // Keep the password out of a JSON log, which is likely to be collected and stored.
       if (config.get('samsa.log.format') === 'json') log.info('Clients log in over TLS', facts)
       else context.log(`\n${instructions({ ...facts, password })}`)
     },
@@ -79,7 +82,10 @@ export async function secureSetup(
   }
 }
 
-/** The next behind the plain one that no other option names; any where the plain one is any. */
+/**
+ * Returns the first port above the plaintext port that no other option uses, or 0 if the plaintext
+ * port is 0.
+ */
 function securePort(options: PortOptions): number {
   const plain = options.port === undefined ? PLAIN_PORT : portNumber('--port', options.port)
   if (plain === 0) return 0
@@ -90,10 +96,10 @@ function securePort(options: PortOptions): number {
   throw usageFailure(`--port is ${plain}, and --secure needs a port behind it: take a lower one.`)
 }
 
-/** Refuses a configuration whose listeners are not those of --secure. */
+/** Loads the configuration, and rejects it if it overrides the listeners of --secure. */
 function loadOwn(load: (wishes: SecureWishes) => BrokerConfig, wishes: SecureWishes): BrokerConfig {
   const without = orFailure(() => load({ defaultListeners: undefined, set: [], port: undefined }))
-  // Settings that speak of the listener of --secure are valid only together with it.
+  // Settings that refer to the secure listener are only valid once it is added.
   const first = without instanceof StartFailure ? load(wishes) : without
   if (!['default', 'profile'].includes(first.sourceOf('listeners'))) {
     throw usageFailure('--secure chooses the listeners: leave out `listeners`, or --secure.')
@@ -116,16 +122,16 @@ function orFailure(load: () => BrokerConfig): BrokerConfig | StartFailure {
 
 function directoryOf({ fs }: CommandContext, machine: Machine, config: BrokerConfig): string {
   const written = config.logDirectories[0]!
-  // With a slash at the end of --data-dir an earlier start has put it inside.
+  // If --data-dir ends with a slash, an earlier start may have created the directory inside it.
   const earlier = machine.absolute(`${written}-secure`)
   if (fs.stat(earlier) !== undefined) return earlier
   const beside = `${machine.absolute(written)}-secure`
-  // The user of a container may not write beside /data.
+  // The container's user has no permission to create a directory next to /data.
   const isAtRoot = config.get('samsa.container') && beside.lastIndexOf('/') === 0
   return isAtRoot ? machine.absolute('samsa-data-secure') : beside
 }
 
-/** The certificate has to name the host that clients are told. */
+/** Returns the advertised host of the secure listener, which the certificate must include. */
 function advertisedHosts({ listeners }: BrokerConfig): string[] {
   const host = listeners.find(({ name }) => name === LISTENER)?.advertised?.host
   return host === undefined ? [] : [host]
@@ -135,13 +141,13 @@ function loginModule(password: string): string {
   return `${LOGIN_MODULE} required username="${USER}" password=${quoted(password, '"')}`
 }
 
-/** A string as JAAS and JavaScript read it. */
+/** Quotes a string for JAAS and JavaScript. */
 function quoted(text: string, quote: '"' | "'"): string {
   const escaped = text.replaceAll('\\', '\\\\').replaceAll(quote, `\\${quote}`)
   return quote + escaped.replaceAll('\n', '\\n').replaceAll('\r', '\\r') + quote
 }
 
-/** Makes the files that are missing, empty or outdated; returns the password. */
+/** Creates the files that are missing, empty or outdated, and returns the password. */
 async function keepSecrets(
   { fs, machine, random, clock }: CommandContext & { readonly machine: Machine },
   directory: string,
@@ -156,7 +162,7 @@ async function keepSecrets(
       password = Buffer.from(random.bytes(PASSWORD_BYTES)).toString('base64url')
       machine.keepSecret(at('password'), `${password}\n`)
     }
-    // A laptop gets new addresses: its certificate names them all.
+    // Reissue the certificate when the machine's addresses change, as they do on a laptop.
     if (kept('names') !== hosts.join('\n') || kept('broker.pem') === '' || kept('ca.pem') === '') {
       const { ownCertificates } = await import('../../security/own-authority.ts')
       const { authority, broker } = ownCertificates(hosts, clock.now())

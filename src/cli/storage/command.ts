@@ -1,5 +1,6 @@
-// `samsa storage`, behind bin/kafka-storage.sh: gives a data directory its identity before the
-// first start. A broker does the same by itself, so this is for scripts that expect the step.
+// `samsa storage`, which bin/kafka-storage.sh calls, formats and inspects data directories. A
+// broker formats an empty directory automatically, so this is mainly for scripts that expect the
+// step.
 import { randomUuid } from '../../../base/uuid.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
@@ -93,7 +94,7 @@ export async function storage(context: CommandContext, words: readonly string[])
     return act(context, operands[0]!, options)
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
-    // As kafka-storage.sh, whatever was wrong.
+    // Like kafka-storage.sh, exit with 1 on any error.
     throw new StartFailure(error.message, EXIT_FAILURE, error.cause)
   }
 }
@@ -208,7 +209,8 @@ function format(context: CommandContext, options: Options): number {
   const config = configOf(context, options)
   const clusterId = options['cluster-id']
   if (clusterId === undefined) throw usageFailure('samsa storage format needs --cluster-id ID.')
-  // Any name is a cluster id, provided that meta.properties can hold it without escapes.
+  // Any string is accepted as a cluster ID, provided that meta.properties can hold it without
+  // escapes.
   if (!/^[ -~]+$/.test(clusterId) || clusterId.includes('\\') || clusterId !== clusterId.trim()) {
     throw usageFailure(
       `Invalid value ${JSON.stringify(clusterId)} for --cluster-id: expected printable ASCII ` +
@@ -247,14 +249,16 @@ function format(context: CommandContext, options: Options): number {
   return 0
 }
 
-/** Of the configuration, where no option names the level. */
+/** Returns samsa.release.version from the configuration, unless --feature sets metadata.version. */
 function releaseOf(config: BrokerConfig, features: readonly string[]): string | undefined {
   const isNamed = features.some((text) => text.trim().startsWith(`${METADATA_VERSION}=`))
   return isNamed ? undefined : (config.get('samsa.release.version') ?? undefined)
 }
 
-/** The first feature levels, in the words of Apache Kafka's tool. The records of users are left
- * out: what is in them is secret. */
+/**
+ * Formats the initial feature levels as Apache Kafka's tool does. The SCRAM records are omitted,
+ * because they contain secrets.
+ */
 function bootstrapText(features: ReadonlyMap<string, number>): string {
   const records = firstLevels(features).map(
     ([name, level]) =>
@@ -278,7 +282,10 @@ function usersOf(context: CommandContext, options: Options, metadataVersion: num
   }
 }
 
-/** Throws StartFailure for one that is formatted, unless it may be. */
+/**
+ * Returns the unformatted directories. Throws StartFailure for a formatted one, unless
+ * `mayBeFormatted` is set.
+ */
 function emptyDirectories(
   context: CommandContext,
   config: BrokerConfig,
@@ -294,8 +301,10 @@ function emptyDirectories(
   })
 }
 
-/** The first voters of a quorum that can change, or none: then a controller follows those that its
- * bootstrap servers name, until it gets a vote. */
+/**
+ * Returns the initial voters of a dynamic quorum. With --no-initial-controllers there are none, and
+ * a controller follows the quorum in its bootstrap servers as an observer until it is added.
+ */
 function voterOf(
   config: BrokerConfig,
   options: Options,

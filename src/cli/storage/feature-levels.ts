@@ -1,5 +1,5 @@
-// What kafka-features.sh and kafka-storage.sh print about releases and feature levels, without a
-// cluster: it is the same in both.
+// The output about releases and feature levels that kafka-features.sh and kafka-storage.sh share.
+// It needs no cluster.
 import { METADATA_VERSION } from '../../broker/controller/features.ts'
 import {
   FEATURE_LEVELS,
@@ -8,7 +8,7 @@ import {
   nameOfLevel,
 } from '../../broker/controller/releases.ts'
 
-/** The levels of all features in a cluster that begins with a release. */
+/** Formats the feature levels of a new cluster of this release. */
 export function versionMapping(release: string, metadataVersion: number): string {
   const others = [...FEATURE_LEVELS.keys()].map(
     (feature) => `${feature}=${levelAtStart(feature, metadataVersion)}\n`,
@@ -21,7 +21,7 @@ export function unknownRelease(release: string, newestLevel: number): string {
   return `Unknown metadata.version '${release}'. Supported metadata.version are: ${known}`
 }
 
-/** The features that a level needs; undefined where there is no such level. */
+/** Formats the dependencies of a feature level. Returns undefined if the level does not exist. */
 export function featureDependencies(feature: string, level: number): string | undefined {
   if (feature === METADATA_VERSION) {
     const name = nameOfLevel(level)
@@ -34,7 +34,7 @@ export function featureDependencies(feature: string, level: number): string | un
   return `${feature}=${level} requires:\n    ${METADATA_VERSION}=${needs} (${nameOfLevel(needs)})\n`
 }
 
-/** A level as Java reads a short; undefined for anything else. */
+/** Parses a level as Java parses a short. Returns undefined if the text is not one. */
 export function levelOf(text: string): number | undefined {
   const level = /^[+-]?\d{1,20}$/.test(text) ? Number(text) : NaN
   return level >= -32_768 && level <= 32_767 ? level : undefined

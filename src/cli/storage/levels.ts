@@ -1,5 +1,5 @@
-// The feature levels with which `samsa storage format` begins a cluster: those of a release, each
-// changed by its own --feature.
+// Computes the initial feature levels for `samsa storage format`: those of a release, overridden by
+// any --feature options.
 import { usageFailure } from '../../config/start-failure.ts'
 import {
   isFeatureSupported,
@@ -19,13 +19,18 @@ import { levelOf, unknownRelease } from './feature-levels.ts'
 
 interface Wanted {
   readonly release: string | undefined
-  /** NAME=LEVEL */
+  /** The --feature options, as NAME=LEVEL. */
   readonly features: readonly string[]
-  /** The voters of a quorum that can change stand in the directory, or will be told by others. */
+  /**
+   * 'first' if the initial voters of a dynamic quorum are given, 'unknown' with
+   * --no-initial-controllers, and undefined otherwise.
+   */
   readonly voters: 'first' | 'unknown' | undefined
 }
 
-/** Throws StartFailure. Without a release they are those of Apache Kafka 4.4. */
+/**
+ * Returns the initial feature levels, by default those of Apache Kafka 4.4. Throws StartFailure.
+ */
 export function firstFeatures({ release, features, voters }: Wanted): Map<string, number> {
   const own = new Map(features.map(featureAndLevel))
   if (release !== undefined && own.has(METADATA_VERSION)) {
@@ -57,7 +62,7 @@ function levelOfFormat(release: string): number {
   throw usageFailure(unknownRelease(release, NEWEST_RELEASED_LEVEL))
 }
 
-/** Of --feature NAME=LEVEL. Throws StartFailure. */
+/** Parses --feature NAME=LEVEL. Throws StartFailure. */
 export function featureAndLevel(text: string): [string, number] {
   const [, name, digits] = /^([^=]+)=(.+)$/.exec(text) ?? []
   const level = levelOf(digits?.trim() ?? '')
@@ -65,7 +70,7 @@ export function featureAndLevel(text: string): [string, number] {
   throw usageFailure(`--feature is '${text}': allowed is NAME=LEVEL.`)
 }
 
-/** Throws StartFailure. */
+/** Throws StartFailure if kraft.version conflicts with the quorum options. */
 function refuseKraftVersion(level: number, voters: Wanted['voters']): void {
   if (voters === 'first' && level === 0) {
     throw usageFailure(

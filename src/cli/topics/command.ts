@@ -1,4 +1,4 @@
-// `samsa topics`: list, create, describe and delete.
+// `samsa topics` lists, creates, describes and deletes topics.
 import { pushAll } from '../../../base/arrays.ts'
 import { ownValue } from '../../../base/own-value.ts'
 import { createTopics, deleteTopics } from '../../client/admin.ts'
@@ -66,7 +66,7 @@ export async function topics(context: CommandContext, words: readonly string[]):
   )
 }
 
-/** The options, checked before anyone is asked. */
+/** The parsed options. They are validated before connecting to a broker. */
 interface Wishes {
   readonly numPartitions: number
   readonly replicationFactor: number
@@ -85,7 +85,7 @@ function wishesOf(options: Options): Wishes {
   }
 }
 
-/** What was done, and a sentence for each topic with which it could not be done. */
+/** The output lines of an action, and an error message for each topic on which it failed. */
 interface Outcome {
   readonly done: readonly string[]
   readonly failed: readonly string[]
@@ -187,7 +187,7 @@ function assignment(text: string): { name: string; value: string } {
   return { name: text.slice(0, equals), value: text.slice(equals + 1) }
 }
 
-/** -1 leaves the choice to the broker. */
+/** Parses a positive count. Without a value it returns -1, which selects the broker's default. */
 function countOf(option: string, text: string | undefined): number {
   if (text === undefined) return -1
   const count = Number(text)

@@ -1,5 +1,5 @@
-// `samsa transactions`: lists, describes and aborts, and says in a sentence what an open
-// transaction waits for.
+// `samsa transactions` lists, describes and aborts transactions, and explains what an open
+// transaction is waiting for.
 import { ownValue } from '../../../base/own-value.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'

@@ -1,6 +1,6 @@
-// The settings of a node of Samsa as Apache Kafka has to read them, to do the same: defaults of the
-// development profile are written out, and so is what Samsa finds by itself, such as the format of
-// a key store. Samsa's own keys are left out.
+// Translates the settings of a Samsa node into settings with which Apache Kafka behaves the same
+// way. Defaults of the development profile are written out, as are values that Samsa detects
+// automatically, such as the type of a keystore. Samsa's own keys are omitted.
 import path from 'node:path'
 import { textOf } from '../../../config/file-text.ts'
 import { interBrokerListener } from '../../../config/inter-broker.ts'
@@ -14,21 +14,27 @@ export type Settings = ReadonlyMap<string, string>
 
 export interface ApacheSettings {
   readonly settings: Settings
-  /** Keys of `settings` that Samsa's profile had set. */
+  /** The keys in `settings` whose values come from Samsa's profile. */
   readonly ofProfile: readonly string[]
-  /** Java is told of it by a system property. */
+  /** The JAAS file, which is passed to Java in a system property. */
   readonly jaasFile: string | undefined
   readonly findings: readonly Finding[]
 }
 
-/** Content of a file; undefined when it is not there. */
+/** Returns the content of a file, or undefined if it does not exist. */
 type ReadFile = (file: string) => Uint8Array | undefined
 
 const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
-/** They have done their work at the first start, or get another form here. */
+/**
+ * Samsa keys whose loss is not reported, because they only matter at the first start or are
+ * translated here.
+ */
 const SPENT = /^samsa\.(cluster\.id|release\.version|profile|scram\.users|jaas\.file)$/
 
-/** `text` is the node's file. Throws StartFailure where Samsa would not start with it. */
+/**
+ * Translates `text`, the node's properties file. Throws StartFailure if Samsa would not start with
+ * it.
+ */
 export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
   const config = loadConfig({ file: { name: 'settings', text } })
   const written = settingsIn(text)
@@ -42,7 +48,7 @@ export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
   if (idle.length > 0) {
     findings.push(note(`Apache Kafka obeys ${listed(idle)}, which had no effect so far.`))
   }
-  // Samsa takes the authorizers of ZooKeeper's time for the standard one.
+  // Samsa treats the ZooKeeper-era authorizer classes as StandardAuthorizer.
   if (config.get('authorizer.class.name') !== '') {
     settings.set('authorizer.class.name', STANDARD_AUTHORIZER)
   }
@@ -58,34 +64,42 @@ export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
   }
 }
 
-/** Samsa speaks to other brokers what their listener speaks. Apache Kafka does so only when it is
- * named: a listener PLAINTEXT that asks for TLS would be spoken to without. Changes `settings`. */
+/**
+ * Sets inter.broker.listener.name in `settings` if necessary. Samsa connects to other brokers with
+ * the protocol of their listener. Apache Kafka does so only if the listener is named explicitly,
+ * and would otherwise use plaintext on a TLS listener called PLAINTEXT.
+ */
 function nameInterBrokerListener(config: BrokerConfig, settings: Map<string, string>): void {
   const name = interBrokerListener(config)
   const protocol = config.listeners.find((listener) => listener.name === name)?.protocol
   if (protocol === undefined || protocol === name) return
-  // Apache Kafka refuses the two together.
+  // Apache Kafka rejects a configuration that sets both keys.
   settings.delete('security.inter.broker.protocol')
   settings.set('inter.broker.listener.name', name)
 }
 
 const TOKEN_SERVER = /(^|\.)sasl\.oauthbearer\.(jwks|token)\.endpoint\.url$/
 
-/** Options of Java. Apache Kafka 4 does not start with a token server that they do not allow. They
- * go before the user's own, which win. */
+/**
+ * Returns the JVM option that allows the OAuth endpoint URLs, without which Apache Kafka 4 does not
+ * start. It must precede the user's options, so that those take precedence.
+ */
 export function allowedUrls({ settings }: Pick<ApacheSettings, 'settings'>): string[] {
   const urls = [...settings].flatMap(([name, url]) => (TOKEN_SERVER.test(name) ? url.trim() : []))
   const allowed = [...new Set(urls)].filter((url) => url !== '').join(',')
   return allowed === '' ? [] : [`-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${allowed}`]
 }
 
-/** Of a properties file; the last of a name counts. */
+/** Parses a properties file. If a key occurs twice, the last value wins. */
 export function settingsIn(text: string): Map<string, string> {
   return new Map(parseProperties(text).map(({ name, value }) => [name, value]))
 }
 
-/** Members that joined with a short session, and groups with short heartbeats, would be refused
- * without these. Empty where the node's own values suit only Apache Kafka's defaults. */
+/**
+ * Returns the group settings of the development profile. Without them, Apache Kafka would reject
+ * members and groups that use short session timeouts or heartbeat intervals. If they conflict with
+ * the node's own settings, only group.min.session.timeout.ms is returned.
+ */
 function profileOf(config: BrokerConfig, settings: Settings): Settings {
   const profile = [...config.explicit].filter(
     ([name]) => name.startsWith('group.') && !settings.has(name),
@@ -102,7 +116,10 @@ function profileOf(config: BrokerConfig, settings: Settings): Settings {
 
 const STORE = /^((?:listener\.name\.[^.]+\.)?ssl\.(?:key|trust)store\.)(location|key|certificates)$/
 
-/** Samsa knows a store by its content, Apache Kafka by its type. Changes `settings`. */
+/**
+ * Sets the type of each keystore and truststore in `settings`. Samsa detects the format from the
+ * content, but Apache Kafka needs it configured.
+ */
 function nameStores(settings: Map<string, string>, read: ReadFile): Finding[] {
   return [...settings].flatMap(([name, value]) => {
     const [, store, part] = STORE.exec(name) ?? []
@@ -112,12 +129,13 @@ function nameStores(settings: Map<string, string>, read: ReadFile): Finding[] {
     if (bytes === undefined) return obstacle(`${name} is ${value}, which is not there.`)
     const text = textOf(bytes) ?? ''
     if (!text.includes('-----BEGIN ')) {
-      // Java reads both of its formats under either name.
+      // Java reads both PKCS12 and JKS under either type name.
       settings.set(`${store}type`, bytes[0] === DER_SEQUENCE ? 'PKCS12' : 'JKS')
       return []
     }
     settings.set(`${store}type`, 'PEM')
-    // Apache Kafka refuses a password for such a store; that of its key is another setting.
+    // Apache Kafka rejects a store password for PEM. The password of the private key goes into
+    // ssl.key.password.
     const password = settings.get(`${store}password`)
     const ofKey = store.replace(/keystore\.$/, 'key.password')
     if (password !== undefined && text.includes('ENCRYPTED') && !settings.has(ofKey)) {
@@ -181,7 +199,7 @@ export function unverifiedClaimFindings(
   )
 }
 
-/** The file that Apache Kafka reads. */
+/** Returns the content of the properties file for Apache Kafka. */
 export function settingsText(
   { settings, ofProfile }: Pick<ApacheSettings, 'settings' | 'ofProfile'>,
   heading: string,
@@ -197,7 +215,7 @@ function linesOf(settings: readonly (readonly [string, string])[]): string {
   return settings.map(([name, value]) => `${key(name)}=${propertyValue(value)}\n`).join('')
 }
 
-/** Keys in which two files differ. */
+/** Returns the keys whose values differ between the two files. */
 export function differingKeys(one: Settings, other: Settings): string[] {
   const names = new Set([...one.keys(), ...other.keys()])
   return [...names].filter((name) => one.get(name)?.trim() !== other.get(name)?.trim())

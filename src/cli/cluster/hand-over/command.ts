@@ -1,5 +1,5 @@
-// `samsa cluster hand-over`: from options to a goal, and the launcher that carries it out. That is
-// the one in another terminal, or this process where none runs.
+// `samsa cluster hand-over` turns its options into a goal and has a launcher carry it out. If no
+// launcher is running in another terminal, this process becomes the launcher.
 import path from 'node:path'
 import { removeFile } from '../../../../storage/fs/whole-file.ts'
 import { inspectDirectory } from '../../../broker/assembly/inspect-directory.ts'
@@ -51,14 +51,14 @@ export interface HandOverOptions {
   readonly 'command-config': string | undefined
 }
 
-/** One run of the command. */
+/** The state of one invocation of the command. */
 interface Run {
   readonly context: CommandContext
   readonly options: HandOverOptions
-  /** For a launcher that this command has to be. */
+  /** The options to use if this process has to become the launcher. */
   readonly launching: LaunchOptions
   readonly on: Rolling
-  /** Empty: all nodes. */
+  /** The IDs of the nodes to move. An empty list means all nodes. */
   readonly chosen: readonly number[]
 }
 
@@ -133,7 +133,7 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
     `Checking whether ${nodesNamed(moving)} can go to ${goal.name} ...`,
   )
   const isUp = hasLauncher || nodeIds(plan).every((id) => runningApache(on.directory, id))
-  // The other checks need settings that are valid.
+  // Validate the settings first, because the other checks depend on them.
   if (isAlone || launching.set.length > 0) judge(run, startFindings(context, on.directory, plan))
   const findings = await goal.check(plan, moving)
   if (isUp) findings.push(...(await clusterFindings(on, goal, moving)))
@@ -172,7 +172,7 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
     return working
   }
   const exitCode = await launch(context, { ...launching, ...(isAlone && { voters: 1 }), whenReady })
-  // A swap that Ctrl-C has cut short may still be putting its node back.
+  // A swap that was interrupted by Ctrl-C may still be rolling its node back.
   await working?.catch(() => undefined)
   return exitCode === 0 && reportNodesLeft(on, resumption) ? EXIT_FAILURE : exitCode
 }
@@ -202,7 +202,10 @@ function settingsFindings(
   return [...findings, obstacle(text)]
 }
 
-/** --set and --port are left out: cluster.json has them by then. */
+/**
+ * Returns the command that resumes the hand-over. It omits --set and --port, which are stored in
+ * cluster.json by then.
+ */
 function resumeCommand({ options, chosen }: Run, goal: Goal): string {
   const file = options['command-config']
   return [
@@ -214,7 +217,7 @@ function resumeCommand({ options, chosen }: Run, goal: Goal): string {
   ].join(' ')
 }
 
-/** As the launcher has it, or will have it. */
+/** Returns the cluster plan that the launcher is using or will use. */
 function planOf({ context, launching }: Run, hasLauncher: boolean) {
   const { directory, port, set } = launching
   const before = readPlan(context.fs, directory)
@@ -234,7 +237,10 @@ function planOf({ context, launching }: Run, hasLauncher: boolean) {
   return { plan: withSecureListener(context.fs, directory, { ...plan, ...alone }), isAlone: true }
 }
 
-/** Of the directory of `samsa start`, before anything in it moves. */
+/**
+ * Reads the feature levels from the data directory of a single broker, before any of its files are
+ * moved.
+ */
 function levelsOnDisk({ fs, directory }: Rolling): Map<string, number> {
   const levels = new Map<string, number>()
   for (const { record } of inspectDirectory(fs, directory, undefined).records()) {
@@ -246,7 +252,10 @@ function levelsOnDisk({ fs, directory }: Rolling): Map<string, number> {
 
 const LOOK_MS = 100
 
-/** That process belongs to another terminal, or to a supervisor that would start it again. */
+/**
+ * Waits for the user to stop the broker. This command does not stop it, because it belongs to
+ * another terminal or to a supervisor that would restart it.
+ */
 async function untilStopped({ on, context }: Run): Promise<void> {
   if (!(await on.fs.isHeld(on.directory))) return
   const text = `Stop the broker of ${on.directory} now, with Ctrl-C in its terminal`
@@ -255,7 +264,10 @@ async function untilStopped({ on, context }: Run): Promise<void> {
   while (await on.fs.isHeld(on.directory)) await on.pause(LOOK_MS)
 }
 
-/** Nodes that do not run go back without a start of Apache Kafka, which may be what fails. */
+/**
+ * Reassigns stopped nodes to Samsa without starting Apache Kafka first, because that start may be
+ * what is failing.
+ */
 function takeEnded({ on: { fs, directory } }: Run, moving: readonly number[]): void {
   const ended = moving.filter((id) => runningApache(directory, id) === undefined)
   if (ended.length === 0) return
@@ -271,11 +283,14 @@ function takeEnded({ on: { fs, directory } }: Run, moving: readonly number[]): v
   for (const id of ended) removeFile(fs, apacheScript(directory, id))
 }
 
-/** The cluster ran before this command, and its nodes of Samsa would end with it. */
+/**
+ * Keeps the launcher running after a failed hand-over. The cluster was running before this command,
+ * and its Samsa nodes would exit with the launcher.
+ */
 async function keepNodes({ context, on }: Run, error: unknown): Promise<void> {
   if (!(error instanceof StartFailure) || isHandedOver(readPlan(on.fs, on.directory)!)) throw error
   const found = (await sendCommand(on.directory, { name: 'status' })) as LauncherStatus | undefined
-  // Ctrl-C has cut the work short.
+  // The hand-over was interrupted by Ctrl-C.
   if (found === undefined || found.nodes.some(({ state }) => state === 'stopping')) throw error
   const text = `${error.message}\nThe cluster goes on in this terminal; Ctrl-C stops it.`
   context.error(`samsa: ${asTyped(withPlace(text, on.directory), context.program)}\n`)
@@ -290,7 +305,7 @@ async function finish({ on }: Run, hasLauncher: boolean): Promise<void> {
   }
   if (isHandedOver(plan)) {
     const { text } = (await on.send({ name: 'leave' })) as { readonly text: string }
-    // A launcher in this terminal says it itself.
+    // A launcher in this terminal prints the message itself.
     if (hasLauncher) on.tell({ event: 'left', nodes: nodes.map(({ id }) => id) }, text)
     return
   }
@@ -301,7 +316,7 @@ async function finish({ on }: Run, hasLauncher: boolean): Promise<void> {
 
 const MARGIN = 'obstacle  '.length
 
-/** Prints the findings. Throws StartFailure where one of them ends the command. */
+/** Prints the findings. Throws StartFailure if there is an obstacle, or a risk without --force. */
 function judge({ context, on, options, launching }: Run, findings: readonly Finding[]): void {
   const width = Math.max(40, (context.screen?.().columns ?? Infinity) - MARGIN)
   for (const { kind, text } of findings) {
@@ -342,7 +357,7 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
     on.tell({ event: 'checked' }, 'Nothing stands in the way.')
     return 0
   }
-  // The scripts change their working directory.
+  // Use an absolute path, because the scripts change their working directory.
   const isRelative = /^[\w.-]+\//.test(context.program)
   const program = isRelative ? shellWord(path.resolve(context.program)) : context.program
   const move = moveOf(on, plan, survey, {

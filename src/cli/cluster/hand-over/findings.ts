@@ -1,5 +1,5 @@
-// What stands in the way of a hand-over, as sentences: judges the facts of a survey and of the
-// machine, and asks nobody.
+// The checks before a hand-over. These functions turn facts about the cluster and the machine into
+// messages, and do no I/O.
 import { METADATA_VERSION } from '../../../broker/controller/features.ts'
 import {
   FEATURE_LEVELS,
@@ -13,7 +13,10 @@ import { hasPosixTools } from '../../platform/spawn.ts'
 import type { PartitionFacts, Survey } from './survey.ts'
 
 export interface Finding {
-  /** An obstacle ends the command, a risk does unless --force is given, a note never. */
+  /**
+   * An obstacle aborts the command. A risk aborts it unless --force is given. A note is only
+   * printed.
+   */
   readonly kind: 'obstacle' | 'risk' | 'note'
   readonly text: string
 }
@@ -30,7 +33,10 @@ export function note(text: string): Finding {
   return { kind: 'note', text }
 }
 
-/** Whether Apache Kafka can be started in place on this platform, with this value of log.dirs. */
+/**
+ * Checks whether Apache Kafka can be started in place on this platform, with this value of
+ * log.dirs.
+ */
 export function platformFindings(platform: NodeJS.Platform, logDirs: string): Finding[] {
   if (!hasPosixTools(platform)) {
     return [
@@ -52,12 +58,12 @@ export function platformFindings(platform: NodeJS.Platform, logDirs: string): Fi
     )
 }
 
-/** Such as 4.3: the first release that knows this metadata.version. */
+/** Returns the first Apache Kafka release that supports this metadata.version, such as 4.3. */
 export function releaseOf(level: number): string {
   return nameOfLevel(level)?.split('-')[0] ?? 'of a later release'
 }
 
-/** Whether that release of Apache Kafka can continue a cluster of these feature levels. */
+/** Checks whether this Apache Kafka release supports the cluster's feature levels. */
 export function levelFindings(release: string, levels: ReadonlyMap<string, number>): Finding[] {
   const newest = levelOfRelease(release)
   if (newest === undefined) {
@@ -88,7 +94,7 @@ export function levelFindings(release: string, levels: ReadonlyMap<string, numbe
   })
 }
 
-/** What clients lose while one of the `moving` nodes is away. */
+/** Reports how clients are affected while one of the `moving` nodes is down. */
 export function absenceFindings(
   survey: Survey,
   moving: readonly number[],
@@ -142,9 +148,9 @@ export function hiddenFindings({ hidden }: Survey): Finding[] {
 }
 
 const MEBIBYTE = 1024 * 1024
-/** What a JVM of Apache Kafka takes beside its heap. */
+/** The memory that an Apache Kafka JVM uses in addition to its heap. */
 const BESIDE_HEAP_BYTES = 256 * MEBIBYTE
-/** For the log of the process, checkpoints and a snapshot of the metadata. */
+/** The disk space needed for the process log, checkpoints and a metadata snapshot. */
 const LEAST_DISK_BYTES = 32 * MEBIBYTE
 
 export function memoryFindings(heapBytes: number, count: number, freeBytes: number): Finding[] {
@@ -158,7 +164,7 @@ export function memoryFindings(heapBytes: number, count: number, freeBytes: numb
   ]
 }
 
-/** Apache Kafka ends where a write fails, while Samsa goes on. */
+/** Checks the free disk space. Unlike Samsa, Apache Kafka exits when a write fails. */
 export function diskFindings(directory: string, usableBytes: number): Finding[] {
   if (usableBytes >= LEAST_DISK_BYTES) return []
   return [

@@ -1,5 +1,6 @@
-// The three ways in which nodes change in place: to Apache Kafka, back to Samsa, to another
-// address. Each says which nodes are left, what stands in its way, and what the launcher is told.
+// The three goals of an in-place hand-over: moving nodes to Apache Kafka, back to Samsa, or to
+// another host name. Each goal knows which nodes have reached it, which checks to run, and what to
+// send to the launcher.
 import type { FileSystem } from '../../../../storage/fs/fs.ts'
 import { readFile } from '../../../../storage/fs/whole-file.ts'
 import { codeOf } from '../../../../storage/fs/fs-error.ts'
@@ -51,19 +52,22 @@ import {
 import { nodesNamed } from './survey.ts'
 
 export interface Goal {
-  /** Completes "Node 2 goes to ...". */
+  /** The destination in messages, as in "Moving node 2 to ...". */
   readonly name: string
-  /** The options that ask for it. */
+  /** The command-line options that select this goal. */
   readonly words: string
-  /** Only where the nodes get another address. */
+  /** The new host, if the goal is to change the nodes' address. */
   readonly host?: string
   isReached(plan: ClusterPlan, id: number): boolean
-  /** A node that does not run may go there at once, since the cluster does without it already. */
+  /**
+   * Whether a stopped node may be moved immediately, since the cluster is already running without
+   * it.
+   */
   readonly takesEnded: boolean
-  /** Checks that need no running cluster. */
+  /** Runs the checks that do not need a running cluster. */
   check(plan: ClusterPlan, moving: readonly number[]): Promise<Finding[]>
   checkLevels(levels: ReadonlyMap<string, number>): Finding[]
-  /** Before a node stops. Gives what the launcher has to know. */
+  /** Called before the node is stopped. Returns the fields for the launcher's `swap` command. */
   prepare(plan: ClusterPlan, id: number): Promise<Pick<Command, 'apache' | 'host'>>
 }
 
@@ -117,7 +121,10 @@ export function toApache(place: Place, tools: Tools, apache: Installation, words
   }
 }
 
-/** Apache Kafka lists neither its internal keys nor those of its authorizer. */
+/**
+ * Whether Apache Kafka's generated documentation lists the key. It omits internal keys and those of
+ * the authorizer.
+ */
 function isDocumented(name: string): boolean {
   const key = brokerKey(name)
   const isOfAuthorizer = name === 'super.users' || name === 'allow.everyone.if.no.acl.found'
@@ -141,10 +148,16 @@ export function toSamsa(place: Place): Goal {
   }
 }
 
-/** With another value Samsa would not find the node's partitions, or be another node. */
+/**
+ * If one of these keys differs, Samsa would not find the node's partitions or would start as a
+ * different node.
+ */
 const IDENTITY_KEYS = ['log.dirs', 'log.dir', 'metadata.log.dir', 'node.id', 'process.roles']
 
-/** Samsa continues with its own settings: what people have changed in the other files is lost. */
+/**
+ * Reports edits to Apache Kafka's properties files. They would be lost, because Samsa uses its own
+ * files.
+ */
 function editFindings(place: Place, plan: ClusterPlan, moving: readonly number[]): Finding[] {
   const edits = moving.flatMap((id) => {
     const file = apacheSettingsFile(place.directory, id)
@@ -201,7 +214,7 @@ export function toHost(place: Place, asking: Omit<Asking, 'bootstrap'>, host: st
         ? []
         : [note('The metadata log will name the voters (kraft.version 1), for good.')],
     async prepare(plan) {
-      // Fixed voters would look for each other at the addresses that they started with.
+      // The voters of a static quorum would keep looking for each other at their old addresses.
       await nameVoters({ ...asking, bootstrap: nodeIds(plan).map((id) => clientAddress(plan, id)) })
       return { host }
     },

@@ -1,5 +1,5 @@
-// `samsa cluster hand-over --plan`: from a running cluster and the names of other machines to the
-// files of a move. Changes nothing in the cluster.
+// `samsa cluster hand-over --plan` writes the files for migrating a running cluster to other
+// machines. It does not change the cluster.
 import path from 'node:path'
 import { readMetaProperties } from '../../../../storage/directory/identity.ts'
 import { makeDirectory } from '../../../../storage/fs/durable-directory.ts'
@@ -40,7 +40,7 @@ import type { Survey } from './survey.ts'
 const DEFAULT_PORT = 9092
 const LAST_PORT = 65_535 - CONTROLLER_PORTS
 
-/** Of `--plan a,b:9093`. Throws StartFailure. */
+/** Parses the value of --plan, such as `a,b:9093`. Throws StartFailure. */
 export function machinesIn(text: string): Address[] {
   const machines = text.split(',').map((each) => {
     const [, host = each.trim(), digits] = /^([^:]+|\[.+\]):(\d+)$/.exec(each.trim()) ?? []
@@ -58,7 +58,10 @@ function controllerOn({ host, port }: Address): Address {
   return { host, port: port + CONTROLLER_PORTS }
 }
 
-/** Their ids lie above all that `samsa cluster add` can give, and are the same in each plan. */
+/**
+ * Returns the new nodes. Their IDs are higher than any that `samsa cluster add` can assign, and are
+ * the same each time the plan is written.
+ */
 export function newNodesOn({ first }: ClusterPlan, machines: readonly Address[]): MovingNode[] {
   const firstId = Math.ceil((first + MOST_NODES) / 100) * 100 + 1
   const voters = [5, 3, 1].find((count) => count <= machines.length)!
@@ -124,18 +127,19 @@ export function moveFindings(
 
 export interface MoveWishes {
   readonly newNodes: readonly MovingNode[]
-  /** How this program is called, in any working directory. */
+  /** The command that runs Samsa from any working directory. */
   readonly program: string
   readonly clientFile: string | undefined
 }
 
-/** Throws StartFailure. */
+/** Collects everything that the generated files need. Throws StartFailure. */
 export function moveOf(place: Place, plan: ClusterPlan, survey: Survey, wishes: MoveWishes): Move {
   const { newNodes, program, clientFile } = wishes
   const level = survey.levels.get(METADATA_VERSION) ?? 0
   const cluster = (words: string): string =>
     `${program} cluster ${words} --data-dir ${posixWord(path.resolve(place.directory))}`
-  // A status that fails means that the cluster has stopped, unless the program is not found.
+  // A failing `status` means that the cluster has stopped. The `--version` call first rules out
+  // that the program is missing.
   const stop = (words: string): string =>
     `${program} --version >/dev/null\nif ${cluster('status')} >/dev/null 2>&1; then\n  ${cluster(words)}\nfi`
   const oldNodes = nodeIds(plan).map((id): OldNode => {
@@ -173,8 +177,10 @@ function directoryIdOf({ fs, directory }: Place, id: number): string {
   throw new StartFailure(`${dataDirectory(directory, id)} has no meta.properties with its id.`)
 }
 
-/** Gives the folder. Settings of new nodes that are there stay: people edit them, and nodes may run
- * on them. */
+/**
+ * Writes the files and returns their folder. An existing properties file with the same addresses is
+ * kept, because the user may have edited it and a node may be running with it.
+ */
 export function writeMove({ fs, directory }: Place, move: Move): string {
   const folder = join(directory, 'hand-over')
   makeDirectory(fs, folder)

@@ -1,5 +1,6 @@
-// Moves all partitions to other brokers, in steps: clients keep their bandwidth, and few leaders
-// change at a time. Gives the content of kafka-reassign-partitions.sh's files.
+// Plans the reassignment of all partitions to other brokers, in the format of
+// kafka-reassign-partitions.sh. It is split into steps, so that clients keep their bandwidth and
+// few leaders change at a time.
 import type { PartitionFacts } from './survey.ts'
 
 export interface ReassignmentStep {
@@ -12,17 +13,20 @@ export interface ReassignmentStep {
 }
 
 export const MOST_STEP_PARTITIONS = 50
-/** A larger partition has a step of its own. */
+/** A partition that is larger than this gets a step of its own. */
 export const MOST_STEP_BYTES = 1024 * 1024 * 1024
 
-/** Each partition keeps its number of replicas. Those that are on `brokers` already stay, and
- * those on their way there keep their goal, for which their step waits. No partition may have more
- * replicas than there are brokers. */
+/**
+ * Returns the steps. Each partition keeps its replication factor, which must not exceed the number
+ * of brokers. Partitions that are already on `brokers` are skipped. Partitions that are being
+ * reassigned there keep their target, and their step waits for them.
+ */
 export function reassignmentSteps(
   all: readonly PartitionFacts[],
   brokers: readonly number[],
 ): ReassignmentStep[] {
-  // Neighbours get different leaders, so the partitions of a topic spread. Coordinators move last.
+  // Consecutive partitions get different leaders, which spreads each topic across the brokers.
+  // Internal topics move last.
   const ordered = all.toSorted(
     (a, b) =>
       Number(a.isInternal) - Number(b.isInternal) ||

@@ -1,6 +1,6 @@
-// A hand-over in place: checks first, then has the launcher swap one node after the other, each
-// when the cluster is whole again. It keeps no state of its own. cluster.json says which nodes have
-// moved, so that the same command goes on after any interruption.
+// Performs an in-place hand-over as a rolling restart. After the checks, the launcher swaps one
+// node at a time, each once the cluster is healthy again. The only state is in cluster.json, which
+// records the nodes that have moved, so the same command resumes after any interruption.
 import { codeOf } from '../../../../storage/fs/fs-error.ts'
 import { StartFailure } from '../../../config/start-failure.ts'
 import type { Command } from '../control.ts'
@@ -12,19 +12,25 @@ import { downIn, nodesNamed, type Reach, standingOf, surveyOf } from './survey.t
 
 export interface Rolling extends Place, Reach {
   readonly pause: (ms: number) => Promise<void>
-  /** To the launcher. Rejects with StartFailure, also when it is gone. */
+  /**
+   * Sends a command to the launcher. Rejects with StartFailure if it fails or the launcher has
+   * exited.
+   */
   readonly send: (command: Command) => Promise<unknown>
-  /** One step of progress, for programs and for people. */
+  /** Reports progress, as `event` with --json and as `text` otherwise. */
   readonly tell: (event: object, text: string) => void
 }
 
-/** Those of `chosen` that have not moved yet; of all nodes where none is chosen. */
+/** Returns the `chosen` nodes that have not moved yet. An empty `chosen` means all nodes. */
 export function nodesLeft(plan: ClusterPlan, goal: Goal, chosen: readonly number[]): number[] {
   const ids = nodeIds(plan).filter((id) => chosen.length === 0 || chosen.includes(id))
   return ids.filter((id) => !goal.isReached(plan, id))
 }
 
-/** What the running cluster says against it. Replicas and voters that are behind are waited for. */
+/**
+ * Runs the checks that need the running cluster. Lagging replicas and voters are not reported,
+ * because the hand-over waits for them.
+ */
 export async function clusterFindings(
   on: Rolling,
   goal: Goal,
@@ -43,7 +49,7 @@ export async function clusterFindings(
   const ended = endedOf(status, goal, moving)
   const down = downIn({ ...status, nodes: status.nodes.filter(({ id }) => !ended.includes(id)) })
   if (down !== undefined) return [obstacle(`N${down.slice(1)}`)]
-  // Without them the cluster may have no controller to ask.
+  // While these nodes are down, the cluster may have no controller to query.
   if (ended.length > 0) return []
   const survey = await surveyOf(on, status)
   return [
@@ -52,7 +58,7 @@ export async function clusterFindings(
   ]
 }
 
-/** Rejects with StartFailure, which says where the hand-over stands. */
+/** Moves the nodes one at a time. Rejects with a StartFailure that says which nodes are left. */
 export async function roll(on: Rolling, goal: Goal, chosen: readonly number[]): Promise<void> {
   const left = (): number[] => nodesLeft(readPlan(on.fs, on.directory)!, goal, chosen)
   const count = left().length
@@ -94,12 +100,15 @@ async function prepared(on: Rolling, goal: Goal, id: number): Promise<Partial<Co
 }
 
 const LOOK_MS = 500
-/** A shorter wait is not worth a line. */
+/** Waits shorter than this are not reported. */
 const TELL_MS = 3000
-/** For one and the same lack. */
+/** How long to wait while the reason for waiting stays the same. */
 const PATIENCE_MS = 600_000
 
-/** Waits until the cluster can spare a node. undefined when it is whole and none is left. */
+/**
+ * Waits until the cluster is healthy, then returns the next node to move, or undefined if none is
+ * left.
+ */
 async function nextNode(
   on: Rolling,
   goal: Goal,
@@ -113,7 +122,7 @@ async function nextNode(
     const [ended] = endedOf(status, goal, left())
     if (ended !== undefined) return ended
     const standing = await standingOf(on, status, goal.host)
-    // The active controller goes last, which costs one election.
+    // Move the active controller last, so that only one election is needed.
     if ('controller' in standing)
       return left().find((id) => id !== standing.controller) ?? left()[0]
     const { lack } = standing

@@ -1,5 +1,6 @@
-// What a hand-over asks the cluster: whether it can spare a node now, and the facts that decide
-// whether and how it can move. Speaks Kafka's protocol only, so that both programs answer.
+// Queries the cluster for a hand-over: whether a node can be restarted now, and the facts that the
+// checks and the migration plan need. It uses only the Kafka protocol, so it works with both Samsa
+// and Apache Kafka.
 import { CLIENT_SOFTWARE } from '../../../../base/version.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import { ApiVersions } from '../../../../protocol/api/18-api-versions.ts'
@@ -23,14 +24,20 @@ export interface Reach {
   readonly clock: Clock
 }
 
-/** `lack` completes "Waiting: ...". */
+/**
+ * The active controller if the cluster is healthy. Otherwise `lack` is the reason, printed after
+ * "waiting: ".
+ */
 export type Standing = { readonly controller: number } | { readonly lack: string }
 
 const PATIENCE_MS = 10_000
 
-/** Whole means that every node runs and says that all replicas are in sync, and that every voter
- * has the committed metadata. One node alone may not have heard yet that another has left. Where
- * nodes go to a `newHost`, the other voters have to know of those that are there. */
+/**
+ * Checks that the cluster is healthy: every node is running and reports all replicas in sync, and
+ * every voter has the committed metadata. All nodes are asked, because one of them may not know yet
+ * that another has left. With `newHost`, the quorum must also know the new address of each node
+ * that has moved.
+ */
 export async function standingOf(
   reach: Reach,
   status: LauncherStatus,
@@ -52,7 +59,10 @@ export async function standingOf(
   }
 }
 
-/** The first node that does not run, and how it does again. */
+/**
+ * Describes the first node that is not running and how to start it. Returns undefined if all are
+ * running.
+ */
 export function downIn({ nodes }: LauncherStatus): string | undefined {
   const node = nodes.find(({ state }) => state !== 'running')
   if (node === undefined) return undefined
@@ -91,7 +101,7 @@ async function quorumStanding(
   )
   if (behind !== undefined)
     return { lack: `voter ${behind.replicaId} is behind with the metadata.` }
-  // Where the log names the voters, one that has moved tells the leader of its address.
+  // In a dynamic quorum, a voter that has moved reports its new address to the leader.
   const unheard = nodes.find(({ id, address }) => {
     if (newHost === undefined || parseAddress(address).host !== newHost) return false
     const known = listeners.find(({ nodeId }) => nodeId === id)?.listeners ?? []
@@ -101,7 +111,10 @@ async function quorumStanding(
   return { lack: `the other voters do not know the address of node ${unheard.id} yet.` }
 }
 
-/** The quorum takes these two for one address, and writes no change between them. */
+/**
+ * Normalizes a host. The quorum treats localhost and 127.0.0.1 as the same address and records no
+ * change between them.
+ */
 function spelled(host: string): string {
   return host === 'localhost' ? '127.0.0.1' : host
 }
@@ -117,7 +130,7 @@ async function quorumOf(client: Client) {
   return { quorum, listeners: reply.nodes }
 }
 
-/** `node 2`, `nodes 2 and 3`. */
+/** Formats node IDs as `node 2` or `nodes 2 and 3`. */
 export function nodesNamed(ids: readonly number[]): string {
   if (ids.length === 1) return `node ${ids[0]}`
   return `nodes ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`
@@ -127,12 +140,12 @@ export interface PartitionFacts {
   readonly topic: string
   readonly index: number
   readonly isInternal: boolean
-  /** During a reassignment: those that it will have. */
+  /** The replicas. During a reassignment, these are the target replicas. */
   readonly replicas: readonly number[]
-  /** Only during a reassignment: those that it will lose. */
+  /** The replicas that are being removed. Set only during a reassignment. */
   readonly leaving?: readonly number[]
   readonly minInsyncReplicas: number
-  /** Of its largest replica. */
+  /** The size of the largest replica. */
   readonly bytes: number
 }
 
@@ -141,18 +154,19 @@ export interface Survey {
   readonly levels: ReadonlyMap<string, number>
   readonly voters: readonly number[]
   readonly partitions: readonly PartitionFacts[]
-  /** Topics that nodes keep and that this user may not describe. */
+  /** Topics that exist on disk but that this user is not authorized to describe. */
   readonly hidden: readonly string[]
 }
 
-/** Rejects with StartFailure. */
+/** Collects the feature levels, voters and partitions of the cluster. Rejects with StartFailure. */
 export async function surveyOf(reach: Reach, status: LauncherStatus): Promise<Survey> {
   try {
     return await asking(reach, status, async (client) => {
       const { finalizedFeatures } = await client.send(ApiVersions, CLIENT_SOFTWARE)
       const { quorum } = await quorumOf(client)
       const sizes = await sizesOf(client, status)
-      // A reassignment that ends or begins meanwhile is in one of the two answers.
+      // List the reassignments before and after fetching the metadata, to catch one that starts or
+      // finishes in between.
       const earlier = await reassignmentsOf(client)
       const { topics } = await client.metadata(null)
       const moves = new Map([...earlier, ...(await reassignmentsOf(client))])
@@ -185,7 +199,10 @@ export async function surveyOf(reach: Reach, status: LauncherStatus): Promise<Su
   }
 }
 
-/** By the names of the partitions. Metadata lists their old and new replicas as one. */
+/**
+ * Returns the ongoing reassignments by partition name. A Metadata response does not distinguish old
+ * from new replicas.
+ */
 async function reassignmentsOf(client: Client) {
   const draft = { timeoutMs: PATIENCE_MS, topics: null }
   const { errorCode, topics } = await client.send(ListPartitionReassignments, draft)
@@ -200,7 +217,7 @@ async function reassignmentsOf(client: Client) {
   )
 }
 
-/** By topic and partition. */
+/** Returns the size of the largest replica, by topic and partition. */
 async function sizesOf(client: Client, { nodes }: LauncherStatus) {
   const sizes = new Map<string, Map<number, number>>()
   for (const { id: to } of nodes.filter(({ state }) => state === 'running')) {
@@ -225,7 +242,7 @@ async function minimumsOf(client: Client, topics: readonly string[]): Promise<Ma
   return new Map(results.map((each) => [each.resourceName, Number(each.configs[0]?.value ?? 1)]))
 }
 
-/** A client for one look: addresses change during a hand-over. */
+/** Runs `ask` with a new client, because addresses change during a hand-over. */
 async function asking<Value>(
   reach: Reach,
   { nodes }: LauncherStatus,

@@ -1,4 +1,4 @@
-// The programs and the memory of this machine, for the checks before a hand-over.
+// Runs local programs and measures free memory for the checks before a hand-over.
 import { execFile } from 'node:child_process'
 import { freemem, totalmem } from 'node:os'
 import path from 'node:path'
@@ -6,7 +6,7 @@ import { thisMachine } from '../../process/machine.ts'
 import type { Ran, Tools } from './apache-folder.ts'
 
 const PATIENCE_MS = 300_000
-/** The documentation of all keys has 0.3 MB. */
+/** The largest expected output, the documentation of all keys, is 0.3 MB. */
 const MOST_PRINTED_BYTES = 16 * 1024 * 1024
 
 export function localTools(): Tools {
@@ -23,7 +23,7 @@ export function localTools(): Tools {
         folder.remove()
       }
     },
-    // Only Linux counts the cache of files as free.
+    // Only on Linux does freemem() count the page cache as free.
     freeMemory: () => (process.platform === 'linux' ? freemem() : totalmem()),
   }
 }
