@@ -79,18 +79,20 @@ function takeOption(
 ): void {
   if (!Object.hasOwn(options, token.name)) {
     const near = nearest(token.name, Object.keys(options))
-    const hint = near === undefined ? `see samsa ${command} --help.` : `did you mean --${near}?`
-    throw usageFailure(`samsa ${command} has no option ${token.rawName}: ${hint}`)
+    const hint =
+      near === undefined ? `Run 'samsa ${command} --help' for usage.` : `Did you mean --${near}?`
+    throw usageFailure(`Unknown option ${token.rawName} for samsa ${command}. ${hint}`)
   }
   const option = options[token.name]!
   if (option.type === 'boolean') {
-    if (token.value !== undefined) throw usageFailure(`${token.rawName} takes no value.`)
+    if (token.value !== undefined)
+      throw usageFailure(`Option ${token.rawName} does not take a value.`)
     values[token.name] = true
     return
   }
   const isOption = !token.inlineValue && /^-[^\d]/.test(token.value ?? '')
   if (token.value === undefined || isOption) {
-    throw usageFailure(`${token.rawName} needs a value: ${option.value ?? 'VALUE'}.`)
+    throw usageFailure(`Option ${token.rawName} requires a value (${option.value ?? 'VALUE'}).`)
   }
   if (option.multiple) (values[token.name] as string[]).push(token.value)
   else values[token.name] = token.value
@@ -101,13 +103,13 @@ function checkOperands(declaration: CommandDeclaration, operands: readonly strin
   const isOpen = declared.at(-1)?.endsWith('...]') ?? false
   if (operands.length > declared.length && !isOpen) {
     throw usageFailure(
-      `samsa ${name} does not know what to do with '${operands[declared.length]}': ` +
-        `see samsa ${name} --help.`,
+      `Unexpected argument '${operands[declared.length]}'. Run 'samsa ${name} --help' for ` +
+        'usage.',
     )
   }
   const missing = declared.slice(operands.length).find((operand) => !operand.startsWith('['))
   if (missing !== undefined) {
-    throw usageFailure(`samsa ${name} needs ${missing}: see samsa ${name} --help.`)
+    throw usageFailure(`Missing argument ${missing}. Run 'samsa ${name} --help' for usage.`)
   }
 }
 

@@ -20,7 +20,7 @@ interface Command {
 const COMMANDS: readonly Command[] = [
   {
     name: 'start',
-    summary: 'Starts a broker in this terminal',
+    summary: 'Start a broker in the foreground',
     run: async (context, words) => {
       const [{ start }, { startBroker }] = await Promise.all([
         import('./start/command.ts'),
@@ -32,43 +32,43 @@ const COMMANDS: readonly Command[] = [
   },
   {
     name: 'cluster',
-    summary: 'Runs several brokers as one cluster, and kills or pauses them',
+    summary: 'Run a local cluster, and kill or pause its brokers',
     run: async (context, words) => (await import('./cluster/command.ts')).cluster(context, words),
     declaration: async () => (await import('./cluster/command.ts')).clusterDeclaration,
   },
   {
     name: 'run',
-    summary: 'Runs your tests, or another command, with a broker of its own',
+    summary: 'Run tests or any other command with a temporary broker',
     run: async (context, words) => (await import('./run/command.ts')).run(context, words),
     declaration: async () => (await import('./run/command.ts')).runDeclaration,
   },
   {
     name: 'ready',
-    summary: 'Says whether a broker answers, or waits until it does',
+    summary: 'Check whether a broker is ready, or wait until it is',
     run: async (context, words) => (await import('./ready/command.ts')).ready(context, words),
     declaration: async () => (await import('./ready/command.ts')).readyDeclaration,
   },
   {
     name: 'topics',
-    summary: 'Lists, creates, describes and deletes topics',
+    summary: 'List, create, describe and delete topics',
     run: async (context, words) => (await import('./topics/command.ts')).topics(context, words),
     declaration: async () => (await import('./topics/command.ts')).topicsDeclaration,
   },
   {
     name: 'produce',
-    summary: 'Sends lines as records',
+    summary: 'Send lines from standard input to a topic',
     run: async (context, words) => (await import('./produce/command.ts')).produce(context, words),
     declaration: async () => (await import('./produce/command.ts')).produceDeclaration,
   },
   {
     name: 'consume',
-    summary: 'Prints records as lines',
+    summary: 'Print the records of a topic',
     run: async (context, words) => (await import('./consume/command.ts')).consume(context, words),
     declaration: async () => (await import('./consume/command.ts')).consumeDeclaration,
   },
   {
     name: 'transactions',
-    summary: 'Lists, describes and aborts transactions',
+    summary: 'List, describe and abort transactions',
     run: async (context, words) => {
       return (await import('./transactions/command.ts')).transactions(context, words)
     },
@@ -76,7 +76,7 @@ const COMMANDS: readonly Command[] = [
   },
   {
     name: 'schema-registry',
-    summary: 'Runs a schema registry for any Kafka cluster',
+    summary: 'Run a schema registry for any Kafka cluster',
     run: async (context, words) =>
       (await import('./schema-registry/command.ts')).schemaRegistry(context, words),
     declaration: async () =>
@@ -84,63 +84,63 @@ const COMMANDS: readonly Command[] = [
   },
   {
     name: 'rest-proxy',
-    summary: 'Runs a REST proxy for any Kafka cluster',
+    summary: 'Run a REST proxy for any Kafka cluster',
     run: async (context, words) =>
       (await import('./rest-proxy/command.ts')).restProxy(context, words),
     declaration: async () => (await import('./rest-proxy/command.ts')).restProxyDeclaration,
   },
   {
     name: 'console',
-    summary: 'Shows any Kafka cluster in the browser',
+    summary: 'Open a web console for any Kafka cluster',
     run: async (context, words) =>
       (await import('./console/command.ts')).runConsole(context, words),
     declaration: async () => (await import('./console/command.ts')).consoleDeclaration,
   },
   {
     name: 'learn',
-    summary: 'Opens lessons with a cluster that runs in the browser',
+    summary: 'Learn Kafka with interactive lessons in the browser',
     run: async (context, words) => (await import('./learn/command.ts')).learn(context, words),
     declaration: async () => (await import('./learn/command.ts')).learnDeclaration,
   },
   {
     name: 'mqtt',
-    summary: 'Carries messages between an MQTT broker and Kafka',
+    summary: 'Bridge messages between an MQTT broker and Kafka',
     run: async (context, words) => (await import('./mqtt/command.ts')).mqtt(context, words),
     declaration: async () => (await import('./mqtt/command.ts')).mqttDeclaration,
   },
   {
     name: 'mirror',
-    summary: 'Runs a broker with a copy of any Kafka cluster',
+    summary: 'Copy any Kafka cluster into a local broker',
     run: async (context, words) => (await import('./mirror/command.ts')).mirror(context, words),
     declaration: async () => (await import('./mirror/command.ts')).mirrorDeclaration,
   },
   {
     name: 'config',
-    summary: 'Prints the effective configuration',
+    summary: 'Print the effective configuration',
     run: async (context, words) => (await import('./config/command.ts')).config(context, words),
     declaration: async () => (await import('./config/command.ts')).configDeclaration,
   },
   {
     name: 'protocol',
-    summary: 'Prints the messages of the protocol',
+    summary: 'List the Kafka protocol requests that Samsa knows',
     run: async (context, words) => (await import('./protocol/command.ts')).protocol(context, words),
     declaration: async () => (await import('./protocol/command.ts')).protocolDeclaration,
   },
   {
     name: 'log',
-    summary: 'Prints and checks the files of logs',
+    summary: 'Inspect, verify and repair log files',
     run: async (context, words) => (await import('./log/command.ts')).log(context, words),
     declaration: async () => (await import('./log/command.ts')).logDeclaration,
   },
   {
     name: 'kafka',
-    summary: "Takes the options of Apache Kafka's own tools",
+    summary: "Run the equivalents of Apache Kafka's kafka-*.sh tools",
     run: async (context, words) =>
       (await import('./kafka-tools/tools.ts')).runKafkaTool(context, words),
   },
   {
     name: 'storage',
-    summary: 'Prepares data directories as kafka-storage.sh does',
+    summary: 'Format and inspect data directories, like kafka-storage.sh',
     run: async (context, words) => (await import('./storage/command.ts')).storage(context, words),
     declaration: async () => (await import('./storage/command.ts')).storageDeclaration,
   },
@@ -186,15 +186,17 @@ function commandNamed(name: string): Command {
     name,
     COMMANDS.map((one) => one.name),
   )
-  const hint = near === undefined ? 'see samsa --help.' : `did you mean ${near}?`
-  throw usageFailure(`There is no command '${name}': ${hint}`)
+  const hint =
+    near === undefined ? "Run 'samsa --help' for a list of commands." : `Did you mean ${near}?`
+  throw usageFailure(`Unknown command '${name}'. ${hint}`)
 }
 
 async function help(context: CommandContext, name: string): Promise<number> {
   const declaration = await commandNamed(name).declaration?.()
   const text = declaration
     ? helpOf(declaration)
-    : 'samsa kafka topics --help prints the options of a tool.\n'
+    : "Run 'samsa kafka' for a list of tools, and 'samsa kafka TOOL --help' for the\noptions " +
+      'of a tool.\n'
   const examples = text.indexOf('\nExamples:')
   const end = examples < 0 ? text.length : examples
   context.out(text.slice(0, end) + asTyped(text.slice(end), context.program))
@@ -204,10 +206,10 @@ async function help(context: CommandContext, name: string): Promise<number> {
 function overview(context: CommandContext): number {
   const rows = COMMANDS.map(({ name, summary }) => [name, summary] as const)
   context.out(
-    `${nameAndVersion()}, a Kafka-compatible broker\n\n` +
-      `Usage: samsa COMMAND [OPTIONS]\n\nCommands:\n${columns(rows)}\n` +
-      '`samsa COMMAND --help` explains a command, `samsa --version` prints the version.\n' +
-      'Samsa is not affiliated with the Apache Software Foundation.\n',
+    `${nameAndVersion()}, a Kafka-compatible broker\n\nUsage: samsa COMMAND ` +
+      `[OPTIONS]\n\nCommands:\n${columns(rows)}\nRun 'samsa COMMAND --help' for the options ` +
+      "of a command.\nRun 'samsa --version' to print the version.\nSamsa is not affiliated " +
+      'with the Apache Software Foundation.\n',
   )
   return 0
 }

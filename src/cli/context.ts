@@ -73,13 +73,13 @@ export function readText(context: CommandContext, path: string): string {
   } catch (error) {
     const code = codeOf(error)
     if (code === undefined) throw error
-    throw usageFailure(`Cannot read ${path}: ${code === 'EACCES' ? 'no permission' : code}.`)
+    throw usageFailure(`Cannot read ${path}: ${code === 'EACCES' ? 'permission denied' : code}.`)
   }
-  if (bytes === undefined) throw usageFailure(`Cannot read ${path}: there is no such file.`)
+  if (bytes === undefined) throw usageFailure(`Cannot read ${path}: no such file.`)
   const text = textOf(bytes)
   if (text !== undefined) return text
   throw usageFailure(
-    `Cannot read ${path}: its encoding is none of UTF-8, UTF-16 and Latin-1: save it as UTF-8.`,
+    `Cannot read ${path}: its encoding is not UTF-8, UTF-16 or Latin-1. Save it as UTF-8.`,
   )
 }
 

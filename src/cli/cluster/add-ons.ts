@@ -4,7 +4,8 @@ import { shellWord } from '../shared/hints.ts'
 import { addressText, clientAddress, type ClusterPlan, isHandedOver, settingsFile } from './plan.ts'
 
 export const ADD_ON_NOTE =
-  'The node does not open the ports of --mqtt-port, --schema-registry-port and --rest-port.'
+  'A cluster node does not serve MQTT, the schema registry or the REST proxy (--mqtt-port, ' +
+  '--schema-registry-port, --rest-port).'
 
 /**
  * Returns a message with the commands that provide the add-ons, depending on whether Samsa or

@@ -70,7 +70,10 @@ export function findApache(
     const words = processOf(pid)?.words
     if (words !== undefined && (words.length === 0 || isApacheKafka(words))) return
     clearInterval(looks)
-    events.ended('Apache Kafka', isByHand ? 'it was started by hand.' : reasonSince(log, start))
+    events.ended(
+      'Apache Kafka',
+      isByHand ? 'it was started manually, so its log is not available.' : reasonSince(log, start),
+    )
   }, LOOK_MS)
   const apache = { isByHand, wasPaused, release: () => clearInterval(looks) }
   return nodeProcess(pid, (name) => signalTo(pid, name), apache)

@@ -18,63 +18,78 @@ import type { ClusterView } from './view.ts'
 
 export const clusterDeclaration = {
   name: 'cluster',
-  summary: 'Runs several brokers on this machine as one cluster; Ctrl-C stops them all.',
+  summary: 'Run and control a cluster of several brokers on this machine',
   operands: ['start|status|kill|pause|resume|restart|add|stop|hand-over', '[NODE...]'],
   actions: {
-    start: 'Starts all nodes, three where nothing is said.',
-    status: 'Prints nodes, controller and partitions; --watch shows a failover as it happens.',
-    'kill N': 'Ends a node as a crash does (kill -9).',
-    'pause N': 'Lets a node stand still with its connections open, as a frozen machine.',
-    'resume N': 'Lets it go on.',
-    'restart N': 'Stops a node, if it runs, and starts it.',
-    add: 'Starts one more broker; --voter: which also elects controllers.',
-    'stop [N]': 'Stops all nodes, or one.',
-    'hand-over [N]': 'Lets Apache Kafka continue all nodes, or one, while clients go on.',
+    start: 'Start the cluster and run until Ctrl-C (default: 3 nodes)',
+    status: 'Show the nodes, the active controller and the partitions',
+    'kill N': 'Kill node N with SIGKILL to simulate a crash',
+    'pause N': 'Freeze node N and leave its connections open',
+    'resume N': 'Resume node N after a pause',
+    'restart N': 'Start node N, stopping it first if it is running',
+    add: 'Add a broker to the running cluster',
+    'stop [N]': 'Stop node N, or the whole cluster',
+    'hand-over [N]': 'Migrate node N, or all nodes, to Apache Kafka while clients keep running',
   },
   options: {
-    nodes: { type: 'string', short: 'n', value: 'N', doc: 'start: how many nodes; 3.' },
+    nodes: { type: 'string', short: 'n', value: 'N', doc: 'start: Run N nodes (default: 3)' },
     port: {
       type: 'string',
       short: 'p',
       value: 'N',
-      doc: 'start: port of the first node, the next has the next one; 9092.',
+      doc:
+        'start: Use port N for the first node and the following ports for the others ' +
+        '(default: 9092)',
     },
     'data-dir': {
       type: 'string',
       short: 'd',
       value: 'DIR',
-      doc: `Directory of the cluster; ${DEFAULT_DIRECTORY}. start: that of one node grows into it.`,
+      doc:
+        `Use the cluster in DIR (default: ${DEFAULT_DIRECTORY}). If DIR holds the data of a ` +
+        'single broker, start converts it into a cluster',
     },
     set: {
       type: 'string',
       short: 's',
       multiple: true,
       value: 'KEY=VALUE',
-      doc: 'start: sets a configuration key of every node, also for later starts.',
+      doc:
+        'start: Set a configuration key on every node and remember it for later starts ' +
+        '(repeatable)',
     },
     host: {
       type: 'string',
       value: 'NAME',
-      doc: 'Where the nodes listen; localhost. start: of a new cluster; hand-over: of one that runs.',
+      doc:
+        'start: Make a new cluster listen on NAME (default: localhost). hand-over: Move a ' +
+        'running cluster to NAME',
     },
     to: {
       type: 'string',
       value: 'FOLDER',
-      doc: 'hand-over: to this unpacked Apache Kafka, in place.',
+      doc: 'hand-over: Migrate in place to the Apache Kafka installation in FOLDER',
     },
-    back: { type: 'boolean', doc: 'hand-over: from Apache Kafka to Samsa, in place.' },
+    back: { type: 'boolean', doc: 'hand-over: Migrate in place from Apache Kafka back to Samsa' },
     plan: {
       type: 'string',
       value: 'HOST,...',
-      doc: 'hand-over: writes the files and commands of a move to these machines.',
+      doc: 'hand-over: Write the scripts and files for a migration to these machines',
     },
-    'dry-run': { type: 'boolean', doc: 'hand-over: only says what stands in the way.' },
-    force: { type: 'boolean', doc: 'hand-over: takes risks, such as topics with one replica.' },
+    'dry-run': { type: 'boolean', doc: 'hand-over: Run the checks without changing anything' },
+    force: {
+      type: 'boolean',
+      doc: 'hand-over: Continue despite risks, such as topics with only one replica',
+    },
     ...CONSOLE_OPTIONS,
     'command-config': CONNECTION_OPTIONS['command-config'],
-    voter: { type: 'boolean', doc: 'add: the new node votes in the election of controllers.' },
-    watch: { type: 'boolean', short: 'w', doc: 'status: shows every change until Ctrl-C.' },
-    json: { type: 'boolean', doc: 'Prints JSON, one object a line.' },
+    voter: { type: 'boolean', doc: 'add: Make the new node a voter in the controller quorum' },
+    watch: {
+      type: 'boolean',
+      short: 'w',
+      doc: 'status: Show every change, such as a failover, until Ctrl-C',
+    },
+    json: { type: 'boolean', doc: 'Print one JSON object per line' },
   },
   examples: [
     'samsa cluster start',
@@ -121,23 +136,24 @@ function checkWords(action: string, nodes: readonly string[], options: Options):
   const all = [...ON_ALL, ...ON_ALL_OR_NODES, ...ON_NODES]
   if (!all.includes(action)) {
     const near = nearest(action, all)
-    const hint = near === undefined ? `allowed is ${all.join(', ')}.` : `did you mean ${near}?`
-    throw usageFailure(`samsa cluster does not know '${action}': ${hint}`)
+    const hint =
+      near === undefined ? `Expected one of: ${all.join(', ')}.` : `Did you mean ${near}?`
+    throw usageFailure(`Unknown action '${action}' for samsa cluster. ${hint}`)
   }
   const stranger = nodes.find((node) => ON_ALL.includes(action) || !/^\d{1,9}$/.test(node))
   if (ON_NODES.includes(action) && (nodes.length === 0 || stranger !== undefined)) {
-    throw usageFailure(`samsa cluster ${action} needs the id of a node, such as 2.`)
+    throw usageFailure(`The ${action} action requires a node ID, such as 2.`)
   }
   if (stranger !== undefined) {
-    const some = ON_ALL.includes(action) ? '' : ', or about nodes by their ids'
+    const some = ON_ALL.includes(action) ? '' : ' or to the nodes whose IDs you pass'
     throw usageFailure(
-      `samsa cluster ${action} does not know what to do with '${stranger}': it is about the whole ` +
-        `cluster, whose directory --data-dir names${some}.`,
+      `Unexpected argument '${stranger}'. The ${action} action applies to the whole ` +
+        `cluster${some}. Use --data-dir to select a cluster.`,
     )
   }
   const stray = OF_HAND_OVER.find((name) => options[name] !== undefined && options[name] !== false)
   if (stray !== undefined && action !== 'hand-over') {
-    throw usageFailure(`--${stray} is an option of a hand-over, not of ${action}.`)
+    throw usageFailure(`Option --${stray} applies only to hand-over, not to ${action}.`)
   }
 }
 
@@ -170,8 +186,8 @@ function wishesOf(options: Options) {
   const voters = options.nodes === undefined ? undefined : Number(options.nodes)
   if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MOST_VOTERS)) {
     throw usageFailure(
-      `--nodes is '${options.nodes}': allowed is a whole number from 1 to ${MOST_VOTERS}; ` +
-        'samsa cluster add starts more.',
+      `Invalid value '${options.nodes}' for --nodes: expected an integer from 1 to ` +
+        `${MOST_VOTERS}. Use 'samsa cluster add' to add more brokers later.`,
     )
   }
   const port = options.port === undefined ? undefined : portNumber('--port', options.port)
@@ -180,7 +196,8 @@ function wishesOf(options: Options) {
 
 function noCluster(directory: string): StartFailure {
   return new StartFailure(
-    `No cluster runs in ${directory}: samsa cluster start starts one, and --data-dir names another.`,
+    `No cluster is running in ${directory}. Run 'samsa cluster start' to start one, or ` +
+      'select another directory with --data-dir.',
   )
 }
 

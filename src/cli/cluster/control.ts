@@ -89,7 +89,7 @@ async function answerTo(
     return { reply: await run(JSON.parse(text) as Command) }
   } catch (error) {
     if (error instanceof StartFailure) return { failure: error.message, exitCode: error.exitCode }
-    return { failure: `The launcher failed: ${String(error)}`, exitCode: 1 }
+    return { failure: `The cluster launcher failed: ${String(error)}`, exitCode: 1 }
   }
 }
 
@@ -109,10 +109,14 @@ export function sendCommand(directory: string, command: Command): Promise<unknow
     socket.on('error', (error) => {
       const isNobody = ['ENOENT', 'ECONNREFUSED', 'ENOTDIR'].includes(codeOf(error) ?? '')
       if (isNobody) resolve(undefined)
-      else reject(new StartFailure(`The launcher cannot be reached: ${error.message}.`, 1, error))
+      else
+        reject(
+          new StartFailure(`Cannot connect to the cluster launcher: ${error.message}.`, 1, error),
+        )
     })
     socket.on('end', () => {
-      if (text === '') return reject(new StartFailure('The launcher ended before it answered.'))
+      if (text === '')
+        return reject(new StartFailure('The cluster launcher exited before it responded.'))
       const answer = JSON.parse(text) as Answer
       if ('reply' in answer) resolve(answer.reply)
       else reject(new StartFailure(answer.failure, answer.exitCode))

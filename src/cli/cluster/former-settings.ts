@@ -54,8 +54,8 @@ export function formerFindings(
   if (former.directories > config.logDirectories.length) {
     findings.push(
       obstacle(
-        `The broker had ${former.directories} log directories: name all in --set log.dirs=, ` +
-          `this one as ${config.logDirectories[0]}.`,
+        `The broker had ${former.directories} log directories. List all of them in --set ` +
+          `log.dirs=..., and write this one as ${config.logDirectories[0]}.`,
       ),
     )
   }
@@ -71,8 +71,9 @@ export function formerFindings(
     ...findings,
     note(ADD_ON_NOTE),
     note(
-      `The node listens at ${address} and has only the settings of --set. Repeat there what the ` +
-        'broker had from a file or from variables, such as log.retention.ms.',
+      `The node will listen on ${address} and use only the settings passed with --set. Pass ` +
+        'any settings that the broker read from a file or from environment variables, such as ' +
+        'log.retention.ms, with --set.',
     ),
   ]
 }
@@ -123,8 +124,8 @@ function listenerFindings(
     if (!before.includes('SSL') || isSaid) return []
     return [
       risk(
-        'The node asks clients for no certificate, which the broker may have done: say ' +
-          '--set ssl.client.auth=required, or none.',
+        'The node will not require client certificates, but the broker may have required ' +
+          'them. Choose with --set ssl.client.auth=required or --set ssl.client.auth=none.',
       ),
     ]
   }
@@ -133,11 +134,11 @@ function listenerFindings(
     ? additionalListeners(secured, plan)
     : `--set listener.security.protocol.map=PLAINTEXT:${first},CONTROLLER:${first}`
   const advice =
-    `The broker listened with ${listed(lost)}, and the node would not. Give it ${settings} and ` +
-    "the broker's TLS and SASL keys"
+    `The broker had listeners with ${listed(lost)}, but the node would not. Pass ` +
+    `${settings} and the broker's TLS and SASL settings`
   const isChosen = plan.set.some((setting) => /^\s*listeners\s*=/.test(setting))
   if (before.includes('PLAINTEXT') || isChosen) return [risk(`${advice}.`)]
-  return [obstacle(`${advice}, or name other listeners with --set listeners=.`)]
+  return [obstacle(`${advice}, or choose other listeners with --set listeners=....`)]
 }
 
 /** The options that add the broker's secured listeners to the node's two plain ones. */
@@ -163,12 +164,13 @@ const AUTHORIZER = 'authorizer.class.name'
 function authorizerFindings({ hasAcls, protocols }: Former, config: BrokerConfig): Finding[] {
   if (config.explicit.has(AUTHORIZER)) return []
   const advice =
-    `the node has no authorizer, so every client may do everything. Give it ${AUTHORIZER} and ` +
-    `super.users with --set; --set ${AUTHORIZER}= goes on without one.`
-  if (hasAcls) return [obstacle(`The broker has ACLs, and ${advice}`)]
+    `the node has no authorizer, so every client would have full access. Set ${AUTHORIZER} ` +
+    `and super.users with --set, or pass --set ${AUTHORIZER}= to continue without an ` +
+    'authorizer.'
+  if (hasAcls) return [obstacle(`The broker has ACLs, but ${advice}`)]
   // An authorizer without ACLs admits only super users and leaves no trace in the metadata log.
   const knewAll = protocols.length > 0 && !protocols.includes('PLAINTEXT')
-  return knewAll ? [risk(`The broker may have had super users, and ${advice}`)] : []
+  return knewAll ? [risk(`The broker may have been restricted to super users, but ${advice}`)] : []
 }
 
 /**
@@ -182,5 +184,10 @@ function variableFindings(environment: Environment, config: BrokerConfig): Findi
   })
   if (unheard.length === 0) return []
   const [variables, names] = [unheard.map((one) => one.variable), unheard.map((one) => one.name)]
-  return [risk(`The node does not read ${listed(variables)}: --set gives it ${listed(names)}.`)]
+  return [
+    risk(
+      `The node ignores the environment variables ${listed(variables)}. Pass ${listed(names)} ` +
+        'with --set instead.',
+    ),
+  ]
 }

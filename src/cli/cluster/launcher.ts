@@ -84,7 +84,7 @@ export async function launch(context: CommandContext, options: LaunchOptions): P
   const { directory } = options
   if ((await sendCommand(directory, { name: 'status' })) !== undefined) {
     throw new StartFailure(
-      `The cluster in ${directory} runs already: samsa cluster status shows it.`,
+      `The cluster in ${directory} is already running. Run 'samsa cluster status' to see it.`,
       EXIT_FAILURE,
     )
   }
@@ -124,8 +124,8 @@ export async function obeyed(
 
 const NO_CONSOLE = { 'console-port': undefined, 'no-console': true }
 const NO_LAUNCHER =
-  'Apache Kafka runs all nodes, and a node of Samsa needs a launcher: samsa cluster hand-over ' +
-  '--back with the id of one node starts it.'
+  'Cannot add a node, because Apache Kafka runs all nodes and no launcher is running. To ' +
+  "start a launcher, move one node back with 'samsa cluster hand-over --back NODE'."
 
 function localProcesses(context: CommandContext, directory: string): Processes {
   return {
@@ -161,8 +161,8 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
     const found = runningApache(directory, id)
     if (found?.isByHand !== true) continue
     throw usageFailure(
-      `Apache Kafka (pid ${found.pid}) runs on the settings of node ${id}, which this start would ` +
-        'change: stop it first.',
+      `Cannot change the settings of node ${id} while Apache Kafka (pid ${found.pid}) is ` +
+        'running with them. Stop it first.',
     )
   }
   const count = plan.nodes === 1 ? '1 node' : `${plan.nodes} nodes`
@@ -184,7 +184,8 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
 function warningsOf(plan: ClusterPlan, { directory, set }: LaunchOptions): string[] {
   const unreached = (set.length > 0 ? Object.keys(plan.apache ?? {}) : []).map(
     (id) =>
-      `--set does not reach node ${id}: Apache Kafka reads ${apacheSettingsFile(directory, Number(id))}.`,
+      `--set does not apply to node ${id}, because Apache Kafka runs it. Edit ` +
+      `${apacheSettingsFile(directory, Number(id))} instead.`,
   )
   const open = openWarning(plan, directory, hostOf(plan, plan.first))
   return open === undefined ? unreached : [...unreached, open]
@@ -232,7 +233,8 @@ export class Launcher {
       lost: (id, how, why) =>
         this.#tell(
           { event: 'lost', node: id, how },
-          `Node ${id} ended (${how}): ${why}\nsamsa cluster restart ${id} starts it again.`,
+          `Node ${id} exited (${how}): ${why}\nRun 'samsa cluster restart ${id}' to start ` +
+            'it again.',
         ),
     })
   }
@@ -312,7 +314,9 @@ export class Launcher {
     this.#writeAgain()
     const isAboutSwapped = node === this.#swapping && (name === 'restart' || name === 'stop')
     if (this.#swapping !== undefined && (isAboutSwapped || ONE_AT_A_TIME.includes(name))) {
-      throw usageFailure(`Node ${this.#swapping} is being handed over: wait until it runs again.`)
+      throw usageFailure(
+        `Node ${this.#swapping} is being handed over. Wait until it is running again.`,
+      )
     }
     if (STARTING.includes(name)) rejectIfRetired(this.#context.fs, this.#options.directory)
     switch (name) {
@@ -326,7 +330,7 @@ export class Launcher {
         return this.#did({ event: 'paused', node }, `Node ${node} is paused.`)
       case 'resume':
         this.#nodes.resume(node)
-        return this.#did({ event: 'resumed', node }, `Node ${node} goes on.`)
+        return this.#did({ event: 'resumed', node }, `Node ${node} has resumed.`)
       case 'restart':
         return this.#restart(node)
       case 'add':
@@ -334,7 +338,8 @@ export class Launcher {
       case 'swap':
         return this.#swap(node, command)
       case 'leave':
-        if (!isHandedOver(this.#plan)) throw usageFailure('Nodes of Samsa need their launcher.')
+        if (!isHandedOver(this.#plan))
+          throw usageFailure('The launcher cannot exit while Samsa runs some of the nodes.')
         this.#atEnd = 'leaves'
         this.#stop('leave')
         return { event: 'left', text: leftText(this.#options.directory, nodeIds(this.#plan)) }
@@ -391,7 +396,7 @@ export class Launcher {
     if (wish.host !== undefined && this.#plan.hosts === undefined) await this.#reopenConsole()
     const { program, address } = this.#status().nodes.find(({ id }) => id === node)!
     const event = { event: 'swapped', node, program, address }
-    const text = `${program} runs node ${node} at ${address}.`
+    const text = `Node ${node} is now running on ${program} at ${address}.`
     // A hand-over in this terminal prints its own progress.
     return whenReady === undefined ? this.#did(event, text) : { ...event, text }
   }
@@ -408,7 +413,7 @@ export class Launcher {
     const others = all.filter(({ id }) => id !== node && votes(plan, id))
     const running = others.filter(({ state }) => state === 'running' || state === 'starting')
     const count = running.length + (votes(plan, node) ? 1 : 0)
-    const text = `Node ${node} runs again.`
+    const text = `Node ${node} is running again.`
     const isRefused = !all.some(({ id, isByHand }) => id === node && isByHand !== true)
     if (count > voters / 2 || isRefused) {
       await restarted
@@ -425,8 +430,8 @@ export class Launcher {
     const go = `samsa cluster ${missing.state === 'paused' ? 'resume' : 'restart'} ${missing.id}`
     return this.#did(
       { event: 'waiting', node },
-      `Node ${node} waits for a majority: ${count} of ${voters} controllers can vote. ` +
-        `${go} gives it another.`,
+      `Node ${node} is waiting for a quorum: only ${count} of ${voters} controllers are ` +
+        `running. Run '${go}' to bring back another one.`,
     )
   }
 
@@ -444,11 +449,11 @@ export class Launcher {
       const seams = { network: await network(), clock }
       const before = await alterMinimum(seams, this.#addresses(), minimum)
       if (before === undefined) return
-      const text = `min.insync.replicas is ${minimum} now, in the metadata of the cluster (before: ${before}).`
+      const text = `Changed min.insync.replicas in the cluster metadata to ${minimum} (before: ${before}).`
       this.#tell({ event: 'altered', 'min.insync.replicas': minimum, before }, text)
     } catch (error) {
       const why = isError(error) ? error.message : String(error)
-      const text = `min.insync.replicas could not be set to ${minimum} (${why}).`
+      const text = `Could not set min.insync.replicas to ${minimum} (${why}).`
       this.#tell({ event: 'not altered', why }, text)
     }
   }
@@ -481,24 +486,31 @@ export class Launcher {
       const { growing: _growing, ...plan } = this.#plan
       this.#plan = plan
       writePlan(fs, this.#options.directory, plan)
-      const text = `The ${count} partitions that node ${first} had alone have ${nodes.length} replicas now.`
+      const text =
+        `The ${count} existing partitions of node ${first} now have ${nodes.length} replicas ` +
+        'each.'
       this.#tell({ event: 'grown', partitions: count, replicas: nodes.length }, text)
     } catch (error) {
       const why = isError(error) ? error.message : String(error)
-      const text = `Topics of node ${first} have no other replicas yet (${why}): the next start tries again.`
+      const text =
+        `Could not add replicas to the existing topics of node ${first} (${why}). The next ` +
+        'start will try again.'
       this.#tell({ event: 'not grown', why }, text)
     }
   }
 
   async #add(): Promise<unknown> {
     const { nodes, first } = this.#plan
-    if (nodes >= MOST_NODES) throw usageFailure(`A cluster has at most ${MOST_NODES} nodes here.`)
+    if (nodes >= MOST_NODES)
+      throw usageFailure(`Cannot add a node: a local cluster is limited to ${MOST_NODES} nodes.`)
     const id = first + nodes
     this.#plan = { ...this.#plan, nodes: nodes + 1 }
     writePlan(this.#context.fs, this.#options.directory, this.#plan)
     await this.#nodes.start(id)
     const address = addressText(clientAddress(this.#plan, id))
-    const text = `Node ${id} has joined at ${address}; it has no vote in the election of controllers.`
+    const text =
+      `Node ${id} has joined at ${address} as a broker. It is not a voter in the controller ` +
+      'quorum.'
     return this.#did({ event: 'added', node: id, address }, text)
   }
 
@@ -508,9 +520,12 @@ export class Launcher {
   async #addVoter(): Promise<unknown> {
     const { nodes, first, joined = [] } = this.#plan
     const voting = nodeIds(this.#plan).filter((id) => votes(this.#plan, id))
-    if (nodes >= MOST_NODES) throw usageFailure(`A cluster has at most ${MOST_NODES} nodes here.`)
+    if (nodes >= MOST_NODES)
+      throw usageFailure(`Cannot add a node: a local cluster is limited to ${MOST_NODES} nodes.`)
     if (voting.length >= MOST_VOTERS) {
-      throw usageFailure(`At most ${MOST_VOTERS} nodes vote here: add it without --voter.`)
+      throw usageFailure(
+        `A local cluster is limited to ${MOST_VOTERS} voters. Add the node without --voter.`,
+      )
     }
     const { clock, pause, network } = this.#context
     const bootstrap = voting.map((id) => clientAddress(this.#plan, id))
@@ -523,7 +538,9 @@ export class Launcher {
     await this.#nodes.start(id)
     await awaitVote(asking, id)
     const address = addressText(clientAddress(this.#plan, id))
-    const text = `Node ${id} has joined at ${address} and votes: ${voting.length + 1} nodes do now.`
+    const text =
+      `Node ${id} has joined at ${address}. The controller quorum now has ` +
+      `${voting.length + 1} voters.`
     return this.#did({ event: 'added', node: id, address, votes: true }, text)
   }
 
@@ -595,9 +612,9 @@ export class Launcher {
 function leftText(directory: string, ids: readonly number[]): string {
   const scripts = ids.map((id) => `  sh ${shellWord(apacheScript(directory, id))}\n`).join('')
   return (
-    'Apache Kafka runs all nodes and goes on without Samsa. These start them again:\n' +
-    `${scripts}To look at them, or to take them back:\n` +
-    '  samsa cluster status\n  samsa cluster hand-over --back'
+    'Apache Kafka now runs all nodes, and they keep running without Samsa.\nTo start them ' +
+    `again after they stop, run:\n${scripts}To check on them, or to move them back to ` +
+    'Samsa, run:\n  samsa cluster status\n  samsa cluster hand-over --back'
   )
 }
 

@@ -143,7 +143,7 @@ export class ClusterNodes {
     while (node.state === 'starting') await changed(node)
     if (node.state === 'running' || node.state === 'paused') return
     if (this.#isStopping) throw new StartFailure(STOPPING)
-    if (node.state === 'killed') throw new StartFailure(`Node ${id} was killed while it started.`)
+    if (node.state === 'killed') throw new StartFailure(`Node ${id} was killed during startup.`)
     throw new StartFailure(`Node ${id} did not start: ${node.why}`)
   }
 
@@ -179,7 +179,7 @@ export class ClusterNodes {
 
   pause(id: number): void {
     const node = this.#withProcess(id)
-    if (node.state === 'paused') throw usageFailure(`Node ${id} is paused already.`)
+    if (node.state === 'paused') throw usageFailure(`Node ${id} is already paused.`)
     node.process!.signal('SIGSTOP')
     node.state = 'paused'
   }
@@ -264,22 +264,24 @@ export class ClusterNodes {
     const node = this.#nodes.get(id)
     if (node !== undefined && !this.#isStopping) return node
     if (this.#isStopping) throw usageFailure(STOPPING)
-    throw usageFailure(`There is no node ${id}: there are ${[...this.#nodes.keys()].join(', ')}.`)
+    throw usageFailure(
+      `Node ${id} does not exist. The node IDs are ${[...this.#nodes.keys()].join(', ')}.`,
+    )
   }
 
   #own(id: number): Node {
     const node = this.#known(id)
     if (node.process?.apache?.isByHand !== true) return node
     throw usageFailure(
-      `Node ${id} is run by an Apache Kafka that was started by hand (pid ${node.process.pid}): ` +
-        'stop it where it was started.',
+      `Node ${id} is run by a manually started Apache Kafka (pid ${node.process.pid}). Stop ` +
+        'that process yourself.',
     )
   }
 
   #withProcess(id: number): Node {
     const node = this.#known(id)
     if (node.process !== undefined && node.state !== 'stopping') return node
-    throw usageFailure(`Node ${id} does not run: samsa cluster restart ${id} starts it.`)
+    throw usageFailure(`Node ${id} is not running. Run 'samsa cluster restart ${id}' to start it.`)
   }
 }
 

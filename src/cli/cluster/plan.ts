@@ -152,8 +152,8 @@ function readClusterFile(fs: FileSystem, directory: string): ClusterPlan | undef
     if (!isError(error, SyntaxError)) throw error
   }
   throw new StartFailure(
-    `${join(directory, CLUSTER_FILE)} is damaged and does not say what nodes there are: restore ` +
-      'the file, or choose another directory with --data-dir.',
+    `${join(directory, CLUSTER_FILE)} is corrupt, so the cluster's nodes are unknown. ` +
+      'Restore the file, or choose another directory with --data-dir.',
   )
 }
 
@@ -192,16 +192,17 @@ export function planFor(
   const { voters = before?.voters ?? 3, port = before?.port ?? 9092 } = wishes
   if (before !== undefined && voters !== before.voters) {
     throw usageFailure(
-      `This cluster has ${before.voters} nodes with a vote, which stay: start it without --nodes, ` +
-        'and add others with samsa cluster add.',
+      `This cluster was created with --nodes ${before.voters}, which cannot be changed. ` +
+        "Start it without --nodes, then use 'samsa cluster add' to add nodes.",
     )
   }
   if (before !== undefined) refuseOtherAddress(before, port, wishes.host)
   const nodes = before?.nodes ?? voters
   if (port < 1 || port + CONTROLLER_PORTS + MOST_NODES > 65_536) {
     throw usageFailure(
-      `--port is '${port}': allowed is a number from 1 to ${65_536 - CONTROLLER_PORTS - MOST_NODES}, ` +
-        'since each node takes one more, and one for its controller.',
+      `Invalid value '${port}' for --port: expected a number from 1 to ` +
+        `${65_536 - CONTROLLER_PORTS - MOST_NODES}, because the other nodes and the ` +
+        'controllers use higher ports.',
     )
   }
   return {
@@ -223,14 +224,14 @@ export function planFor(
 function refuseOtherAddress(before: ClusterPlan, port: number, host: string | undefined): void {
   if (host !== undefined && nodeIds(before).some((id) => hostOf(before, id) !== host)) {
     throw usageFailure(
-      `This cluster listens on ${hostOf(before, before.first)}: start it without --host. Then ` +
-        `samsa cluster hand-over --host ${host} moves one node after the other.`,
+      `This cluster listens on ${hostOf(before, before.first)}. Start it without --host, ` +
+        `then run 'samsa cluster hand-over --host ${host}' to move the nodes one at a time.`,
     )
   }
   if (port !== before.port && before.apache !== undefined) {
     throw usageFailure(
-      `Apache Kafka runs nodes of this cluster, and their settings name its ports from ${before.port} ` +
-        'on: start it without --port.',
+      'Cannot change the port while Apache Kafka runs nodes of this cluster, because their ' +
+        `settings use the ports starting at ${before.port}. Start the cluster without --port.`,
     )
   }
 }
@@ -325,7 +326,10 @@ export function hostIn(option: string, text: string): string {
   const host = text.replace(/^\[(.*)\]$/, '$1')
   const isName = /^\w[\w.-]*$/.test(host) || /^[\da-f]*(:[\da-f.]*){2,}$/i.test(host)
   if (isName && !isWildcard(host)) return host
-  throw usageFailure(`${option} has '${text}': allowed is one name or address that others reach.`)
+  throw usageFailure(
+    `Invalid value '${text}' for ${option}: expected a single host name or IP address that ` +
+      'clients can connect to.',
+  )
 }
 
 export function isLoopback(host: string): boolean {
@@ -346,7 +350,10 @@ export function openWarning(
     return protocol !== 'PLAINTEXT'
   })
   if (asksAll) return undefined
-  return `The nodes ask for no login: everybody who reaches ${host} can read, write and delete all topics.`
+  return (
+    `The nodes do not require authentication. Anyone who can reach ${host} can read, write ` +
+    'and delete all topics.'
+  )
 }
 
 export function hostOf({ host = 'localhost', hosts }: ClusterPlan, id: number): string {

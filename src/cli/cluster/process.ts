@@ -90,7 +90,7 @@ export function reasonIn(text: string, log: string): string {
   // Replace the node's own advice, which suggests changing only its own port.
   const taken = sentence === undefined ? undefined : /^Port \d+ is taken/.exec(sentence)?.[0]
   if (taken !== undefined) {
-    return `${taken}: stop what listens there, or start the cluster with another --port.`
+    return `${taken}. Stop the process that is using it, or start the cluster with another --port.`
   }
   const failure = lines.findLast((line) => /^\w*Error\b|^\S+ ERROR /.test(line))
   return sentence ?? `${failure === undefined ? '' : `${failure}; `}see ${log}.`

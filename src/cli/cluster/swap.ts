@@ -58,8 +58,9 @@ export async function swap(
     host === undefined ? `with ${programName(plan.apache?.[id])}` : `at ${hostOf(plan, id)}`
   const now =
     whyNotBack === undefined
-      ? `It runs ${place(before)} again.`
-      : `It does not run ${place(before)} either: ${whyNotBack} samsa cluster restart ${id} tries again.`
+      ? `It is running ${place(before)} again.`
+      : `It did not start ${place(before)} either: ${whyNotBack} Run 'samsa cluster restart ` +
+        `${id}' to try again.`
   throw new StartFailure(`Node ${id} did not start ${place(after)}: ${why} ${now}`)
 }
 
@@ -74,7 +75,7 @@ export function written(
   } catch (error) {
     const code = codeOf(error)
     if (!code) throw error
-    return `${directory} cannot be written (${code === 'ENOSPC' ? 'the disk is full' : code}).`
+    return `cannot write to ${directory} (${code === 'ENOSPC' ? 'the disk is full' : code}).`
   }
 }
 

@@ -163,7 +163,8 @@ export function changesOf(before: ClusterView, after: ClusterView): string[] {
   const lines: string[] = []
   for (const { id, state, program } of after.status.nodes) {
     const was = before.status.nodes.find((node) => node.id === id)
-    if (was !== undefined && was.program !== program) lines.push(`node ${id} goes to ${program}`)
+    if (was !== undefined && was.program !== program)
+      lines.push(`node ${id} is moving to ${program}`)
     if (was?.state !== state) lines.push(`node ${id} is ${state}`)
   }
   const { controller } = after
@@ -171,7 +172,7 @@ export function changesOf(before: ClusterView, after: ClusterView): string[] {
   if (controller.id !== before.controller.id) {
     lines.push(
       controller.id < 0
-        ? 'no controller: the others elect one'
+        ? 'no active controller, election in progress'
         : `node ${controller.id} is the active controller (epoch ${controller.epoch})`,
     )
   }
@@ -201,7 +202,7 @@ function changesOfTopic(topic: string, all: readonly Change[]): string[] {
   const led = all.filter(({ was, now }) => was.leader !== now.leader)
   const lines =
     led.length > most
-      ? [`${topic}: another leader for ${led.length} of its partitions`]
+      ? [`${topic}: leader changed for ${led.length} of its partitions`]
       : led.map(
           ({ was, now }) =>
             `${now.name}: leader ${shown(was.leader)} -> ${shown(now.leader)} (epoch ${now.epoch})`,
@@ -272,7 +273,7 @@ export function drawn(view: ClusterView, { news = [], height, longer }: DrawOpti
       const leads = own.filter((partition) => partition.leader === id).length
       const inSync = own.filter((partition) => partition.inSync.includes(id)).length
       const counts = isKnown ? [`${leads}`, `${inSync} of ${own.length}`] : ['?', '?']
-      const name = `${id}${votes ? '' : ' (no vote)'}`
+      const name = `${id}${votes ? '' : ' (non-voter)'}`
       return [name, address, state, `${pid ?? '-'}`, ...counts, isMixed ? program : '']
     }),
   ])
@@ -289,13 +290,15 @@ export function drawn(view: ClusterView, { news = [], height, longer }: DrawOpti
     ...shownRows,
   ])
   const more = rows.length > shownRows.length ? [`and ${rows.length - shownRows.length} more`] : []
-  const hint = longer !== undefined && isShort ? ['', `${longer} shows every partition`] : []
+  const hint = longer !== undefined && isShort ? ['', `To see every partition, run: ${longer}`] : []
   return [...above, '', ...all, ...more, ...below, ...hint]
 }
 
 function leaderText({ controller, partitions }: ClusterView): string {
   if (controller === null) {
-    return partitions.length === 0 ? 'No node answers' : 'No node answers, partitions as last seen'
+    return partitions.length === 0
+      ? 'No node is responding'
+      : 'No node is responding, showing the last known partitions'
   }
   if (controller.id < 0) return 'No active controller'
   return `Active controller: node ${controller.id}, epoch ${controller.epoch}`
@@ -307,7 +310,10 @@ function lackText({ status, controller }: ClusterView): string | undefined {
   const voters = status.nodes.filter(({ votes }) => votes)
   const count = voters.filter(({ state }) => state === 'running').length
   if (count > voters.length / 2) return undefined
-  return `${count} of ${voters.length} controllers run, no majority: leaders and topics cannot change`
+  return (
+    `No quorum (${count} of ${voters.length} controllers running): leaders and topics cannot ` +
+    'change'
+  )
 }
 
 /**
@@ -344,8 +350,8 @@ function rowOfTopic(topic: string, all: readonly PartitionView[]): string[] {
   const whole = all.filter(({ inSync, replicas }) => inSync.length === replicas.length).length
   const led = all.filter(({ leader }) => leader >= 0).length
   const ends = all.reduce((sum, { highWatermark }) => sum + (highWatermark ?? 0), 0)
-  const sum = all[0]!.isInternal ? '' : `${ends} in all`
-  return [`${topic} (${all.length})`, `${led} led`, '', `${whole} whole`, '', sum]
+  const sum = all[0]!.isInternal ? '' : `${ends} total`
+  return [`${topic} (${all.length})`, `${led} online`, '', `${whole} full`, '', sum]
 }
 
 function shown(leader: number): string {

@@ -28,7 +28,8 @@ export async function nameVoters(asking: Asking): Promise<void> {
   if (reply.errorCode === errors.NONE) return
   const why = reply.errorMessage ?? errorName(reply.errorCode)
   throw new StartFailure(
-    `The voters of this cluster cannot change yet: all controllers have to run. (${why})`,
+    `Cannot enable the dynamic controller quorum (${why}). Check that all controllers are ` +
+      'running.',
     EXIT_FAILURE,
   )
 }
@@ -44,7 +45,10 @@ export async function awaitVote(asking: Asking, node: number): Promise<void> {
       if (voters.some(({ replicaId }) => replicaId === node)) return
       await asking.pause(LOOK_MS)
     }
-    throw new StartFailure(`Node ${node} runs, but got no vote yet.`, EXIT_FAILURE)
+    throw new StartFailure(
+      `Node ${node} is running, but has not joined the controller quorum yet.`,
+      EXIT_FAILURE,
+    )
   })
 }
 

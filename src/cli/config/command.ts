@@ -10,12 +10,12 @@ import { asTyped } from '../shared/hints.ts'
 
 export const configDeclaration = {
   name: 'config',
-  summary: 'Prints the configuration that `samsa start` would run with, and where it comes from.',
+  summary: "Print the configuration that 'samsa start' would use, and the source of each value",
   operands: ['[server.properties]'],
   options: {
     ...CONFIGURATION_OPTIONS,
-    unused: { type: 'boolean', doc: 'Prints the keys that are accepted and not used.' },
-    json: { type: 'boolean', doc: 'Prints every key as JSON.' },
+    unused: { type: 'boolean', doc: 'Print the Apache Kafka keys that Samsa accepts but ignores' },
+    json: { type: 'boolean', doc: 'Print every key as JSON' },
   },
   examples: ['samsa config', 'samsa config config/server.properties --unused'],
 } as const satisfies CommandDeclaration

@@ -45,15 +45,18 @@ export function clustersOf(context: CommandContext, wishes: ClusterWishes): Name
   const hasOwn = named.length === 0 || servers !== undefined
   if (!hasOwn && (file !== undefined || logs.length > 0)) {
     throw usageFailure(
-      '--command-config and --logs belong to --bootstrap-server. ' +
-        'Another cluster logs in with --cluster NAME=FILE.',
+      '--command-config and --logs require --bootstrap-server. To authenticate to a cluster ' +
+        'added with --cluster, use --cluster NAME=FILE.',
     )
   }
   const name = named.length === 0 ? '' : UNNAMED
   const own = { ...settingsIn(context, file), name, servers, file, dataDirectories: logs }
   const all = hasOwn ? [own, ...named] : named
   const twice = all.find((one, at) => all.findIndex((other) => other.name === one.name) < at)
-  if (twice !== undefined) throw usageFailure(`Two clusters are called ${twice.name}.`)
+  if (twice !== undefined)
+    throw usageFailure(
+      `The cluster name ${twice.name} is used twice. Give each cluster its own name.`,
+    )
   const registries = registriesOf(wishes['schema-registry'], all)
   return all.map((one) => ({
     ...one,
@@ -74,12 +77,17 @@ function registriesOf(words: readonly string[], all: readonly NamedCluster[]): M
     // registries.
     const name = given ?? (all.length === 1 ? all[0]!.name : undefined)
     if (name === undefined) {
-      throw usageFailure('With several clusters --schema-registry is NAME=URL.')
+      throw usageFailure(
+        'With several clusters, use --schema-registry NAME=URL to say which cluster the ' +
+          'registry belongs to.',
+      )
     }
     if (!all.some((one) => one.name === name)) {
-      throw usageFailure(`--schema-registry names the cluster ${name}, and no --cluster does.`)
+      throw usageFailure(
+        `--schema-registry refers to the cluster ${name}, which is not defined with --cluster.`,
+      )
     }
-    if (found.has(name)) throw usageFailure('A cluster has one --schema-registry.')
+    if (found.has(name)) throw usageFailure('--schema-registry can be given only once per cluster.')
     found.set(name, url)
   }
   return found
@@ -89,14 +97,16 @@ function namedBy(context: CommandContext, word: string): NamedCluster {
   const [, name = '', place = ''] = /^([^=]*)=(.+)$/.exec(word) ?? []
   if (!NAME.test(name)) {
     throw usageFailure(
-      `--cluster is '${word}': allowed is NAME=HOST:PORT or NAME=FILE, ` +
-        "with a name of letters, digits, '.', '_' and '-'.",
+      `Invalid value '${word}' for --cluster: expected NAME=HOST:PORT or NAME=FILE, where ` +
+        "NAME consists of letters, digits, '.', '_' and '-'.",
     )
   }
   const file = /:\d+$/.test(place) ? undefined : place
   const { servers, ...settings } = settingsIn(context, file)
   if (file !== undefined && servers === undefined) {
-    throw usageFailure(`${file} has no bootstrap.servers, which the cluster ${name} needs.`)
+    throw usageFailure(
+      `${file} does not set bootstrap.servers, which is required for the cluster ${name}.`,
+    )
   }
   return { ...settings, name, servers: servers ?? place, file, dataDirectories: [] }
 }
@@ -106,7 +116,9 @@ function settingsIn(context: CommandContext, file: string | undefined) {
   const properties = new Map(lines.map(({ name, value }) => [name, value.trim()]))
   const readOnly = properties.get(READ_ONLY)?.toLowerCase() ?? 'false'
   if (readOnly !== 'true' && readOnly !== 'false') {
-    throw usageFailure(`${READ_ONLY} in ${file} is '${readOnly}': allowed is true or false.`)
+    throw usageFailure(
+      `Invalid value '${readOnly}' for ${READ_ONLY} in ${file}: expected true or false.`,
+    )
   }
   return {
     servers: properties.get('bootstrap.servers'),
@@ -143,6 +155,8 @@ export async function registryOf(
     return { ...options, tls: (await clientSecurity(settings, storeReader(context.fs))).tls?.() }
   } catch (error) {
     const { name, message } = error as Error
-    throw name === 'StoreError' ? usageFailure(`${file}, for the registry: ${message}`) : error
+    throw name === 'StoreError'
+      ? usageFailure(`Invalid schema registry TLS settings in ${file}: ${message}`)
+      : error
   }
 }

@@ -37,7 +37,7 @@ import { version } from '../version.ts'
 
 export const consoleDeclaration = {
   name: 'console',
-  summary: 'Shows the topics, records and groups of any Kafka cluster in the browser.',
+  summary: 'Browse the topics, records and groups of any Kafka cluster in a web console',
   operands: [],
   options: {
     ...CONNECTION_OPTIONS,
@@ -45,26 +45,30 @@ export const consoleDeclaration = {
       type: 'string',
       short: 'p',
       value: 'N',
-      doc: 'Port of the page; 8092 or the next free.',
+      doc: 'Serve the console on port N (default: 8092, or the next free port)',
     },
     cluster: {
       type: 'string',
       multiple: true,
       value: 'NAME=PLACE',
-      doc: 'One of several clusters: HOST:PORT, or a file with the properties of a Java client.',
+      doc:
+        'Add a cluster called NAME. PLACE is HOST:PORT or a Java client properties file ' +
+        '(repeatable)',
     },
     'schema-registry': {
       type: 'string',
       multiple: true,
       value: 'URL',
-      doc: 'Reads and writes records with its schemas; NAME=URL for one of several clusters.',
+      doc:
+        'Decode and encode records with this schema registry. With several clusters, pass ' +
+        'NAME=URL for each',
     },
-    'read-only': { type: 'boolean', doc: 'Refuses everything that would change the cluster.' },
+    'read-only': { type: 'boolean', doc: 'Reject all changes to the cluster' },
     logs: {
       type: 'string',
       multiple: true,
       value: 'DIR',
-      doc: 'Data directory of a broker on this machine, to see its segments.',
+      doc: 'Show the log segments in DIR, the data directory of a local broker (repeatable)',
     },
   },
   examples: [
@@ -99,7 +103,9 @@ export async function runConsole(
   const server = httpServer(context, (request, response) => {
     if (token === undefined || bringsToken(request, token)) void console.serve(request, response)
     else
-      response.writeHead(401, ASKS_FOR_TOKEN).end('The broker printed the password at its start.')
+      response
+        .writeHead(401, ASKS_FOR_TOKEN)
+        .end('A password is required. The broker printed it at startup.')
   })
   if (isHanded) await serveHanded(server)
   else {

@@ -22,8 +22,8 @@ export async function listenNear(
     } catch (error) {
       const { code } = error as { readonly code?: string }
       if (port === undefined && code === 'EADDRINUSE' && tries < MOST_TRIES) continue
-      const why = code === 'EADDRINUSE' ? 'another program has it' : String(code ?? error)
-      throw new StartFailure(`The console's port ${wanted} cannot be used: ${why}.`, EXIT_FAILURE)
+      const why = code === 'EADDRINUSE' ? 'it is already in use' : String(code ?? error)
+      throw new StartFailure(`Cannot open the console on port ${wanted}: ${why}.`, EXIT_FAILURE)
     }
   }
 }

@@ -12,23 +12,42 @@ import { READING_OPTIONS, recordReader, type ShownRecord } from '../shared/recor
 
 export const consumeDeclaration = {
   name: 'consume',
-  summary: 'Prints the records of a topic, one a line.',
+  summary:
+    'Print the records of a topic, one per line. By default, wait for new records until Ctrl-C',
   operands: ['TOPIC'],
   options: {
     ...CONNECTION_OPTIONS,
-    'from-beginning': { type: 'boolean', doc: 'Starts with the oldest record, not with the next.' },
-    follow: { type: 'boolean', short: 'f', doc: 'Goes on at the end, until Ctrl-C.' },
-    wait: { type: 'boolean', doc: 'Waits for a topic that is not there yet.' },
-    json: { type: 'boolean', doc: 'Prints partition, offset, time, key and headers as JSON.' },
+    'from-beginning': {
+      type: 'boolean',
+      doc: 'Read from the oldest record, and exit at the end unless --follow is given',
+    },
+    follow: { type: 'boolean', short: 'f', doc: 'Keep waiting for new records until Ctrl-C' },
+    wait: { type: 'boolean', doc: 'Wait for the topic if it does not exist yet' },
+    json: {
+      type: 'boolean',
+      doc: 'Print each record as JSON, with its partition, offset, timestamp, key and headers',
+    },
     'key-separator': {
       type: 'string',
       short: 'k',
       value: 'TEXT',
-      doc: 'Prints the key and this before the value.',
+      doc: 'Print the key, followed by TEXT, before each value',
     },
-    committed: { type: 'boolean', doc: 'Leaves out open and aborted transactions.' },
-    partition: { type: 'string', value: 'N', doc: 'Reads this partition only.' },
-    max: { type: 'string', short: 'n', value: 'N', doc: 'Ends after so many records.' },
+    committed: {
+      type: 'boolean',
+      doc: 'Skip records of open and aborted transactions (read_committed)',
+    },
+    partition: {
+      type: 'string',
+      value: 'N',
+      doc: 'Read only partition N (default: all partitions)',
+    },
+    max: {
+      type: 'string',
+      short: 'n',
+      value: 'N',
+      doc: 'Stop after N records (default: no limit)',
+    },
     ...READING_OPTIONS,
   },
   examples: [
@@ -89,7 +108,11 @@ export async function consume(context: CommandContext, words: readonly string[])
         await printRecords(client, options['from-beginning'] || isNew ? 'earliest' : 'latest')
         return reader.finish()
       } catch (error) {
-        const failure = unknownTopic(error, topic, options.wait ? '' : ', --wait waits for it')
+        const failure = unknownTopic(
+          error,
+          topic,
+          options.wait ? '' : ', or use --wait to wait for it',
+        )
         if (failure === error || !options.wait || !follow) throw failure
         client.forget(topic)
         await client.sleep(LOOK_AGAIN_MS)
@@ -118,7 +141,7 @@ function explainSilence(context: CommandContext, topic: string, isSilent: () => 
 function reportOutage(context: CommandContext, topic: string, error: Error | null): void {
   context.error(
     error === null
-      ? `Reading ${topic} again.\n`
+      ? `Resumed reading ${topic}.\n`
       : `Cannot read ${topic}: ${error.message}. Retrying until Ctrl-C.\n`,
   )
 }
@@ -126,8 +149,8 @@ function reportOutage(context: CommandContext, topic: string, error: Error | nul
 async function checkPartition(client: Client, topic: string, partition: number): Promise<void> {
   const count = (await client.topic(topic)).partitions.length
   if (partition < count) return
-  const there = count === 1 ? 'its only one is 0' : `they are 0 to ${count - 1}`
-  throw usageFailure(`${topic} has no partition ${partition}: ${there}.`)
+  const there = count === 1 ? 'Its only partition is 0' : `Its partitions are 0 to ${count - 1}`
+  throw usageFailure(`Topic ${topic} has no partition ${partition}. ${there}.`)
 }
 
 const LOOK_AGAIN_MS = 200
@@ -198,5 +221,5 @@ function textOf(bytes: Uint8Array | null): string | { base64: string } | null {
 function numberOf(option: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   if (/^\d{1,15}$/.test(text)) return Number(text)
-  throw usageFailure(`${option} is '${text}': allowed is a whole number from 0.`)
+  throw usageFailure(`Invalid value '${text}' for ${option}: expected a non-negative integer.`)
 }

@@ -21,20 +21,22 @@ import { withOwnFiles } from './library.ts'
 
 export const learnDeclaration = {
   name: 'learn',
-  summary: 'Opens the lab: lessons on Kafka with a cluster that runs in the browser.',
+  summary:
+    'Open the lab: interactive Kafka lessons with a cluster that runs in the browser. Pass ' +
+    'Markdown files to add your own lessons',
   operands: ['[LESSON.md...]'],
   options: {
     port: {
       type: 'string',
       short: 'p',
       value: 'N',
-      doc: 'Port of the page; 8092 or the next free.',
+      doc: 'Serve the lab on port N (default: 8092, or the next free port)',
     },
-    'no-open': { type: 'boolean', doc: 'Prints the address and leaves the browser alone.' },
+    'no-open': { type: 'boolean', doc: 'Print the URL without opening a browser' },
     site: {
       type: 'string',
       value: 'FOLDER',
-      doc: 'Writes the lab there, for any web server, and ends.',
+      doc: 'Export the lab to FOLDER as a static website and exit',
     },
   },
   examples: ['samsa learn', 'samsa learn my-lesson.md', 'samsa learn --site public/lab'],
@@ -90,17 +92,16 @@ function writeSite(context: CommandContext, folder: string, library: LibraryFile
     }
   } catch (error) {
     if (error instanceof StartFailure || !codeOf(error)) throw error
-    throw new StartFailure(`Cannot write the lab into ${folder}: ${codeOf(error)}.`, EXIT_FAILURE)
+    throw new StartFailure(`Cannot write the lab to ${folder}: ${codeOf(error)}.`, EXIT_FAILURE)
   }
   const { lessons } = readLibrary(library)
   const first = encodeURIComponent(lessons[0]?.name ?? '')
   context.out(
-    `${folder}: the lab with ${lessons.length} lessons\n` +
-      'Put the folder on a web server; a browser cannot run it from the disk.\n' +
-      `  a lesson  index.html?lesson=${first}\n` +
-      `  to print  index.html?lesson=${first}&handout\n` +
-      `  to embed  <iframe src="index.html?lesson=${first}&embed"\n` +
-      '              width="100%" height="600" allow="fullscreen"></iframe>\n',
+    `Exported the lab with ${lessons.length} lessons to ${folder}\nServe this folder with a ` +
+      'web server. Browsers cannot run it directly from disk.\n  a lesson  ' +
+      `index.html?lesson=${first}\n  to print  index.html?lesson=${first}&handout\n  to embed ` +
+      ` <iframe src="index.html?lesson=${first}&embed"\n              width="100%" ` +
+      'height="600" allow="fullscreen"></iframe>\n',
   )
   return 0
 }

@@ -42,12 +42,12 @@ export function withOwnFiles(
   for (const file of [...own, ...books]) {
     const why = library.problems.find((problem) => problem.file === file)?.why
     const kind = books.includes(file) ? 'phrase book' : 'lesson'
-    if (why) throw new StartFailure(`${file.path} is no ${kind}. ${why}`, EXIT_FAILURE)
+    if (why) throw new StartFailure(`${file.path} is not a valid ${kind}. ${why}`, EXIT_FAILURE)
   }
   for (const file of own.filter((one) => isTranslation(one, files))) {
     const lesson = library.lessons.find(({ name }) => name === path.parse(file.name).name)
     for (const part of lesson === undefined ? [] : translate(lesson, file.text).missing) {
-      context.error(`${file.path} lacks ${part}\n`)
+      context.error(`${file.path} is missing ${part}\n`)
     }
   }
   return { ...built, files: files.map(withoutPath), languages: languages.map(withoutPath) }

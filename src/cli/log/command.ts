@@ -13,21 +13,38 @@ import { usageFailure } from '../../config/start-failure.ts'
 
 export const logDeclaration = {
   name: 'log',
-  summary: 'Prints and checks the files of logs; changes nothing but with repair --cut.',
+  summary:
+    'Inspect, verify and repair log files. PATH is a data directory, a partition directory ' +
+    "or, for dump and index, a single file. Only 'repair --cut' changes files",
   operands: ['dump|verify|index|repair', 'PATH'],
   options: {
-    topic: { type: 'string', short: 't', value: 'NAME', doc: 'This topic of a data directory.' },
-    partition: { type: 'string', short: 'p', value: 'N', doc: 'This partition of the topic.' },
-    records: { type: 'boolean', short: 'r', doc: 'dump: the records of each batch too.' },
-    from: { type: 'string', value: 'OFFSET', doc: 'dump: from the batch with this offset on.' },
-    max: { type: 'string', short: 'n', value: 'N', doc: 'dump, index: ends after so many lines.' },
-    deep: { type: 'boolean', doc: 'verify: decompresses every batch and looks at its records.' },
-    notes: { type: 'boolean', doc: 'verify: prints what is worth knowing and not wrong, too.' },
+    topic: {
+      type: 'string',
+      short: 't',
+      value: 'NAME',
+      doc: 'Select one topic of a data directory',
+    },
+    partition: {
+      type: 'string',
+      short: 'p',
+      value: 'N',
+      doc: 'Select partition N of a data directory',
+    },
+    records: { type: 'boolean', short: 'r', doc: 'dump: Also print the records of each batch' },
+    from: { type: 'string', value: 'OFFSET', doc: 'dump: Start at the batch that contains OFFSET' },
+    max: {
+      type: 'string',
+      short: 'n',
+      value: 'N',
+      doc: 'dump, index: Stop after N lines (default: no limit)',
+    },
+    deep: { type: 'boolean', doc: 'verify: Decompress every batch and check its records' },
+    notes: { type: 'boolean', doc: 'verify: Also print findings that are only informational' },
     cut: {
       type: 'boolean',
-      doc: 'repair: cuts damaged logs; without it, says where and what would be lost.',
+      doc: 'repair: Truncate corrupt logs. Without this option, only report what would be lost',
     },
-    json: { type: 'boolean', doc: 'One JSON object a line.' },
+    json: { type: 'boolean', doc: 'Print one JSON object per line' },
   },
   examples: [
     'samsa log verify samsa-data',
@@ -64,18 +81,20 @@ export async function log(context: CommandContext, words: readonly string[]): Pr
   const act = ownValue(ACTIONS, action)
   if (act === undefined) {
     throw usageFailure(
-      `samsa log does not know '${action}': allowed is dump, verify, index or repair.`,
+      `Unknown action '${action}' for samsa log. Expected dump, verify, index or repair.`,
     )
   }
   const max = numberOf('--max', options.max) ?? Infinity
   const from = numberOf('--from', options.from) ?? 0
   const partition = numberOf('--partition', options.partition)
-  if (options.cut && action !== 'repair') throw usageFailure('--cut goes with samsa log repair.')
+  if (options.cut && action !== 'repair')
+    throw usageFailure("Option --cut applies only to 'samsa log repair'.")
   const place = placeOf(context.fs, path, { topic: options.topic, partition })
   const isLive = await isHeld(context, place.dataDirectory)
   if (isLive) {
     context.error(
-      `samsa: a broker has ${place.dataDirectory} open; what it is writing is not judged.\n`,
+      `samsa: A running broker is using ${place.dataDirectory}. Data that it is still ` +
+        'writing is not checked.\n',
     )
   }
   return act({ context, place, options, isLive, max, from })
@@ -92,5 +111,5 @@ function isHeld(context: CommandContext, directory: string): Promise<boolean> {
 function numberOf(option: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   if (/^\d{1,15}$/.test(text)) return Number(text)
-  throw usageFailure(`${option} is '${text}': allowed is a whole number from 0.`)
+  throw usageFailure(`Invalid value '${text}' for ${option}: expected a non-negative integer.`)
 }

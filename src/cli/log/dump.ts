@@ -30,7 +30,7 @@ export async function dump(request: LogRequest): Promise<number> {
       const path = join(directory, names.segmentFileName(base, names.LOG_SUFFIX))
       code = Math.max(code, await dumpFile(request, printer, path))
     }
-    if (bases.length === 0) printer.plain(`${directory} has no segment.`)
+    if (bases.length === 0) printer.plain(`${directory} contains no log segments.`)
   }
   await printer.flush(true)
   return code

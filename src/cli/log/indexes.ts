@@ -33,7 +33,9 @@ export async function printIndex(request: LogRequest): Promise<number> {
   const printer = new LinePrinter(context, request.max)
   if (place.kind === 'file') {
     if (indexKindOf(place.path) === undefined) {
-      throw usageFailure(`${place.path} is no index: allowed is .index, .timeindex or .txnindex.`)
+      throw usageFailure(
+        `${place.path} is not an index file. Expected a .index, .timeindex or .txnindex file.`,
+      )
     }
     return printIndexFile(request, printer, place.path)
   }

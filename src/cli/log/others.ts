@@ -35,10 +35,10 @@ export async function dumpOther(
 
 function contentOf(fs: FileSystem, path: string): Buffer {
   if ((fs.stat(path)?.size ?? 0) > MOST_TEXT_BYTES) {
-    throw usageFailure(`${path} is too large for a file of a log directory.`)
+    throw usageFailure(`Cannot dump ${path}: it is too large to be a snapshot or checkpoint file.`)
   }
   const bytes = readFile(fs, path)
-  if (bytes === undefined) throw usageFailure(`There is no ${path}.`)
+  if (bytes === undefined) throw usageFailure(`${path} does not exist.`)
   return bytes
 }
 

@@ -31,7 +31,7 @@ export async function overview({ context, place, options, max }: LogRequest): Pr
     else printer.line(lineOf(found))
     await printer.flush()
   }
-  if (!options.json) printer.plain('\n--topic NAME prints the batches of a topic.')
+  if (!options.json) printer.plain('\nUse --topic NAME to print the batches of a topic.')
   await printer.flush(true)
   return 0
 }

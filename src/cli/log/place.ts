@@ -34,11 +34,13 @@ export function placeOf(fs: FileSystem, given: string, choice: Choice): Place {
   const isChosen = choice.topic !== undefined || choice.partition !== undefined
   try {
     const found = fs.stat(path)
-    if (found === undefined) throw usageFailure(`There is no ${path}.`)
+    if (found === undefined) throw usageFailure(`${path} does not exist.`)
     if (found.kind === 'directory') refuseWithoutLogs(fs, path)
     const isData = found.kind === 'directory' && isDataDirectory(fs, path)
     if (isChosen && !isData) {
-      throw usageFailure(`--topic and --partition choose from a data directory; ${path} is none.`)
+      throw usageFailure(
+        `--topic and --partition require a data directory, but ${path} is not one.`,
+      )
     }
     if (!isData) return partOf(path, found.kind === 'directory' ? 'partition' : 'file')
     const partitions = partitionsOf(fs, path, choice)
@@ -49,7 +51,7 @@ export function placeOf(fs: FileSystem, given: string, choice: Choice): Place {
   } catch (error) {
     const code = codeOf(error)
     if (!isSystemErrorCode(code)) throw error
-    throw usageFailure(`Cannot read ${path}: ${code === 'EACCES' ? 'no permission' : code}.`)
+    throw usageFailure(`Cannot read ${path}: ${code === 'EACCES' ? 'permission denied' : code}.`)
   }
 }
 
@@ -65,11 +67,15 @@ function refuseWithoutLogs(fs: FileSystem, path: string): void {
     .filter((each) => hasMetaProperties(fs, each))
     .toSorted()
   if (inside.length > 0) {
-    throw usageFailure(`${path} has no logs itself: name one of ${inside.join(', ')}.`)
+    throw usageFailure(
+      `${path} is not a data directory, but contains some. Pass one of: ${inside.join(', ')}.`,
+    )
   }
   const isPartition = topicOf(path) !== undefined || names.some((name) => OF_A_LOG.test(name))
   if (isPartition || isDataDirectory(fs, path)) return
-  throw usageFailure(`${path} is neither a data directory nor a partition: it has no logs.`)
+  throw usageFailure(
+    `${path} contains no logs. Expected a data directory or a partition directory.`,
+  )
 }
 
 const OF_A_LOG = /^\d{20}[.-]|^partition\.metadata$/

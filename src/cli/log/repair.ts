@@ -28,7 +28,10 @@ export async function repair(request: LogRequest): Promise<number> {
   const { context, place, options } = request
   const directories = directoriesOf(place).filter((path) => nameOf(path) !== METADATA_DIRECTORY)
   if (directories.length === 0) {
-    throw usageFailure('samsa log repair cuts the logs of topics: name the directory of one.')
+    throw usageFailure(
+      "'samsa log repair' repairs only topic partitions. Pass a partition directory, or a " +
+        'data directory that contains one.',
+    )
   }
   const lock = options.cut ? await locked(request) : undefined
   try {
@@ -55,27 +58,36 @@ export async function repair(request: LogRequest): Promise<number> {
 async function locked({ context, place }: LogRequest): Promise<DirectoryLock> {
   const lock = await context.fs.lock(place.dataDirectory)
   if (lock !== undefined) return lock
-  throw new StartFailure(`A broker has ${place.dataDirectory} open: stop it first.`)
+  throw new StartFailure(
+    `A running broker is using ${place.dataDirectory}. Stop it before you repair its logs.`,
+  )
 }
 
 function inWords(loss: Loss, isCut: boolean): string {
   const { file, position, why, endOffset, lostBytes, lostEnd, readableRecords } = loss
   const [is, goes] = isCut ? ['was', 'were'] : ['would be', 'would be']
-  const first = lostEnd > endOffset ? `offset ${endOffset}` : 'no known offset'
+  const first = lostEnd > endOffset ? `offset ${endOffset}` : 'offsets unknown'
   const offsets = lostEnd > endOffset + 1 ? `offsets ${endOffset} to ${lostEnd - 1}` : first
   const readable =
-    readableRecords === 0 ? 'none of it readable' : `${plural(readableRecords, 'record')} readable`
+    readableRecords === 0 ? 'no readable records' : `${plural(readableRecords, 'readable record')}`
   return (
-    `${why} at byte ${position} of ${nameOf(file)}\n` +
-    `  The log ${is} cut at offset ${endOffset}: ${grouped(lostBytes)} bytes behind that byte ` +
-    `${goes} lost, ${offsets}, ${readable}.`
+    `${why} at byte ${position} of ${nameOf(file)}\n  The log ${is} truncated at offset ` +
+    `${endOffset}, and the ${grouped(lostBytes)} bytes after that position ${goes} lost ` +
+    `(${offsets}, ${readable}).`
   )
 }
 
 function conclusion({ context, place, options }: LogRequest, damaged: number): string {
-  if (damaged === 0) return `${place.path}: no log is damaged, nothing was changed`
-  if (options.cut) return `\n${plural(damaged, 'log')} cut; the next start serves what is left.`
-  return `\nNothing was changed. Keep a copy, and cut with: ${context.program} log repair ${shellWord(place.path)} --cut`
+  if (damaged === 0) return `${place.path}: no corrupt logs found, nothing was changed`
+  if (options.cut)
+    return (
+      `\nTruncated ${plural(damaged, 'log')}. The broker will serve the remaining records when ` +
+      'it starts.'
+    )
+  return (
+    `\nNothing was changed. Make a backup, then truncate with: ${context.program} log repair ` +
+    `${shellWord(place.path)} --cut`
+  )
 }
 
 function cut(request: LogRequest, directory: string): void {
@@ -115,7 +127,7 @@ function cut(request: LogRequest, directory: string): void {
     }
   } catch (error) {
     if (!(error instanceof LogFailure)) throw error
-    throw new StartFailure(`${nameOf(directory)} cannot be repaired: ${error.message}.`)
+    throw new StartFailure(`Cannot repair ${nameOf(directory)}: ${error.message}.`)
   }
 }
 

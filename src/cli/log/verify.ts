@@ -20,7 +20,8 @@ export async function verify(request: LogRequest): Promise<number> {
   const { context, options } = request
   if (request.place.kind === 'file') {
     throw usageFailure(
-      'samsa log verify checks the files of a partition against each other: name its directory.',
+      'Cannot verify a single file, because the files of a partition are checked against ' +
+        'each other. Pass the partition directory.',
     )
   }
   const began = context.clock.monotonic()
@@ -114,8 +115,9 @@ class Sum {
     what.push(`${grouped(batches)} batches`, plural(records, 'record'))
     const rate = bytes < 1_000_000 ? '' : `, ${size(bytes / seconds)}/s`
     const lines = [`${path}: ${what.join(', ')} in ${seconds.toFixed(1)} s${rate}`]
-    const hidden = areNotesShown || note === 0 ? '' : ` (${plural(note, 'note')}: --notes)`
-    if (this.isSound) return [`${lines[0]}: all is sound${hidden}`]
+    const hidden =
+      areNotesShown || note === 0 ? '' : ` (use --notes to see ${plural(note, 'note')})`
+    if (this.isSound) return [`${lines[0]}: no problems found${hidden}`]
     const counts = [plural(error, 'error'), plural(warning, 'warning')].join(', ')
     const where = partitions > 1 ? ` in ${this.#damaged} of ${grouped(partitions)} partitions` : ''
     lines.push(`${counts}${where}${hidden}`)
@@ -128,16 +130,18 @@ class Sum {
 
 const ADVICE: Readonly<Record<Remedy, string>> = {
   restore:
-    'Where batches of a log or a metadata file are damaged, records are lost. Keep a copy of the\n' +
-    'directory, stop the broker, and restore the partition from a replica or a backup. Without one,\n' +
-    'cut the log there with samsa log repair, which first says what is lost with that: what is\n' +
-    'before the byte is served again.',
+    'If record batches or a metadata file are corrupt, records have been lost. Back up the ' +
+    'directory,\nstop the broker, and restore the partition from a replica or a backup. If ' +
+    'you have neither, use\nsamsa log repair to truncate the log. It first shows what would ' +
+    'be lost. The records before\nthe corruption can then be read again.',
   remove:
-    'Where an index, a snapshot of producers or a checkpoint is damaged, no record is: stop the\n' +
-    'broker and remove the file. The next start makes it anew from the log.',
+    'If an index, a producer snapshot or a checkpoint is corrupt, no records have been ' +
+    'lost. Stop the\nbroker and delete the file. The broker rebuilds it from the log at the ' +
+    'next start.',
   rescan:
-    'Where a transaction index is damaged, stop the broker and remove .kafka_cleanshutdown and\n' +
-    'recovery-point-offset-checkpoint: the next start reads every batch and makes it anew.',
-  start: 'What else is named, the next start of the broker mends by itself.',
+    'If a transaction index is corrupt, stop the broker and delete .kafka_cleanshutdown ' +
+    'and\nrecovery-point-offset-checkpoint. The broker then reads every batch at the next ' +
+    'start and\nrebuilds the index.',
+  start: 'The broker repairs any other problems listed above automatically at its next start.',
   none: '',
 }

@@ -52,7 +52,9 @@ export async function mirror(
 ): Promise<number> {
   const { options } = parseArguments(mirrorDeclaration, words)
   if (options.from === undefined) {
-    throw usageFailure('samsa mirror needs --from HOST:PORT, a broker of the cluster to copy.')
+    throw usageFailure(
+      'Missing option --from HOST:PORT. Pass a broker of the cluster that you want to copy.',
+    )
   }
   const bootstrap = bootstrapOf(options.from, '--from')
   const wishes = wishesOf(options)
@@ -71,7 +73,7 @@ export async function mirror(
   } catch (error) {
     if (error instanceof LogFailure)
       throw new StartFailure(`${error.message}.`, EXIT_FAILURE, error)
-    throw asSentence(error, bootstrap, 'check the address in --from')
+    throw asSentence(error, bootstrap, 'Check the address in --from')
   } finally {
     clearInterval(awake)
     await source?.close()
@@ -96,8 +98,8 @@ async function clusterIdOf({ source, memory, config, options }: Run): Promise<st
   const clusterId = (await source.metadata([])).clusterId ?? ''
   if (memory.clusterId === undefined || memory.clusterId === clusterId) return clusterId
   throw new StartFailure(
-    `${config.metadataDirectory} is a copy of the cluster ${memory.clusterId}, and ` +
-      `${options.from} is of ${clusterId}: choose another --data-dir.`,
+    `${config.metadataDirectory} holds a mirror of cluster ${memory.clusterId}, but ` +
+      `${options.from} belongs to cluster ${clusterId}. Choose another --data-dir.`,
   )
 }
 
@@ -150,7 +152,8 @@ async function claim(run: Run, target: MirrorTarget, clusterId: string): Promise
   const { context, config, memory } = run
   if (memory.clusterId === undefined && target.topicNames().length > 0) {
     throw new StartFailure(
-      `${config.metadataDirectory} has topics and is no mirror: choose another --data-dir.`,
+      `${config.metadataDirectory} already contains topics and is not a mirror. Choose ` +
+        'another --data-dir.',
     )
   }
   await target.separateProducerIds(context.random.float())
@@ -170,7 +173,7 @@ function announce(
   }
   const rows = [
     ['source', `${options.from}, cluster ${memory.clusterId}`],
-    ['copy', dataDirectory ?? 'in memory, gone when the mirror stops'],
+    ['copy', dataDirectory ?? 'in memory, lost when the mirror stops'],
     ['listening', wishes.isOnce ? undefined : address],
     ['console', consolePort === undefined ? undefined : `http://localhost:${consolePort}`],
     ['password', password],
@@ -195,13 +198,17 @@ async function copy(
   if (ended.reason === 'failure') return EXIT_FAILURE
   if (!options.json && !options.memory) {
     const directory = shellWord(config.metadataDirectory)
-    context.log(`\nTo use the copy, and write to it:\n  ${context.program} start -d ${directory}\n`)
+    context.log(
+      `\nTo run the copy as a normal, writable broker:\n  ${context.program} start -d ` +
+        `${directory}\n`,
+    )
   }
   if (!wishes.isOnce) return 0
-  if (!isWhole) throw new StartFailure('The copy is not whole: the same command goes on.')
+  if (!isWhole)
+    throw new StartFailure('The mirror is incomplete. Run the same command again to resume.')
   const [first, ...others] = progress.leftOut
   if (first === undefined) return 0
   throw new StartFailure(
-    others.length === 0 ? `${first}.` : `${others.length + 1} topics are not copied.`,
+    others.length === 0 ? `${first}.` : `${others.length + 1} topics were not copied.`,
   )
 }

@@ -9,61 +9,78 @@ import { CONSOLE_OPTIONS } from '../start/console.ts'
 export const mirrorDeclaration = {
   name: 'mirror',
   summary:
-    'Runs a broker with a copy of any Kafka cluster: topics, settings, records at their offsets ' +
-    'and committed offsets. It only reads there. Ctrl-C stops it, and the same command goes on.',
+    'Run a local broker with a copy of any Kafka cluster: its topics, topic configs, ' +
+    'records with their original offsets, and committed offsets. The source cluster is only ' +
+    'read. Press Ctrl-C to stop, and run the same command again to resume',
   operands: [],
   options: {
     from: {
       type: 'string',
       value: 'HOST:PORT',
-      doc: 'A broker of the cluster to copy, or several with commas.',
+      doc: 'Copy the cluster at this address. Separate several addresses with commas (required)',
     },
     'command-config': {
       type: 'string',
       value: 'FILE',
-      doc: 'How to log in there: the properties of a Java client, such as security.protocol.',
+      doc:
+        'Read the TLS and SASL settings for the source cluster from a Java client properties ' +
+        'file',
     },
     topic: {
       type: 'string',
       short: 't',
       multiple: true,
       value: 'PATTERN',
-      doc: 'Copies these topics, not all; * stands for any text.',
+      doc: 'Copy only matching topics, where * matches any text (repeatable, default: all topics)',
     },
-    exclude: { type: 'string', multiple: true, value: 'PATTERN', doc: 'Leaves these topics out.' },
+    exclude: {
+      type: 'string',
+      multiple: true,
+      value: 'PATTERN',
+      doc: 'Skip matching topics (repeatable)',
+    },
     group: {
       type: 'string',
       short: 'g',
       multiple: true,
       value: 'PATTERN',
-      doc: 'Copies the offsets of these groups, not of all.',
+      doc: 'Copy the offsets of matching groups only (repeatable, default: all groups)',
     },
-    'no-groups': { type: 'boolean', doc: 'Copies no committed offsets.' },
-    'max-age': { type: 'string', value: 'TIME', doc: 'Keeps no older records: 30m, 12h, 7d.' },
+    'no-groups': { type: 'boolean', doc: 'Do not copy committed offsets' },
+    'max-age': {
+      type: 'string',
+      value: 'TIME',
+      doc: 'Keep only records newer than TIME, such as 30m, 12h or 7d (default: no limit)',
+    },
     'max-size': {
       type: 'string',
       value: 'SIZE',
-      doc: 'Keeps at most so much of each partition, the newest: 500KB, 100MB, 2GB.',
+      doc:
+        'Keep only the newest SIZE of each partition, such as 500KB, 100MB or 2GB (default: ' +
+        'no limit)',
     },
-    once: { type: 'boolean', doc: 'Copies what is there now, and ends.' },
+    once: { type: 'boolean', doc: 'Copy the current data and exit' },
     refresh: {
       type: 'string',
       value: 'TIME',
-      doc: 'Between two looks at topics, settings and groups; 10s.',
+      doc: 'Check for changed topics, configs and groups at this interval (default: 10s)',
     },
     overwrite: {
       type: 'boolean',
-      doc: 'Copies topics and groups anew to which local clients have written.',
+      doc: 'Recopy topics and groups that local clients have written to, discarding their changes',
     },
     port: CONFIGURATION_OPTIONS.port,
     'data-dir': {
       ...CONFIGURATION_OPTIONS['data-dir'],
-      doc: 'Directory of the copy; ./samsa-mirror.',
+      doc: 'Store the copy in DIR (default: ./samsa-mirror)',
     },
-    memory: { type: 'boolean', doc: 'Keeps the copy in memory; it is gone at the end.' },
-    set: { ...CONFIGURATION_OPTIONS.set, doc: 'Sets a configuration key of the local broker.' },
+    memory: { type: 'boolean', doc: 'Keep the copy in memory only and discard it on exit' },
+    set: {
+      ...CONFIGURATION_OPTIONS.set,
+      doc: 'Set a configuration key of the local broker (repeatable)',
+    },
     ...CONSOLE_OPTIONS,
-    json: { type: 'boolean', doc: 'Prints progress and log as JSON lines.' },
+    json: { type: 'boolean', doc: 'Print progress and log messages as JSON lines' },
   },
   examples: [
     'samsa mirror --from kafka.example.com:9092',
@@ -84,10 +101,13 @@ const SIZE = { units: new Map(Object.entries(BYTES_OF)), examples: '500KB, 100MB
  */
 export function wishesOf(options: MirrorArguments): MirrorWishes {
   if (options['no-groups'] && options.group.length > 0) {
-    throw usageFailure('--group and --no-groups exclude each other.')
+    throw usageFailure('--group and --no-groups cannot be used together.')
   }
   if (options.memory && options.once) {
-    throw usageFailure('--memory and --once exclude each other: the copy would be gone at once.')
+    throw usageFailure(
+      '--memory and --once cannot be used together, because the copy would be discarded ' +
+        'immediately.',
+    )
   }
   return {
     topics: new Selection(
@@ -112,8 +132,8 @@ function patterns(option: string, texts: readonly string[]): string[] {
   const wrong = all.find((pattern) => !/^[\w.*?-]+$/.test(pattern))
   if (wrong === undefined) return all
   throw usageFailure(
-    `${option} is '${wrong}': allowed is the name of a topic, with * for any text and ? for one ` +
-      'character.',
+    `Invalid value '${wrong}' for ${option}: expected a topic name, in which * matches any ` +
+      'text and ? matches one character.',
   )
 }
 
@@ -123,6 +143,7 @@ function amountOf(option: string, text: string | undefined, kind: typeof TIME): 
   const amount = Math.round(Number(number) * (kind.units.get(unit.toLowerCase()) ?? 0))
   if (amount > 0) return amount
   throw usageFailure(
-    `${option} is '${text}': allowed is a number with a unit, as ${kind.examples}.`,
+    `Invalid value '${text}' for ${option}: expected a number with a unit, such as ` +
+      `${kind.examples}.`,
   )
 }

@@ -49,14 +49,14 @@ export class ProgressLines {
 
   #tellOfWaiting({ waitsFor }: Progress, now: number): void {
     if (waitsFor === undefined) {
-      if (this.#waiting?.isTold === true) this.#log.info('The mirror goes on')
+      if (this.#waiting?.isTold === true) this.#log.info('Mirroring resumed')
       this.#waiting = undefined
       return
     }
     this.#waiting ??= { since: now, isTold: false }
     if (this.#waiting.isTold || now - this.#waiting.since < WAITING_MS) return
     this.#waiting.isTold = true
-    this.#log.warn(`The mirror waits: ${waitsFor}`)
+    this.#log.warn(`Mirroring is stalled: ${waitsFor}`)
   }
 
   #say(event: string, text: string, progress: Progress): void {

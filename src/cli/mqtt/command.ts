@@ -14,33 +14,37 @@ import { deadLetterTopicOf, routesOf } from './routes.ts'
 
 export const mqttDeclaration = {
   name: 'mqtt',
-  summary: 'Carries messages between an MQTT broker and Kafka.',
+  summary: 'Bridge messages between an MQTT broker and Kafka',
   operands: [],
   options: {
     connect: {
       type: 'string',
       short: 'c',
       value: 'URL',
-      doc: 'The MQTT broker: mqtt://[USER:PASSWORD@]HOST[:PORT], mqtts://, or ws:// and wss:// with a path; mqtt://localhost without it.',
+      doc:
+        'Connect to the MQTT broker at mqtt://[USER:PASSWORD@]HOST[:PORT]. Use mqtts:// for ' +
+        'TLS, and ws:// or wss:// with a path for WebSocket (default: mqtt://localhost)',
     },
     'ca-file': {
       type: 'string',
       value: 'FILE',
-      doc: 'Certificates (PEM) that mqtts:// and wss:// trust, in place of the usual ones.',
+      doc:
+        'Trust the CA certificates in this PEM file for mqtts:// and wss://, instead of the ' +
+        'default CAs',
     },
     ...ROUTE_OPTIONS,
     ...CONNECTION_OPTIONS,
     'client-id': {
       type: 'string',
       value: 'ID',
-      doc: 'Names the session at the MQTT broker and the group in Kafka; samsa-mqtt without it.',
+      doc: 'Use ID as the MQTT client ID and as the Kafka consumer group (default: samsa-mqtt)',
     },
     'mqtt-version': {
       type: 'string',
       value: 'VERSION',
-      doc: '3.1.1 or 5; without it 5 where the MQTT broker speaks it.',
+      doc: 'Use MQTT 3.1.1 or 5 (default: 5 if the MQTT broker supports it)',
     },
-    json: { type: 'boolean', doc: 'Prints the log as JSON lines.' },
+    json: { type: 'boolean', doc: 'Print the log as JSON lines' },
   },
   examples: [
     "samsa mqtt --connect mqtt://localhost --route 'vehicles/+/obd => obd key={1}'",
@@ -60,7 +64,7 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
     caFile === undefined ? {} : { ca: latestText(context, caFile, readText(context, caFile)) }
   if (caFile !== undefined && !isSecure) {
     throw usageFailure(
-      '--ca-file needs --connect mqtts://HOST or wss://HOST, a connection over TLS.',
+      '--ca-file requires a TLS connection. Use --connect mqtts://HOST or wss://HOST.',
     )
   }
   const version = versionOf(options['mqtt-version'])
@@ -108,7 +112,7 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
 function versionOf(text: string | undefined): BridgeOptions['mqtt']['version'] {
   if (text === undefined) return undefined
   if (text === '3.1.1' || text === '5') return text === '5' ? 5 : 4
-  throw usageFailure(`--mqtt-version is '${text}': allowed is 3.1.1 or 5.`)
+  throw usageFailure(`Invalid value '${text}' for --mqtt-version: expected 3.1.1 or 5.`)
 }
 
 const SECURE: readonly string[] = ['mqtts:', 'ssl:', 'tls:', 'wss:']
@@ -137,22 +141,23 @@ interface Remote {
  */
 function parseMqttUrl(text: string, environment: CommandContext['environment']): Remote {
   const allowed =
-    'allowed is mqtt://[USER:PASSWORD@]HOST[:PORT], mqtts:// for TLS, or ws:// and wss://.'
+    'Expected mqtt://[USER:PASSWORD@]HOST[:PORT], mqtts:// for TLS, or ws:// or wss:// for ' +
+    'WebSocket.'
   let url: URL
   try {
     url = new URL(text.includes('://') ? text : `mqtt://${text}`)
   } catch {
-    throw usageFailure(`--connect is no URL: ${allowed}`)
+    throw usageFailure(`The value of --connect is not a valid URL. ${allowed}`)
   }
   const isSecure = SECURE.includes(url.protocol)
   const isWeb = url.protocol.startsWith('ws')
   const defaultPort = DEFAULT_PORTS[url.protocol]
   if (defaultPort === undefined) {
-    throw usageFailure(`--connect begins with ${url.protocol}//: ${allowed}`)
+    throw usageFailure(`Unsupported scheme ${url.protocol}// in --connect. ${allowed}`)
   }
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1')
   if (host === '' || (!isWeb && !/^\/?$/.test(url.pathname)) || url.port === '0') {
-    throw usageFailure(`--connect names no MQTT broker: ${allowed}`)
+    throw usageFailure(`The URL in --connect has an invalid host, port or path. ${allowed}`)
   }
   const password = url.password === '' ? environment['MQTT_PASSWORD'] : decode(url.password)
   return {

@@ -9,12 +9,17 @@ export const ROUTE_OPTIONS = {
     short: 'r',
     multiple: true,
     value: 'ROUTE',
-    doc: "Into Kafka: FILTER => TOPIC [key=KEY] [value=$.FIELD] [empty=null] [continue]. To devices: MQTT-TOPIC <= TOPIC [retain]. '# => mqtt' without any.",
+    doc:
+      'Add a route (repeatable). From MQTT to Kafka: FILTER => TOPIC [key=KEY] ' +
+      '[value=$.FIELD] [empty=null] [continue]. From Kafka to MQTT: MQTT-TOPIC <= TOPIC ' +
+      "[retain] (default: '# => mqtt')",
   },
-  routes: { type: 'string', value: 'FILE', doc: 'A file of routes, one a line.' },
+  routes: { type: 'string', value: 'FILE', doc: 'Read routes from FILE, one per line' },
   'dead-letter-topic': {
     type: 'string',
     value: 'TOPIC',
-    doc: `Takes what no route can read; ${DEFAULT_DEAD_LETTER_TOPIC} without it.`,
+    doc:
+      'Send MQTT messages that a route cannot convert to TOPIC (default: ' +
+      `${DEFAULT_DEAD_LETTER_TOPIC})`,
   },
 } as const

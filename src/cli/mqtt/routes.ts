@@ -25,7 +25,7 @@ export function routesOf(context: CommandContext, options: RouteOptions): AnyRou
     const routes = options.route.map((text) => parseAnyRoute(text, '--route'))
     if (options.routes !== undefined) {
       pushAll(routes, parseRouteFile(readText(context, options.routes), options.routes))
-      if (routes.length === 0) throw usageFailure(`There is no route in ${options.routes}.`)
+      if (routes.length === 0) throw usageFailure(`${options.routes} contains no routes.`)
     }
     return routes.length === 0 ? [parseRoute(DEFAULT_ROUTE, 'default')] : routes
   } catch (error) {
@@ -37,5 +37,5 @@ export function deadLetterTopicOf(options: RouteOptions): string {
   const topic = options['dead-letter-topic'] ?? DEFAULT_DEAD_LETTER_TOPIC
   const refusal = refusesMessages(topic)
   if (refusal === undefined) return topic
-  throw usageFailure(`--dead-letter-topic is '${topic}': that ${refusal}.`)
+  throw usageFailure(`Invalid value '${topic}' for --dead-letter-topic: that ${refusal}.`)
 }

@@ -35,7 +35,8 @@ export function localSocket(
   const address = relative.length < absolute.length ? relative : absolute
   if (Buffer.byteLength(address) <= MAX_PATH_BYTES) return { address, isFile: true }
   throw new StartFailure(
-    `${directory} has too long a path for a socket: change into it, or choose another --data-dir.`,
+    `The path of ${directory} is too long for a Unix domain socket. Run the command from ` +
+      'inside that directory, or choose a shorter --data-dir.',
   )
 }
 

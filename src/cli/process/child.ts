@@ -25,7 +25,7 @@ export async function runProgram(
 ): Promise<number> {
   const spawn = await commandSpawner(platform)
   const failure = (error: NodeJS.ErrnoException): StartFailure => {
-    const why = error.code === 'ENOENT' ? 'there is no such program' : error.message
+    const why = error.code === 'ENOENT' ? 'command not found' : error.message
     return new StartFailure(`Cannot run ${words[0]}: ${why}.`, EXIT_NOT_FOUND)
   }
   let child: ChildProcess

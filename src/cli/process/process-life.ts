@@ -17,7 +17,7 @@ export function watchOutput(): void {
     if (!needsOutput) return
     // A closed pipe, as in `samsa consume | head`, is a normal way to exit.
     if (error.code === 'EPIPE') process.exit(0)
-    process.stderr.write(`samsa: the output cannot be written: ${error.message}\n`)
+    process.stderr.write(`samsa: Cannot write to standard output: ${error.message}\n`)
     process.exit(1)
   })
   process.stderr.on('error', () => undefined)
@@ -41,7 +41,7 @@ export function outliveTerminal(): void {
 export const OF_CLUSTER = 'NODE_OF_CLUSTER'
 
 /** The value of stopSignal() when the whole cluster is stopping. */
-export const WITH_CLUSTER = 'the end of the cluster'
+export const WITH_CLUSTER = 'cluster shutdown'
 
 /** The IPC message with which a node tells the launcher that it is ready. */
 export const READY = 'ready'
@@ -69,7 +69,7 @@ export function stopSignal(): Promise<string> {
   return new Promise((resolve) => {
     for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => resolve(signal))
     if (isOfTerminal()) process.on('SIGHUP', () => resolve('SIGHUP'))
-    if (isChildOfNpm()) whenParentIsGone(() => resolve('the end of npm'))
+    if (isChildOfNpm()) whenParentIsGone(() => resolve('npm exited'))
     if (process.env[OF_CLUSTER] !== undefined) {
       process.once('disconnect', () => resolve(WITH_CLUSTER))
       // The IPC channel must not keep the process alive after a failed start.

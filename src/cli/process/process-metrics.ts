@@ -31,29 +31,35 @@ export function processMetrics(): MetricFamily[] {
   before = now
   const disk = diskBytes()
   return [
-    counter('process_cpu_seconds_total', 'CPU of this process', [[{}, (user + system) / 1e6]]),
-    gauge('jvm_memory_used_bytes', 'Memory of this process: V8 in place of a JVM', [
+    counter('process_cpu_seconds_total', 'CPU time used by this process', [
+      [{}, (user + system) / 1e6],
+    ]),
+    gauge('jvm_memory_used_bytes', 'Memory used by this process (V8 instead of a JVM)', [
       [{ area: 'heap' }, heapUsed],
       [{ area: 'nonheap' }, Math.max(0, rss - heapUsed)],
     ]),
-    gauge('jvm_memory_bytes_max', 'The largest heap', [
+    gauge('jvm_memory_bytes_max', 'Maximum heap size', [
       [{ area: 'heap' }, getHeapStatistics().heap_size_limit],
     ]),
     counter(
       'jvm_gc_collection_seconds_sum',
-      'Time of garbage collections',
+      'Time spent in garbage collection',
       gc.map(([kind, { seconds }]): Sample => [{ gc: kind }, seconds]),
     ),
     counter(
       'jvm_gc_collection_seconds_count',
-      'Garbage collections',
+      'Number of garbage collections',
       gc.map(([kind, { count }]): Sample => [{ gc: kind }, count]),
     ),
-    ...IDLE.map((name) => gauge(name, 'Share of the time without work', [[{}, idle]])),
+    ...IDLE.map((name) =>
+      gauge(name, 'Fraction of time that the event loop was idle', [[{}, idle]]),
+    ),
     ...disk.map(([way, bytes]) =>
-      counter(`kafka_server_kafkaserver_linux_disk_${way}_bytes`, 'Disk of this process', [
-        [{}, bytes],
-      ]),
+      counter(
+        `kafka_server_kafkaserver_linux_disk_${way}_bytes`,
+        'Disk I/O of this process in bytes',
+        [[{}, bytes]],
+      ),
     ),
   ]
 }

@@ -26,7 +26,7 @@ import { utf8Input } from '../shared/text-input.ts'
 
 export const produceDeclaration = {
   name: 'produce',
-  summary: 'Sends each line of standard input as a record.',
+  summary: 'Send each line of standard input to a topic as a record',
   operands: ['TOPIC'],
   options: {
     ...CONNECTION_OPTIONS,
@@ -34,11 +34,19 @@ export const produceDeclaration = {
       type: 'string',
       short: 'k',
       value: 'TEXT',
-      doc: 'What stands before it in a line is the key; a line without it has none.',
+      doc: 'Split each line into key and value at the first TEXT. A line without TEXT has no key',
     },
-    partition: { type: 'string', value: 'N', doc: 'Sends everything to this partition.' },
-    compression: { type: 'string', value: 'CODEC', doc: 'none, gzip, snappy, lz4 or zstd.' },
-    acks: { type: 'string', value: 'N', doc: 'all (default), 1 or 0.' },
+    partition: { type: 'string', value: 'N', doc: 'Send all records to partition N' },
+    compression: {
+      type: 'string',
+      value: 'CODEC',
+      doc: 'Compress with none, gzip, snappy, lz4 or zstd (default: none)',
+    },
+    acks: {
+      type: 'string',
+      value: 'N',
+      doc: 'Set the required acknowledgments: all, 1 or 0 (default: all)',
+    },
     ...WRITING_OPTIONS,
   },
   examples: [
@@ -68,7 +76,7 @@ export async function produce(context: CommandContext, words: readonly string[])
       const lines = new Lines()
       const sender = new Sender(context, client, topic, sending)
       if (context.isInteractive) {
-        context.error(`Each line that you type is sent to ${topic}; Ctrl-D ends this.\n`)
+        context.error(`Each line that you type is sent to ${topic}. Press Ctrl-D to finish.\n`)
       }
       try {
         for await (const chunk of utf8Input(context.input())) {
@@ -143,9 +151,9 @@ class Sender {
     this.#producer.close()
     const { refused } = this
     const more =
-      refused > MOST_NAMED_LINES ? `${refused - MOST_NAMED_LINES} more were refused; ` : ''
+      refused > MOST_NAMED_LINES ? `${refused - MOST_NAMED_LINES} more lines were rejected; ` : ''
     const records = this.#sent === 1 ? 'record' : 'records'
-    const lost = this.#failure && `, line ${this.#lostFrom} is the first that was not`
+    const lost = this.#failure && `; line ${this.#lostFrom} is the first that was not sent`
     this.#context.error(`${more}${this.#sent} ${records} sent to ${this.#topic}${lost ?? ''}\n`)
   }
 
@@ -179,7 +187,7 @@ class Sender {
     const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
     if (isUnreachable && !this.#client.hasReachedAdvertised) this.#giveUp(error)
     if (this.#patience !== undefined || this.#failure !== undefined) return
-    this.#context.error(`samsa: ${error.message}; trying again\n`)
+    this.#context.error(`samsa: ${error.message}; retrying\n`)
     const { clock } = this.#context
     this.#patience = clock.at(clock.monotonic() + PATIENCE_MS, () => this.#giveUp(error))
   }
@@ -207,18 +215,20 @@ function recordMaker(options: Options, clock: Clock): (line: Uint8Array) => Prod
 
 function partitionOf(text: string): number {
   if (/^\d{1,9}$/.test(text)) return Number(text)
-  throw usageFailure(`--partition is '${text}': allowed is a whole number from 0.`)
+  throw usageFailure(`Invalid value '${text}' for --partition: expected a non-negative integer.`)
 }
 
 function acksOf(text: string | undefined): -1 | 0 | 1 {
   if (text === undefined || text === 'all' || text === '-1') return -1
   if (text === '0' || text === '1') return text === '0' ? 0 : 1
-  throw usageFailure(`--acks is '${text}': allowed is all, 1 or 0.`)
+  throw usageFailure(`Invalid value '${text}' for --acks: expected all, 1 or 0.`)
 }
 
 function compressionOf(text: string | undefined): CompressionType {
   const known: readonly string[] = COMPRESSION_TYPES
   if (text === undefined) return 'none'
   if (known.includes(text)) return text as CompressionType
-  throw usageFailure(`--compression is '${text}': allowed is ${known.join(', ')}.`)
+  throw usageFailure(
+    `Invalid value '${text}' for --compression: expected one of ${known.join(', ')}.`,
+  )
 }

@@ -6,10 +6,10 @@ import type { CommandContext } from '../context.ts'
 
 export const protocolDeclaration = {
   name: 'protocol',
-  summary: 'Prints the messages of the Kafka protocol that this program knows.',
+  summary: 'List the Kafka protocol requests and versions that Samsa can encode and decode',
   operands: [],
   options: {
-    json: { type: 'boolean', doc: 'Prints every message with all its fields.' },
+    json: { type: 'boolean', doc: 'Print every message with all its fields as JSON' },
   },
   examples: ['samsa protocol', 'samsa protocol --json'],
 } as const satisfies CommandDeclaration

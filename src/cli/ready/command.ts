@@ -11,22 +11,31 @@ import { localAddress } from '../shared/hints.ts'
 
 export const readyDeclaration = {
   name: 'ready',
-  summary: 'Ends with exit code 0 when a broker takes requests, else with 1.',
+  summary:
+    'Check whether a broker is ready. Exit with code 0 if it accepts requests, and with 1 ' +
+    'otherwise',
   operands: ['[server.properties]'],
   options: {
     'bootstrap-server': {
       ...CONNECTION_OPTIONS['bootstrap-server'],
-      doc: 'The broker to ask; the one that this file and environment configure where nothing is given.',
+      doc:
+        'Check the broker at this address (default: the address configured by the properties ' +
+        'file and the environment)',
     },
     'command-config': CONNECTION_OPTIONS['command-config'],
-    port: { ...CONFIGURATION_OPTIONS.port, doc: 'The --port that the broker was started with' },
-    set: { ...CONFIGURATION_OPTIONS.set, doc: 'A --set that the broker was started with' },
+    port: { ...CONFIGURATION_OPTIONS.port, doc: "Pass the same --port as to 'samsa start'" },
+    set: { ...CONFIGURATION_OPTIONS.set, doc: "Pass the same --set options as to 'samsa start'" },
     override: {
       ...CONFIGURATION_OPTIONS.override,
-      doc: 'An --override that the broker was started with',
+      doc: "Pass the same --override options as to 'samsa start'",
     },
     brokers: { type: 'string', value: 'N', doc: 'Require at least N live brokers (default: 1)' },
-    wait: { type: 'string', short: 'w', value: 'SECONDS', doc: 'How long to go on asking; 0.' },
+    wait: {
+      type: 'string',
+      short: 'w',
+      value: 'SECONDS',
+      doc: 'Keep retrying for up to SECONDS (default: 0)',
+    },
   },
   examples: ['samsa ready --wait 30 && npm test'],
 } as const satisfies CommandDeclaration
@@ -69,7 +78,7 @@ export async function ready(context: CommandContext, words: readonly string[]): 
 async function requireBrokers(client: Client, servers: string, min: number): Promise<void> {
   if (await client.isAtControllers()) return
   const count = (await client.metadata([])).brokers.length
-  if (count === 0) throw new StartFailure(`No broker of ${servers} is ready yet.`)
+  if (count === 0) throw new StartFailure(`No broker is ready yet at ${servers}.`)
   if (count < min)
     throw new StartFailure(`Only ${count} of ${min} brokers are ready at ${servers}.`)
 }
@@ -115,5 +124,5 @@ function brokerCountOf(text: string): number {
 
 function secondsOf(text: string): number {
   if (/^\d{1,6}$/.test(text)) return Number(text)
-  throw usageFailure(`--wait is '${text}': allowed is a whole number of seconds.`)
+  throw usageFailure(`Invalid value '${text}' for --wait: expected an integer number of seconds.`)
 }

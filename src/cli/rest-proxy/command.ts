@@ -21,21 +21,22 @@ import { storesOf, WAIT_OPTION } from '../servers/server-start.ts'
 
 export const restProxyDeclaration = {
   name: 'rest-proxy',
-  summary: 'Runs a REST proxy for any Kafka cluster: records, topics and groups over HTTP.',
+  summary:
+    'Run a REST proxy that serves the records, topics and groups of any Kafka cluster over HTTP',
   operands: ['[kafka-rest.properties]'],
   options: {
     ...CONNECTION_OPTIONS,
-    port: { type: 'string', short: 'p', value: 'N', doc: 'Port of the proxy; 8082.' },
+    port: { type: 'string', short: 'p', value: 'N', doc: 'Listen on port N (default: 8082)' },
     'schema-registry': {
       type: 'string',
       value: 'URL',
-      doc: 'The registry for records in Avro, Protobuf and JSON Schema.',
+      doc: 'Use this schema registry for Avro, Protobuf and JSON Schema records',
     },
     set: {
       type: 'string',
       multiple: true,
       value: 'KEY=VALUE',
-      doc: "A key of Confluent's proxy, such as listeners.",
+      doc: 'Set a Confluent REST Proxy configuration key, such as listeners (repeatable)',
     },
     ...WAIT_OPTION,
   },
@@ -57,7 +58,7 @@ export async function restProxy(
   const { clock, random } = context
   const log = createLogger({ clock, write: context.log })
   if (settings.idle.length > 0) {
-    log.warn('Settings that have no effect here', { keys: settings.idle.join(' ') })
+    log.warn('Ignoring unsupported settings', { keys: settings.idle.join(' ') })
   }
   const secured = withCommandConfig(context, file, settings.client)
   const network = await context.network()
@@ -72,7 +73,7 @@ export async function restProxy(
       const tls = scheme === 'https' ? listeningTls(context, settings, log) : undefined
       const wishes = { network, clock, log, address, ownName: settings.hostName }
       const opening = openProxyPort({ ...wishes, guard: { identify, tls } })
-      const port = await taken(opening, `The REST proxy's port ${address.port}`, '--port')
+      const port = await taken(opening, `the REST proxy on port ${address.port}`, '--port')
       ports.push(port)
       port.serve((request) => proxy.serve(request, scheme))
       urls.push(localUrl(scheme, { ...address, port: port.listening.address.port }))

@@ -42,11 +42,15 @@ export function proxySettings(
   const registry = take('schema.registry.url')
   const timeout = take('consumer.instance.timeout.ms')
   if (timeout !== undefined && !/^[1-9]\d{0,9}$/.test(timeout)) {
-    throw usageFailure(`consumer.instance.timeout.ms is '${timeout}': allowed is a number.`)
+    throw usageFailure(
+      `Invalid value '${timeout}' for consumer.instance.timeout.ms: expected a positive integer.`,
+    )
   }
   const advertised = take('advertised.listeners')?.split(',')[0]!.replace(/\/$/, '')
   if (advertised !== undefined && !/^https?:\/\/[!-~]+$/.test(advertised)) {
-    throw usageFailure(`advertised.listeners is '${advertised}': allowed is http://HOST:PORT.`)
+    throw usageFailure(
+      `Invalid value '${advertised}' for advertised.listeners: expected http://HOST:PORT.`,
+    )
   }
   const spellings = (name: string): string[] => [`schema.registry.${name}`, `client.${name}`, name]
   const sources = ['URL', 'USER_INFO', 'SASL_INHERIT']
@@ -78,5 +82,7 @@ function checkedUrl(url: string | undefined): string | undefined {
       : URL.canParse(`http://${one}`)
   if (url === undefined || url.split(/,\s*(?=https?:)/).every(isUrl)) return url
   // The message omits the value, because it may contain a password.
-  throw usageFailure('The address of a schema registry is a URL such as http://localhost:8081.')
+  throw usageFailure(
+    'Invalid schema registry address: expected a URL such as http://localhost:8081.',
+  )
 }

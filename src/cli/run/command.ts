@@ -16,7 +16,9 @@ import { version } from '../version.ts'
 
 export const runDeclaration = {
   name: 'run',
-  summary: 'Runs a command, such as your tests, with a broker in memory that ends with it.',
+  summary:
+    'Run a command, such as your tests, with a temporary in-memory broker. The command finds ' +
+    'the broker in KAFKA_BOOTSTRAP_SERVERS',
   operands: ['--', 'COMMAND...'],
   options: {
     topic: {
@@ -24,27 +26,31 @@ export const runDeclaration = {
       short: 't',
       multiple: true,
       value: 'NAME[:PARTITIONS]',
-      doc: 'Creates a topic; a reset over the control port empties it.',
+      doc:
+        'Create a topic (repeatable, default: 1 partition). A reset through the control API ' +
+        'empties it',
     },
-    brokers: { type: 'string', value: 'N', doc: 'How many brokers, as one cluster; 1.' },
+    brokers: { type: 'string', value: 'N', doc: 'Start a cluster of N brokers (default: 1)' },
     set: CONFIGURATION_OPTIONS.set,
     user: {
       type: 'string',
       multiple: true,
       value: 'NAME:PASSWORD',
-      doc: 'Clients have to log in, as this user; the command finds how in KAFKA_SASL_USERNAME and others.',
+      doc:
+        'Require SASL authentication and create this user (repeatable). The command gets the ' +
+        'credentials in KAFKA_SASL_USERNAME and KAFKA_SASL_PASSWORD',
     },
     tls: {
       type: 'boolean',
-      doc: 'Clients connect over TLS; KAFKA_SSL_CA_LOCATION is what they trust.',
+      doc: 'Require TLS. The command gets the path of the CA certificate in KAFKA_SSL_CA_LOCATION',
     },
     'schema-registry': {
       type: 'boolean',
-      doc: 'Also starts a schema registry; the command finds it in SCHEMA_REGISTRY_URL.',
+      doc: 'Also start a schema registry. The command gets its URL in SCHEMA_REGISTRY_URL',
     },
     shared: {
       type: 'boolean',
-      doc: 'Gives parallel test workers one broker; otherwise each has its own.',
+      doc: 'Share one broker among parallel test workers (default: one broker per worker)',
     },
   },
   examples: [
@@ -58,7 +64,7 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
   const end = words.indexOf('--')
   const command = end === -1 ? [] : words.slice(end + 1)
   if (command.length === 0) {
-    throw usageFailure('samsa run needs a command behind --: samsa run -- npm test')
+    throw usageFailure('Missing command. Pass it after --, for example: samsa run -- npm test')
   }
   const own = { ...runDeclaration, operands: [] }
   const { options } = parseArguments(own, words.slice(0, end))
@@ -121,18 +127,18 @@ function registryVariables(kafka: TestKafka): Record<string, string> {
 function setting(text: string): readonly [string, string] {
   const at = text.indexOf('=')
   if (at > 0) return [text.slice(0, at), text.slice(at + 1)]
-  throw usageFailure(`--set is '${text}': expected is KEY=VALUE.`)
+  throw usageFailure(`Invalid value '${text}' for --set: expected KEY=VALUE.`)
 }
 
 /** Parses NAME:PASSWORD. The error message omits the value, because it contains a password. */
 function userIn(text: string): readonly [string, string] {
   const at = text.indexOf(':')
   if (at > 0 && at < text.length - 1) return [text.slice(0, at), text.slice(at + 1)]
-  throw usageFailure('--user is a name and a password with a colon between them: alice:secret')
+  throw usageFailure('Invalid value for --user: expected NAME:PASSWORD, such as alice:secret.')
 }
 
 function declared(text: string): readonly [string, TopicDeclaration] {
   const [, name, partitions = '1'] = /^([^:]+)(?::(\d+))?$/.exec(text) ?? []
   if (name !== undefined && Number(partitions) > 0) return [name, Number(partitions)]
-  throw usageFailure(`--topic is '${text}': expected is a name, or NAME:PARTITIONS.`)
+  throw usageFailure(`Invalid value '${text}' for --topic: expected NAME or NAME:PARTITIONS.`)
 }

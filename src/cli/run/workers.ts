@@ -163,8 +163,8 @@ export class Workers implements Porter {
     const [guest] = programs
     const name = guest === undefined ? 'A program' : `'${guest.command.slice(0, 60)}'`
     this.#options.say(
-      `${name} connected when test workers had brokers of their own: it shares that of the first ` +
-        'worker. samsa run --shared gives them all one.',
+      `${name} is not a test worker, so it shares the first worker's broker and cannot see ` +
+        "the others. Use 'samsa run --shared' to give all processes the same broker.",
     )
   }
 }

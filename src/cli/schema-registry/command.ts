@@ -18,16 +18,19 @@ import { storesOf, WAIT_OPTION } from '../servers/server-start.ts'
 export const schemaRegistryDeclaration = {
   name: 'schema-registry',
   summary:
-    'Runs a schema registry for any Kafka cluster, which keeps the schemas. Ctrl-C stops it.',
+    'Run a schema registry that stores its schemas in any Kafka cluster. Press Ctrl-C to ' +
+    'stop it',
   operands: ['[schema-registry.properties]'],
   options: {
     ...CONNECTION_OPTIONS,
-    port: { type: 'string', short: 'p', value: 'N', doc: 'Port of the registry; 8081.' },
+    port: { type: 'string', short: 'p', value: 'N', doc: 'Listen on port N (default: 8081)' },
     set: {
       type: 'string',
       multiple: true,
       value: 'KEY=VALUE',
-      doc: "A key of Confluent's registry, such as listeners or host.name.",
+      doc:
+        'Set a Confluent Schema Registry configuration key, such as listeners or host.name ' +
+        '(repeatable)',
     },
     ...WAIT_OPTION,
   },
@@ -47,7 +50,7 @@ export async function schemaRegistry(
   const settings = registrySettings(context, { ...options, file: operands[0], servers })
   const log = createLogger({ clock: context.clock, write: context.log })
   if (settings.idle.length > 0)
-    log.warn('Settings that have no effect here', { keys: settings.idle.join(' ') })
+    log.warn('Ignoring unsupported settings', { keys: settings.idle.join(' ') })
   const secured = withCommandConfig(context, file, settings.client)
   const toCluster = { network: await secured.network(), bootstrap: bootstrapOf(settings.servers) }
   const network = await context.network()

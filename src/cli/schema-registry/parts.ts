@@ -34,7 +34,11 @@ export function takePort(
   options: Parameters<typeof openRegistryPort>[0],
   option: string,
 ): Promise<RestPort> {
-  return taken(openRegistryPort(options), `The registry's port ${options.address.port}`, option)
+  return taken(
+    openRegistryPort(options),
+    `the schema registry on port ${options.address.port}`,
+    option,
+  )
 }
 
 export function startRegistry(

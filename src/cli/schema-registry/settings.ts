@@ -39,12 +39,16 @@ export function registrySettings(context: CommandContext, words: ServerWords): R
   const servers = words.servers ?? stored
   if (take('kafkastore.connection.url') !== undefined && servers === undefined) {
     throw usageFailure(
-      'kafkastore.connection.url names ZooKeeper: set kafkastore.bootstrap.servers.',
+      'kafkastore.connection.url is a ZooKeeper address, which is not supported. Set ' +
+        'kafkastore.bootstrap.servers instead.',
     )
   }
   const copies = take('kafkastore.topic.replication.factor') ?? `${USUAL.replicationFactor}`
   if (!/^[1-9]\d{0,3}$/.test(copies)) {
-    throw usageFailure(`kafkastore.topic.replication.factor is '${copies}': allowed is a number.`)
+    throw usageFailure(
+      `Invalid value '${copies}' for kafkastore.topic.replication.factor: expected a positive ` +
+        'integer.',
+    )
   }
   const method = choice(['NONE', 'BASIC'], 'authentication.method')
   return {

@@ -52,7 +52,10 @@ export function clusterLogins(
       return { mayWrite: (topic) => as(login, (client) => mayWrite(client, topic)) }
     } catch (error) {
       if (error instanceof ClientError && error.code === 'LOGIN_REFUSED') return undefined
-      throw new RestError(503, `Kafka could not check the login: ${(error as Error).message}.`)
+      throw new RestError(
+        503,
+        `Could not verify the credentials with Kafka: ${(error as Error).message}.`,
+      )
     }
   }
   return ({ username: user = '', password = '' }) => {

@@ -19,8 +19,8 @@ export async function taken<Port>(
   } catch (error) {
     const { code } = error as { readonly code?: string }
     if (code === undefined) throw error
-    const why = code === 'EADDRINUSE' ? 'another program has it' : code
-    throw new StartFailure(`${what} cannot be used: ${why}. Choose another with ${option}.`)
+    const why = code === 'EADDRINUSE' ? 'the port is already in use' : code
+    throw new StartFailure(`Cannot start ${what}: ${why}. Choose another port with ${option}.`)
   }
 }
 

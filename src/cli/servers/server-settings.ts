@@ -68,7 +68,9 @@ export function keysOf(context: CommandContext, prefix: string, typed: ServerWor
     const value = take(...names)
     const found = words.find((word) => word.toLowerCase() === value?.toLowerCase())
     if (value === undefined || found !== undefined) return found
-    throw usageFailure(`${names[0]} is '${value}': allowed are ${words.join(', ')}.`)
+    throw usageFailure(
+      `Invalid value '${value}' for ${names[0]}: expected one of ${words.join(', ')}.`,
+    )
   }
   return { take, section, choice, left: () => [...given.keys()] }
 }
@@ -86,7 +88,7 @@ function entriesOf(
   }
   for (const text of set) {
     const at = text.indexOf('=')
-    if (at < 1) throw usageFailure(`--set is '${text}': expected is KEY=VALUE.`)
+    if (at < 1) throw usageFailure(`Invalid value '${text}' for --set: expected KEY=VALUE.`)
     given.set(text.slice(0, at), text.slice(at + 1))
   }
   return given
@@ -112,7 +114,9 @@ export function listenersOf(
   return text.split(',').map((each, i) => {
     const match = /^(https?):\/\/(?:\[([^\]]+)\]|([^:/]*)):(\d+)\/?$/i.exec(each.trim())
     if (match === null) {
-      throw usageFailure(`listeners has '${each}': allowed is http://HOST:PORT, or https.`)
+      throw usageFailure(
+        `Invalid entry '${each}' in listeners: expected http://HOST:PORT or https://HOST:PORT.`,
+      )
     }
     const host = match[2] ?? match[3]!
     return {

@@ -21,7 +21,7 @@ export const WAIT_OPTION = {
     type: 'string',
     short: 'w',
     value: 'SECONDS',
-    doc: 'How long to wait for a cluster that does not answer yet; 0.',
+    doc: 'Wait up to SECONDS for the cluster to become available (default: 0)',
   },
 } as const
 
@@ -30,7 +30,7 @@ const RETRY_MS = 250
 /** Parses the value of --wait. Throws StartFailure. */
 export function secondsToWait(wait = '0'): number {
   if (/^\d{1,6}$/.test(wait)) return Number(wait)
-  throw usageFailure(`--wait is '${wait}': allowed is a whole number of seconds.`)
+  throw usageFailure(`Invalid value '${wait}' for --wait: expected an integer number of seconds.`)
 }
 
 /**
@@ -84,8 +84,9 @@ export async function loginCluster(
   if (!(settings.asksForLogin ?? (isKnown && !checksCertificates))) return undefined
   if (login === undefined || login.mechanism === 'OAUTHBEARER') {
     throw usageFailure(
-      `The ${who}'s users log in by Basic as users of the cluster, which needs PLAIN or SCRAM ` +
-        `there. authentication.method=NONE opens the ${who} to everybody who reaches its port.`,
+      `The ${who} checks HTTP Basic credentials against the cluster, which requires it to ` +
+        'connect with SASL PLAIN or SCRAM. To allow anyone who can reach its port instead, ' +
+        'set authentication.method=NONE.',
     )
   }
   const bootstrap = bootstrapOf(settings.servers)
@@ -104,11 +105,11 @@ export function listeningTls(
         ...storesOf(context, settings),
         clientCertificate: clientCertificateOf(settings),
       }),
-      refused: (host, why) => peers.line('warn', host, `a client at ${host} refused: ${why}`),
+      refused: (host, why) => peers.line('warn', host, `Rejected a client at ${host}: ${why}`),
     }
   } catch (error) {
     throw error instanceof StoreError
-      ? usageFailure(`A listener has https: ${error.message}.`)
+      ? usageFailure(`Invalid TLS settings for the https listener: ${error.message}.`)
       : error
   }
 }
@@ -127,6 +128,7 @@ function clientCertificateOf({ tls }: ServerSettings): 'none' | 'requested' | 'r
   const word = tls.get('ssl.client.authentication')?.toLowerCase() ?? old
   if (word === 'none' || word === 'requested' || word === 'required') return word
   throw usageFailure(
-    `ssl.client.authentication is '${word}': allowed are NONE, REQUESTED, REQUIRED.`,
+    `Invalid value '${word}' for ssl.client.authentication: expected NONE, REQUESTED or ` +
+      'REQUIRED.',
   )
 }

@@ -9,27 +9,32 @@ import { usageFailure } from '../../config/start-failure.ts'
 import { type CommandContext, readText } from '../context.ts'
 
 export const CONFIGURATION_OPTIONS = {
-  port: { type: 'string', short: 'p', value: 'N', doc: 'Port for clients; 0 takes a free one.' },
+  port: {
+    type: 'string',
+    short: 'p',
+    value: 'N',
+    doc: 'Listen for clients on port N, or on a free port if N is 0 (default: 9092)',
+  },
   'data-dir': {
     type: 'string',
     short: 'd',
     value: 'DIR',
-    doc: 'Directory for topics and metadata.',
+    doc: 'Store topics and metadata in DIR (default: ./samsa-data)',
   },
   set: {
     type: 'string',
     short: 's',
     multiple: true,
     value: 'KEY=VALUE',
-    doc: 'Sets a configuration key, over file and environment.',
+    doc: 'Set a configuration key, overriding the file and the environment (repeatable)',
   },
   override: {
     type: 'string',
     multiple: true,
     value: 'KEY=VALUE',
-    doc: 'Like --set, but only warn about an unknown key, as for the file',
+    doc: 'Like --set, but only warn if the key is unknown (repeatable)',
   },
-  'strict-config': { type: 'boolean', doc: 'Makes an unknown key in the file an error.' },
+  'strict-config': { type: 'boolean', doc: 'Fail if the properties file contains an unknown key' },
 } as const
 
 /**
@@ -60,7 +65,10 @@ export function loadConfiguration(
   const directory = options['data-dir']
   if (directory !== undefined) {
     if (directory === '' || directory.includes(',')) {
-      throw usageFailure(`--data-dir is '${directory}': allowed is one directory, without commas.`)
+      throw usageFailure(
+        `Invalid value '${directory}' for --data-dir: expected a single directory whose path ` +
+          'contains no comma.',
+      )
     }
     set.push(`log.dirs=${directory}`)
   }
@@ -95,7 +103,9 @@ export function imageFiles(fs: FileSystem): ReadText {
 export function portNumber(option: string, text: string): number {
   const port = Number(text)
   if (!/^\d{1,5}$/.test(text) || port > 65_535) {
-    throw usageFailure(`${option} is '${text}': allowed is a whole number from 0 to 65535.`)
+    throw usageFailure(
+      `Invalid value '${text}' for ${option}: expected an integer from 0 to 65535.`,
+    )
   }
   return port
 }

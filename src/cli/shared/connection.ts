@@ -12,12 +12,12 @@ export const CONNECTION_OPTIONS = {
     type: 'string',
     short: 'b',
     value: 'HOST:PORT',
-    doc: 'A broker of the cluster, or several with commas; localhost:9092 where nothing is given.',
+    doc: 'Connect to this broker. Separate several addresses with commas (default: localhost:9092)',
   },
   'command-config': {
     type: 'string',
     value: 'FILE',
-    doc: 'How to log in: the properties of a Java client, such as security.protocol.',
+    doc: 'Read TLS and SASL settings, such as security.protocol, from a Java client properties file',
   },
 } as const
 
@@ -70,7 +70,7 @@ function addressOf(text: string, option: string): Address {
   const match = /^\s*(?:\[([^\]]+)\]|([^:[\]\s]+))(?::(\d{1,5}))?\s*$/.exec(text)
   const port = Number(match?.[3] ?? DEFAULT_PORT)
   if (match === null || port < 1 || port > 65_535) {
-    throw usageFailure(`${option} is '${text}': allowed is HOST:PORT.`)
+    throw usageFailure(`Invalid value '${text}' for ${option}: expected HOST:PORT.`)
   }
   return { host: match[1] ?? match[2]!, port }
 }
@@ -82,22 +82,28 @@ function addressOf(text: string, option: string): Address {
 export function asSentence(
   error: unknown,
   bootstrap: readonly Address[],
-  ifNobody = `start one with samsa start${portOption(bootstrap)}, or name another with --bootstrap-server`,
+  ifNobody = `Run 'samsa start${portOption(bootstrap)}' to start one, or pass another address with ` +
+    '--bootstrap-server',
 ): unknown {
   if (error instanceof ClientError && error.code === 'NO_BROKER') {
     const tried = bootstrap.map(({ host, port }) => `${host}:${port}`).join(', ')
     const advice =
       error.cause === undefined
         ? ifNobody
-        : 'the connection was accepted and ended. If a broker runs there, its log says why; ' +
-          'TLS and certificate in --command-config have to fit its listener'
-    return new StartFailure(`No broker answers at ${tried}: ${advice}.`, EXIT_FAILURE, error)
+        : 'The connection was accepted and then closed. If a broker is running there, check ' +
+          'its log, and check that the TLS settings and certificate in --command-config match ' +
+          'its listener'
+    return new StartFailure(`No broker is responding at ${tried}. ${advice}.`, EXIT_FAILURE, error)
   }
   if (error instanceof ClientError && REFUSALS.includes(error.code)) {
     return new StartFailure(`${error.message}.`, EXIT_FAILURE, error)
   }
   if (error instanceof PeerError && error.code === 'CONNECT_FAILED') {
-    return new StartFailure(`The broker is gone: ${error.message}.`, EXIT_FAILURE, error)
+    return new StartFailure(
+      `The broker is no longer reachable: ${error.message}.`,
+      EXIT_FAILURE,
+      error,
+    )
   }
   if (error instanceof PeerError) {
     const message = `The connection to the broker failed: ${error.message}.`
@@ -107,7 +113,11 @@ export function asSentence(
     return new StartFailure(`The request failed: ${error.message}.`, EXIT_FAILURE, error)
   }
   if (error instanceof KafkaError) {
-    return new StartFailure(`The broker refused: ${error.message}.`, EXIT_FAILURE, error)
+    return new StartFailure(
+      `The broker rejected the request: ${error.message}.`,
+      EXIT_FAILURE,
+      error,
+    )
   }
   return error
 }
@@ -128,6 +138,6 @@ export function unknownTopic(error: unknown, topic: string, more = ''): unknown 
     error instanceof KafkaError && error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
   if (!isUnknown) return error
   return new StartFailure(
-    `There is no topic ${topic}: samsa topics list shows those there are${more}.`,
+    `Topic ${topic} does not exist. Run 'samsa topics list' to see all topics${more}.`,
   )
 }

@@ -20,7 +20,7 @@ const COMMAND = new RegExp(`(?<![\\w/.-])samsa(?= (?:${COMMANDS})\\b)`, 'g')
 /** Returns a hint if the error says that the replication factor exceeds the number of brokers. */
 export function moreBrokers(refusal: string): string | undefined {
   const isShort = /replication factor of \d+ cannot be reached/.test(refusal)
-  return isShort ? 'samsa cluster start runs three brokers.' : undefined
+  return isShort ? "Run 'samsa cluster start' for a cluster with three brokers." : undefined
 }
 
 /**
@@ -28,8 +28,8 @@ export function moreBrokers(refusal: string): string | undefined {
  * lower version must find out before they write records.
  */
 export const LEVEL_LINE =
-  `  level      ${nameOfLevel(NEWEST_RELEASED_LEVEL)}, ` +
-  'which can never be lowered (samsa.release.version)\n'
+  `  metadata   version ${nameOfLevel(NEWEST_RELEASED_LEVEL)}, cannot be downgraded (see ` +
+  'samsa.release.version)\n'
 
 /** Quotes an argument for this platform's shell, if necessary. */
 export function shellWord(text: string): string {

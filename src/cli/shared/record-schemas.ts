@@ -14,44 +14,55 @@ const text = <Value extends string>(value: Value, doc: string) =>
   ({ type: 'string', value, doc }) as const
 
 const MESSAGES = {
-  'value-message': text('NAME', "Protobuf's message; the first where nothing is given."),
-  'key-message': text('NAME', 'The same for keys.'),
+  'value-message': text(
+    'NAME',
+    'Use this Protobuf message type for values (default: the first in the schema)',
+  ),
+  'key-message': text('NAME', 'Like --value-message, for keys'),
 } as const
 
 export const READING_OPTIONS = {
-  'schema-registry': text('URL', 'Prints Avro, Protobuf and JSON Schema records as JSON.'),
+  'schema-registry': text(
+    'URL',
+    'Decode Avro, Protobuf and JSON Schema records with this registry and print them as JSON',
+  ),
   'value-schema': text(
     'FILE',
-    'For values without a registry: .avsc, .proto or a descriptor file.',
+    'Decode values without a registry, using an .avsc, .proto or Protobuf descriptor file',
   ),
-  'key-schema': text('FILE', 'The same for keys.'),
+  'key-schema': text('FILE', 'Like --value-schema, for keys'),
   ...MESSAGES,
   'avro-length-prefix': {
     type: 'boolean',
-    doc: 'Read Avro "bytes" records that start with their length, as earlier versions of Samsa wrote them.',
+    doc:
+      'Read Avro "bytes" records that start with their length, as earlier versions of Samsa ' +
+      'wrote them',
   },
 } as const
 
 export const WRITING_OPTIONS = {
   'schema-registry': text(
     'URL',
-    'Values are JSON, and are sent with the latest schema of TOPIC-value.',
+    'Read values as JSON and encode them with a schema from this registry (default: the ' +
+      'latest schema of the subject TOPIC-value)',
   ),
   'value-schema': text(
     'FILE',
-    '.avsc, .proto or .json. With a registry it is registered; or give an id, or latest.',
+    'Encode values with this .avsc, .proto or .json schema. With --schema-registry, the ' +
+      "file is registered, or you can pass a schema ID or 'latest' instead",
   ),
-  'key-schema': text('FILE', 'The same for keys, which are text otherwise.'),
-  'value-subject': text('NAME', 'In place of TOPIC-value.'),
-  'key-subject': text('NAME', 'In place of TOPIC-key.'),
+  'key-schema': text('FILE', 'Like --value-schema, for keys (default: send keys as text)'),
+  'value-subject': text('NAME', 'Use this subject for values (default: TOPIC-value)'),
+  'key-subject': text('NAME', 'Use this subject for keys (default: TOPIC-key)'),
   'value-reference': {
     ...text(
       'NAME=SUBJECT',
-      'Resolve a type, import or $ref of the schema file to SUBJECT or SUBJECT:VERSION (default: latest). Repeatable.',
+      'Resolve a type, import or $ref in the schema file to SUBJECT or SUBJECT:VERSION ' +
+        '(repeatable, default version: latest)',
     ),
     multiple: true,
   },
-  'key-reference': { ...text('NAME=SUBJECT', 'The same for keys.'), multiple: true },
+  'key-reference': { ...text('NAME=SUBJECT', 'Like --value-reference, for keys'), multiple: true },
   ...MESSAGES,
 } as const
 
@@ -134,11 +145,11 @@ export async function recordReader(
       exitCode = EXIT_FAILURE
       const what = `the ${part} at offset ${record.offset} of partition ${record.partition}`
       const hint =
-        records === undefined && schemaKeyOf(bytes) !== undefined
-          ? ' It may need --schema-registry.'
-          : ''
+        records === undefined && schemaKeyOf(bytes) !== undefined ? ' Try --schema-registry.' : ''
       if (++failures <= MOST_NAMED_RECORDS)
-        context.error(`samsa: ${what} is shown as it is. ${error.message}${hint}\n`)
+        context.error(
+          `samsa: Cannot decode ${what}, so it is printed unchanged. ${error.message}${hint}\n`,
+        )
       return undefined
     }
   }
@@ -156,7 +167,9 @@ export async function recordReader(
     },
     finish() {
       if (failures > MOST_NAMED_RECORDS)
-        context.error(`samsa: ${failures - MOST_NAMED_RECORDS} more could not be decoded.\n`)
+        context.error(
+          `samsa: ${failures - MOST_NAMED_RECORDS} more keys or values could not be decoded.\n`,
+        )
       return exitCode
     },
   }
@@ -175,7 +188,8 @@ function plainReader(context: CommandContext): RecordReader {
         records.some(({ value }) => value !== null && schemaKeyOf(value) !== undefined)
       ) {
         context.error(
-          'These values seem to have a schema: --schema-registry URL prints them as JSON.\n',
+          'These values appear to be encoded with a schema. Use --schema-registry URL to ' +
+            'print them as JSON.\n',
         )
         mayHint = false
       }
@@ -214,7 +228,8 @@ export async function recordWriter(
       if (!isRefusal(error)) throw error
       if (error.code === 40_401 && references.length === 0) {
         throw new StartFailure(
-          `The registry has no subject ${subject}: --${part}-schema FILE registers one.`,
+          `Subject ${subject} does not exist in the registry. Use --${part}-schema FILE to ` +
+            'register a schema.',
         )
       }
       const missing = missingImport(error)
@@ -227,7 +242,8 @@ export async function recordWriter(
           : asFailure(error)
       }
       throw new StartFailure(
-        `${error.message} Register it first, without lines: --value-schema ${missing} --value-subject ${missing}. ${advice}`,
+        `${error.message} Register the imported file first, by running this command with ` +
+          `empty input and --value-schema ${missing} --value-subject ${missing}. ${advice}`,
       )
     }
   }
@@ -248,7 +264,7 @@ function encodedLine(
     const json = Buffer.from(bytes).toString()
     if (part === 'value' && json.trim() === '') {
       if (line.key === null) return undefined
-      return new Error('Its value is empty: a tombstone is written as null.')
+      return new Error('The value is empty. To send a tombstone, write null.')
     }
     try {
       encoded[part] = json.trim() === 'null' ? null : writer.encode(json)
@@ -258,9 +274,10 @@ function encodedLine(
       const why = error.message.replace(' at line 1, column ', ' at column ')
       if (line.key === null) return new Error(why)
       const advice = isCutJson(Buffer.from(line.key).toString())
-        ? ` The key ends at the first ${JSON.stringify(separator)}: choose a separator that it does not have.`
+        ? ` The key ends at the first ${JSON.stringify(separator)}. Choose a separator that ` +
+          'does not occur in the key.'
         : ''
-      return new Error(`Its ${part} does not fit. ${why}${advice}`)
+      return new Error(`The ${part} does not match its schema. ${why}${advice}`)
     }
   }
   return { ...line, ...encoded }
@@ -281,7 +298,7 @@ async function registered(
   if (ID.test(given)) return registry.schema(Number(given))
   if (!isSchemaText(given)) {
     throw usageFailure(
-      `${given} cannot be registered: give a file that ends in .avsc, .proto or .json.`,
+      `Cannot register ${given}: expected a file that ends in .avsc, .proto or .json.`,
     )
   }
   return registry.register(
@@ -298,13 +315,15 @@ async function open(
   for (const part of ['key', 'value'] as const) {
     const isRegistered = url !== undefined && isSchemaText(options[`${part}-schema`] ?? '')
     if (!isRegistered && (options[`${part}-reference`] ?? []).length > 0) {
-      throw usageFailure(`--${part}-reference needs --schema-registry and --${part}-schema FILE.`)
+      throw usageFailure(
+        `--${part}-reference requires --schema-registry and --${part}-schema FILE.`,
+      )
     }
     if (url !== undefined) continue
     if (options[`${part}-subject`] !== undefined)
-      throw usageFailure(`--${part}-subject needs --schema-registry.`)
+      throw usageFailure(`--${part}-subject requires --schema-registry.`)
     if (options[`${part}-message`] !== undefined && options[`${part}-schema`] === undefined) {
-      throw usageFailure(`--${part}-message needs --${part}-schema or --schema-registry.`)
+      throw usageFailure(`--${part}-message requires --${part}-schema or --schema-registry.`)
     }
   }
   if ((url ?? options['value-schema'] ?? options['key-schema']) === undefined) return undefined
@@ -334,7 +353,7 @@ function fileCodec(
   if (path === undefined) return undefined
   const isFile = context.fs.stat(path)?.kind === 'file'
   if (!isFile && (path === 'latest' || ID.test(path)) && options['schema-registry'] === undefined)
-    throw usageFailure(`--${part}-schema ${path} needs --schema-registry.`)
+    throw usageFailure(`--${part}-schema ${path} requires --schema-registry.`)
   // If the path is not a file, schemaOfFile throws the error message for it.
   const schema = isSchemaText(path) || !isFile ? schemaOfFile(context, path) : undefined
   try {
@@ -345,7 +364,9 @@ function fileCodec(
     })
   } catch (error) {
     if (!isRefusal(error)) throw error
-    const advice = missingImport(error) && ' Give the file of protoc --include_imports -o FILE.'
+    const advice =
+      missingImport(error) &&
+      " Pass a descriptor file instead, created with 'protoc --include_imports -o FILE'."
     throw usageFailure(`${path}: ${error.message}${advice ?? ''}`)
   }
 }

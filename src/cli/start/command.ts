@@ -58,50 +58,60 @@ export type StartBroker = (options: {
 
 export const startDeclaration = {
   name: 'start',
-  summary: 'Starts a broker in this terminal. Ctrl-C stops it.',
+  summary: 'Start a broker in the foreground. Press Ctrl-C to stop it',
   operands: ['[server.properties]'],
   options: {
     ...CONFIGURATION_OPTIONS,
-    memory: { type: 'boolean', doc: 'Keeps everything in memory; it is gone at the end.' },
+    memory: { type: 'boolean', doc: 'Keep all data in memory and discard it on exit' },
     secure: {
       type: 'boolean',
-      doc: 'Opens a port with TLS and a password; prints how clients use it.',
+      doc: 'Add a listener with TLS and a password, and print the client settings for it',
     },
     'mqtt-port': {
       type: 'string',
       value: 'N',
-      doc: 'Lets MQTT devices connect to this port; their messages become records.',
+      doc: 'Accept MQTT clients on port N and store their messages as records',
     },
     'mqtt-origin': {
       type: 'string',
       multiple: true,
       value: 'URL',
-      doc: 'Lets the pages of a site open WebSockets to the MQTT port, as those of localhost may.',
+      doc:
+        'Allow web pages from this origin to open WebSockets to the MQTT port. Pages from ' +
+        'localhost are always allowed (repeatable)',
     },
     ...ROUTE_OPTIONS,
     'schema-registry-port': {
       type: 'string',
       value: 'N',
-      doc: 'Serves a schema registry at this port; 8081 is the usual one.',
+      doc: 'Serve a schema registry on port N, usually 8081',
     },
     'rest-port': {
       type: 'string',
       value: 'N',
-      doc: 'Serves a REST proxy at this port; 8082 is the usual one.',
+      doc: 'Serve a REST proxy on port N, usually 8082',
     },
     'rest-protobuf-json': {
       type: 'string',
       value: 'FORM',
-      doc: "Return Protobuf from the REST proxy as 'declared' or, like Confluent's, as 'standard' JSON (default: declared).",
+      doc:
+        "Choose the REST proxy's JSON for Protobuf records: 'declared', or 'standard' as in " +
+        'Confluent REST Proxy (default: declared)',
     },
     'control-port': {
       type: 'string',
       value: 'N',
-      doc: 'Lets tests reset and control the broker over HTTP at this port.',
+      doc:
+        'Serve the HTTP control API on port N, so that tests can reset the broker and inject ' +
+        'faults',
     },
     ...CONSOLE_OPTIONS,
-    'log-level': { type: 'string', value: 'LEVEL', doc: 'debug, info, warn or error.' },
-    'log-format': { type: 'string', value: 'FORMAT', doc: 'text or json.' },
+    'log-level': {
+      type: 'string',
+      value: 'LEVEL',
+      doc: 'Log at this level: debug, info, warn or error (default: info)',
+    },
+    'log-format': { type: 'string', value: 'FORMAT', doc: 'Log as text or json (default: text)' },
   },
   examples: [
     'samsa start',
@@ -127,7 +137,7 @@ export async function start(
   const log = logOf(context, config)
   const { memory, 'data-dir': dataDir } = parsed.options
   if (memory && dataDir !== undefined) {
-    log.warn(`Everything is kept in memory (--memory): --data-dir ${dataDir} is not used`)
+    log.warn(`Ignoring --data-dir ${dataDir}, because --memory keeps all data in memory`)
   }
   remarkOn(config, log)
   rejectUnsupported(config)
@@ -181,7 +191,7 @@ export async function start(
 function remarkOn(config: BrokerConfig, log: Logger): void {
   for (const remark of config.debugMessages) log.debug(remark)
   const idle = [...config.explicit.keys()].filter((name) => brokerKey(name)?.used === false)
-  if (idle.length > 0) log.debug('Settings that have no effect here', { keys: idle.join(' ') })
+  if (idle.length > 0) log.debug('Ignoring unsupported settings', { keys: idle.join(' ') })
 }
 
 /** Called after the start message, so that the notice is the last thing in the log. */
@@ -318,12 +328,14 @@ function announce(
       (proxy === undefined ? '' : `  REST       ${proxy}\n`) +
       (control === undefined ? '' : `  control    http://localhost:${control.port}\n`) +
       (console === undefined ? '' : `  console    http://localhost:${console}\n`) +
-      (password === undefined ? '' : `  password   ${password} (SAMSA_TOKEN sets another)\n`) +
+      (password === undefined
+        ? ''
+        : `  password   ${password} (set SAMSA_TOKEN to choose your own)\n`) +
       `  node       ${nodeId} of cluster ${clusterId}\n` +
       `  data       ${dataOf(config, dataDirectory)}\n` +
       `${levelLine(config, broker)}\n` +
       (config.get('process.roles')?.includes('broker') === false
-        ? 'This node is a controller only: clients connect to the brokers.\n'
+        ? 'This node is only a controller. Clients must connect to a broker.\n'
         : 'Try it in another terminal:\n' +
           `  ${produceHello(context.program)}${at}\n` +
           `  ${context.program} consume greetings --from-beginning${at}\n`),
@@ -332,10 +344,10 @@ function announce(
 
 /** Formats the data directories for the banner, one per line. */
 function dataOf({ logDirectories }: BrokerConfig, ofMetadata: string | null): string {
-  if (ofMetadata === null) return 'in memory, gone when the broker stops'
+  if (ofMetadata === null) return 'in memory, lost when the broker stops'
   const others = logDirectories.filter((path) => path !== ofMetadata)
   if (others.length === 0) return ofMetadata
-  const what = logDirectories.includes(ofMetadata) ? 'with the metadata' : 'only the metadata'
+  const what = logDirectories.includes(ofMetadata) ? 'data and metadata' : 'metadata only'
   return [`${ofMetadata} (${what})`, ...others].join('\n             ')
 }
 

@@ -14,9 +14,9 @@ export const CONSOLE_OPTIONS = {
   'console-port': {
     type: 'string',
     value: 'N',
-    doc: 'Port of the console, a page for the browser; 8092 or the next free.',
+    doc: 'Serve the web console on port N (default: 8092, or the next free port)',
   },
-  'no-console': { type: 'boolean', doc: 'Starts without the console.' },
+  'no-console': { type: 'boolean', doc: 'Disable the web console' },
 } as const
 
 export interface ConsoleWishes {
@@ -51,7 +51,7 @@ export async function openConsole(
   const text = wishes['console-port']
   if (wishes['no-console']) {
     if (text === undefined) return undefined
-    throw usageFailure('--console-port and --no-console exclude each other.')
+    throw usageFailure('--console-port and --no-console cannot be used together.')
   }
   const port = text === undefined ? undefined : portNumber('--console-port', text)
   const bootstrap = addresses

@@ -39,8 +39,12 @@ export async function openControlled(address: Address, token?: string): Promise<
   const opening = openControlPort(target, address, version(), token)
   const control = await opening.catch((error: unknown) => {
     const { code } = error as { readonly code?: string }
-    const why = code === 'EADDRINUSE' ? 'another program has it' : String(code ?? error)
-    throw new StartFailure(`The control port ${address.port} cannot be used: ${why}.`, EXIT_FAILURE)
+    const why = code === 'EADDRINUSE' ? 'the port is already in use' : String(code ?? error)
+    throw new StartFailure(
+      `Cannot open the control port ${address.port}: ${why}. Choose another port with ` +
+        '--control-port.',
+      EXIT_FAILURE,
+    )
   })
   return {
     address: control.address,

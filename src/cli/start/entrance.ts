@@ -65,7 +65,9 @@ export function entrance(
       : new Map<string, string>()
     const scram = Object.keys(SCRAM_TYPES).filter((mechanism) => mechanisms.includes(mechanism))
     if (plain.size === 0 && scram.length === 0) {
-      throw new SaslError(`${who} log in with a password: it needs PLAIN or SCRAM.`)
+      throw new SaslError(
+        `${who} authenticate with a password, so the listener must enable PLAIN or SCRAM.`,
+      )
     }
     const find = scram.map((mechanism) => {
       return [
@@ -84,7 +86,10 @@ export function entrance(
     }
   } catch (error) {
     if (!(error instanceof StoreError || error instanceof SaslError)) throw error
-    throw usageFailure(`${option} lets ${who} in as ${name} (${protocol}): ${error.message}`)
+    throw usageFailure(
+      `${option} cannot use the security settings of listener ${name} (${protocol}): ` +
+        `${error.message}`,
+    )
   }
 }
 

@@ -21,8 +21,11 @@ export function writeClientFiles(
   } catch (error) {
     const code = codeOf(error)
     if (code === undefined) throw error
-    log.warn('producer.properties and consumer.properties for the tools cannot be written', {
-      code,
-    })
+    log.warn(
+      'Cannot write producer.properties and consumer.properties for the command-line tools',
+      {
+        code,
+      },
+    )
   }
 }

@@ -55,7 +55,8 @@ export async function takeMqttPort(
           context,
           config,
           parts: () => own.parts(),
-          refused: (host, why) => peers.line('warn', host, `a device at ${host} refused: ${why}`),
+          refused: (host, why) =>
+            peers.line('warn', host, `Rejected an MQTT client at ${host}: ${why}`),
         })
   const network = await context.network()
   const accepting = deferred<Accept>()
@@ -111,7 +112,8 @@ function originOf(text: string): string {
     return `${url.protocol}//${url.host}`.toLowerCase()
   }
   throw usageFailure(
-    `--mqtt-origin is '${text}': allowed is a site such as https://example.com, or *.`,
+    `Invalid value '${text}' for --mqtt-origin: expected an origin such as ` +
+      'https://example.com, or *.',
   )
 }
 
@@ -128,7 +130,8 @@ function waitingRoom(
   const waiting = new Set<Socket>()
   return {
     async arrived(socket) {
-      if (waiting.size >= connections) throw new Error('too many devices wait for the broker')
+      if (waiting.size >= connections)
+        throw new Error('too many MQTT clients are waiting for the broker to start')
       waiting.add(socket)
       return served.finally(() => waiting.delete(socket))
     },
@@ -145,7 +148,9 @@ async function listenOn(
     return await network.listen(address, () => undefined, tls)
   } catch (error) {
     if ((error as { code?: unknown }).code !== 'EADDRINUSE') throw error
-    throw new StartFailure(`MQTT port ${address.port} is taken: choose another with --mqtt-port.`)
+    throw new StartFailure(
+      `MQTT port ${address.port} is already in use. Choose another port with --mqtt-port.`,
+    )
   }
 }
 

@@ -138,7 +138,7 @@ async function takeProxy(
   own: OwnBroker | undefined,
 ): Promise<ProxyDoor | undefined> {
   if (port === undefined && protobufJson !== undefined)
-    throw usageFailure('--rest-protobuf-json needs --rest-port.')
+    throw usageFailure('--rest-protobuf-json requires --rest-port.')
   if (port === undefined || own === undefined) return undefined
   const number = portNumber('--rest-port', port)
   return (await import('./rest-proxy.ts')).takeProxyPort({ ...around, own }, number, protobufJson)
@@ -153,7 +153,8 @@ async function takeMqtt(
   if (port === undefined || own === undefined) {
     const idleRoutes = options.route.length > 0 ? '--route' : options.routes && '--routes'
     const idle = options['mqtt-origin']?.length ? '--mqtt-origin' : idleRoutes
-    if (idle) throw usageFailure(`${idle} needs --mqtt-port, the port to which devices connect.`)
+    if (idle)
+      throw usageFailure(`${idle} requires --mqtt-port, the port that MQTT clients connect to.`)
     return undefined
   }
   const { takeMqttPort } = await import('./mqtt.ts')

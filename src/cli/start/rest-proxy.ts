@@ -59,11 +59,12 @@ export async function takeProxyPort(
   const { context, config, log, own } = around
   const { clock, random } = context
   const listener = guardingListener(config)
-  if (listener === undefined) throw usageFailure(`${OPTION} needs a broker: this is a controller.`)
+  if (listener === undefined)
+    throw usageFailure(`${OPTION} requires a broker, but this node is only a controller.`)
   const network = await context.network()
   const peers = new PeerLog(clock, (level, line) => log[level](line))
   const refused = (host: string, why: string): void =>
-    peers.line('warn', host, `a client of the REST proxy at ${host} refused: ${why}`)
+    peers.line('warn', host, `Rejected a REST proxy client at ${host}: ${why}`)
   const guarding = { context, config, refused, parts: () => own.parts() }
   const door = entrance(listener, guarding, { option: OPTION, who: 'clients' })
   const keyOf = sessionKeys(context)
@@ -71,7 +72,7 @@ export async function takeProxyPort(
   const identify = (caller: Caller): ProxyUser | undefined => {
     const principal = door.identify(caller)
     if (principal === undefined) {
-      if (caller.username !== undefined) refused(caller.host, 'wrong user or password')
+      if (caller.username !== undefined) refused(caller.host, 'invalid username or password')
       return undefined
     }
     const name = `${principal.type}:${principal.name}`
@@ -82,7 +83,7 @@ export async function takeProxyPort(
   const address = { host: listener.host, port: number }
   const guard = { tls: door.tls, identify }
   const opening = openProxyPort({ network, clock, log, address, guard, ownName: network.hostName })
-  const port = await taken(opening, `The REST proxy's port ${number}`, OPTION)
+  const port = await taken(opening, `the REST proxy on port ${number}`, OPTION)
   const scheme = door.tls === undefined ? 'http' : 'https'
   let proxy: RestProxy | undefined
   return {

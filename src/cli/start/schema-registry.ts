@@ -37,7 +37,8 @@ export async function takeRegistryPort(
 ): Promise<RegistryDoor> {
   const { context, config, log, own } = around
   const listener = guardingListener(config)
-  if (listener === undefined) throw usageFailure(`${OPTION} needs a broker: this is a controller.`)
+  if (listener === undefined)
+    throw usageFailure(`${OPTION} requires a broker, but this node is only a controller.`)
   const network = await context.network()
   const guard = guardOf(listener, around)
   const scheme = guard.tls === undefined ? 'http' : 'https'
@@ -93,7 +94,7 @@ export async function takeRegistryPort(
 function guardOf(listener: Listener, { context, config, log, own }: Surroundings): RestGuard {
   const peers = new PeerLog(context.clock, (level, line) => log[level](line))
   const refused = (host: string, why: string): void =>
-    peers.line('warn', host, `a client of the schema registry at ${host} refused: ${why}`)
+    peers.line('warn', host, `Rejected a schema registry client at ${host}: ${why}`)
   const around = { context, config, refused, parts: () => own.parts() }
   const door = entrance(listener, around, { option: OPTION, who: 'clients' })
   return {
@@ -101,7 +102,7 @@ function guardOf(listener: Listener, { context, config, log, own }: Surroundings
     identify(caller) {
       const principal = door.identify(caller)
       if (principal === undefined) {
-        if (caller.username !== undefined) refused(caller.host, 'wrong user or password')
+        if (caller.username !== undefined) refused(caller.host, 'invalid username or password')
         return undefined
       }
       return {

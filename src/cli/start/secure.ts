@@ -51,7 +51,8 @@ export async function secureSetup(
   const protocols = `listener.security.protocol.map=PLAINTEXT:PLAINTEXT,${LISTENER}:SASL_SSL`
   const asked = loadOwn(load, { defaultListeners, set: [protocols], port: undefined })
   const { machine } = context
-  if (machine === undefined) throw usageFailure('--secure needs a machine with files.')
+  if (machine === undefined)
+    throw usageFailure('--secure requires access to the local file system.')
   const directory = directoryOf(context, machine, asked)
   const hosts = [...new Set([...machine.names(), ...advertisedHosts(asked)])]
   const password = await keepSecrets({ ...context, machine }, directory, hosts)
@@ -68,15 +69,16 @@ export async function secureSetup(
     announce(bound, log) {
       const facts = { port: bound.find(({ name }) => name === LISTENER)!.port, directory }
       // Keep the password out of a JSON log, which is likely to be collected and stored.
-      if (config.get('samsa.log.format') === 'json') log.info('Clients log in over TLS', facts)
+      if (config.get('samsa.log.format') === 'json') log.info('Secure listener ready', facts)
       else context.log(`\n${instructions({ ...facts, password })}`)
     },
     explained(error) {
       const taken = `Port ${port} is taken, so listener ${LISTENER} `
       if (!(error instanceof StartFailure) || !error.message.startsWith(taken)) return error
       const sentence =
-        `Port ${port} is taken, which --secure opens beside the plain one: stop what listens ` +
-        'there, or move both with --port; --port 0 takes free ones.'
+        `Port ${port}, which --secure needs in addition to the plaintext port, is already ` +
+        'in use. Stop the process that is using it, or move both ports with --port. Use ' +
+        '--port 0 to pick free ports.'
       return new StartFailure(sentence, error.exitCode, error.cause)
     },
   }
@@ -93,7 +95,9 @@ function securePort(options: PortOptions): number {
   let port = plain + 1
   while (named.includes(port)) port++
   if (port <= LAST_PORT) return port
-  throw usageFailure(`--port is ${plain}, and --secure needs a port behind it: take a lower one.`)
+  throw usageFailure(
+    `--secure needs a port above --port ${plain}, but there is none left. Choose a lower --port.`,
+  )
 }
 
 /** Loads the configuration, and rejects it if it overrides the listeners of --secure. */
@@ -102,12 +106,16 @@ function loadOwn(load: (wishes: SecureWishes) => BrokerConfig, wishes: SecureWis
   // Settings that refer to the secure listener are only valid once it is added.
   const first = without instanceof StartFailure ? load(wishes) : without
   if (!['default', 'profile'].includes(first.sourceOf('listeners'))) {
-    throw usageFailure('--secure chooses the listeners: leave out `listeners`, or --secure.')
+    throw usageFailure(
+      '--secure cannot be combined with the listeners setting, because it defines its own ' +
+        'listeners. Remove one of them.',
+    )
   }
   const config = load(wishes)
   if (config.protocols.get(LISTENER) === 'SASL_SSL') return config
   throw usageFailure(
-    `--secure opens ${LISTENER} with SASL_SSL: leave out listener.security.protocol.map, or --secure.`,
+    `--secure requires SASL_SSL on the ${LISTENER} listener. Remove either ` +
+      'listener.security.protocol.map or --secure.',
   )
 }
 
@@ -183,8 +191,8 @@ async function keepSecrets(
     const { code } = error as NodeJS.ErrnoException
     if (code === undefined) throw error
     const sentence =
-      `--secure cannot keep its certificate and password in ${directory} (${code}): make that ` +
-      'directory writable, or choose another --data-dir.'
+      `Cannot store the certificate and password for --secure in ${directory} (${code}). ` +
+      'Make that directory writable, or choose another --data-dir.'
     throw new StartFailure(sentence, EXIT_FAILURE, error)
   }
 }
@@ -197,8 +205,8 @@ function instructions(facts: {
   const { port, password, directory } = facts
   const authority = `${directory}/ca.pem`
   return [
-    `Clients log in at port ${port} over TLS; the plain port is for this machine only.`,
-    `  Java        the properties in ${directory}/client.properties`,
+    `Port ${port} requires TLS and a password. The plaintext port is local only.`,
+    `  Java        use the properties in ${directory}/client.properties`,
     '  librdkafka  security.protocol=SASL_SSL sasl.mechanisms=PLAIN',
     `              sasl.username=${USER} sasl.password=${password}`,
     `              ssl.ca.location=${authority}`,

@@ -37,50 +37,73 @@ import { featureAndLevel, firstFeatures } from './levels.ts'
 
 export const storageDeclaration = {
   name: 'storage',
-  summary: 'Prepares data directories, as kafka-storage.sh does. A broker does it by itself.',
+  summary:
+    'Format and inspect data directories, like kafka-storage.sh. Formatting is optional, ' +
+    'because a broker formats an empty directory when it starts',
   operands: ['ACTION'],
   actions: {
-    'random-uuid': 'Prints an id for a cluster.',
-    info: 'Says whose the directories are.',
-    check: 'Checks that a broker could use the data in the directories.',
-    format: 'Prepares the directories of a node.',
-    'version-mapping': 'Prints the feature levels of a release.',
-    'feature-dependencies': 'Prints what a feature level needs.',
+    'random-uuid': 'Generate a cluster ID',
+    info: 'Print the cluster ID and node ID stored in the directories',
+    check: 'Check that Samsa can use the data in the directories',
+    format: 'Format the directories of a node',
+    'version-mapping': 'Print the feature levels of an Apache Kafka release',
+    'feature-dependencies': 'Print the dependencies of a feature level',
   },
   options: {
-    config: { type: 'string', short: 'c', value: 'FILE', doc: 'The server.properties file.' },
-    'cluster-id': { type: 'string', short: 't', value: 'ID', doc: 'format: the cluster id.' },
+    config: {
+      type: 'string',
+      short: 'c',
+      value: 'FILE',
+      doc: 'Read the directories and node settings from this server.properties file',
+    },
+    'cluster-id': {
+      type: 'string',
+      short: 't',
+      value: 'ID',
+      doc: 'format: Use this cluster ID (required)',
+    },
     'ignore-formatted': {
       type: 'boolean',
       short: 'g',
-      doc: 'format: leaves a formatted one alone.',
+      doc: 'format: Skip directories that are already formatted',
     },
-    'release-version': { type: 'string', short: 'r', value: 'R', doc: 'A release, such as 3.9.' },
+    'release-version': {
+      type: 'string',
+      short: 'r',
+      value: 'R',
+      doc: 'format, version-mapping: Use the feature levels of this release, such as 3.9',
+    },
     feature: {
       type: 'string',
       short: 'f',
       multiple: true,
       value: 'F=N',
-      doc: 'The level of a feature.',
+      doc: 'format, feature-dependencies: Specify level N of feature F (repeatable)',
     },
     'add-scram': {
       type: 'string',
       short: 'S',
       multiple: true,
       value: 'USER',
-      doc: "format: a first user, 'SCRAM-SHA-256=[name=alice,password=secret]'.",
+      doc:
+        "format: Create a SCRAM user, such as 'SCRAM-SHA-256=[name=alice,password=secret]' " +
+        '(repeatable)',
     },
-    standalone: { type: 'boolean', short: 's', doc: 'format: this node alone is the controller.' },
+    standalone: {
+      type: 'boolean',
+      short: 's',
+      doc: 'format: Make this node the only initial controller',
+    },
     'no-initial-controllers': {
       type: 'boolean',
       short: 'N',
-      doc: 'format: the controllers are not known yet.',
+      doc: 'format: Prepare the node to join an existing controller quorum',
     },
     'initial-controllers': {
       type: 'string',
       short: 'I',
       value: 'V',
-      doc: 'format: the controllers as id@host:port:directory.',
+      doc: 'format: List the initial controllers as ID@HOST:PORT:DIRECTORY-ID, separated by commas',
     },
   },
   examples: ['samsa storage random-uuid', 'samsa storage format -t ID -c config/server.properties'],
@@ -121,13 +144,14 @@ function act(context: CommandContext, action: string, options: Options): number 
       return printDependencies(context, options.feature)
     default: {
       const known = Object.keys(storageDeclaration.actions).join(', ')
-      throw usageFailure(`samsa storage does not know '${action}': allowed is ${known}.`)
+      throw usageFailure(`Unknown action '${action}' for samsa storage. Expected one of: ${known}.`)
     }
   }
 }
 
 function printDependencies(context: CommandContext, features: readonly string[]): number {
-  if (features.length === 0) throw usageFailure('feature-dependencies needs --feature NAME=LEVEL.')
+  if (features.length === 0)
+    throw usageFailure('The feature-dependencies action requires --feature NAME=LEVEL.')
   for (const text of features) {
     const [feature, level] = featureAndLevel(text)
     const found = featureDependencies(feature, level)
@@ -141,7 +165,7 @@ function printDependencies(context: CommandContext, features: readonly string[])
 
 function configOf(context: CommandContext, options: Options): BrokerConfig {
   if (options.config === undefined) {
-    throw usageFailure('samsa storage needs the file of the broker: --config FILE.')
+    throw usageFailure("Missing option --config FILE. Pass the broker's server.properties file.")
   }
   const file = { name: options.config, text: readText(context, options.config) }
   return loadConfig({ file, environment: context.environment })
@@ -208,13 +232,18 @@ function listed(title: string, [one, many]: readonly string[], lines: readonly s
 function format(context: CommandContext, options: Options): number {
   const config = configOf(context, options)
   const clusterId = options['cluster-id']
-  if (clusterId === undefined) throw usageFailure('samsa storage format needs --cluster-id ID.')
+  if (clusterId === undefined)
+    throw usageFailure(
+      "The format action requires --cluster-id ID. Run 'samsa storage random-uuid' to generate " +
+        'one.',
+    )
   // Any string is accepted as a cluster ID, provided that meta.properties can hold it without
   // escapes.
   if (!/^[ -~]+$/.test(clusterId) || clusterId.includes('\\') || clusterId !== clusterId.trim()) {
     throw usageFailure(
-      `Invalid value ${JSON.stringify(clusterId)} for --cluster-id: expected printable ASCII ` +
-        'without backslashes or surrounding spaces. samsa storage random-uuid generates an id.',
+      `Invalid value ${JSON.stringify(clusterId)} for --cluster-id: expected printable ` +
+        "ASCII without backslashes or surrounding spaces. Run 'samsa storage random-uuid' to " +
+        'generate an ID.',
     )
   }
   const voter = voterOf(config, options)
@@ -313,8 +342,7 @@ function voterOf(
   const choices = [named !== undefined, options.standalone, options['no-initial-controllers']]
   if (choices.filter(Boolean).length > 1) {
     throw usageFailure(
-      'samsa storage format takes one of --standalone, --no-initial-controllers and ' +
-        '--initial-controllers.',
+      'Use only one of --standalone, --no-initial-controllers and --initial-controllers.',
     )
   }
   const own = config.listeners.filter((listener) => listener.isController)
@@ -329,8 +357,9 @@ function voterOf(
   const self = initialVoters.find(({ voterId }) => voterId === config.nodeId)
   if (self === undefined || ids.size < initialVoters.length) {
     throw usageFailure(
-      `--initial-controllers is '${named}': it has to name each controller once, and this node, ` +
-        `${config.nodeId}, among them. A broker is formatted with --no-initial-controllers.`,
+      `Invalid value '${named}' for --initial-controllers: it must list each controller ` +
+        `once and include this node, ${config.nodeId}. To format a broker, use ` +
+        '--no-initial-controllers.',
     )
   }
   return { initialVoters, directoryId: self.voterDirectoryId }
@@ -340,7 +369,7 @@ function initialVoter(text: string, listener: string) {
   const match = /^(\d+)@(.+):(\d{1,5}):([A-Za-z0-9_-]{22})$/.exec(text)
   if (match === null) {
     throw usageFailure(
-      `--initial-controllers has the entry '${text}': allowed is ID@HOST:PORT:DIRECTORY-ID.`,
+      `Invalid entry '${text}' in --initial-controllers: expected ID@HOST:PORT:DIRECTORY-ID.`,
     )
   }
   const host = match[2]!.replace(/^\[(.*)\]$/, '$1')

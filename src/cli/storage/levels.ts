@@ -67,15 +67,15 @@ export function featureAndLevel(text: string): [string, number] {
   const [, name, digits] = /^([^=]+)=(.+)$/.exec(text) ?? []
   const level = levelOf(digits?.trim() ?? '')
   if (name !== undefined && level !== undefined) return [name.trim(), level]
-  throw usageFailure(`--feature is '${text}': allowed is NAME=LEVEL.`)
+  throw usageFailure(`Invalid value '${text}' for --feature: expected NAME=LEVEL.`)
 }
 
 /** Throws StartFailure if kraft.version conflicts with the quorum options. */
 function refuseKraftVersion(level: number, voters: Wanted['voters']): void {
   if (voters === 'first' && level === 0) {
     throw usageFailure(
-      `Cannot set ${KRAFT_VERSION} to 0 with --standalone or --initial-controllers: these voters ` +
-        'can change, which is level 1.',
+      `Cannot set ${KRAFT_VERSION} to 0 with --standalone or --initial-controllers, because ` +
+        'they create a dynamic quorum, which requires level 1.',
     )
   }
   if (voters === undefined && level > 0) {
@@ -98,15 +98,16 @@ function refuseLevel(feature: string, level: number, { own, metadataVersion }: A
   const { min, max } = SUPPORTED_FEATURES.get(feature) ?? { min: 0, max: 0 }
   if (own.has(feature)) {
     throw usageFailure(
-      `--feature is '${feature}=${level}': allowed is a level from ${min} to ${max}.`,
+      `Invalid value '${feature}=${level}' for --feature: expected a level from ${min} to ` +
+        `${max}.`,
     )
   }
   const release = nameOfLevel(metadataVersion)
   throw usageFailure(
-    `Release ${release} has ${feature} ${level}, and this version of Samsa serves it up to ` +
-      `${max}: ` +
+    `Release ${release} uses ${feature} ${level}, but this version of Samsa supports only ` +
+      `up to ${max}. ` +
       (feature === METADATA_VERSION
-        ? `choose --release-version ${nameOfLevel(max)} or an earlier one.`
-        : `add --feature ${feature}=${max}, or choose an earlier release.`),
+        ? `Use --release-version ${nameOfLevel(max)} or earlier.`
+        : `Add --feature ${feature}=${max}, or choose an earlier release.`),
   )
 }

@@ -15,22 +15,32 @@ import { moreBrokers } from '../shared/hints.ts'
 export const topicsDeclaration = {
   name: 'topics',
   summary:
-    'Lists, creates, describes and deletes topics. describe shows the first offset (start) and ' +
-    'the next offset (end) of each partition. Their difference (count) includes transaction ' +
-    'markers and records that compaction has removed.',
+    'List (the default), create, describe or delete topics. For each partition, describe ' +
+    'shows the first offset (start), the next offset (end) and their difference (count). ' +
+    'The count includes transaction markers and records that compaction has removed',
   operands: ['[list|create|describe|delete]', '[TOPIC...]'],
   options: {
     ...CONNECTION_OPTIONS,
-    partitions: { type: 'string', value: 'N', doc: "create: partitions; the broker's default." },
-    'replication-factor': { type: 'string', value: 'N', doc: 'create: copies of each partition.' },
+    partitions: {
+      type: 'string',
+      value: 'N',
+      doc: "create: Set the number of partitions (default: the broker's num.partitions)",
+    },
+    'replication-factor': {
+      type: 'string',
+      value: 'N',
+      doc:
+        "create: Set the number of replicas per partition (default: the broker's " +
+        'default.replication.factor)',
+    },
     config: {
       type: 'string',
       multiple: true,
       value: 'KEY=VALUE',
-      doc: 'create: a topic key, such as retention.ms=60000.',
+      doc: 'create: Set a topic config, such as retention.ms=60000 (repeatable)',
     },
-    'if-not-exists': { type: 'boolean', doc: 'create: an existing topic is no failure.' },
-    internal: { type: 'boolean', doc: "list: the broker's own topics too." },
+    'if-not-exists': { type: 'boolean', doc: 'create: Do not fail if the topic already exists' },
+    internal: { type: 'boolean', doc: 'list: Include internal topics' },
   },
   examples: [
     'samsa topics',
@@ -47,11 +57,11 @@ export async function topics(context: CommandContext, words: readonly string[]):
   const act = ownValue(ACTIONS, action)
   if (act === undefined) {
     throw usageFailure(
-      `samsa topics does not know '${action}': allowed is list, create, describe or delete.`,
+      `Unknown action '${action}' for samsa topics. Expected list, create, describe or delete.`,
     )
   }
   if (names.length === 0 && action !== 'list' && action !== 'describe') {
-    throw usageFailure(`samsa topics ${action} needs the name of a topic.`)
+    throw usageFailure(`The ${action} action requires a topic name.`)
   }
   const wishes = wishesOf(options)
   return withClient(
@@ -96,7 +106,10 @@ type Action = (client: Client, names: readonly string[], wishes: Wishes) => Prom
 const ACTIONS: Readonly<Record<string, Action>> = { list, create, describe, delete: remove }
 
 async function list(client: Client, names: readonly string[], wishes: Wishes): Promise<Outcome> {
-  if (names.length > 0) throw usageFailure('samsa topics list takes no topic: use describe.')
+  if (names.length > 0)
+    throw usageFailure(
+      "The list action takes no topic name. Use 'samsa topics describe' to see one topic.",
+    )
   const reply = await client.metadata(null)
   const shown = reply.topics.filter((topic) => wishes.withInternal || !topic.isInternal)
   return { done: shown.map((topic) => topic.name ?? '').sort(), failed: [] }
@@ -111,7 +124,7 @@ async function create(client: Client, names: readonly string[], wishes: Wishes):
   for (const { name, errorCode, errorMessage, numPartitions: count } of outcomes) {
     if (errorCode === errors.NONE) done.push(`created ${name} with ${plural(count, 'partition')}`)
     else if (errorCode === errors.TOPIC_ALREADY_EXISTS && mayExist) {
-      done.push(`${name} was there already`)
+      done.push(`${name} already exists`)
     } else failed.push(refusal(`Topic ${name} was not created`, errorCode, errorMessage))
   }
   return { done, failed }
@@ -183,7 +196,7 @@ async function changedConfigs(client: Client, name: string): Promise<[string, st
 
 function assignment(text: string): { name: string; value: string } {
   const equals = text.indexOf('=')
-  if (equals < 1) throw usageFailure(`--config is '${text}': allowed is KEY=VALUE.`)
+  if (equals < 1) throw usageFailure(`Invalid value '${text}' for --config: expected KEY=VALUE.`)
   return { name: text.slice(0, equals), value: text.slice(equals + 1) }
 }
 
@@ -192,7 +205,7 @@ function countOf(option: string, text: string | undefined): number {
   if (text === undefined) return -1
   const count = Number(text)
   if (!/^\d+$/.test(text) || count < 1) {
-    throw usageFailure(`${option} is '${text}': allowed is a whole number from 1.`)
+    throw usageFailure(`Invalid value '${text}' for ${option}: expected a positive integer.`)
   }
   return count
 }

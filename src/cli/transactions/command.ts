@@ -17,12 +17,16 @@ import type { CommandContext } from '../context.ts'
 
 export const transactionsDeclaration = {
   name: 'transactions',
-  summary: 'Lists, describes and aborts transactions.',
+  summary: 'List (the default), describe or abort transactions',
   operands: ['[list|describe|abort]', '[TRANSACTIONAL-ID...]'],
   options: {
     ...CONNECTION_OPTIONS,
-    all: { type: 'boolean', short: 'a', doc: 'list: transactional ids without an open one too.' },
-    json: { type: 'boolean', doc: 'One JSON object a line.' },
+    all: {
+      type: 'boolean',
+      short: 'a',
+      doc: 'list: Include transactional IDs that have no open transaction',
+    },
+    json: { type: 'boolean', doc: 'Print one JSON object per line' },
   },
   examples: [
     'samsa transactions',
@@ -50,14 +54,16 @@ export async function transactions(
   const act = ownValue(ACTIONS, action)
   if (act === undefined) {
     throw usageFailure(
-      `samsa transactions does not know '${action}': allowed is list, describe or abort.`,
+      `Unknown action '${action}' for samsa transactions. Expected list, describe or abort.`,
     )
   }
   if (action === 'list' && ids.length > 0) {
-    throw usageFailure('samsa transactions list takes no transactional id: use describe.')
+    throw usageFailure(
+      "The list action takes no transactional ID. Use 'samsa transactions describe' to see one.",
+    )
   }
   if (action !== 'list' && ids.length === 0) {
-    throw usageFailure(`samsa transactions ${action} needs a transactional id.`)
+    throw usageFailure(`The ${action} action requires a transactional ID.`)
   }
   const wishes = { all: options.all, json: options.json, now: context.clock.now() }
   return withClient(
@@ -101,7 +107,10 @@ async function abort(client: Client, ids: readonly string[]): Promise<string[]> 
     const found = await describeOne(client, transactionalId)
     const { transactionState } = found
     if (transactionState !== 'Ongoing') {
-      throw new StartFailure(`'${transactionalId}' has no open transaction: ${transactionState}.`)
+      throw new StartFailure(
+        `Cannot abort: '${transactionalId}' has no open transaction (its state is ` +
+          `${transactionState}).`,
+      )
     }
     const errorCode = await abortTransaction(client, found)
     if (errorCode !== errors.NONE) {
@@ -116,7 +125,8 @@ async function describeOne(client: Client, transactionalId: string): Promise<Des
   const found = await describeTransaction(client, transactionalId)
   if (found !== undefined) return found
   throw new StartFailure(
-    `There is no transactional id '${transactionalId}': samsa transactions --all lists them.`,
+    `Transactional ID '${transactionalId}' does not exist. Run 'samsa transactions --all' ` +
+      'to list all IDs.',
   )
 }
 
@@ -127,16 +137,19 @@ function sentenceOf(found: DescribedTransaction, now: number): string {
   switch (found.transactionState) {
     case 'Ongoing': {
       const left = transactionTimeoutMs - age
-      const end = left > 0 ? `is aborted in ${seconds(left)}` : 'is about to be aborted'
+      const end = left > 0 ? `will be aborted in ${seconds(left)}` : 'is about to be aborted'
       return (
-        `'${id}' is open for ${seconds(age)}: it waits for its producer to commit or abort, ` +
-        `and ${end} otherwise`
+        `'${id}' has been open for ${seconds(age)} and ${end} unless its producer commits ` +
+        'or aborts it'
       )
     }
     case 'PrepareCommit':
     case 'PrepareAbort': {
       const outcome = found.transactionState === 'PrepareCommit' ? 'committed' : 'aborted'
-      return `'${id}' is ${outcome}: it waits until all of ${places.join(', ')} have their markers`
+      return (
+        `'${id}' is being ${outcome}, waiting for transaction markers to be written to ` +
+        `${places.join(', ')}`
+      )
     }
     case 'Empty':
       return `'${id}' has no transaction yet`

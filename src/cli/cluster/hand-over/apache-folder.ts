@@ -1,6 +1,6 @@
-// An unpacked Apache Kafka and the Java that runs it: whether they are there and fit, what they say
-// to a node's settings, and the script that starts a node with them. The script calls Java itself,
-// with the variables that Apache Kafka's own scripts obey, so that its output has a known place.
+// Checks an Apache Kafka installation and its Java, validates a node's settings with them, and
+// writes the script that starts the node. The script calls Java directly, so that the output goes
+// to a known file. It honors the same environment variables as Apache Kafka's own scripts.
 import path from 'node:path'
 import type { FileSystem } from '../../../../storage/fs/fs.ts'
 import { join } from '../../../../storage/fs/path.ts'
@@ -13,21 +13,23 @@ import { type ApacheKafka, apacheScript, apacheSettingsFile } from '../plan.ts'
 import { allowedUrls, type ApacheSettings, settingsText } from './apache-settings.ts'
 import { type Finding, listed, note, obstacle } from './findings.ts'
 
-/** What the checks need of the machine. */
+/** The access to the local machine that the checks need. */
 export interface Tools {
-  /** Runs a program to its end. `input` becomes a private file, whose name is the last word.
-   * undefined where there is no such program. */
+  /**
+   * Runs a program and waits for it to exit. `input` is written to a private file, whose path is
+   * passed as the last argument. Returns undefined if the program does not exist.
+   */
   run(words: readonly string[], input?: string): Promise<Ran | undefined>
   freeMemory(): number
 }
 
 export interface Ran {
   readonly isOk: boolean
-  /** Both of its outputs. */
+  /** Standard output followed by standard error. */
   readonly printed: string
 }
 
-/** With the Java that starts it. */
+/** An Apache Kafka installation together with the Java executable and JVM options that start it. */
 export interface Installation extends ApacheKafka {
   readonly java: string
   readonly options: readonly string[]
@@ -35,10 +37,13 @@ export interface Installation extends ApacheKafka {
 
 const OLDEST_MAJOR = 4
 const OLDEST_JAVA = 17
-/** As kafka-server-start.sh has it. */
+/** The same default as in kafka-server-start.sh. */
 const DEFAULT_HEAP = '-Xmx1G'
 
-/** Throws StartFailure where `folder` is no Apache Kafka that can take nodes. */
+/**
+ * Inspects the installation in `folder`. Throws StartFailure if it is not a supported Apache Kafka
+ * release.
+ */
 export function installationIn(
   fs: FileSystem,
   folder: string,
@@ -54,13 +59,14 @@ export function installationIn(
   )
   if (release === undefined) {
     throw usageFailure(
-      `--to is '${folder}', which has no libs/kafka_*.jar: allowed is the folder of an unpacked ` +
-        'Apache Kafka, such as kafka_2.13-4.4.0.',
+      `Invalid value '${folder}' for --to: it contains no libs/kafka_*.jar. Expected an ` +
+        'unpacked Apache Kafka distribution, such as kafka_2.13-4.4.0.',
     )
   }
   if (Number.parseInt(release) < OLDEST_MAJOR) {
     throw usageFailure(
-      `${folder} is Apache Kafka ${release}: a hand-over needs ${OLDEST_MAJOR}.0 or later.`,
+      `${folder} contains Apache Kafka ${release}, but a hand-over requires ` +
+        `${OLDEST_MAJOR}.0 or later.`,
     )
   }
   const { JAVA_HOME, KAFKA_HEAP_OPTS, KAFKA_JVM_PERFORMANCE_OPTS, KAFKA_OPTS } = variables
@@ -73,14 +79,14 @@ export function installationIn(
   }
 }
 
-/** By its whole path: the launcher may have another PATH. */
+/** Returns an absolute path if Java is found, because the launcher may have a different PATH. */
 function javaOnPath(fs: FileSystem, { PATH = '' }: Environment): string {
   const candidates = PATH.split(path.delimiter).map((folder) => path.resolve(folder, 'java'))
   const isFile = (file: string): boolean => {
     try {
       return fs.stat(file)?.kind === 'file'
     } catch {
-      // A shell passes over folders that it may not read, too.
+      // Like a shell, skip directories that cannot be read.
       return false
     }
   }
@@ -97,20 +103,23 @@ export async function javaFindings(
   tools: Tools,
   { java, release }: Installation,
 ): Promise<Finding[]> {
-  const needed = `Apache Kafka ${release} needs Java ${OLDEST_JAVA} or later`
-  const advice = 'install it, or name one with JAVA_HOME.'
+  const needed = `Apache Kafka ${release} requires Java ${OLDEST_JAVA} or later`
+  const advice = 'Install it, or point JAVA_HOME to it.'
   const ran = await tools.run([java, '-version'])
   const major = /version "(?:1\.)?(\d+)/.exec(ran?.printed ?? '')?.[1]
   if (major === undefined) {
-    const found = java === 'java' ? 'there is none on the PATH' : `${java} does not run`
-    return [obstacle(`${needed}, and ${found}: ${advice}`)]
+    const found = java === 'java' ? 'no java was found on the PATH' : `${java} could not be run`
+    return [obstacle(`${needed}, but ${found}. ${advice}`)]
   }
   return Number(major) < OLDEST_JAVA
-    ? [obstacle(`${needed}, and ${java} is ${major}: ${advice}`)]
+    ? [obstacle(`${needed}, but ${java} is Java ${major}. ${advice}`)]
     : []
 }
 
-/** Apache Kafka's own judgement: `kafka-storage.sh info` reads the settings as a start does. */
+/**
+ * Lets Apache Kafka validate the settings. `kafka-storage.sh info` parses them in the same way as a
+ * server does.
+ */
 export async function settingsFindings(
   tools: Tools,
   apache: Installation,
@@ -118,28 +127,35 @@ export async function settingsFindings(
 ): Promise<Finding[]> {
   const words = [...toolWords(apache), 'kafka.tools.StorageTool', 'info', '--config']
   const ran = await tools.run(words, settingsText(settings, 'To be checked.'))
-  // What it finds in the directories does not count: they may not have their place yet.
+  // Ignore what the tool finds in the log directories, because the data may not have been moved
+  // there yet.
   if (ran?.isOk === true || /^Found /m.test(ran?.printed ?? '')) return []
-  const reason = javaReason(ran?.printed ?? '') ?? 'it does not say why'
+  const reason = javaReason(ran?.printed ?? '') ?? 'it gave no reason'
   return [obstacle(`Apache Kafka ${apache.release} would not start: ${reason}.`)]
 }
 
-/** `names` are keys that Samsa knows. An older release passes over those of a later one. */
+/**
+ * Reports which of `names`, all known to Samsa, this release would ignore because they were added
+ * in a later one.
+ */
 export async function unknownKeyFindings(
   tools: Tools,
   apache: Installation,
   names: readonly string[],
 ): Promise<Finding[]> {
   if (names.length === 0) return []
-  // It prints the documentation of its keys.
+  // The main method of KafkaConfig prints the documentation of all keys.
   const ran = await tools.run([...toolWords(apache), 'kafka.server.KafkaConfig'])
   if (ran?.isOk !== true) return []
   const unknown = names.filter((name) => !ran.printed.includes(`"brokerconfigs_${name}"`))
   if (unknown.length === 0) return []
-  return [note(`Apache Kafka ${apache.release} does not know ${listed(unknown)}.`)]
+  return [note(`Apache Kafka ${apache.release} does not recognize ${listed(unknown)}.`)]
 }
 
-/** Without KAFKA_OPTS' agents and ports, which a node that runs may have taken. */
+/**
+ * Returns the Java command for a tool. It omits the agents and ports in KAFKA_OPTS, which a running
+ * node may be using.
+ */
 function toolWords({ java, folder, options }: Installation): string[] {
   const ofJvm = options.filter((option) => option.startsWith('-X'))
   return [java, ...ofJvm, '-cp', path.join(folder, 'libs', '*')]
@@ -147,8 +163,8 @@ function toolWords({ java, folder, options }: Installation): string[] {
 
 const LOGGING_FILE = 'apache-log4j2.properties'
 
-/** Warnings, and the line for which the launcher waits. */
-const LOGGING = `# What Apache Kafka writes to the logs of its nodes.
+/** The Log4j configuration. It logs warnings, and the startup line that the launcher waits for. */
+const LOGGING = `# Log4j configuration for the nodes that Apache Kafka runs.
 appender.out.type=Console
 appender.out.name=out
 appender.out.layout.type=PatternLayout
@@ -159,7 +175,10 @@ logger.started.name=kafka.server.KafkaRaftServer
 logger.started.level=INFO
 `
 
-/** Everything that Apache Kafka needs to continue that node. */
+/**
+ * Writes the properties file, logging configuration and start script with which Apache Kafka runs
+ * the node.
+ */
 export function writeApacheFiles(
   { fs, directory }: { readonly fs: FileSystem; readonly directory: string },
   id: number,
@@ -168,7 +187,9 @@ export function writeApacheFiles(
 ): void {
   const logging = path.resolve(directory, LOGGING_FILE)
   if (fs.stat(logging) === undefined) replaceFile(fs, join(directory, LOGGING_FILE), LOGGING)
-  const heading = `Node ${id}, for Apache Kafka. Samsa does not change it while Apache Kafka has the node.`
+  const heading =
+    `Apache Kafka settings for node ${id}. Samsa does not change this file while Apache Kafka ` +
+    'runs the node.'
   replaceFile(fs, apacheSettingsFile(directory, id), settingsText(settings, heading))
   const { jaasFile } = settings
   const lines = [

@@ -41,12 +41,12 @@ export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
   const settings = new Map([...written].filter(([name]) => !name.startsWith('samsa.')))
   const findings: Finding[] = []
   const own = [...written.keys()].filter((name) => name.startsWith('samsa.') && !SPENT.test(name))
-  if (own.length > 0) findings.push(note(`Apache Kafka has nothing for ${listed(own)}.`))
+  if (own.length > 0) findings.push(note(`Apache Kafka has no equivalent of ${listed(own)}.`))
   const idle = [...settings.keys()].filter((name) => {
     return brokerKey(withoutListenerPrefix(name))?.used === false && !name.endsWith('store.type')
   })
   if (idle.length > 0) {
-    findings.push(note(`Apache Kafka obeys ${listed(idle)}, which had no effect so far.`))
+    findings.push(note(`Apache Kafka will apply ${listed(idle)}, which Samsa ignored.`))
   }
   // Samsa treats the ZooKeeper-era authorizer classes as StandardAuthorizer.
   if (config.get('authorizer.class.name') !== '') {
@@ -126,7 +126,8 @@ function nameStores(settings: Map<string, string>, read: ReadFile): Finding[] {
     if (store === undefined || value.trim() === '') return []
     if (part === 'location') settings.set(name, path.resolve(value.trim()))
     const bytes = part === 'location' ? read(value.trim()) : Buffer.from(value)
-    if (bytes === undefined) return obstacle(`${name} is ${value}, which is not there.`)
+    if (bytes === undefined)
+      return obstacle(`The file ${value}, which is configured in ${name}, does not exist.`)
     const text = textOf(bytes) ?? ''
     if (!text.includes('-----BEGIN ')) {
       // Java reads both PKCS12 and JKS under either type name.
@@ -144,8 +145,8 @@ function nameStores(settings: Map<string, string>, read: ReadFile): Finding[] {
     settings.delete(`${store}password`)
     if (!/-----BEGIN (RSA|EC|DSA) PRIVATE KEY/.test(text)) return []
     return obstacle(
-      `Apache Kafka reads private keys in PKCS#8 only, and that of ${name} is not: ` +
-        'openssl pkcs8 -topk8 converts it.',
+      `The private key in ${name} is not in PKCS#8 format, which Apache Kafka requires. ` +
+        "Convert it with 'openssl pkcs8 -topk8'.",
     )
   })
 }
@@ -159,7 +160,7 @@ function loginFindings(settings: Settings): Finding[] {
     .filter((name) => WITHOUT_MECHANISM.test(name))
     .map((name) =>
       obstacle(
-        `Apache Kafka ignores ${name}: it reads that key only behind ` +
+        `Apache Kafka ignores ${name}. It reads this key only with the prefix ` +
           'listener.name.LISTENER.MECHANISM., such as listener.name.plaintext.plain.',
       ),
     )

@@ -71,11 +71,11 @@ export async function handOver(
   const { to, back, host, plan: machines } = options
   if ([to, back || undefined, host, machines].filter((each) => each !== undefined).length !== 1) {
     throw usageFailure(
-      'A hand-over needs one of --to FOLDER, --back, --host NAME and --plan HOSTS.',
+      'A hand-over requires exactly one of --to FOLDER, --back, --host NAME or --plan HOSTS.',
     )
   }
   if (chosen.length > 0 && to === undefined && !back) {
-    throw usageFailure('--host and --plan are about all nodes: leave out the ids.')
+    throw usageFailure('--host and --plan apply to all nodes. Remove the node IDs.')
   }
   rejectIfRetired(context.fs, launching.directory)
   const run = { context, options, launching, chosen, on: await rollingOf(context, launching) }
@@ -104,7 +104,9 @@ async function rollingOf(
         ? obeyed(context, directory, command)
         : sendCommand(directory, command))
       if (reply !== undefined) return reply
-      throw new StartFailure(`No cluster runs in ${directory}: samsa cluster start starts it.`)
+      throw new StartFailure(
+        `No cluster is running in ${directory}. Run 'samsa cluster start' to start it.`,
+      )
     },
     tell(event, text) {
       context.log(
@@ -120,17 +122,19 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
   const { plan, isAlone } = planOf(run, hasLauncher)
   const stranger = chosen.find((id) => !nodeIds(plan).includes(id))
   if (stranger !== undefined) {
-    throw usageFailure(`There is no node ${stranger}: there are ${nodeIds(plan).join(', ')}.`)
+    throw usageFailure(
+      `Node ${stranger} does not exist. The node IDs are ${nodeIds(plan).join(', ')}.`,
+    )
   }
   const moving = nodesLeft(plan, goal, chosen)
   if (moving.length === 0) {
-    on.tell({ event: 'nothing to do' }, `No node is left to go to ${goal.name}.`)
+    on.tell({ event: 'nothing to do' }, `There are no nodes left to move to ${goal.name}.`)
     if (hasLauncher && !options['dry-run']) await finish(run, true)
     return 0
   }
   on.tell(
     { event: 'checking', nodes: moving },
-    `Checking whether ${nodesNamed(moving)} can go to ${goal.name} ...`,
+    `Checking whether ${nodesNamed(moving)} can move to ${goal.name} ...`,
   )
   const isUp = hasLauncher || nodeIds(plan).every((id) => runningApache(on.directory, id))
   // Validate the settings first, because the other checks depend on them.
@@ -141,8 +145,11 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
   findings.push(...settingsFindings(run, plan, isAlone))
   judge(run, findings)
   if (options['dry-run']) {
-    const rest = isUp || isAlone ? '' : ' Levels and topics are checked when the cluster runs.'
-    on.tell({ event: 'checked' }, `Nothing stands in the way.${rest}`)
+    const rest =
+      isUp || isAlone
+        ? ''
+        : ' Feature levels and topics can only be checked while the cluster is running.'
+    on.tell({ event: 'checked' }, `All checks passed.${rest}`)
     return 0
   }
   const work = async (through: Rolling): Promise<void> => {
@@ -222,15 +229,17 @@ function planOf({ context, launching }: Run, hasLauncher: boolean) {
   const { directory, port, set } = launching
   const before = readPlan(context.fs, directory)
   if (hasLauncher && (port !== undefined || set.length > 0)) {
-    throw usageFailure('The cluster runs with its ports and settings: leave out --port and --set.')
+    throw usageFailure(
+      'Cannot change the ports or settings of a running cluster. Remove --port and --set.',
+    )
   }
   if (before !== undefined)
     return { plan: planFor(before, launching, context.random), isAlone: false }
   const alone = planOfNode(context.fs, directory)
   if (alone === undefined) {
     throw usageFailure(
-      `There is no cluster in ${directory}: --data-dir names another, also the directory of ` +
-        'samsa start.',
+      `No cluster was found in ${directory}. Use --data-dir to select the directory of a ` +
+        'cluster, or the data directory of a single broker.',
     )
   }
   const plan = planFor(undefined, { ...launching, voters: 1 }, context.random)
@@ -258,9 +267,13 @@ const LOOK_MS = 100
  */
 async function untilStopped({ on, context }: Run): Promise<void> {
   if (!(await on.fs.isHeld(on.directory))) return
-  const text = `Stop the broker of ${on.directory} now, with Ctrl-C in its terminal`
-  if (context.isInteractive !== true) throw new StartFailure(`${text}, and run this command again.`)
-  on.tell({ event: 'waiting', lack: 'the broker still runs.' }, `${text}. Waiting for that ...`)
+  const text = `Stop the broker that uses ${on.directory} by pressing Ctrl-C in its terminal`
+  if (context.isInteractive !== true)
+    throw new StartFailure(`${text}, then run this command again.`)
+  on.tell(
+    { event: 'waiting', lack: 'the broker is still running.' },
+    `${text}. Waiting for it to stop ...`,
+  )
   while (await on.fs.isHeld(on.directory)) await on.pause(LOOK_MS)
 }
 
@@ -292,7 +305,7 @@ async function keepNodes({ context, on }: Run, error: unknown): Promise<void> {
   const found = (await sendCommand(on.directory, { name: 'status' })) as LauncherStatus | undefined
   // The hand-over was interrupted by Ctrl-C.
   if (found === undefined || found.nodes.some(({ state }) => state === 'stopping')) throw error
-  const text = `${error.message}\nThe cluster goes on in this terminal; Ctrl-C stops it.`
+  const text = `${error.message}\nThe cluster keeps running in this terminal. Press Ctrl-C to stop it.`
   context.error(`samsa: ${asTyped(withPlace(text, on.directory), context.program)}\n`)
 }
 
@@ -310,8 +323,13 @@ async function finish({ on }: Run, hasLauncher: boolean): Promise<void> {
     return
   }
   const rows = nodes.map(({ id, address, program }) => `  node ${id}  ${address}  ${program}`)
-  const stay = hasLauncher ? [] : ['The cluster goes on in this terminal; Ctrl-C stops it.']
-  on.tell({ event: 'done', nodes }, ['All nodes run and are in sync:', ...rows, ...stay].join('\n'))
+  const stay = hasLauncher
+    ? []
+    : ['The cluster keeps running in this terminal. Press Ctrl-C to stop it.']
+  on.tell(
+    { event: 'done', nodes },
+    ['All nodes are running and in sync:', ...rows, ...stay].join('\n'),
+  )
 }
 
 const MARGIN = 'obstacle  '.length
@@ -327,9 +345,9 @@ function judge({ context, on, options, launching }: Run, findings: readonly Find
   }
   const has = (kind: Finding['kind']): boolean => findings.some((each) => each.kind === kind)
   if (has('obstacle'))
-    throw new StartFailure('No node has moved: see above what stands in the way.')
+    throw new StartFailure('No node was moved. Fix the obstacles listed above and try again.')
   if (has('risk') && !options.force) {
-    throw new StartFailure('No node has moved: --force takes the risks above.')
+    throw new StartFailure('No node was moved. Use --force to accept the risks listed above.')
   }
 }
 
@@ -340,9 +358,10 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
   if (plan === undefined) {
     const isAlone = planOfNode(on.fs, on.directory) !== undefined
     const advice = isAlone
-      ? 'stop its broker, and samsa cluster start --nodes 1 runs it as one'
-      : '--data-dir names another'
-    throw usageFailure(`There is no cluster in ${on.directory}: ${advice}.`)
+      ? "It holds a single broker. Stop the broker, then run 'samsa cluster start --nodes 1' " +
+        'to convert it into a cluster'
+      : 'Select another directory with --data-dir'
+    throw usageFailure(`No cluster was found in ${on.directory}. ${advice}.`)
   }
   const survey = await surveyOf(on, await statusOf(on))
   const newNodes = newNodesOn(plan, addresses)
@@ -354,7 +373,7 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
     ...settingsFindings(run, plan, false),
   ])
   if (options['dry-run']) {
-    on.tell({ event: 'checked' }, 'Nothing stands in the way.')
+    on.tell({ event: 'checked' }, 'All checks passed.')
     return 0
   }
   // Use an absolute path, because the scripts change their working directory.
@@ -379,8 +398,9 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
       steps: move.steps.length,
       bootstrapServers: serversOf(newNodes),
     },
-    `The plan is in ${folder}; nothing has changed yet.\n` +
-      `Copy it to the new machines, read README.txt, set KAFKA to the folder of\nApache Kafka ${move.release}, and run:\n` +
+    `Wrote the migration plan to ${folder}. The cluster has not been changed.\nCopy the ` +
+      'folder to the new machines, read README.txt, set KAFKA to the\ninstallation directory ' +
+      `of Apache Kafka ${move.release}, and run:\n${stepsText(move).trimEnd()}` +
       stepsText(move).trimEnd(),
   )
   return 0

@@ -41,8 +41,8 @@ export function platformFindings(platform: NodeJS.Platform, logDirs: string): Fi
   if (!hasPosixTools(platform)) {
     return [
       obstacle(
-        'A hand-over in place is not supported on Windows. Run the cluster in WSL, or use --plan ' +
-          'to move it to other machines.',
+        'An in-place hand-over is not supported on Windows. Run the cluster in WSL, or use ' +
+          '--plan to move it to other machines.',
       ),
     ]
   }
@@ -60,7 +60,7 @@ export function platformFindings(platform: NodeJS.Platform, logDirs: string): Fi
 
 /** Returns the first Apache Kafka release that supports this metadata.version, such as 4.3. */
 export function releaseOf(level: number): string {
-  return nameOfLevel(level)?.split('-')[0] ?? 'of a later release'
+  return nameOfLevel(level)?.split('-')[0] ?? 'in a later release'
 }
 
 /** Checks whether this Apache Kafka release supports the cluster's feature levels. */
@@ -70,8 +70,9 @@ export function levelFindings(release: string, levels: ReadonlyMap<string, numbe
     const known = releaseOf(NEWEST_RELEASED_LEVEL)
     return [
       note(
-        `Apache Kafka ${release} is newer than the ${known} that this Samsa knows. The way back ` +
-          'stays open as long as no feature level is raised.',
+        `Apache Kafka ${release} is newer than ${known}, the latest release that this ` +
+          'version of Samsa supports. You can move back to Samsa as long as you do not ' +
+          'upgrade any feature level.',
       ),
     ]
   }
@@ -79,8 +80,9 @@ export function levelFindings(release: string, levels: ReadonlyMap<string, numbe
   if (level > newest) {
     return [
       obstacle(
-        `The cluster is at level ${nameOfLevel(level) ?? level}, which cannot be lowered, and Apache ` +
-          `Kafka ${release} ends at ${nameOfLevel(newest)}: take Apache Kafka ${releaseOf(level)}.`,
+        `The cluster has metadata.version ${nameOfLevel(level) ?? level}, which cannot be ` +
+          `downgraded, but Apache Kafka ${release} supports only up to ` +
+          `${nameOfLevel(newest)}. Use Apache Kafka ${releaseOf(level)}.`,
       ),
     ]
   }
@@ -88,8 +90,8 @@ export function levelFindings(release: string, levels: ReadonlyMap<string, numbe
     const { since = 0, needs = since } = FEATURE_LEVELS.get(feature)?.[found] ?? {}
     if (needs <= newest) return []
     return obstacle(
-      `The cluster has ${feature} ${found}, which Apache Kafka ${release} does not: take Apache ` +
-        `Kafka ${releaseOf(needs)}.`,
+      `The cluster uses ${feature} ${found}, which Apache Kafka ${release} does not ` +
+        `support. Use Apache Kafka ${releaseOf(needs)}.`,
     )
   })
 }
@@ -100,7 +102,8 @@ export function absenceFindings(
   moving: readonly number[],
   nodeCount: number,
 ): Finding[] {
-  if (nodeCount === 1) return [note('The only node stops for a moment: clients wait meanwhile.')]
+  if (nodeCount === 1)
+    return [note('The cluster has only one node, so clients must wait while it restarts.')]
   const concerned = survey.partitions.filter(({ replicas, leaving = [] }) =>
     [...replicas, ...leaving].some((id) => moving.includes(id)),
   )
@@ -113,24 +116,24 @@ export function absenceFindings(
   if (alone.length > 0) {
     findings.push(
       risk(
-        `Topics with one replica are offline while their node moves: ${topicsOf(alone)}. ` +
-          'kafka-reassign-partitions.sh gives them more.',
+        'These topics have only one replica and will be offline while its node restarts: ' +
+          `${topicsOf(alone)}. Use kafka-reassign-partitions.sh to add replicas.`,
       ),
     )
   }
   if (tight.length > 0) {
     findings.push(
       risk(
-        'Topics whose min.insync.replicas needs every replica take no writes with acks=all while ' +
-          `a node moves: ${topicsOf(tight)}.`,
+        'These topics will reject writes with acks=all while a node restarts, because ' +
+          `min.insync.replicas requires all of their replicas: ${topicsOf(tight)}.`,
       ),
     )
   }
   if (survey.voters.length < 3 && survey.voters.some((id) => moving.includes(id))) {
     findings.push(
       risk(
-        'With fewer than three voters no leader can change while one of them moves: ' +
-          'samsa cluster add --voter starts another.',
+        'The controller quorum has fewer than three voters, so no partition leader can be ' +
+          "elected while a voter restarts. Run 'samsa cluster add --voter' to add one.",
       ),
     )
   }
@@ -141,8 +144,8 @@ export function hiddenFindings({ hidden }: Survey): Finding[] {
   if (hidden.length === 0) return []
   return [
     risk(
-      `This user may not describe ${listed(hidden)}, so nothing shows how their replicas stand: ` +
-        'name a user with more rights in --command-config.',
+      `Cannot check the replicas of ${listed(hidden)}, because this user lacks the Describe ` +
+        'permission. Use --command-config to authenticate as a user who has it.',
     ),
   ]
 }
@@ -158,8 +161,9 @@ export function memoryFindings(heapBytes: number, count: number, freeBytes: numb
   if (needed <= freeBytes) return []
   return [
     risk(
-      `Apache Kafka needs about ${size(needed)} of memory for ${count === 1 ? 'this node' : `${count} nodes`}, ` +
-        `and ${size(freeBytes)} are free: KAFKA_HEAP_OPTS=-Xmx400M makes each smaller.`,
+      `Apache Kafka needs about ${size(needed)} of memory for ` +
+        `${count === 1 ? 'this node' : `${count} nodes`}, but only ${size(freeBytes)} is ` +
+        'free. Set KAFKA_HEAP_OPTS=-Xmx400M to use a smaller heap.',
     ),
   ]
 }
@@ -169,8 +173,8 @@ export function diskFindings(directory: string, usableBytes: number): Finding[] 
   if (usableBytes >= LEAST_DISK_BYTES) return []
   return [
     obstacle(
-      `The disk of ${directory} has ${size(usableBytes)} left, and Apache Kafka ends on a full ` +
-        `one: make room for at least ${size(LEAST_DISK_BYTES)}.`,
+      `The disk that holds ${directory} has only ${size(usableBytes)} free, and Apache ` +
+        `Kafka exits when its disk is full. At least ${size(LEAST_DISK_BYTES)} must be free.`,
     ),
   ]
 }

@@ -142,7 +142,10 @@ export function toSamsa(place: Place): Goal {
       [...levels]
         .filter(([feature, level]) => !isFeatureSupported(feature, level))
         .map(([feature, level]) =>
-          obstacle(`The cluster has ${feature} ${level} now, which this Samsa does not know.`),
+          obstacle(
+            `The cluster now uses ${feature} ${level}, which this version of Samsa does not ` +
+              'support.',
+          ),
         ),
     prepare: () => Promise.resolve({}),
   }
@@ -174,16 +177,16 @@ function editFindings(place: Place, plan: ClusterPlan, moving: readonly number[]
   if (ofIdentity.length > 0) {
     return [
       obstacle(
-        `Samsa's own settings differ from ${named(ofIdentity)}: change that back, or stop the ` +
-          'node and let samsa start read the file.',
+        `These settings were edited and differ from Samsa's own: ${named(ofIdentity)}. ` +
+          "Revert the edits, or stop the node and pass the edited file to 'samsa start'.",
       ),
     ]
   }
   if (edits.length === 0) return []
   return [
     risk(
-      `Samsa goes on with its own settings, which differ from ${named(edits)}. --set changes ` +
-        'them when no launcher runs.',
+      `These settings were edited, but Samsa will use its own values: ${named(edits)}. To ` +
+        'keep the edits, pass them with --set while no launcher is running.',
     ),
   ]
 }
@@ -201,8 +204,8 @@ export function toHost(place: Place, asking: Omit<Asking, 'bootstrap'>, host: st
       if (ofApache.length > 0) {
         findings.push(
           obstacle(
-            `Apache Kafka runs ${nodesNamed(ofApache)}, with settings that Samsa does not change: ` +
-              'samsa cluster hand-over --back comes first.',
+            `Apache Kafka runs ${nodesNamed(ofApache)}, and Samsa does not change its ` +
+              "settings. Run 'samsa cluster hand-over --back' first.",
           ),
         )
       }
@@ -212,7 +215,12 @@ export function toHost(place: Place, asking: Omit<Asking, 'bootstrap'>, host: st
     checkLevels: (levels) =>
       (levels.get(KRAFT_VERSION) ?? 0) > 0
         ? []
-        : [note('The metadata log will name the voters (kraft.version 1), for good.')],
+        : [
+            note(
+              'The cluster will switch to a dynamic controller quorum (kraft.version 1). This ' +
+                'cannot be undone.',
+            ),
+          ],
     async prepare(plan) {
       // The voters of a static quorum would keep looking for each other at their old addresses.
       await nameVoters({ ...asking, bootstrap: nodeIds(plan).map((id) => clientAddress(plan, id)) })
@@ -226,6 +234,10 @@ async function hostFindings(network: Network, host: string): Promise<Finding[]> 
     await (await network.listen({ host, port: 0 }, () => undefined)).close()
     return []
   } catch (error) {
-    return [obstacle(`${host} is no name or address of this machine (${codeOf(error)}).`)]
+    return [
+      obstacle(
+        `Cannot listen on ${host} (${codeOf(error)}). Use a host name or address of this machine.`,
+      ),
+    ]
   }
 }

@@ -1,6 +1,7 @@
-// The files of a move to other machines: settings of the new nodes, reassignments, and shell
-// scripts around Apache Kafka's own tools. Each script may be run again after an interruption.
-// Knows nothing of the launcher: the old nodes come with the commands that stop them.
+// Generates the files for a migration to other machines: properties of the new nodes,
+// reassignments, and shell scripts that call Apache Kafka's tools. Every script can be run again
+// after an interruption. This file does not depend on the launcher, because the caller supplies the
+// commands that stop the old nodes.
 import type { Address } from '../../../net/network.ts'
 import { posixWord } from '../../platform/shell.ts'
 import { size } from '../../log/print.ts'
@@ -12,13 +13,16 @@ import { nodesNamed } from './survey.ts'
 export interface MovingNode {
   readonly id: number
   readonly address: Address
-  /** undefined: it has no vote. */
+  /** The controller address, or undefined if the node is not a voter. */
   readonly controller: Address | undefined
 }
 
 export interface OldNode extends MovingNode {
   readonly directoryId: string
-  /** A shell command that returns when it has ended, also where it had before. */
+  /**
+   * A shell command that stops the node and waits for it. It also succeeds if the node has already
+   * stopped.
+   */
   readonly stop: string
 }
 
@@ -28,22 +32,22 @@ export interface Move {
   readonly release: string
   readonly oldNodes: readonly OldNode[]
   readonly newNodes: readonly MovingNode[]
-  /** Of one old node. */
+  /** The settings of one old node, used as the template for the new nodes. */
   readonly settings: ApacheSettings
   readonly steps: readonly ReassignmentStep[]
-  /** The metadata log names the voters already. */
+  /** The cluster already has a dynamic quorum (kraft.version 1). */
   readonly hasNamedVoters: boolean
-  /** Its level lets brokers refuse new partitions. */
+  /** The cluster's metadata.version supports cordoning, which keeps new partitions off a broker. */
   readonly canCordon: boolean
-  /** How the tools log in, as an absolute path. */
+  /** The absolute path of the client properties with which the tools authenticate. */
   readonly clientFile: string | undefined
   /** Absolute path of the file that keeps the old nodes from starting again. */
   readonly retirementMarker: string
-  /** A shell command for the very end. */
+  /** The shell command that runs last. */
   readonly end: string
 }
 
-/** By name. */
+/** Returns the content of each file, keyed by file name. */
 export function moveFiles(move: Move): Map<string, string> {
   const files = new Map([
     ['README.txt', readMe(move)],
@@ -63,7 +67,7 @@ export function moveFiles(move: Move): Map<string, string> {
   return files
 }
 
-/** What a later plan has to remove. */
+/** Matches the generated files that may be obsolete when the plan is written again. */
 export const MOVE_FILE = /^(step\d+\.json|2-node\d+\.sh|node\d+\.properties)$/
 
 function stepFile(index: number): string {
@@ -78,12 +82,12 @@ function idsOf(nodes: readonly MovingNode[]): number[] {
   return nodes.map(({ id }) => id)
 }
 
-/** The commands in their order, for the README and the terminal. */
+/** Lists the commands in the order in which to run them, for the README and the terminal. */
 export function stepsText({ newNodes, steps }: Move): string {
   const count = steps.reduce((sum, { partitions }) => sum + partitions.length, 0)
   const bytes = steps.reduce((sum, step) => sum + step.bytes, 0)
   const rows = [
-    ['sh 1-prepare.sh', 'here: lets the voters change, for good'],
+    ['sh 1-prepare.sh', 'here: enables the dynamic quorum (cannot be undone)'],
     ...newNodes.map(({ id, address }) => [
       `sh 2-node${id}.sh`,
       `on ${address.host}: starts node ${id}`,
@@ -93,7 +97,7 @@ export function stepsText({ newNodes, steps }: Move): string {
       `here: moves ${counted(count, 'partition')}, ${size(bytes)}, in ${counted(steps.length, 'step')}`,
     ],
     ['(your clients)', `bootstrap.servers=${serversOf(newNodes)}`],
-    ['sh 4-retire.sh', 'here: stops the old nodes and forgets them'],
+    ['sh 4-retire.sh', 'here: stops and unregisters the old nodes'],
   ]
   return rows.map(([command, what]) => `  ${command!.padEnd(18)}  ${what}\n`).join('')
 }
@@ -112,24 +116,27 @@ function readMe(move: Move): string {
       ? ''
       : `\nEach new machine needs these files, with a certificate for its own name:\n${lines.join('')}`
   return `Moves cluster ${clusterId} from ${nodesNamed(idsOf(oldNodes))}
-to ${nodesNamed(idsOf(newNodes))} while its clients go on.
+to ${nodesNamed(idsOf(newNodes))} while its clients keep running.
 
 Every machine needs Java 17, an unpacked Apache Kafka ${release} or later, and a copy
-of this folder. The data of a new node lies in that copy, unless you change
-log.dirs in its settings first. All machines have to reach these addresses:
+of this folder. A new node stores its data in that copy, unless you first change
+log.dirs in its properties file. All machines must be able to reach these addresses:
 ${[...oldNodes, ...newNodes].map((node) => `  node ${node.id}: ${portsOf(node)}\n`).join('')}${secrets}
-In this order, with KAFKA=/the/folder/of/apache-kafka in the environment:
+Set the environment variable KAFKA to the Apache Kafka directory, then run in order:
 ${stepsText(move)}
-Every script can be run again after an interruption. Before the last one the
-old nodes still run, and partitions can go back to them.
+Every script can be run again after an interruption. Until you run 4-retire.sh,
+the old nodes keep running and partitions can be moved back to them.
 
-Clients that run follow the move. One that starts after the last script and
-knows only the old addresses cannot connect: change bootstrap.servers before.
+Running clients follow the migration automatically. A client that starts after
+4-retire.sh and knows only the old addresses cannot connect, so update
+bootstrap.servers before you run that script.
 
-Partitions are copied at 50 MB/s for each node; THROTTLE=BYTES sets another
-rate. Where topics were made or deleted since, write the plan again: it leaves
-out what has moved. Never start the old nodes after the last script: it marks
-their directory, so that samsa cluster start refuses to.
+Replication is throttled to 50 MB/s per node. Set THROTTLE to another rate in
+bytes per second. If topics were created or deleted after this plan was written,
+write it again. The new plan skips partitions that have already moved.
+
+Never start the old nodes after 4-retire.sh. The script marks their directory,
+so that samsa cluster start rejects it.
 `
 }
 
@@ -142,7 +149,8 @@ function nodeSettings(move: Move, { id, address, controller }: MovingNode): stri
   for (const name of OF_ONE_NODE) settings.delete(name)
   const listeners = [`PLAINTEXT://${addressText(address)}`]
   if (controller !== undefined) listeners.push(`CONTROLLER://${addressText(controller)}`)
-  // Old and new ones: a controller that knows only dead addresses cannot find the others.
+  // List both old and new voters, because a controller that knows only dead addresses cannot find
+  // the quorum.
   const voters = [...move.newNodes, ...move.oldNodes].flatMap((node) => node.controller ?? [])
   const own = new Map([
     ['process.roles', controller === undefined ? 'broker' : 'broker,controller'],
@@ -163,16 +171,16 @@ const OF_ONE_NODE = [
   'log.dir',
 ]
 
-/** Options are those that every release since 4.0 takes. */
+/** Returns tools.sh. It uses only options that every Apache Kafka release since 4.0 accepts. */
 function toolsScript({ oldNodes, newNodes, clientFile }: Move): string {
-  return `# Read by the other scripts.
+  return `# Shared functions for the other scripts.
 : "\${KAFKA:?set it to the folder of an unpacked Apache Kafka}"
 OLD=${posixWord(serversOf(oldNodes))}
 NEW=${posixWord(serversOf(newNodes))}
-# A file of client properties, where the cluster asks for a login.
+# The client properties file, if the cluster requires authentication.
 CLIENT=\${CLIENT-${posixWord(clientFile ?? '')}}
 
-# tool NAME WORDS...: one of Apache Kafka's tools, at $SERVERS.
+# tool NAME ARGS...: runs one of Apache Kafka's tools against $SERVERS.
 tool() {
   name=$1
   shift
@@ -184,7 +192,7 @@ tool() {
   fi
 }
 
-# patiently WORDS...: again while it fails, as during an election or another change of the voters.
+# patiently COMMAND...: retries the command, which can fail during an election or a quorum change.
 patiently() {
   tries=30
   until "$@"; do
@@ -194,13 +202,13 @@ patiently() {
   done
 }
 
-# Sets $voters to the line that names them.
+# Sets $voters to the line that lists the current voters.
 find_voters() {
   voters=$(tool metadata-quorum describe --status) || return 1
   voters=$(echo "$voters" | grep '^CurrentVoters')
 }
 
-# votes ID, after find_voters.
+# votes ID: succeeds if the node is a voter. Call find_voters first.
 votes() { echo "$voters" | grep -q "\\"id\\": *$1,"; }
 `
 }
@@ -211,9 +219,13 @@ function script(about: string, servers: string, body: string): string {
 
 function prepareScript({ hasNamedVoters }: Move): string {
   const body = hasNamedVoters
-    ? 'echo "The voters of this cluster can change already."\n'
+    ? 'echo "This cluster already has a dynamic controller quorum."\n'
     : 'tool features upgrade --feature kraft.version=1\n'
-  return script('Lets the metadata log name the voters. There is no way back.', '$OLD', body)
+  return script(
+    'Enables the dynamic controller quorum (kraft.version 1). This cannot be undone.',
+    '$OLD',
+    body,
+  )
 }
 
 function nodeScript(
@@ -235,12 +247,12 @@ if ! has_joined; then
   "$KAFKA/bin/kafka-storage.sh" format --ignore-formatted --config ${file} \\
     --cluster-id=${posixWord(clusterId)}${controller === undefined ? '' : ' --no-initial-controllers'}
   ${login}LOG_DIR=$PWD/node${id}-logs "$KAFKA/bin/kafka-server-start.sh" -daemon "$PWD/${file}"
-  patiently has_joined || { echo "Node ${id} has not joined: see node${id}-logs." >&2; exit 1; }
+  patiently has_joined || { echo "Node ${id} has not joined the cluster. See node${id}-logs." >&2; exit 1; }
 fi
-echo Node ${id} runs at ${own}.
+echo Node ${id} is running at ${own}.
 `
   const vote = `
-# The tool reads the node and its login from one file.
+# The tool reads the node's settings and the credentials from a single file.
 both=$(mktemp)
 trap 'rm -f "$both"' EXIT
 cat ${file} \${CLIENT:+"$CLIENT"} >"$both"
@@ -251,7 +263,7 @@ get_vote() {
       --command-config "$both" add-controller
 }
 patiently get_vote
-echo Node ${id} votes.
+echo Node ${id} has joined the controller quorum.
 `
   const about = `On ${address.host}: formats the directory of node ${id} and starts it.`
   return script(about, '$OLD', controller === undefined ? start : start + vote)
@@ -271,12 +283,12 @@ done
   const body = `move() {
   told=$(tool reassign-partitions --execute --additional --reassignment-json-file "$1" \\
     --throttle "\${THROTTLE:-50000000}") || { echo "$told" >&2; exit 1; }
-  # The last --verify takes the throttle away. A broker may hear of the end a moment late.
+  # The last --verify removes the throttle. A broker may see the completion a moment late.
   doubts=0
   while :; do
     told=$(tool reassign-partitions --verify --reassignment-json-file "$1") || true
     if left=$(echo "$told" | grep -c 'still in progress'); then
-      echo "  $left still on their way"
+      echo "  $left still being moved"
     elif echo "$told" | grep -q 'is complete' && ! echo "$told" | grep -q 'rather than'; then
       return
     else
@@ -298,8 +310,9 @@ function retireScript({ oldNodes, newNodes, retirementMarker, end }: Move): stri
   let voting = newVoters.length + oldNodes.filter(({ controller }) => controller).length
   const retired = oldNodes.map(({ id, controller, directoryId, stop }) => {
     const unvote = `patiently take_vote ${id} ${posixWord(directoryId)}\n`
-    // A controller of Apache Kafka that loses its vote while it runs may not find the others. Of
-    // two voters both have to run, though.
+    // Stop a controller before removing it from the quorum, because an Apache Kafka controller that
+    // is removed while running may not find the others. With only two voters, however, both must be
+    // running for the removal.
     const leave =
       controller === undefined
         ? `${stop}\n`
@@ -310,12 +323,12 @@ function retireScript({ oldNodes, newNodes, retirementMarker, end }: Move): stri
   })
   const body = `topics=$(tool topics --describe)
 if echo "$topics" | grep -E 'Replicas: ([0-9]+,)*(${idsOf(oldNodes).join('|')})(,|[[:space:]]|$)' >&2; then
-  echo 'These partitions are still on old nodes: write the plan again, and run 3-partitions.sh.' >&2
+  echo 'These partitions are still on old nodes. Write the plan again and run 3-partitions.sh.' >&2
   exit 1
 fi
 patiently find_voters
 for id in ${newVoters.join(' ')}; do
-  votes "$id" || { echo "Node $id has no vote yet: run 2-node$id.sh on its machine." >&2; exit 1; }
+  votes "$id" || { echo "Node $id is not a voter yet. Run 2-node$id.sh on its machine." >&2; exit 1; }
 done
 
 # samsa cluster does not start nodes in a directory with this file.
@@ -333,5 +346,9 @@ forget() {
 
 ${retired.join('')}${end}
 `
-  return script('Stops the old nodes, takes their votes and forgets them.', '$NEW', body)
+  return script(
+    'Stops the old nodes, removes them from the controller quorum and unregisters them.',
+    '$NEW',
+    body,
+  )
 }

@@ -46,12 +46,14 @@ export function machinesIn(text: string): Address[] {
     const [, host = each.trim(), digits] = /^([^:]+|\[.+\]):(\d+)$/.exec(each.trim()) ?? []
     const port = Number(digits ?? DEFAULT_PORT)
     if (port >= 1 && port <= LAST_PORT) return { host: hostIn('--plan', host), port }
-    throw usageFailure(`--plan has '${each}': allowed is a port from 1 to ${LAST_PORT}.`)
+    throw usageFailure(`Invalid value '${each}' in --plan: expected a port from 1 to ${LAST_PORT}.`)
   })
   const taken = machines.flatMap((each) => [each, controllerOn(each)]).map(addressText)
   const twice = taken.find((address, i) => taken.indexOf(address) !== i)
   if (twice === undefined) return machines
-  throw usageFailure(`--plan needs ${twice} for two nodes: give each its own machine or port.`)
+  throw usageFailure(
+    `Two nodes in --plan would both listen on ${twice}. Give each node its own machine or port.`,
+  )
 }
 
 function controllerOn({ host, port }: Address): Address {
@@ -80,8 +82,8 @@ export function moveFindings(
   if (isLocal && newNodes.some(({ address }) => !isLoopback(address.host))) {
     findings.push(
       obstacle(
-        'The nodes listen where other machines do not reach them. First give them a name of this ' +
-          'machine: samsa cluster hand-over --host NAME',
+        'The nodes listen on a loopback address, which other machines cannot reach. First ' +
+          'move them to a host name of this machine: samsa cluster hand-over --host NAME',
       ),
     )
   }
@@ -93,34 +95,50 @@ export function moveFindings(
   if (copies > newNodes.length) {
     findings.push(
       obstacle(
-        `Partitions have ${copies} replicas, and --plan names ${newNodes.length} for them: name ` +
-          'more machines.',
+        `The partitions need ${copies} replicas, but the number of machines in --plan is ` +
+          `${newNodes.length}. List more machines.`,
       ),
     )
   }
   if (levelAtStart(KRAFT_VERSION, survey.levels.get(METADATA_VERSION) ?? 0) === 0) {
     findings.push(
-      obstacle('Voters change from level 3.9 on: kafka-features.sh upgrade --release-version 3.9'),
+      obstacle(
+        'Changing the controller quorum requires metadata.version 3.9 or later. Upgrade with: ' +
+          'kafka-features.sh upgrade --release-version 3.9',
+      ),
     )
   }
   const old = nodeIds(plan).flatMap((id) => [clientAddress(plan, id), controllerAddress(plan, id)])
   const taken = newNodes
     .flatMap(({ address }) => [address, controllerOn(address)].map(addressText))
     .find((address) => old.some((each) => addressText(each) === address))
-  if (taken !== undefined) findings.push(obstacle(`An old node listens at ${taken}.`))
+  if (taken !== undefined)
+    findings.push(
+      obstacle(`An existing node already listens on ${taken}. Choose another port in --plan.`),
+    )
   if (plan.secure !== undefined) {
     findings.push(
       risk(
-        `The new nodes get no ${SECURE_LISTENER} listener, because the certificate of --secure does not ` +
-          'name them. Add it to `listeners` in their properties files, with their own certificates.',
+        `The new nodes will have no ${SECURE_LISTENER} listener, because the certificate of ` +
+          '--secure does not include their host names. Add it to `listeners` in their ' +
+          'properties files, with their own certificates.',
       ),
     )
   }
   if (plan.hosts !== undefined) {
-    findings.push(risk('The nodes have different addresses: a change of --host has not ended.'))
+    findings.push(
+      risk(
+        'The nodes listen on different hosts, because a hand-over with --host has not finished.',
+      ),
+    )
   }
   if (newNodes.length > 1 && survey.partitions.some(({ replicas }) => replicas.length === 1)) {
-    findings.push(note('Topics with one replica keep one. The step files can name more.'))
+    findings.push(
+      note(
+        'Topics with one replica will still have only one. To add replicas, edit the step*.json ' +
+          'files.',
+      ),
+    )
   }
   return findings
 }
@@ -174,7 +192,9 @@ export function moveOf(place: Place, plan: ClusterPlan, survey: Survey, wishes: 
 function directoryIdOf({ fs, directory }: Place, id: number): string {
   const found = readMetaProperties(fs, dataDirectory(directory, id))
   if (typeof found === 'object' && found.directoryId !== undefined) return found.directoryId
-  throw new StartFailure(`${dataDirectory(directory, id)} has no meta.properties with its id.`)
+  throw new StartFailure(
+    `Cannot read the directory ID from meta.properties in ${dataDirectory(directory, id)}.`,
+  )
 }
 
 /**

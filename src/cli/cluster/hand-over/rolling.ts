@@ -41,8 +41,8 @@ export async function clusterFindings(
   if (byHand.length > 0) {
     return [
       obstacle(
-        `An Apache Kafka that was started by hand runs ${nodesNamed(byHand)}: stop it, and ` +
-          `samsa cluster restart ${byHand[0]} gives the node back to the launcher.`,
+        `A manually started Apache Kafka is running ${nodesNamed(byHand)}. Stop it, then ` +
+          `run 'samsa cluster restart ${byHand[0]}' to return the node to the launcher.`,
       ),
     ]
   }
@@ -69,7 +69,7 @@ export async function roll(on: Rolling, goal: Goal, chosen: readonly number[]): 
       const node = next
       on.tell(
         { event: 'moving', node, to: goal.name, step, of: count },
-        `Node ${node} goes to ${goal.name} (${step} of ${count}) ...`,
+        `Moving node ${node} to ${goal.name} (${step} of ${count}) ...`,
       )
       const wish = await prepared(on, goal, node)
       await on.send({ name: 'swap', node, ...wish })
@@ -82,8 +82,8 @@ export async function roll(on: Rolling, goal: Goal, chosen: readonly number[]): 
     const again = `samsa cluster hand-over ${[goal.words, ...chosen].join(' ')}`
     const stand =
       left().length === 0
-        ? `All have gone to ${goal.name}; samsa cluster status shows how they are.`
-        : `Left to move: ${nodesNamed(left())}. This goes on from there:\n  ${again}`
+        ? `All nodes have moved to ${goal.name}. Run 'samsa cluster status' to check them.`
+        : `Left to move: ${nodesNamed(left())}. To resume, run:\n  ${again}`
     throw new StartFailure(`${error.message}\n${stand}`, error.exitCode, error.cause)
   }
 }
@@ -95,7 +95,9 @@ async function prepared(on: Rolling, goal: Goal, id: number): Promise<Partial<Co
     const code = codeOf(error)
     if (code !== 'ENOSPC' && code !== 'EACCES' && code !== 'EROFS' && code !== 'EDQUOT') throw error
     const why = code === 'ENOSPC' ? 'the disk is full' : code
-    throw new StartFailure(`${on.directory} cannot be written (${why}); node ${id} runs as before.`)
+    throw new StartFailure(
+      `Cannot write to ${on.directory} (${why}). Node ${id} is still running unchanged.`,
+    )
   }
 }
 
@@ -129,7 +131,9 @@ async function nextNode(
     const now = clock.monotonic()
     if (lack !== last.lack) last = { lack, since: now }
     if (now - last.since >= PATIENCE_MS) {
-      throw new StartFailure(`Nothing has changed for ${PATIENCE_MS / 60_000} minutes: ${lack}`)
+      throw new StartFailure(
+        `The hand-over made no progress for ${PATIENCE_MS / 60_000} minutes: ${lack}`,
+      )
     }
     if (lack !== told.lack && now - told.at >= TELL_MS) {
       told = { lack, at: now }
@@ -150,6 +154,7 @@ export async function statusOf({ send }: Pick<Rolling, 'send'>): Promise<Launche
   const status = (await send({ name: 'status' })) as LauncherStatus
   if (status.nodes.every(({ program }) => program !== undefined)) return status
   throw new StartFailure(
-    'The launcher is of an earlier Samsa: stop the cluster and start it again.',
+    'The running launcher is from an earlier version of Samsa. Stop the cluster and start ' +
+      'it again.',
   )
 }

@@ -55,7 +55,7 @@ export async function standingOf(
     })
   } catch (error) {
     if (!isOfCluster(error)) throw error
-    return { lack: `a node does not answer (${error.message}).` }
+    return { lack: `a node is not responding (${error.message}).` }
   }
 }
 
@@ -68,8 +68,9 @@ export function downIn({ nodes }: LauncherStatus): string | undefined {
   if (node === undefined) return undefined
   const { id, state } = node
   if (state === 'starting' || state === 'stopping') return `node ${id} is ${state}.`
-  if (state === 'paused') return `node ${id} is paused: samsa cluster resume ${id} lets it go on.`
-  return `node ${id} does not run: samsa cluster restart ${id} starts it.`
+  if (state === 'paused')
+    return `node ${id} is paused. Run 'samsa cluster resume ${id}' to resume it.`
+  return `node ${id} is not running. Run 'samsa cluster restart ${id}' to start it.`
 }
 
 async function replicaLack(
@@ -100,7 +101,7 @@ async function quorumStanding(
     ({ logEndOffset }) => logEndOffset < quorum.highWatermark,
   )
   if (behind !== undefined)
-    return { lack: `voter ${behind.replicaId} is behind with the metadata.` }
+    return { lack: `controller ${behind.replicaId} has not caught up with the metadata log.` }
   // In a dynamic quorum, a voter that has moved reports its new address to the leader.
   const unheard = nodes.find(({ id, address }) => {
     if (newHost === undefined || parseAddress(address).host !== newHost) return false
@@ -191,8 +192,8 @@ export async function surveyOf(reach: Reach, status: LauncherStatus): Promise<Su
   } catch (error) {
     if (!isOfCluster(error)) throw error
     throw new StartFailure(
-      `The cluster cannot be asked (${error.message}). Where it has logins, --command-config ` +
-        'names a user who may describe the cluster and all topics.',
+      `Cannot query the cluster (${error.message}). If it requires authentication, use ` +
+        '--command-config with a user who may describe the cluster and all topics.',
       1,
       error,
     )
