@@ -16,6 +16,7 @@ export interface OptionDeclaration {
 
 export interface CommandDeclaration {
   readonly name: string
+  /** One or more sentences, without the final period. */
   readonly summary: string
   /** Operands as the help shows them: `TOPIC`, `[FILE]`. */
   readonly operands: readonly string[]
@@ -115,20 +116,30 @@ function checkOperands(declaration: CommandDeclaration, operands: readonly strin
 
 const USAGE = 'Usage: '
 
-/** Returns the help text of a command, including the final line break. */
-export function helpOf(declaration: CommandDeclaration): string {
-  const { name, summary, operands, actions, options, examples } = declaration
-  const rows = Object.entries(options).map(([option, { short, value, type, doc }]) => {
+/** Returns each option as the help shows it, such as `-p, --port N`, with its description. */
+export function optionRows({ options }: CommandDeclaration): (readonly [string, string])[] {
+  return Object.entries(options).map(([option, { short, value, type, doc }]) => {
     const names = `${short ? `-${short}, ` : ''}--${option}`
-    return [type === 'boolean' ? names : `${names} ${value ?? 'VALUE'}`, doc] as const
+    return [type === 'boolean' ? names : `${names} ${value ?? 'VALUE'}`, doc]
   })
+}
+
+/** Returns the usage line of a command, such as `samsa consume TOPIC [OPTIONS]`. */
+export function usageOf({ name, operands, options }: CommandDeclaration): string {
   // Arguments after `--` are not options of this command.
   const optionsAt = operands.includes('--') ? operands.indexOf('--') : operands.length
-  const shown = rows.length > 0 ? operands.toSpliced(optionsAt, 0, '[OPTIONS]') : operands
-  const usage = ['samsa', name, ...shown].join(' ')
-  const usageLines = wrapped(usage, TERMINAL_COLUMNS - USAGE.length)
+  const hasOptions = Object.keys(options).length > 0
+  const shown = hasOptions ? operands.toSpliced(optionsAt, 0, '[OPTIONS]') : operands
+  return ['samsa', name, ...shown].join(' ')
+}
+
+/** Returns the help text of a command, including the final line break. */
+export function helpOf(declaration: CommandDeclaration): string {
+  const { summary, actions, examples } = declaration
+  const rows = optionRows(declaration)
+  const usageLines = wrapped(usageOf(declaration), TERMINAL_COLUMNS - USAGE.length)
   const usageText = usageLines.join(`\n${' '.repeat(USAGE.length)}`)
-  const parts = [`${wrapped(summary).join('\n')}\n\n${USAGE}${usageText}\n`]
+  const parts = [`${wrapped(`${summary}.`).join('\n')}\n\n${USAGE}${usageText}\n`]
   if (actions) parts.push(`Actions:\n${columns(Object.entries(actions))}`)
   if (rows.length > 0) parts.push(`Options:\n${columns(rows)}`)
   if (examples) parts.push(`Examples:\n${examples.map((line) => `  ${line}\n`).join('')}`)

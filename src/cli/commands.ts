@@ -17,7 +17,7 @@ interface Command {
   readonly declaration?: () => Promise<CommandDeclaration>
 }
 
-const COMMANDS: readonly Command[] = [
+export const COMMANDS: readonly Command[] = [
   {
     name: 'start',
     summary: 'Start a broker in the foreground',

@@ -31,19 +31,22 @@ test('options, repeated options and operands are found in any order', () => {
 })
 
 test.each([
-  [['x', '--spead', '3'], 'samsa sail has no option --spead: did you mean --speed?'],
-  [['x', '--toString'], 'samsa sail has no option --toString: see samsa sail --help.'],
-  [['x', '--speed'], '--speed needs a value: KNOTS.'],
-  [['x', '--speed', '--night'], '--speed needs a value: KNOTS.'],
-  [['x', '--night=1'], '--night takes no value.'],
-  [[], 'samsa sail needs TO: see samsa sail --help.'],
+  [['x', '--spead', '3'], 'Unknown option --spead for samsa sail. Did you mean --speed?'],
+  [
+    ['x', '--toString'],
+    "Unknown option --toString for samsa sail. Run 'samsa sail --help' for usage.",
+  ],
+  [['x', '--speed'], 'Option --speed requires a value (KNOTS).'],
+  [['x', '--speed', '--night'], 'Option --speed requires a value (KNOTS).'],
+  [['x', '--night=1'], 'Option --night does not take a value.'],
+  [[], "Missing argument TO. Run 'samsa sail --help' for usage."],
 ])('%j is refused in one sentence', (words, sentence) => {
   expect(() => parseArguments(declaration, words)).toThrow(sentence)
 })
 
 test('an operand too many is named', () => {
   const closed = { ...declaration, operands: ['[TO]'] } as const
-  expect(() => parseArguments(closed, ['a', 'b'])).toThrow("what to do with 'b'")
+  expect(() => parseArguments(closed, ['a', 'b'])).toThrow("Unexpected argument 'b'")
 })
 
 test('the help shows usage and aligned options', () => {

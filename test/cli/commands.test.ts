@@ -14,7 +14,7 @@ test('an unknown command exits with 2 and the nearest name', async () => {
   expect(await runCommand(context, ['confg'])).toBe(2)
   expect(context.printed).toEqual({
     out: '',
-    error: "samsa: There is no command 'confg': did you mean config?\n",
+    error: "samsa: Unknown command 'confg'. Did you mean config?\n",
   })
 })
 
@@ -65,14 +65,14 @@ test('a file in an unknown encoding is one sentence that says how to save it', a
   context.addFile('/server.properties', 'node.id=3\0')
   expect(await runCommand(context, ['config', '/server.properties'])).toBe(2)
   expect(context.printed.error).toBe(
-    'samsa: Cannot read /server.properties: its encoding is none of UTF-8, UTF-16 and Latin-1: save it as UTF-8.\n',
+    'samsa: Cannot read /server.properties: its encoding is not UTF-8, UTF-16 or Latin-1. Save it as UTF-8.\n',
   )
 })
 
 test('a file that is not there is one sentence and exit code 2', async () => {
   const context = fakeContext()
   expect(await runCommand(context, ['config', '/nowhere'])).toBe(2)
-  expect(context.printed.error).toBe('samsa: Cannot read /nowhere: there is no such file.\n')
+  expect(context.printed.error).toBe('samsa: Cannot read /nowhere: no such file.\n')
 })
 
 test('the help of every command and tool fits into 80 columns', async () => {

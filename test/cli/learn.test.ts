@@ -101,7 +101,9 @@ test('a site has the lessons that it counts, with the translations beside them',
   context.addFile('/class/mine.fr.md', '# Le mien\n## Fais-le\nenglish: outdated\nTexte.')
   context.addFile('/class/fr.txt', 'language: Français\nWrite\n  Écrire')
   expect(await learn(context, ['--site', '/site', '/class/mine.md', '/class/fr.txt'])).toBe(0)
-  expect(context.printed.out).toMatch(/^\/site: the lab with 2 lessons\n[^]*<iframe .*mine&embed/)
+  expect(context.printed.out).toMatch(
+    /^Exported the lab with 2 lessons to \/site\n[^]*<iframe .*mine&embed/,
+  )
   expect(context.printed.error).toMatch(/mine\.fr\.md lacks ## Do it \(english: \w+\)/)
   expect(context.fs.readdir('/site')).toHaveLength(6)
   expect(readText(context, `/site/${NOTICES}`)).toBe(NOTICES)
@@ -111,9 +113,13 @@ test('a site has the lessons that it counts, with the translations beside them',
 })
 
 test.for([
-  ['/bad.md', '# Mine\n## Do it\ndo: fly', /^[/\\]bad\.md is no lesson\. Line 3: /],
-  ['/01-log.de.md', 'Nur Text', /^[/\\]01-log\.de\.md is no lesson\. .*title/],
-  ['/fr.txt', 'language: Français\n  Écrire', /^[/\\]fr\.txt is no phrase book\. Line 2: /],
+  ['/bad.md', '# Mine\n## Do it\ndo: fly', /^[/\\]bad\.md is not a valid lesson\. Line 3: /],
+  ['/01-log.de.md', 'Nur Text', /^[/\\]01-log\.de\.md is not a valid lesson\. .*title/],
+  [
+    '/fr.txt',
+    'language: Français\n  Écrire',
+    /^[/\\]fr\.txt is not a valid phrase book\. Line 2: /,
+  ],
 ] as const)('no site is written with %s', async ([file, text, why]) => {
   const context = withBuiltLab()
   context.addFile(file, text)

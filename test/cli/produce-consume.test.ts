@@ -72,7 +72,10 @@ test('a partition that is not there is named', async () => {
   const { cluster, run } = await start()
   cluster.topic('ages', [0, 0])
   const [code, { printed }] = await run(['consume', 'ages', '--partition', '9'])
-  expect([code, printed.error]).toEqual([2, 'ages has no partition 9: they are 0 to 1.\n'])
+  expect([code, printed.error]).toEqual([
+    2,
+    'Topic ages has no partition 9. Its partitions are 0 to 1.\n',
+  ])
 })
 
 test('what stands before the separator is the key', async () => {
@@ -110,7 +113,7 @@ test.each([['--from-beginning'], ['--follow'], []])(
     const [code, context] = await run(['consume', 'nothing', ...options])
     expect([code, context.printed.error]).toEqual([
       1,
-      'There is no topic nothing: samsa topics list shows those there are, --wait waits for it.\n',
+      "Topic nothing does not exist. Run 'samsa topics list' to see all topics, or use --wait to wait for it.\n",
     ])
     expect([...cluster.topics.keys()]).toEqual([])
   },
@@ -148,7 +151,10 @@ test('produce waits for a dead leader, and not for brokers that all name a wrong
     connect(isDead ? { ...address, port: 1 } : address, ...rest)
   }
   const [code, { printed }] = await run(['produce', 't'], ['a\n'])
-  expect([code, printed.error]).toEqual([0, expect.stringMatching(/again\n1 record sent to t\n$/)])
+  expect([code, printed.error]).toEqual([
+    0,
+    expect.stringMatching(/retrying\n1 record sent to t\n$/),
+  ])
   cluster.advertised = { host: 'kafka', port: 9092 }
   const [misled, other] = await run(['produce', 't'], ['a\n'])
   expect([misled, other.printed.error]).toEqual([
@@ -164,8 +170,8 @@ test('a broker that does not answer is one sentence', async () => {
   const running = runCommand(context, ['topics', 'list', '-b', '127.0.0.1:1'])
   expect(await cluster.run(running)).toBe(1)
   expect(context.printed.error).toBe(
-    'No broker answers at 127.0.0.1:1: start one with samsa start --port 1, ' +
-      'or name another with --bootstrap-server.\n',
+    "No broker is responding at 127.0.0.1:1. Run 'samsa start --port 1' to start one, " +
+      'or pass another address with --bootstrap-server.\n',
   )
 })
 
@@ -178,16 +184,19 @@ test('samsa topics list leaves out what does not belong to anyone', async () => 
 })
 
 test.each([
-  [['topics', 'make', 'x'], /does not know 'make': allowed is list, create, describe or delete/],
-  [['topics', 'toString', 'x'], /does not know 'toString'/],
-  [['topics', 'create'], /needs the name of a topic/],
-  [['topics', 'create', 'x', '--partitions', '0'], /--partitions is '0'/],
-  [['topics', 'create', 'x', '--config', 'retention'], /--config is 'retention'/],
-  [['produce', 'x', '--acks', '2'], /--acks is '2': allowed is all, 1 or 0/],
-  [['produce', 'x', '--compression', 'rar'], /allowed is none, gzip, snappy, lz4, zstd/],
-  [['produce'], /samsa produce needs TOPIC/],
-  [['consume', 'x', '--max', 'many'], /--max is 'many'/],
-  [['consume', 'x', '-b', 'host:port'], /--bootstrap-server is 'host:port'/],
+  [
+    ['topics', 'make', 'x'],
+    /Unknown action 'make' for samsa topics\. Expected list, create, describe or delete/,
+  ],
+  [['topics', 'toString', 'x'], /Unknown action 'toString'/],
+  [['topics', 'create'], /requires a topic name/],
+  [['topics', 'create', 'x', '--partitions', '0'], /Invalid value '0' for --partitions/],
+  [['topics', 'create', 'x', '--config', 'retention'], /Invalid value 'retention' for --config/],
+  [['produce', 'x', '--acks', '2'], /Invalid value '2' for --acks: expected all, 1 or 0/],
+  [['produce', 'x', '--compression', 'rar'], /expected one of none, gzip, snappy, lz4, zstd/],
+  [['produce'], /Missing argument TOPIC/],
+  [['consume', 'x', '--max', 'many'], /Invalid value 'many' for --max/],
+  [['consume', 'x', '-b', 'host:port'], /Invalid value 'host:port' for --bootstrap-server/],
 ] as [string[], RegExp][])('samsa %j is refused with exit code 2', async (words, sentence) => {
   const context = fakeContext()
   expect(await runCommand(context, words)).toBe(2)

@@ -60,7 +60,7 @@ test('of many refused lines ten are named and all are counted', async () => {
   })
   expect(code).toBe(1)
   expect(error.match(/was not sent/g)).toHaveLength(10)
-  expect(error).toMatch(/\n15 more were refused; 0 records sent to t\n$/)
+  expect(error).toMatch(/\n15 more lines were rejected; 0 records sent to t\n$/)
 })
 
 test.each(['all', '1'])(
@@ -75,10 +75,7 @@ test.each(['all', '1'])(
       yield 'two\nthree\n'
       yield 'four\n'
     })
-    expect([code, error]).toEqual([
-      0,
-      expect.stringMatching(/trying again\n4 records sent to t\n$/),
-    ])
+    expect([code, error]).toEqual([0, expect.stringMatching(/retrying\n4 records sent to t\n$/)])
     expect(await linesOf(bench, 't')).toEqual(['one', 'two', 'three', 'four'])
   },
 )
@@ -92,8 +89,8 @@ test('a broker that does not come back is given up, with the first line that was
     yield 'two\nthree\n'
   })
   expect(code).toBe(1)
-  expect(error).toContain('\n1 record sent to t, line 2 is the first that was not\n')
-  expect(error).toMatch(/The broker is gone: .*127\.0\.0\.1:9092/)
+  expect(error).toContain('\n1 record sent to t; line 2 is the first that was not sent\n')
+  expect(error).toMatch(/The broker is no longer reachable: .*127\.0\.0\.1:9092/)
 })
 
 test('--partition and --compression are those of the records', async () => {

@@ -17,7 +17,7 @@ test('ready finds the broker that this environment configures', async () => {
 
 test('ready gives up after --wait, with the sentence of a broker that does not answer', async () => {
   const context = fakeContext({ network: () => Promise.reject(new Error('not asked')) })
-  await expect(ready(context, ['--wait', 'long'])).rejects.toThrow('a whole number of seconds')
+  await expect(ready(context, ['--wait', 'long'])).rejects.toThrow('an integer number of seconds')
 })
 
 test('ready asks without a login where clients have to log in', async () => {

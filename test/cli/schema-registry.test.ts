@@ -147,10 +147,10 @@ describe('alone', () => {
   })
 
   test.each([
-    [['--set', 'authentication.method=BASIC'], 'needs PLAIN or SCRAM'],
-    [['--set', 'schema.compatibility.level=most'], 'allowed are NONE, BACKWARD'],
-    [['--set', 'listeners=8081'], 'allowed is http://HOST:PORT'],
-    [['--set', 'kafkastore.connection.url=zk:2181'], 'names ZooKeeper'],
+    [['--set', 'authentication.method=BASIC'], 'to connect with SASL PLAIN or SCRAM'],
+    [['--set', 'schema.compatibility.level=most'], 'expected one of NONE, BACKWARD'],
+    [['--set', 'listeners=8081'], 'expected http://HOST:PORT'],
+    [['--set', 'kafkastore.connection.url=zk:2181'], 'is a ZooKeeper address'],
   ])('%j is refused with a sentence', async (words, sentence) => {
     const context = fakeContext()
     expect(await runCommand(context, ['schema-registry', ...words])).toBe(2)

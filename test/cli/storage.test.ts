@@ -136,32 +136,35 @@ test('levels of features lie in the directory, by name', async () => {
 })
 
 test.each([
-  [['format', '-c', FILE], /needs --cluster-id/],
-  [['format', '-t', ID], /needs the file of the broker/],
+  [['format', '-c', FILE], /requires --cluster-id/],
+  [['format', '-t', ID], /Missing option --config/],
   [
     [...FORMAT, '-r', '3.2'],
     /^Unknown metadata\.version '3\.2'\. Supported .*: 3\.3-IV3, .*, 4\.4-IV2$/,
   ],
   [[...FORMAT, '-r', '4.5-IV0'], /^Unknown metadata\.version '4\.5-IV0'/],
   [[...FORMAT, '-r', '3.9', '-f', 'metadata.version=21'], /^Use --release-version instead/],
-  [[...FORMAT, '-f', 'x'], /--feature is 'x'/],
+  [[...FORMAT, '-f', 'x'], /Invalid value 'x' for --feature/],
   [
     [...FORMAT, '-f', 'x=1'],
     /^Unsupported feature: x\. Supported features are: eligible\..*version$/,
   ],
-  [[...FORMAT, '-f', 'transaction.version=3'], /allowed is a level from 0 to 2/],
+  [[...FORMAT, '-f', 'transaction.version=3'], /expected a level from 0 to 2/],
   [[...FORMAT, '-f', 'kraft.version=1'], /^Cannot set kraft\.version to 1 without one of --stand/],
   [
     [...FORMAT, '-r', '3.9', '-f', 'eligible.leader.replicas.version=1'],
     /depends on metadata\.version level 23/,
   ],
   [[...FORMAT, '-r', '3.4', '-S', 'SCRAM-SHA-256=[name=a,password=b]'], /^SCRAM is only supported/],
-  [[...FORMAT, '-I', '5@b:1:AAAAAAAAAAAAAAAAAAAAAA'], /each controller once, and this node, 4/],
-  [[...FORMAT, '-I', '4@b:1'], /allowed is ID@HOST:PORT:DIRECTORY-ID/],
-  [[...FORMAT, '-s', '-N'], /takes one of/],
-  [['destroy'], /does not know 'destroy'/],
+  [
+    [...FORMAT, '-I', '5@b:1:AAAAAAAAAAAAAAAAAAAAAA'],
+    /each controller once and include this node, 4/,
+  ],
+  [[...FORMAT, '-I', '4@b:1'], /expected ID@HOST:PORT:DIRECTORY-ID/],
+  [[...FORMAT, '-s', '-N'], /Use only one of/],
+  [['destroy'], /Unknown action 'destroy'/],
   [['version-mapping', '-r', '4.5'], /^Unknown metadata\.version '4\.5'.* 4\.5-IV0$/],
-  [['feature-dependencies'], /needs --feature/],
+  [['feature-dependencies'], /requires --feature/],
   [
     ['feature-dependencies', '-f', 'share.version=9'],
     /^Feature level 9 is not supported for feature share/,

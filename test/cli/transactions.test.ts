@@ -62,11 +62,13 @@ test('an open transaction is listed with what it waits for, and can be aborted',
 test('a transactional id that nobody used, and a wrong command, are told in a sentence', async () => {
   const { run } = await setUp()
   expect(await run(transactions, 'describe', 'who')).toBe(
-    "There is no transactional id 'who': samsa transactions --all lists them.",
+    "Transactional ID 'who' does not exist. Run 'samsa transactions --all' to list all IDs.",
   )
-  expect(await run(transactions, 'end')).toMatch(/does not know 'end': allowed is list, describe/)
-  expect(await run(transactions, 'toString', 'x')).toMatch("does not know 'toString'")
-  expect(await run(transactions, 'abort')).toMatch(/needs a transactional id/)
+  expect(await run(transactions, 'end')).toMatch(
+    /Unknown action 'end' for samsa transactions\. Expected list, describe/,
+  )
+  expect(await run(transactions, 'toString', 'x')).toMatch("Unknown action 'toString'")
+  expect(await run(transactions, 'abort')).toMatch(/requires a transactional ID/)
 })
 
 test('consumers leave out what is not committed when they are asked to', async () => {

@@ -150,7 +150,7 @@ function shownDefault(key: Key): string {
   return key.defaultValue === null || key.defaultValue === '' ? '' : `\`${key.defaultValue}\``
 }
 
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const lines = [head, head.map(() => '---'), ...rows]
   const cell = (text: string): string => text.replaceAll('|', '\\|')
   return `${lines.map((line) => `| ${line.map(cell).join(' | ')} |`).join('\n')}\n`

@@ -80,7 +80,7 @@ export const mirror: Check = {
     const once = await programOutput(process.execPath, [...words, '--once'])
     trial.expect('--once copies the rest', once.includes('Copied: 4 topics, 1 record,'), once)
     const verdict = await programOutput(process.execPath, ['bin/samsa', 'log', 'verify', dataDir])
-    trial.expect('samsa log verify', verdict.includes('all is sound'), verdict)
+    trial.expect('samsa log verify', verdict.includes('no problems found'), verdict)
     const { bootstrap: served } = await trial.broker({ dataDir })
     await compare(trial, 'under samsa start', there, served, ['payments'])
     const printed = await transactions(served)

@@ -55,7 +55,7 @@ export function formerFindings(
     findings.push(
       obstacle(
         `The broker had ${former.directories} log directories. List all of them in --set ` +
-          `log.dirs=..., and write this one as ${config.logDirectories[0]}.`,
+          `log.dirs=LIST, and write this one as ${config.logDirectories[0]}.`,
       ),
     )
   }
@@ -138,7 +138,7 @@ function listenerFindings(
     `${settings} and the broker's TLS and SASL settings`
   const isChosen = plan.set.some((setting) => /^\s*listeners\s*=/.test(setting))
   if (before.includes('PLAINTEXT') || isChosen) return [risk(`${advice}.`)]
-  return [obstacle(`${advice}, or choose other listeners with --set listeners=....`)]
+  return [obstacle(`${advice}, or choose other listeners with --set listeners=LIST.`)]
 }
 
 /** The options that add the broker's secured listeners to the node's two plain ones. */
@@ -186,7 +186,7 @@ function variableFindings(environment: Environment, config: BrokerConfig): Findi
   const [variables, names] = [unheard.map((one) => one.variable), unheard.map((one) => one.name)]
   return [
     risk(
-      `The node ignores the environment variables ${listed(variables)}. Pass ${listed(names)} ` +
+      `The node ignores these environment variables: ${listed(variables)}. Pass ${listed(names)} ` +
         'with --set instead.',
     ),
   ]

@@ -83,12 +83,14 @@ export function textFrom(file: string, start: number, mostBytes = TAIL_BYTES): s
   return bytes.toString()
 }
 
+const PORT_IN_USE = /^Port \d+ is (?:taken|already in use)/
+
 /** Extracts the reason for an exit from `text`, the output that the process wrote to `log`. */
 export function reasonIn(text: string, log: string): string {
   const lines = text.trimEnd().split('\n')
   const sentence = lines.findLast((line) => line.startsWith('samsa: '))?.slice('samsa: '.length)
   // Replace the node's own advice, which suggests changing only its own port.
-  const taken = sentence === undefined ? undefined : /^Port \d+ is taken/.exec(sentence)?.[0]
+  const taken = sentence === undefined ? undefined : PORT_IN_USE.exec(sentence)?.[0]
   if (taken !== undefined) {
     return `${taken}. Stop the process that is using it, or start the cluster with another --port.`
   }

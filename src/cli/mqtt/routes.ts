@@ -37,5 +37,5 @@ export function deadLetterTopicOf(options: RouteOptions): string {
   const topic = options['dead-letter-topic'] ?? DEFAULT_DEAD_LETTER_TOPIC
   const refusal = refusesMessages(topic)
   if (refusal === undefined) return topic
-  throw usageFailure(`Invalid value '${topic}' for --dead-letter-topic: that ${refusal}.`)
+  throw usageFailure(`Invalid value for --dead-letter-topic: '${topic}' ${refusal}.`)
 }

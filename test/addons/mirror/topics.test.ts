@@ -123,7 +123,7 @@ test('records that local producers wrote between two runs stay, unless --overwri
   for (const name of ['used', 'unused', 'namesake']) append(there, name, ['two'])
   const contents = (here: RawLink) =>
     ['used', 'deleted', 'unused', 'namesake'].map((name) => readAll(here, name).join())
-  expect((await bench.once()).outcome).toBe('2 topics are not copied.')
+  expect((await bench.once()).outcome).toBe('2 topics were not copied.')
   const run = await bench.follow()
   expect(run.printed()).toContain(
     'used is not copied: local producers have written to it; samsa mirror --overwrite drops their records',
@@ -247,8 +247,8 @@ test('it outlasts a source that is away, and says so; a single run gives up', as
   ).toMatchObject([
     { message: 'Ready', address: 'localhost:9092', dataDirectory: '/copy' },
     { message: 'Caught up', topics: 1, partitions: 1, records: 0, lag: 0 },
-    { level: 'warn', message: expect.stringContaining('The mirror waits: ') },
-    { message: 'The mirror goes on' },
+    { level: 'warn', message: expect.stringContaining('Mirroring is stalled: ') },
+    { message: 'Mirroring resumed' },
     { message: 'Stopped', records: 1 },
   ])
   hooks.intervene = ({ api }) => (api.name === 'Fetch' ? { refuse: 'hang' } : null)
@@ -259,16 +259,20 @@ test('a directory of another cluster or of a broker, and wrong options, are refu
   const { bench } = await MirrorBench.withSource()
   const refusal = async (...words: string[]) => (await bench.once(...words)).outcome
   expect(await refusal('--from', 'localhost:1')).toBe(
-    'No broker answers at localhost:1: check the address in --from.',
+    'No broker is responding at localhost:1. Check the address in --from.',
   )
-  expect(await refusal('--from', 'a b')).toBe("--from is 'a b': allowed is HOST:PORT.")
+  expect(await refusal('--from', 'a b')).toBe("Invalid value 'a b' for --from: expected HOST:PORT.")
   expect(await refusal('--max-size', '100')).toMatch(
-    /^--max-size is '100': allowed is a number with/,
+    /^Invalid value '100' for --max-size: expected a number with/,
   )
-  expect(await refusal('--topic', '^a.+')).toMatch(/^--topic is '\^a.\+': allowed is the name/)
-  expect(await refusal('--memory')).toMatch('--memory and --once exclude each other')
+  expect(await refusal('--topic', '^a.+')).toMatch(
+    /^Invalid value '\^a.\+' for --topic: expected a topic name/,
+  )
+  expect(await refusal('--memory')).toMatch('--memory and --once cannot be used together')
   await bench.served((here) => createTopic(here, 'mine'))
-  expect(await refusal()).toBe('/copy has topics and is no mirror: choose another --data-dir.')
+  expect(await refusal()).toBe(
+    '/copy already contains topics and is not a mirror. Choose another --data-dir.',
+  )
   expect(await refusal('-d', '/second')).toBe(0)
   const other = await BrokerBench.start({ seed: 5 })
   const second = new MirrorBench(other.clock, () => other.network)

@@ -143,7 +143,7 @@ test('a registry may be named without http://, as for the other commands', () =>
       registry,
     }).registryUrl
   expect(urlOf('localhost:8081')).toBe('localhost:8081')
-  expect(() => urlOf('ftp://localhost:8081')).toThrow('is a URL such as')
+  expect(() => urlOf('ftp://localhost:8081')).toThrow('expected a URL such as')
 })
 
 test('the JSON form of Protobuf is a setting of both commands', async () => {
@@ -163,5 +163,5 @@ test('the JSON form of Protobuf is a setting of both commands', async () => {
   const take = (port, form) =>
     OtherPorts.take(around, { ...unused, 'rest-port': port, 'rest-protobuf-json': form })
   await expect(take('0', 'camel')).rejects.toThrow('expected declared or standard')
-  await expect(take(undefined, 'standard')).rejects.toThrow('needs --rest-port')
+  await expect(take(undefined, 'standard')).rejects.toThrow('requires --rest-port')
 })

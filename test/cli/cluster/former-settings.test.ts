@@ -29,12 +29,16 @@ test('ACLs without an authorizer stop it, also with --force', async () => {
   const bench = await AclBench.start()
   bench.allow('alice', ['READ', 'TOPIC', 'orders'])
   const text = await checked(bench.broker, ['--force'])
-  expect(text).toMatch(/^obstacle +The broker has ACLs, and the node has no authorizer/m)
-  expect(text).toMatch(/^risk +The broker listened with SASL_PLAINTEXT, and the node would not/m)
-  expect(text).toContain('No node has moved')
+  expect(text).toMatch(/^obstacle +The broker has ACLs, but the node has no authorizer/m)
+  expect(text).toMatch(
+    /^risk +The broker had listeners with SASL_PLAINTEXT, but the node would not/m,
+  )
+  expect(text).toContain('No node was moved')
   await bench.broker.stop()
   for (const authorizer of [WITH_ACLS[4]!, 'authorizer.class.name=']) {
-    expect(await checked(bench.broker, ['--force', ...set(authorizer)])).toContain('Nothing stands')
+    expect(await checked(bench.broker, ['--force', ...set(authorizer)])).toContain(
+      'All checks passed',
+    )
   }
 })
 
@@ -53,7 +57,7 @@ test('a broker that asked everybody for a login does not become an open one', as
   const bench = await BrokerBench.start({ set: logins })
   await bench.stop()
   expect(await checked(bench, ['--force'])).toMatch(
-    /^obstacle +The broker listened with SASL_PLAINTEXT.*No node has moved/ms,
+    /^obstacle +The broker had listeners with SASL_PLAINTEXT.*No node was moved/ms,
   )
   expect(await checked(bench, ['--force', ...set(...logins)])).toMatch(
     /^obstacle +.*--command-config/m,
@@ -61,10 +65,10 @@ test('a broker that asked everybody for a login does not become an open one', as
   writeFile(bench.memory, '/client.properties', Buffer.from(''))
   const client = ['--command-config', '/client.properties']
   expect(await checked(bench, [...client, ...set(...logins)])).toMatch(
-    /^risk +The broker may have had super users.*--force takes the risks/ms,
+    /^risk +The broker may have been restricted to super users.*--force to accept the risks/ms,
   )
   expect(await checked(bench, [...client, ...set(...logins, 'authorizer.class.name=')])).toContain(
-    'Nothing stands',
+    'All checks passed',
   )
 })
 
@@ -75,10 +79,10 @@ test('variables and log directories that would be left behind are named', async 
   const both = set(`log.dirs=${DATA}/node1,/more`)
   const environment = { KAFKA_LOG_RETENTION_MS: '-1', KAFKA_HEAP_OPTS: '-Xmx1G', KAFKA_HOME: '/k' }
   expect(await checked(bench, both, environment)).toMatch(
-    /^risk +The node does not read KAFKA_LOG_RETENTION_MS: --set gives it log.retention.ms\.$/m,
+    /^risk +The node ignores these environment variables: KAFKA_LOG_RETENTION_MS\. Pass log.retention.ms with --set instead\.$/m,
   )
   expect(await checked(bench, [...both, ...set('log.retention.ms=-1')], environment)).toMatch(
-    /^note +The node listens at localhost:9092 .*\nNothing stands/m,
+    /^note +The node listens at localhost:9092 .*\nAll checks passed/m,
   )
 })
 
@@ -114,14 +118,14 @@ async function brokerWithOldRecords(prepare = (_link) => {}) {
 test('stops a hand-over and names the topics that the default retention would delete from', async () => {
   const bench = await brokerWithOldRecords()
   expect(await checked(bench, ['--force'])).toMatch(
-    /^obstacle +The node would delete records of audit, orders right after.*No node has moved/ms,
+    /^obstacle +The node would delete records of audit, orders right after.*No node was moved/ms,
   )
   for (const keep of [
     'log.retention.ms=-1',
     'log.retention.hours=1000',
     'log.cleanup.policy=compact',
   ]) {
-    expect(await checked(bench, set(keep))).toContain('Nothing stands')
+    expect(await checked(bench, set(keep))).toContain('All checks passed')
   }
 })
 
@@ -129,9 +133,9 @@ test('requires --force if the retention from --set would delete records', async 
   const bench = await brokerWithOldRecords()
   const week = set('log.retention.hours=168')
   expect(await checked(bench, week)).toMatch(
-    /^risk +.* of audit, orders right.*No node has moved/ms,
+    /^risk +.* of audit, orders right.*No node was moved/ms,
   )
-  expect(await checked(bench, [...week, '--force'])).toContain('Nothing stands')
+  expect(await checked(bench, [...week, '--force'])).toContain('All checks passed')
   expect(await checked(bench, set('log.retention.ms=-1', 'log.retention.bytes=0'))).toMatch(
     /^risk +.* of audit, orders, recent, unlimited right/m,
   )
@@ -141,7 +145,7 @@ test('accepts a retention that is stored as a dynamic broker config', async () =
   const bench = await brokerWithOldRecords((link) => {
     expect(changeConfig(link, '', 'log.retention.ms', { type: BROKER, text: '-1' })).toBe(0)
   })
-  expect(await checked(bench, [])).toContain('Nothing stands')
+  expect(await checked(bench, [])).toContain('All checks passed')
 })
 
 test('cluster start leaves a single broker unchanged if it would delete records', async () => {
@@ -173,7 +177,7 @@ test('rejects a --set that drops the stored retention of a cluster', async () =>
   expect(readPlan(bench.memory, DATA)!.set).toEqual(['log.retention.ms=-1'])
   expect(await checked(bench, set('num.partitions=3'))).toMatch(/^obstacle +.*audit, orders/m)
   expect(await checked(bench, set('num.partitions=3', 'log.retention.ms=-1'))).toContain(
-    'Nothing stands',
+    'All checks passed',
   )
 })
 
@@ -225,7 +229,7 @@ test("reports records that exceed their topic's own retention.ms unless they age
     /^risk +.* of orders right/m,
   )
   expect(await checked(bench, set(unlimited, 'samsa.record.age=arrival'))).toContain(
-    'Nothing stands',
+    'All checks passed',
   )
 })
 

@@ -58,7 +58,7 @@ describe('settings for Apache Kafka', () => {
     expect(settings.get('group.min.session.timeout.ms')).toBe('2000')
     expect(settings.get('group.consumer.min.heartbeat.interval.ms')).toBe('500')
     expect([...settings.keys()].filter((name) => /^samsa\.|^log\.dir$/.test(name))).toEqual([])
-    expect(texts(findings)).toBe('note: Apache Kafka has nothing for samsa.log.level.')
+    expect(texts(findings)).toBe('note: Apache Kafka has no equivalent of samsa.log.level.')
     expect(of('samsa.profile=kafka').ofProfile).toEqual([])
   })
 
@@ -153,7 +153,7 @@ describe('the machine', () => {
       },
       /^$/,
     ],
-    [{ java: '' }, /^obstacle: .* needs Java 17 or later, and there is none on the PATH/],
+    [{ java: '' }, /^obstacle: .* requires Java 17 or later, but no java was found on the PATH/],
     [{ java: '1.8.0_402' }, /^obstacle: .* and java is 8:/],
     [{ free: 2 ** 31 }, /^risk: .* of memory for 3 nodes/],
     [
@@ -214,7 +214,7 @@ describe('the cluster', () => {
   test.each([
     ['4.4.0', { 'metadata.version': 33, 'share.version': 2 }, /^$/],
     ['4.0.1', { 'metadata.version': 25, 'eligible.leader.replicas.version': 1 }, /^$/],
-    ['4.3.1', { 'metadata.version': 33 }, /^obstacle: .* take Apache Kafka 4\.4\.$/],
+    ['4.3.1', { 'metadata.version': 33 }, /^obstacle: .* Use Apache Kafka 4\.4\.$/],
     [
       '4.0.1',
       { 'metadata.version': 25, 'streams.version': 1 },
@@ -301,11 +301,11 @@ describe('addresses', () => {
 test.each([
   [['hand-over'], 'needs one of --to FOLDER'],
   [['hand-over', '--back', '--to', '/k'], 'needs one of --to FOLDER'],
-  [['hand-over', '--host', 'a', '2'], 'leave out the ids'],
-  [['hand-over', '/kafka'], "does not know what to do with '/kafka'"],
+  [['hand-over', '--host', 'a', '2'], 'Remove the node IDs'],
+  [['hand-over', '/kafka'], "Unexpected argument '/kafka'"],
   [['hand-over', '--plan', 'a,a'], 'needs a:9092 for two nodes'],
-  [['hand-over', '--plan', 'a'], 'There is no cluster in ./samsa-cluster'],
-  [['start', '--back'], '--back is an option of a hand-over'],
+  [['hand-over', '--plan', 'a'], 'No cluster was found in ./samsa-cluster'],
+  [['start', '--back'], '--back applies only to hand-over'],
 ])('samsa cluster %j is refused', async (words, sentence) => {
   await expect(cluster(fakeContext(), words)).rejects.toThrow(sentence)
 })

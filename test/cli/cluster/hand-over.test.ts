@@ -160,7 +160,7 @@ test('both programs live together: status, kill and restart know who has a node'
     APACHE,
     'Samsa',
   ])
-  await expect(on.send({ name: 'leave' })).rejects.toThrow('need their launcher')
+  await expect(on.send({ name: 'leave' })).rejects.toThrow('launcher cannot exit while Samsa runs')
   // A node that has ended goes back at once, without waiting for itself.
   await done(on.send({ name: 'kill', node: 2 }))
   expect(await done(clusterFindings(on, toSamsa(on), [2]))).toEqual([])
@@ -173,7 +173,7 @@ test('a node that Apache Kafka does not start is put back, and the command goes 
   const id = activeController()
   state.failures.set(id, 'no memory.')
   await expect(done(roll(on, goal, []))).rejects.toThrow(
-    `Node ${id} did not start with ${APACHE}: no memory. It runs with Samsa again.\n` +
+    `Node ${id} did not start with ${APACHE}: no memory. It is running with Samsa again.\n` +
       `Left to move: node ${id}. This goes on from there:\n  samsa cluster hand-over --to /kafka`,
   )
   expect((await programs())[id! - 1]).toBe('Samsa running')
@@ -190,7 +190,7 @@ test.each([
   [
     'while it is down',
     'cluster.json',
-    /the disk is full\)\. It runs with Samsa again/,
+    /the disk is full\)\. It is running with Samsa again/,
     ['samsa 1'],
   ],
 ])('a disk that is full %s leaves it with Samsa', async (_when, file, sentence, starts) => {
@@ -206,7 +206,7 @@ test('a node that was put back on a full disk is written down when there is room
   const { state, on, goal, status } = await scene()
   state.failures.set(1, 'no room.')
   state.isFull = () => state.starts.length > 0
-  await expect(done(roll(on, goal, [1]))).rejects.toThrow('It runs with Samsa again')
+  await expect(done(roll(on, goal, [1]))).rejects.toThrow('It is running with Samsa again')
   expect(readPlan(on.fs, '/c')).toHaveProperty('apache')
   state.isFull = () => false
   await status()
@@ -219,7 +219,7 @@ test('no node stops while another is dead: the command says for whom it waits', 
   const rolling = roll(on, goal, [])
   await bench.until(() => state.starts.length === 1)
   await done(on.send({ name: 'kill', node: victim }))
-  const waiting = `  waiting: node ${victim} does not run: samsa cluster restart ${victim} starts it.`
+  const waiting = `  waiting: node ${victim} is not running. Run 'samsa cluster restart ${victim}' to start it.`
   await bench.until(() => state.told.includes(waiting))
   expect(state.stops).toHaveLength(1)
   expect(await done(clusterFindings(on, goal, [victim!]))).toMatchObject([{ kind: 'obstacle' }])
@@ -234,7 +234,9 @@ test('an Apache Kafka that was started by hand counts as running, and gets no se
   bench.boot(2)
   state.byHand.add(2)
   expect(await programs()).toEqual(['Samsa running', 'Apache Kafka running', 'Samsa running'])
-  await expect(on.send({ name: 'restart', node: 2 })).rejects.toThrow('started by hand (pid 2)')
+  await expect(on.send({ name: 'restart', node: 2 })).rejects.toThrow(
+    'manually started Apache Kafka (pid 2)',
+  )
   expect(await done(clusterFindings(on, goal, [1]))).toMatchObject([{ kind: 'obstacle' }])
   await done(on.send({ name: 'stop' }))
   expect(state.starts).toEqual([])
@@ -261,7 +263,7 @@ test('topics that clients would miss are named before any node stops', async () 
   await bench.pass(100)
   expect(await done(clusterFindings(on, goal, [1]))).toEqual([])
   expect(await done(clusterFindings(on, goal, [2]))).toEqual([
-    { kind: 'risk', text: expect.stringContaining('offline while their node moves: alone.') },
+    { kind: 'risk', text: expect.stringContaining('offline while its node restarts: alone.') },
   ])
 })
 

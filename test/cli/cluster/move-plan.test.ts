@@ -136,9 +136,9 @@ test('old nodes are cordoned only at a level that has it', () => {
 
 test.each([
   [{ host: 'localhost' }, 'hand-over --host NAME'],
-  [{ machines: 'a,b' }, 'Partitions have 3 replicas, and --plan names 2'],
-  [{ machines: 'a,b,old.example:9093' }, 'An old node listens at old.example:9093.'],
-  [{ level: 20 }, 'from level 3.9 on'],
+  [{ machines: 'a,b' }, 'need 3 replicas, but the number of machines in --plan is 2'],
+  [{ machines: 'a,b,old.example:9093' }, 'An existing node already listens on old.example:9093.'],
+  [{ level: 20 }, 'requires metadata.version 3.9 or later'],
 ])('%j stands in the way', (wishes, sentence) => {
   expect(scene().findings).toEqual([])
   expect(scene(wishes).findings).toEqual([

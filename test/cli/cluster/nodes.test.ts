@@ -84,7 +84,7 @@ test('a node that ends by itself is told of', async () => {
 test('a paused node goes on before it stops, and one that does not stop is killed', async () => {
   const [one, two] = [await running(1), await running(2)]
   nodes.pause(1)
-  expect(() => nodes.pause(1)).toThrow('paused already')
+  expect(() => nodes.pause(1)).toThrow('already paused')
   expect(() => nodes.resume(2)).toThrow('not paused')
   const stopped = nodes.stopAll()
   expect([one.signals, two.signals]).toEqual([['SIGSTOP', 'end', 'SIGCONT'], ['end']])

@@ -68,7 +68,7 @@ test('the voters of a cluster stay, and ports have room for all nodes', () => {
   expect(() => planFor(plan, { ...NOTHING, voters: 5 }, random)).toThrow('samsa cluster add')
   expect(() => planFor(plan, { ...NOTHING, port: 65_500 }, random)).toThrow('--port')
   writeFile(fs, '/cluster.json', Buffer.from('{"nodes": 3'))
-  expect(() => readPlan(fs, '/')).toThrow('does not say what nodes there are')
+  expect(() => readPlan(fs, '/')).toThrow('cluster.json is corrupt')
 })
 
 test('a setting that no node starts with is refused before it is written, and a slip is named', () => {

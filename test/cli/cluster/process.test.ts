@@ -48,7 +48,7 @@ test('an Apache Kafka is found by its settings file, and no pid file gets it kil
 })
 
 test.each([
-  ['samsa: Port 9093 is taken: choose another.\n', /^Port 9093 is taken: .* another --port\.$/],
+  ['samsa: Port 9093 is taken: choose another.\n', /^Port 9093 is taken\. .* another --port\.$/],
   ['samsa: num.partitions is x.\n', /^num\.partitions is x\.$/],
   [
     'x\nError: ENOTSUP\n    at f (a.js:1)\n\nNode.js v20.1.0\n',

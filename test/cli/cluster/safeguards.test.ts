@@ -70,7 +70,7 @@ async function secureBroker() {
 test('carries the listener of --secure over, and keeps the plain port plain', async () => {
   const { context, config } = await secureBroker()
   expect(await run(context, DRY_RUN)).toMatch(
-    /keeps the --secure listener on port 9093.*Nothing stands/s,
+    /keeps the --secure listener on port 9093.*All checks passed/s,
   )
   const plan = withSecureListener(context.fs, DATA, planOf(3))
   const listenersOf = (id) =>

@@ -88,7 +88,7 @@ test('many partitions do not push the news off the screen', () => {
 test('without an answer of any node the processes are still shown', () => {
   const silent = view({ states: ['killed', 'killed', 'running'], controller: null })
   expect(drawn(silent, { height: Infinity }).join('\n')).toMatch(
-    /No node answers; .*\n1 of 3 controllers run, no majority: .*\n\n.*\n1 .* killed /,
+    /No node is responding; .*\nNo quorum \(1 of 3 controllers running\): .*\n\n.*\n1 .* killed /,
   )
 })
 

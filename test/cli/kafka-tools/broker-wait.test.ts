@@ -63,7 +63,7 @@ test.each([
   ['consumer-perf --topic a --num-records 1', 10],
 ])('%s fails after %i s without a broker', async (line, seconds) => {
   const bench = await stoppedBroker()
-  const message = expect.stringContaining('No broker answers at 127.0.0.1:9092')
+  const message = expect.stringContaining('No broker is responding at 127.0.0.1:9092')
   expect(await failure(bench, launch(bench, line).ended)).toEqual({ message, seconds })
 })
 

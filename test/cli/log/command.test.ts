@@ -41,7 +41,7 @@ describe('verify', () => {
   test('of a sound data directory is one line and exit code 0', async () => {
     const { code, out, error } = await run('verify /logs --deep')
     expect(out).toMatch(
-      /^\/logs: 1 partition, 3 segments, 116\.\d KB, 126 batches, 366 records in [\d.]+ s: all is sound\n$/,
+      /^\/logs: 1 partition, 3 segments, 116\.\d KB, 126 batches, 366 records in [\d.]+ s: no problems found\n$/,
     )
     expect([code, error]).toEqual([0, ''])
   })
@@ -58,13 +58,15 @@ describe('verify', () => {
       expect(await run(`${action} /disks`, plant)).toMatchObject({
         code: 2,
         out: '',
-        error: 'samsa: /disks has no logs itself: name one of /disks/disk-1, /disks/disk-2.\n',
+        error:
+          'samsa: /disks is not a data directory, but contains some. Pass one of: /disks/disk-1, /disks/disk-2.\n',
       })
     }
     expect((await run('verify /', plant)).error).toContain('name one of /logs.')
     expect(await run('verify /other', plant)).toMatchObject({
       code: 2,
-      error: 'samsa: /other is neither a data directory nor a partition: it has no logs.\n',
+      error:
+        'samsa: /other contains no logs. Expected a data directory or a partition directory.\n',
     })
   })
 
@@ -86,7 +88,7 @@ describe('verify', () => {
   test('prints notes only when asked', async () => {
     const plant = (planted: Planted) => planted.write(`${FIRST}.log.deleted`, '')
     const quiet = await run(`verify ${PARTITION}`, plant)
-    expect(quiet.out).toMatch(/: all is sound \(1 note: --notes\)\n$/)
+    expect(quiet.out).toMatch(/: no problems found \(1 note: --notes\)\n$/)
     const shown = await run(`verify ${PARTITION} --notes`, plant)
     expect(shown.out).toContain(
       `note     ${FIRST}.log.deleted\n         the file is scheduled for deletion\n`,
@@ -122,7 +124,7 @@ describe('verify', () => {
       const context = fakeContext({ fs: planted.kit.memory })
       expect(await runCommand(context, ['log', 'verify', path])).toBe(0)
       expect(context.printed.error).toBe(
-        'samsa: a broker has /logs open; what it is writing is not judged.\n',
+        'samsa: A running broker is using /logs. Data that it is still writing is not checked.\n',
       )
     }
     lock?.release()
@@ -226,13 +228,16 @@ describe('index', () => {
 
 test.each([
   ['verify /nowhere', 'There is no /nowhere.'],
-  ['look /logs', "samsa log does not know 'look': allowed is dump, verify, index or repair."],
+  ['look /logs', "Unknown action 'look' for samsa log. Expected dump, verify, index or repair."],
   ['verify', 'samsa log needs PATH: see bin/samsa log --help.'],
   ['dump /logs --topic nothing', '/logs has no partition of topic nothing.'],
-  ['dump /logs/a-0 --topic a', '--topic and --partition choose from a data directory; '],
-  ['dump /logs --max many', "--max is 'many': allowed is a whole number from 0."],
-  [`index ${PARTITION}/${FIRST}.log`, 'is no index: allowed is .index, .timeindex or .txnindex.'],
-  [`verify ${PARTITION}/${FIRST}.log`, 'name its directory.'],
+  ['dump /logs/a-0 --topic a', '--topic and --partition require a data directory, '],
+  ['dump /logs --max many', "Invalid value 'many' for --max: expected a whole number from 0."],
+  [
+    `index ${PARTITION}/${FIRST}.log`,
+    'is not an index file. Expected a .index, .timeindex or .txnindex file.',
+  ],
+  [`verify ${PARTITION}/${FIRST}.log`, 'Pass the partition directory.'],
 ])('samsa log %s is a sentence and exit code 2', async (words, sentence) => {
   const { code, error } = await run(words)
   expect(error).toContain(sentence)

@@ -45,7 +45,7 @@ test('a sound log is left as it is', async () => {
   const planted = stopped()
   const before = everything(planted)
   const { code, out } = await run(planted, 'repair /logs --cut')
-  expect([code, out]).toEqual([0, '/logs: no log is damaged, nothing was changed\n'])
+  expect([code, out]).toEqual([0, '/logs: no corrupt logs found, nothing was changed\n'])
   expect(everything(planted)).toEqual(before)
 })
 
@@ -77,7 +77,7 @@ test('a last batch that was cut off is told, and changes nothing until it is ask
   const log = planted.kit.open({ directory: DIRECTORY, recoveryPoint: end })
   expect(log.logEndOffset).toBe(end)
   log.close()
-  expect((await run(planted, `verify ${DIRECTORY}`)).out).toMatch(/: all is sound/)
+  expect((await run(planted, `verify ${DIRECTORY}`)).out).toMatch(/: no problems found/)
 })
 
 test.each([FIRST, SECOND, THIRD])('what is told of damage inside %s is what goes', async (name) => {

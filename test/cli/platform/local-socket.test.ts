@@ -25,5 +25,7 @@ test('other platforms get a socket file in the directory', () => {
     address: 'cluster/control.sock',
     isFile: true,
   })
-  expect(() => localSocket('darwin', 'x'.repeat(100), 'control.sock')).toThrow('too long a path')
+  expect(() => localSocket('darwin', 'x'.repeat(100), 'control.sock')).toThrow(
+    'too long for a Unix domain socket',
+  )
 })

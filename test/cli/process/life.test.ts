@@ -74,7 +74,9 @@ test('a log on a full disk is lost, the output of another command is an error', 
   other.stderr!.on('data', (text) => (said += String(text)))
   await once(other, 'close')
   expect(other.exitCode).toBe(1)
-  expect(said).toBe('samsa: the output cannot be written: ENOSPC: no space left on device, write\n')
+  expect(said).toBe(
+    'samsa: Cannot write to standard output: ENOSPC: no space left on device, write\n',
+  )
 })
 
 test('a command ends with the shell in which npm runs it, but outlives its terminal under nohup', async (context) => {
@@ -97,7 +99,7 @@ test('a command ends with the shell in which npm runs it, but outlives its termi
   killed.shell.kill('SIGTERM')
   let told = ''
   for await (const text of killed.turns) told += String(text)
-  expect(told).toMatch(/the end of npm$/)
+  expect(told).toMatch(/npm exited$/)
 
   const closed = await startAsNpm()
   const group = -closed.shell.pid!

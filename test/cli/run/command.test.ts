@@ -39,7 +39,9 @@ test('a command line without a command says where it belongs', async () => {
   expect(await runCommand(context, ['run', 'npm', 'test'])).toBe(2)
   expect(context.printed.error).toMatch(/needs a command behind --: .* run -- npm test\n$/)
   expect(await runCommand(context, ['run', '--topic', 'a:b', '--', 'x'])).toBe(2)
-  expect(context.printed.error).toMatch("--topic is 'a:b': expected is a name, or NAME:PARTITIONS.")
+  expect(context.printed.error).toMatch(
+    "Invalid value 'a:b' for --topic: expected NAME or NAME:PARTITIONS.",
+  )
 })
 
 test('a command that has to log in finds how, and nothing of it stays', async () => {
@@ -75,7 +77,7 @@ test('a command that has to log in finds how, and nothing of it stays', async ()
   expect(files.get('/tmp/samsa-1/client.properties')).toContain('username="alice"')
   expect(removed).toEqual(['/tmp/samsa-1'])
   expect(await runCommand(context, ['run', '--user', 'secret', '--', 'x'])).toBe(2)
-  expect(context.printed.error).toMatch(/^samsa: --user is a name and a password with a colon/)
+  expect(context.printed.error).toMatch(/^samsa: Invalid value for --user: expected NAME:PASSWORD/)
 })
 
 test("Samsa's commands inside samsa run use its broker, user and CA", async () => {

@@ -87,7 +87,9 @@ test('lines of JSON become Avro, and one that does not fit costs the others noth
   expect((await run('consume orders @ --json -n 1')).out).toMatch(
     /"key":null,"value":\{"id":9007199254740993\},"headers":\[\],"valueSchema":\{"id":\d+,"type":"AVRO","name":"Order"\}\}\n$/,
   )
-  expect((await run('consume orders')).error).toContain('--schema-registry URL prints them as JSON')
+  expect((await run('consume orders')).error).toContain(
+    '--schema-registry URL to print them as JSON',
+  )
   expect((await run('produce orders @ --value-schema /wrong.json')).error).toMatch(
     /answers 409: .*Order\.note has no default/,
   )
@@ -113,7 +115,7 @@ test('text stays text, an unknown id is named, and a registry that is away ends 
   const read = await run('consume mixed @')
   expect(read).toMatchObject({ code: 1, out: 'plain\n\0\x7f\x7f\x7f\x7fx\n' })
   expect(read.error).toMatch(
-    /^samsa: the value at offset 1 of partition 0 is shown as it is\. .* answers 404/,
+    /^samsa: Cannot decode the value at offset 1 of partition 0, so it is printed unchanged\. .* answers 404/,
   )
   const away = await startKafka({ schemaRegistry: true })
   const url = away.schemaRegistryUrl
@@ -131,8 +133,11 @@ test('empty lines are no records, and the other lines keep their numbers', async
 
 test.each([
   ['a:{"id":1}', 'Its key does not fit. The text is not JSON: expected a value at column 1.'],
-  ['{"a":1}:{"id":1}', 'The key ends at the first ":": choose a separator that it does not have.'],
-  ['1:', 'Its value is empty: a tombstone is written as null.'],
+  [
+    '{"a":1}:{"id":1}',
+    'The key ends at the first ":". Choose a separator that does not occur in the key.',
+  ],
+  ['1:', 'The value is empty. To send a tombstone, write null.'],
 ])('the refusal of %s tells key from value', async (line, sentence) => {
   const options = '-k : --key-schema /key.json --value-schema /order.avsc'
   expect((await run(`produce keyed @ ${options}`, line)).error).toContain(sentence)
@@ -159,7 +164,7 @@ test.each([
   ['@ --value-schema /lonely.proto', '--value-schema far.proto --value-subject far.proto'],
   ['--value-schema /lonely.proto', 'protoc --include_imports'],
   ['@ --value-schema /shop.desc', '/shop.desc cannot be registered'],
-  ['--value-schema 7', '--value-schema 7 needs --schema-registry'],
+  ['--value-schema 7', '--value-schema 7 requires --schema-registry'],
 ])('a schema that cannot be used comes with advice: %s', async (options, advice) => {
   expect((await run(`produce advised ${options}`)).error).toContain(advice)
 })
@@ -197,9 +202,12 @@ test.each([
   ['@ --value-schema /cart.avsc --value-reference Item', 'expected NAME=SUBJECT'],
   [
     '@ --value-reference Item=item',
-    '--value-reference needs --schema-registry and --value-schema FILE',
+    '--value-reference requires --schema-registry and --value-schema FILE',
   ],
-  ['--key-schema /cart.avsc --key-reference Item=item', '--key-reference needs --schema-registry'],
+  [
+    '--key-schema /cart.avsc --key-reference Item=item',
+    '--key-reference requires --schema-registry',
+  ],
 ])('a reference is rejected in %s', async (words, message) => {
   expect(await run(`produce carts ${words}`)).toMatchObject({
     code: 2,

@@ -43,7 +43,7 @@ test('the start message says where, who, what, how long, and ends with two comma
 })
 
 test('a new directory says that its level can never be lowered, unless that was chosen', async () => {
-  const line = '  level      4.4-IV2, which can never be lowered (samsa.release.version)\n'
+  const line = '  metadata   version 4.4-IV2, cannot be downgraded (see samsa.release.version)\n'
   for (const { set, level, expected } of [
     { set: [], level: 33, expected: true },
     { set: ['--set', 'samsa.release.version=4.4'], level: 33, expected: false },
@@ -63,7 +63,7 @@ test('on another port the commands to paste say so', async () => {
   context.signal('SIGINT')
   await running
   expect(context.printed.out).toContain('produce greetings --bootstrap-server localhost:41111\n')
-  expect(context.printed.out).toContain('in memory, gone when the broker stops')
+  expect(context.printed.out).toContain('in memory, lost when the broker stops')
 })
 
 test('options become configuration, over the file', async () => {
@@ -98,8 +98,11 @@ test('a failing start is passed on and nothing is announced', async () => {
 })
 
 test.each([
-  [['--port', 'x'], "--port is 'x': allowed is a whole number from 0 to 65535."],
-  [['--data-dir', ''], "--data-dir is '': allowed is one directory, without commas."],
+  [['--port', 'x'], "Invalid value 'x' for --port: expected an integer from 0 to 65535."],
+  [
+    ['--data-dir', ''],
+    "Invalid value '' for --data-dir: expected a single directory whose path contains no comma.",
+  ],
   [['--log-level', 'loud'], /'loud' for samsa\.log\.level .*expected debug, info, warn or error/],
   [['--set', 'authorizer.class.name=x'], /a custom Java authorizer that Samsa cannot run/],
   [
@@ -125,13 +128,13 @@ test('a broker that cannot go on is stopped, and the exit code says so', async (
 })
 
 test.each([
-  [['--route', 'a => b'], '--route needs --mqtt-port, the port to which devices connect.'],
+  [['--route', 'a => b'], '--route requires --mqtt-port, the port that MQTT clients connect to.'],
   [['--mqtt-origin', 'https://a.example'], '--mqtt-origin needs --mqtt-port'],
   [
     ['--mqtt-port', '0', '--mqtt-origin', 'a.example:80'],
-    "--mqtt-origin is 'a.example:80': allowed",
+    "Invalid value 'a.example:80' for --mqtt-origin: allowed",
   ],
-  [['--mqtt-port', 'x'], "--mqtt-port is 'x': allowed is a whole number from 0 to 65535."],
+  [['--mqtt-port', 'x'], "Invalid value 'x' for --mqtt-port: expected an integer from 0 to 65535."],
   [['--mqtt-port', '0', '--route', 'a'], "--route 'a', character 2: '=> TOPIC' is missing"],
   [['--mqtt-port', '0', '--routes', '/none'], 'Cannot read /none: there is no such file.'],
 ])('%j is refused before the broker starts', async (words, text) => {

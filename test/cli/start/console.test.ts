@@ -63,7 +63,7 @@ test('a port that was asked for is taken, or the start fails', async () => {
   const words = ['--console-port', '9000', '--set', 'samsa.profile=kafka']
   expect((await started(words)).doors).toMatchObject([{ port: 9000 }])
   await expect(started(words, { taken: true })).rejects.toThrow("The console's port cannot be used")
-  await expect(started([...words, '--no-console'])).rejects.toThrow('exclude each other')
+  await expect(started([...words, '--no-console'])).rejects.toThrow('cannot be used together')
 })
 
 test('where others than this machine reach it, it has a password, which is printed once', async () => {

@@ -66,10 +66,10 @@ test('a port that is taken is named before anything else starts', async () => {
   const { ports } = await take({ 'control-port': '0' })
   const port = String(ports.control!.port)
   await expect(take({ 'control-port': port })).rejects.toThrow(
-    `The control port ${port} cannot be used: another program has it.`,
+    `Cannot open the control port ${port}: the port is already in use. Choose another port with --control-port.`,
   )
   await expect(take({ 'mqtt-port': port })).rejects.toThrow(
-    `MQTT port ${port} is taken: choose another with --mqtt-port.`,
+    `MQTT port ${port} is already in use. Choose another port with --mqtt-port.`,
   )
   await ports.stop()
 })

@@ -43,18 +43,21 @@ test.each([
 ])('%j opens the plain port %i and %i', async (words, plain, secure) => {
   const { ports, printed } = await started(words)
   expect(ports).toEqual([`PLAINTEXT localhost:${plain}`, `SASL_SSL :${secure}`])
-  expect(printed).toContain(`Clients log in at port ${secure}`)
+  expect(printed).toContain(`Port ${secure} requires TLS and a password`)
 })
 
 test.each([
-  [['--set', 'listeners=PLAINTEXT://:9092'], 'leave out `listeners`'],
-  [['--set', 'listeners=PLAINTEXT://:9092', '--port', '1'], 'leave out `listeners`'],
+  [['--set', 'listeners=PLAINTEXT://:9092'], 'cannot be combined with the listeners setting'],
+  [
+    ['--set', 'listeners=PLAINTEXT://:9092', '--port', '1'],
+    'cannot be combined with the listeners setting',
+  ],
   [
     ['--set', 'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SECURE:PLAINTEXT'],
-    'leave out listener.security.protocol.map',
+    'Remove either listener.security.protocol.map',
   ],
-  [['--set', 'listeners=SSL://:9092'], 'leave out `listeners`'],
-  [['--port', '65535'], 'needs a port behind it'],
+  [['--set', 'listeners=SSL://:9092'], 'cannot be combined with the listeners setting'],
+  [['--port', '65535'], 'needs a port above'],
 ])('%j is refused', async (words, sentence) => {
   await expect(started(words)).rejects.toThrow(sentence)
 })
@@ -130,10 +133,10 @@ test('a taken port and a directory that cannot be made get advice that can be fo
   const taken = start(machineContext(), ['--secure'], ({ config }) =>
     Promise.reject(bindFailure(config.listeners[1]!, false, { code: 'EADDRINUSE' })),
   )
-  await expect(taken).rejects.toThrow('move both with --port')
+  await expect(taken).rejects.toThrow('move both ports with --port')
   const context = machineContext()
   context.addFile('/srv/file', '')
   await expect(started(['--data-dir', '/srv/file/kafka'], context)).rejects.toThrow(
-    'cannot keep its certificate and password in /srv/file/kafka-secure',
+    'Cannot store the certificate and password for --secure in /srv/file/kafka-secure',
   )
 })

@@ -27,7 +27,7 @@ export async function thereAndBack(trial: Trial, options: SceneOptions): Promise
   await sleep(SETTLE_MS)
   await clients.mark("restarts of Apache Kafka's nodes")
   const back = scene.begin(['hand-over', '--back', '--no-console'])
-  await back.says('All nodes run and are in sync')
+  await back.says('All nodes are running and in sync')
   await scene.expectPrograms('Samsa runs all nodes again', ['samsa', 'samsa', 'samsa'])
   await scene.expectRules(await scene.brokers())
   await sleep(SETTLE_MS)
@@ -93,24 +93,24 @@ export async function mishaps(trial: Trial): Promise<void> {
     )
     await scene.expectPrograms('and Samsa runs all nodes', ['samsa', 'samsa', 'samsa'])
   }
-  await fails('without Java the command says so', { JAVA_HOME: scene.home }, /needs Java 17/)
+  await fails('without Java the command says so', { JAVA_HOME: scene.home }, /requires Java 17/)
   // The checks do not pass it on, so that only the start fails.
   const agent = { KAFKA_OPTS: '-javaagent:no-such.jar' }
   await fails(
     'a node that does not start is put back',
     agent,
-    /It runs with Samsa again\.\nLeft to move/,
+    /It is running with Samsa again\.\nLeft to move/,
   )
 
   const first = scene.begin(to)
   await first.says('(1 of 3)')
-  const moving = Number(/Node (\d) goes to/.exec(first.printed())![1])
+  const moving = Number(/Moving node (\d) to/.exec(first.printed())![1])
   const other = (moving % 3) + 1
-  await launcher.says(`runs node ${moving}`)
+  await launcher.says(`Node ${moving} is now running on`)
   first.signal('SIGSTOP')
   await scene.run('kill', `${other}`)
   first.signal('SIGCONT')
-  await first.says(`node ${other} does not run: `)
+  await first.says(`node ${other} is not running. `)
   trial.expect(
     'the command waits for a killed node, and says so',
     !first.printed().includes('(3 of 3)'),
@@ -119,7 +119,7 @@ export async function mishaps(trial: Trial): Promise<void> {
   await first.says('(2 of 3)')
   await sleep(SETTLE_MS / 2)
   launcher.signal('SIGKILL')
-  const isTold = (await first.ended) === 1 && first.printed().includes('This goes on from there')
+  const isTold = (await first.ended) === 1 && first.printed().includes('To resume, run:')
   trial.expect('the launcher is killed: the command says where it stands', isTold, first.printed())
   const kept = (await scene.status()).nodes.find(({ id }) => id === moving)!.pid
   await sleep(SETTLE_MS / 2)
@@ -152,7 +152,7 @@ export async function aloneOnFullDisk(trial: Trial): Promise<void> {
     )
   }
   disk.fill()
-  await refuses('a full disk stands in the way', 'Apache Kafka ends on a full one')
+  await refuses('a full disk stands in the way', 'Apache Kafka exits when its disk is full')
   disk.free()
   await refuses('a broker in another terminal is to be stopped there', 'Stop the broker')
   broker.signal('SIGINT')
@@ -161,7 +161,7 @@ export async function aloneOnFullDisk(trial: Trial): Promise<void> {
   await scene.expectPrograms('Apache Kafka continues the directory', ['apache'])
   await kcat('seq 4 6 | kcat -P')
   const back = scene.begin(['hand-over', '--back', '--no-console'])
-  await back.says('All nodes run and are in sync')
+  await back.says('All nodes are running and in sync')
   const read = await succeeded(scene.samsa(['consume', 'notes', '--from-beginning', ...at]))
   trial.equal('Samsa has the records of both', read, '1\n2\n3\n4\n5\n6\n')
   back.signal('SIGINT')

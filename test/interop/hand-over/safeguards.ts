@@ -16,7 +16,7 @@ export async function secureSingleBroker(trial: Trial): Promise<void> {
   const keep = ['--set', 'log.retention.ms=-1']
   const place = ['--port', `${port}`, '--no-console']
   const broker = scene.samsa(['start', '--secure', '--data-dir', directory, ...place, ...keep])
-  await broker.says('Clients log in')
+  await broker.says('requires TLS and a password')
   const producer = new Kafka({
     brokers: [`localhost:${port}`],
     logLevel: logLevel.NOTHING,
@@ -51,7 +51,7 @@ export async function secureSingleBroker(trial: Trial): Promise<void> {
   trial.equal('files with settings are private', [...new Set(modes)], ['600'])
 
   const back = scene.begin(['hand-over', '--back', '--no-console'])
-  await back.says('All nodes run and are in sync')
+  await back.says('All nodes are running and in sync')
   await readsOverTls('Samsa serves it there again')
   back.signal('SIGINT')
   await back.ended

@@ -1,0 +1,6 @@
+import { expect, test } from 'vitest'
+import { cliPage } from './cli-page.ts'
+
+test('docs/cli.md matches the command declarations', async () => {
+  await expect(cliPage()).toMatchFileSnapshot('../../docs/cli.md')
+})
