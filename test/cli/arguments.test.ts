@@ -3,7 +3,7 @@ import { type CommandDeclaration, helpOf, parseArguments } from '../../src/cli/a
 
 const declaration = {
   name: 'sail',
-  summary: 'Sails.',
+  summary: 'Sails',
   operands: ['TO', '[VIA...]'],
   options: {
     speed: { type: 'string', short: 's', value: 'KNOTS', doc: 'How fast.' },

@@ -104,7 +104,7 @@ test('a site has the lessons that it counts, with the translations beside them',
   expect(context.printed.out).toMatch(
     /^Exported the lab with 2 lessons to \/site\n[^]*<iframe .*mine&embed/,
   )
-  expect(context.printed.error).toMatch(/mine\.fr\.md lacks ## Do it \(english: \w+\)/)
+  expect(context.printed.error).toMatch(/mine\.fr\.md is missing ## Do it \(english: \w+\)/)
   expect(context.fs.readdir('/site')).toHaveLength(6)
   expect(readText(context, `/site/${NOTICES}`)).toBe(NOTICES)
   const { files, languages } = JSON.parse(readText(context, '/site/lessons.json'))

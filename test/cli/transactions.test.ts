@@ -39,8 +39,7 @@ test('an open transaction is listed with what it waits for, and can be aborted',
   producer.produce('t', ['one'])
   bench.advance(20_000)
   const open =
-    "'payments' is open for 20 s: it waits for its producer to commit or abort, " +
-    'and is aborted in 40 s otherwise\n'
+    "'payments' has been open for 20 s and will be aborted in 40 s unless its producer commits or aborts it\n"
   expect(await run(transactions)).toBe(open)
   expect(await run(transactions, 'describe', 'payments')).toBe(
     `${open}  producer ${producer.producerId}  epoch 0  timeout 60 s\n  partitions t-0\n`,

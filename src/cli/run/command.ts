@@ -31,7 +31,7 @@ export const runDeclaration = {
         'empties it',
     },
     brokers: { type: 'string', value: 'N', doc: 'Start a cluster of N brokers (default: 1)' },
-    set: CONFIGURATION_OPTIONS.set,
+    set: { ...CONFIGURATION_OPTIONS.set, doc: 'Set a broker configuration key (repeatable)' },
     user: {
       type: 'string',
       multiple: true,

@@ -278,7 +278,7 @@ test('a directory of another cluster or of a broker, and wrong options, are refu
   const second = new MirrorBench(other.clock, () => other.network)
   second.files = bench.files
   expect((await second.once('-d', '/second')).outcome).toMatch(
-    /^\/second is a copy of the cluster \S+, and localhost:9092 is of \S+: choose another/,
+    /^\/second holds a mirror of cluster \S+, but localhost:9092 belongs to cluster \S+\. Choose another/,
   )
 })
 

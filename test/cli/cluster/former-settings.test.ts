@@ -82,7 +82,7 @@ test('variables and log directories that would be left behind are named', async 
     /^risk +The node ignores these environment variables: KAFKA_LOG_RETENTION_MS\. Pass log.retention.ms with --set instead\.$/m,
   )
   expect(await checked(bench, [...both, ...set('log.retention.ms=-1')], environment)).toMatch(
-    /^note +The node listens at localhost:9092 .*\nAll checks passed/m,
+    /^note +The node will listen on localhost:9092 .*\nAll checks passed/m,
   )
 })
 

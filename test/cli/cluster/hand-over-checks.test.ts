@@ -85,9 +85,9 @@ describe('settings for Apache Kafka', () => {
 
   test.each([
     ['ssl.keystore.location=/rsa.pem', /^obstacle: .*PKCS#8/],
-    ['ssl.keystore.location=/none', /^obstacle: .*not there/],
+    ['ssl.keystore.location=/none', /^obstacle: .*does not exist/],
     ['sasl.jaas.config=x required;', /^obstacle: Apache Kafka ignores sasl.jaas.config/],
-    ['num.io.threads=3', /^note: Apache Kafka obeys num.io.threads/],
+    ['num.io.threads=3', /^note: Apache Kafka will apply num.io.threads/],
   ])('%s is told', (setting, sentence) => {
     expect(texts(of(setting).findings)).toMatch(sentence)
   })
@@ -154,7 +154,7 @@ describe('the machine', () => {
       /^$/,
     ],
     [{ java: '' }, /^obstacle: .* requires Java 17 or later, but no java was found on the PATH/],
-    [{ java: '1.8.0_402' }, /^obstacle: .* and java is 8:/],
+    [{ java: '1.8.0_402' }, /^obstacle: .* but java is Java 8\./],
     [{ free: 2 ** 31 }, /^risk: .* of memory for 3 nodes/],
     [
       { info: 'Exception in thread "main" java.lang.IllegalArgumentException: no\n\tat x' },
@@ -162,7 +162,7 @@ describe('the machine', () => {
     ],
     [
       { release: '4.0.1', set: ['num.partitions=3', 'group.streams.max.size=9'] },
-      /^note: Apache Kafka 4.0.1 does not know group.streams.max.size\.$/,
+      /^note: Apache Kafka 4.0.1 does not recognize group.streams.max.size\.$/,
     ],
   ])('%j', async (machine, sentence) => {
     expect(await checked(machine)).toMatch(sentence)
@@ -175,9 +175,9 @@ describe('the machine', () => {
     addFile('/new/libs/kafka_2.13-4.3.1.jar', '')
     addFile('/usr/bin/java', '')
     for (const folder of ['/none', '/usr', '/usr/bin/java']) {
-      expect(() => installationIn(fs, folder, {})).toThrow('has no libs/kafka_*.jar')
+      expect(() => installationIn(fs, folder, {})).toThrow('contains no libs/kafka_*.jar')
     }
-    expect(() => installationIn(fs, '/old', {})).toThrow('needs 4.0 or later')
+    expect(() => installationIn(fs, '/old', {})).toThrow('requires 4.0 or later')
     const found = installationIn(fs, '/new', {
       PATH: '/bin:/usr/bin',
       KAFKA_HEAP_OPTS: '-Xms1m  -Xmx300m',
@@ -241,7 +241,7 @@ describe('the cluster', () => {
       hidden: ['secret'],
     }
     expect(texts(absenceFindings(survey, [1], 3))).toMatch(
-      /^risk: .*: tight\.\nrisk: .*three voters.*\nrisk: .*describe secret/,
+      /^risk: .*: tight\.\nrisk: .*three voters.*\nrisk: .*replicas of secret/,
     )
     expect(absenceFindings({ ...survey, hidden: [] }, [3], 3)).toEqual([])
   })
@@ -288,22 +288,22 @@ describe('addresses', () => {
 
   test('one that others reach is a name, and open listeners are told', () => {
     for (const text of ['', '0.0.0.0', '::', 'a b', 'a:1', 'a\nb=c'])
-      expect(() => hostIn('--host', text)).toThrow('allowed is')
+      expect(() => hostIn('--host', text)).toThrow('expected a single host name')
     expect(openWarning(planWith(), '/c', '127.0.0.2')).toBeUndefined()
-    expect(openWarning(planWith(), '/c', 'a.example')).toContain('no login')
+    expect(openWarning(planWith(), '/c', 'a.example')).toContain('do not require authentication')
     const map = (protocol) =>
       planWith(`listener.security.protocol.map=PLAINTEXT:${protocol},CONTROLLER:${protocol}`)
-    expect(openWarning(map('SSL'), '/c', 'a.example')).toContain('no login')
+    expect(openWarning(map('SSL'), '/c', 'a.example')).toContain('do not require authentication')
     expect(openWarning(map('SASL_SSL'), '/c', 'a.example')).toBeUndefined()
   })
 })
 
 test.each([
-  [['hand-over'], 'needs one of --to FOLDER'],
-  [['hand-over', '--back', '--to', '/k'], 'needs one of --to FOLDER'],
+  [['hand-over'], 'requires exactly one of --to FOLDER'],
+  [['hand-over', '--back', '--to', '/k'], 'requires exactly one of --to FOLDER'],
   [['hand-over', '--host', 'a', '2'], 'Remove the node IDs'],
   [['hand-over', '/kafka'], "Unexpected argument '/kafka'"],
-  [['hand-over', '--plan', 'a,a'], 'needs a:9092 for two nodes'],
+  [['hand-over', '--plan', 'a,a'], 'would both listen on a:9092'],
   [['hand-over', '--plan', 'a'], 'No cluster was found in ./samsa-cluster'],
   [['start', '--back'], '--back applies only to hand-over'],
 ])('samsa cluster %j is refused', async (words, sentence) => {

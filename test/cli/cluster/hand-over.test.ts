@@ -174,7 +174,7 @@ test('a node that Apache Kafka does not start is put back, and the command goes 
   state.failures.set(id, 'no memory.')
   await expect(done(roll(on, goal, []))).rejects.toThrow(
     `Node ${id} did not start with ${APACHE}: no memory. It is running with Samsa again.\n` +
-      `Left to move: node ${id}. This goes on from there:\n  samsa cluster hand-over --to /kafka`,
+      `Left to move: node ${id}. To resume, run:\n  samsa cluster hand-over --to /kafka`,
   )
   expect((await programs())[id! - 1]).toBe('Samsa running')
   expect(Object.keys(readPlan(on.fs, '/c')!.apache!)).not.toContain(`${id}`)
@@ -186,7 +186,12 @@ test('a node that Apache Kafka does not start is put back, and the command goes 
 })
 
 test.each([
-  ['before the node stops', '.apache.properties', /the disk is full\); node 1 runs as before/, []],
+  [
+    'before the node stops',
+    '.apache.properties',
+    /the disk is full\)\. Node 1 is still running unchanged/,
+    [],
+  ],
   [
     'while it is down',
     'cluster.json',

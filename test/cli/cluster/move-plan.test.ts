@@ -163,6 +163,6 @@ test('a second plan leaves out what has moved, and keeps edited settings', () =>
 
 test('the last script marks the directory after its checks, before it stops a node', () => {
   expect(moveFiles(scene().move()).get('4-retire.sh')).toMatch(
-    /has no vote yet.*>'[^']*my c.RETIRED'\n.*cluster stop 1/s,
+    /is not a voter yet.*>'[^']*my c.RETIRED'\n.*cluster stop 1/s,
   )
 })

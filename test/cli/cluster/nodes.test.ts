@@ -47,7 +47,7 @@ test('a node is killed, and started again as another process', async () => {
   first.events.ended('SIGKILL', '')
   await killed
   expect(nodes.list()).toEqual([{ id: 1, state: 'killed', pid: undefined }])
-  await expect(nodes.kill(1)).rejects.toThrow('samsa cluster restart 1 starts it')
+  await expect(nodes.kill(1)).rejects.toThrow("Run 'samsa cluster restart 1' to start it")
   const again = nodes.restart(1)
   started[1]!.events.ready()
   await again
@@ -99,5 +99,5 @@ test('a paused node goes on before it stops, and one that does not stop is kille
 test('an unknown node is refused with those there are', async () => {
   await running(1)
   await running(2)
-  await expect(nodes.kill(3)).rejects.toThrow('There is no node 3: there are 1, 2.')
+  await expect(nodes.kill(3)).rejects.toThrow('Node 3 does not exist. The node IDs are 1, 2.')
 })

@@ -74,11 +74,11 @@ test('the voters of a cluster stay, and ports have room for all nodes', () => {
 test('a setting that no node starts with is refused before it is written, and a slip is named', () => {
   const planned = (set: string) => planFor(undefined, { ...NOTHING, set: [set] }, random)
   expect(() => checkPlan(planned('num.partitions=x'), '/c')).toThrow(
-    "num.partitions is 'x' (--set)",
+    "Invalid value 'x' for num.partitions (from --set)",
   )
   expect(() => checkPlan(planned('num.partitions'), '/c')).toThrow('expected key=value')
   expect(checkPlan(planned('num.partition=3'), '/c')).toEqual([
-    expect.stringContaining('did you mean num.partitions?'),
+    expect.stringContaining('Did you mean num.partitions?'),
   ])
   expect(checkPlan(planned('num.partitions=3'), '/c')).toEqual([])
 })

@@ -52,7 +52,7 @@ test('a failover is told line by line, an internal topic in one', () => {
     'node 2 is the active controller (epoch 4)',
     'orders-0: leader 1 -> 2 (epoch 1)',
     'orders-0: in sync 1,2,3 -> 2,3',
-    '__consumer_offsets: another leader for 1 of its partitions',
+    '__consumer_offsets: leader changed for 1 of its partitions',
     '__consumer_offsets: node 1 is out of sync in 1 partition',
   ])
   expect(changesOf(AFTER, AFTER)).toEqual([])
@@ -69,9 +69,9 @@ node  address         state    pid  leads  in sync
 2     localhost:9093  running  101  1      2 of 2
 3     localhost:9094  running  102  1      2 of 2
 
-partition               leader  epoch  in sync  replicas  high watermark
-orders-0                2       1      2,3      1,2,3     500
-__consumer_offsets (1)  1 led          0 whole
+partition               leader    epoch  in sync  replicas  high watermark
+orders-0                2         1      2,3      1,2,3     500
+__consumer_offsets (1)  1 online         0 full
 
 12:00:00.000  node 1 is killed
 `)
@@ -103,10 +103,10 @@ test('a topic whose partitions do not fit gets one line, smaller ones keep their
   expect(lines.slice(-3).map((line) => line.replace(/ {2,}/g, ' '))).toEqual([
     'orders-0 1 0 1,2,3 1,2,3 500',
     'orders-1 1 0 1,2,3 1,2,3 500',
-    'pay (60) 60 led 60 whole 30000 in all',
+    'pay (60) 60 online 60 full 30000 total',
   ])
   const shortened = drawn(view({ partitions }), { height: 20, longer: 'x | less' })
-  expect(shortened.at(-1)).toBe('x | less shows every partition')
+  expect(shortened.at(-1)).toBe('To see every partition, run: x | less')
   expect(drawn(view({ partitions }), { height: Infinity, longer: 'x' })).toHaveLength(70)
 })
 
@@ -115,7 +115,7 @@ test('a change of many partitions is told in one line for each topic and node', 
   const dead = many('pay', 60, { leader: 3, inSync: [2, 3] })
   const after = view({ partitions: [...dead, ...many('new', 2)] })
   expect(changesOf(before, after)).toEqual([
-    'pay: another leader for 60 of its partitions',
+    'pay: leader changed for 60 of its partitions',
     'pay: node 1 is out of sync in 60 partitions',
     'new: created with 2 partitions',
     'old: deleted',

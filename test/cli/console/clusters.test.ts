@@ -45,11 +45,11 @@ test('each cluster has its own address, login, registry and protection', async (
 })
 
 test.each([
-  ['--cluster d:9', 'allowed is NAME=HOST:PORT or NAME=FILE'],
-  ['--cluster ..=d:9', 'allowed is NAME=HOST:PORT or NAME=FILE'],
+  ['--cluster d:9', 'expected NAME=HOST:PORT or NAME=FILE'],
+  ['--cluster ..=d:9', 'expected NAME=HOST:PORT or NAME=FILE'],
   ['--cluster a=d:9 --cluster a=e:9', 'The cluster name a is used twice.'],
   ['--cluster a=/login', '/login does not set bootstrap.servers'],
-  ['--cluster a=/typo', "is 'yes': allowed is true or false"],
+  ['--cluster a=/typo', "'yes' for samsa.console.read.only in /typo: expected true or false"],
   ['--cluster a=d:9 --command-config /login', 'require --bootstrap-server'],
   ['--cluster a=d:9 --cluster b=e:9 --schema-registry http://r', 'use --schema-registry NAME=URL'],
   ['--cluster a=d:9 --schema-registry b=http://r', 'refers to the cluster b'],

@@ -62,7 +62,7 @@ describe('verify', () => {
           'samsa: /disks is not a data directory, but contains some. Pass one of: /disks/disk-1, /disks/disk-2.\n',
       })
     }
-    expect((await run('verify /', plant)).error).toContain('name one of /logs.')
+    expect((await run('verify /', plant)).error).toContain('Pass one of: /logs.')
     expect(await run('verify /other', plant)).toMatchObject({
       code: 2,
       error:
@@ -82,13 +82,13 @@ describe('verify', () => {
     expect(out).toContain(`error    a-0/${SECOND}.index, byte 0\n         entry 0 has offset 138`)
     expect(out).toContain('2 errors, 0 warnings')
     expect(out).toContain('samsa log repair')
-    expect(out).toContain('The next start makes it anew from the log.')
+    expect(out).toContain('The broker rebuilds it from the log at the next start.')
   })
 
   test('prints notes only when asked', async () => {
     const plant = (planted: Planted) => planted.write(`${FIRST}.log.deleted`, '')
     const quiet = await run(`verify ${PARTITION}`, plant)
-    expect(quiet.out).toMatch(/: no problems found \(1 note: --notes\)\n$/)
+    expect(quiet.out).toMatch(/: no problems found \(use --notes to see 1 note\)\n$/)
     const shown = await run(`verify ${PARTITION} --notes`, plant)
     expect(shown.out).toContain(
       `note     ${FIRST}.log.deleted\n         the file is scheduled for deletion\n`,
@@ -227,12 +227,15 @@ describe('index', () => {
 })
 
 test.each([
-  ['verify /nowhere', 'There is no /nowhere.'],
-  ['look /logs', "Unknown action 'look' for samsa log. Expected dump, verify, index or repair."],
-  ['verify', 'samsa log needs PATH: see bin/samsa log --help.'],
+  ['verify /nowhere', '/nowhere does not exist.'],
+  [
+    'look /logs',
+    "Unknown action 'look' for bin/samsa log. Expected dump, verify, index or repair.",
+  ],
+  ['verify', "Missing argument PATH. Run 'bin/samsa log --help' for usage."],
   ['dump /logs --topic nothing', '/logs has no partition of topic nothing.'],
   ['dump /logs/a-0 --topic a', '--topic and --partition require a data directory, '],
-  ['dump /logs --max many', "Invalid value 'many' for --max: expected a whole number from 0."],
+  ['dump /logs --max many', "Invalid value 'many' for --max: expected a non-negative integer."],
   [
     `index ${PARTITION}/${FIRST}.log`,
     'is not an index file. Expected a .index, .timeindex or .txnindex file.',

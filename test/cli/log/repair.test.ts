@@ -60,14 +60,14 @@ test('a last batch that was cut off is told, and changes nothing until it is ask
   expect(told.out).toContain(` at byte ${last} of ${THIRD}.log\n`)
   expect(told.out).toMatch(
     new RegExp(
-      `The log would be cut at offset (\\d+): ${length - last} bytes behind that byte would be lost, ` +
-        `offset \\1, none of it readable\\.`,
+      `The log would be truncated at offset (\\d+), and the ${length - last} bytes after that position would be lost \\(` +
+        `offset \\1, no readable records\\)\\.`,
     ),
   )
-  expect(told.out).toContain(`cut with: bin/samsa log repair ${DIRECTORY} --cut\n`)
+  expect(told.out).toContain(`truncate with: bin/samsa log repair ${DIRECTORY} --cut\n`)
   expect(everything(planted)).toEqual(before)
   const end = END - 1
-  expect(told.out).toContain(`offset ${end}:`)
+  expect(told.out).toContain(`offset ${end},`)
   expect((await run(planted, `repair ${DIRECTORY} --cut`)).code).toBe(0)
   expect(readOffsetCheckpoint(planted.kit.memory, RECOVERY_POINTS)).toEqual([
     { topic: 'a', partition: 0, offset: end },
@@ -115,6 +115,9 @@ test('while a broker has the directory open nothing is cut', async () => {
   await planted.kit.memory.lock('/logs')
   const before = everything(planted)
   const { code, error } = await run(planted, `repair ${DIRECTORY} --cut`)
-  expect([code, error]).toEqual([1, expect.stringContaining('A broker has /logs open: stop it')])
+  expect([code, error]).toEqual([
+    1,
+    expect.stringContaining('A running broker is using /logs. Stop it'),
+  ])
   expect(everything(planted)).toEqual(before)
 })

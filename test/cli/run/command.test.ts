@@ -37,7 +37,9 @@ test('the command gets a broker, its control port and nothing else on the termin
 test('a command line without a command says where it belongs', async () => {
   const context = fakeContext()
   expect(await runCommand(context, ['run', 'npm', 'test'])).toBe(2)
-  expect(context.printed.error).toMatch(/needs a command behind --: .* run -- npm test\n$/)
+  expect(context.printed.error).toMatch(
+    /Missing command\. Pass it after --, for example: .* run -- npm test\n$/,
+  )
   expect(await runCommand(context, ['run', '--topic', 'a:b', '--', 'x'])).toBe(2)
   expect(context.printed.error).toMatch(
     "Invalid value 'a:b' for --topic: expected NAME or NAME:PARTITIONS.",

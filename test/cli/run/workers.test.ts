@@ -109,7 +109,9 @@ test('a server that has ended holds up nothing, and a late one is told', async (
     expect(await portOf(second)).not.toBe(await portOf(first))
     await as([{ ...SERVER, pid: 6 }], connect)
   })
-  expect(error).toMatch(/^samsa: 'node server.js' connected when .* bin\/samsa run --shared gives/)
+  expect(error).toMatch(
+    /^samsa: 'node server.js' is not a test worker.* 'bin\/samsa run --shared' to give/,
+  )
 })
 
 test('workers share records that were written before them, but not what a tested suite left', async () => {

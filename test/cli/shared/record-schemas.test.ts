@@ -66,7 +66,7 @@ async function run(line: string, input: string | Uint8Array = '') {
 
 test('lines of JSON become Avro, and one that does not fit costs the others nothing', async () => {
   expect((await run('produce orders @')).error).toContain(
-    'no subject orders-value: --value-schema FILE registers one',
+    'orders-value does not exist in the registry. Use --value-schema FILE',
   )
   expect(
     await run(
@@ -105,9 +105,7 @@ test('a file alone gives records without a prefix', async () => {
   await run('produce bare --value-schema /money.proto', '{"cents":65}')
   expect((await run('consume bare')).out).toBe('\bA\n')
   expect((await run('consume bare --value-schema /money.proto')).out).toBe('{"cents":65}\n')
-  expect((await run('consume bare --value-schema /none.desc')).error).toContain(
-    'there is no such file',
-  )
+  expect((await run('consume bare --value-schema /none.desc')).error).toContain('no such file')
 })
 
 test('text stays text, an unknown id is named, and a registry that is away ends the command', async () => {
@@ -132,7 +130,10 @@ test('empty lines are no records, and the other lines keep their numbers', async
 })
 
 test.each([
-  ['a:{"id":1}', 'Its key does not fit. The text is not JSON: expected a value at column 1.'],
+  [
+    'a:{"id":1}',
+    'The key does not match its schema. The text is not JSON: expected a value at column 1.',
+  ],
   [
     '{"a":1}:{"id":1}',
     'The key ends at the first ":". Choose a separator that does not occur in the key.',
@@ -163,7 +164,7 @@ test('with a registry and a file, the file reads the records that name no schema
 test.each([
   ['@ --value-schema /lonely.proto', '--value-schema far.proto --value-subject far.proto'],
   ['--value-schema /lonely.proto', 'protoc --include_imports'],
-  ['@ --value-schema /shop.desc', '/shop.desc cannot be registered'],
+  ['@ --value-schema /shop.desc', 'Cannot register /shop.desc'],
   ['--value-schema 7', '--value-schema 7 requires --schema-registry'],
 ])('a schema that cannot be used comes with advice: %s', async (options, advice) => {
   expect((await run(`produce advised ${options}`)).error).toContain(advice)

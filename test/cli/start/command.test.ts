@@ -129,14 +129,14 @@ test('a broker that cannot go on is stopped, and the exit code says so', async (
 
 test.each([
   [['--route', 'a => b'], '--route requires --mqtt-port, the port that MQTT clients connect to.'],
-  [['--mqtt-origin', 'https://a.example'], '--mqtt-origin needs --mqtt-port'],
+  [['--mqtt-origin', 'https://a.example'], '--mqtt-origin requires --mqtt-port'],
   [
     ['--mqtt-port', '0', '--mqtt-origin', 'a.example:80'],
-    "Invalid value 'a.example:80' for --mqtt-origin: allowed",
+    "Invalid value 'a.example:80' for --mqtt-origin: expected",
   ],
   [['--mqtt-port', 'x'], "Invalid value 'x' for --mqtt-port: expected an integer from 0 to 65535."],
   [['--mqtt-port', '0', '--route', 'a'], "--route 'a', character 2: '=> TOPIC' is missing"],
-  [['--mqtt-port', '0', '--routes', '/none'], 'Cannot read /none: there is no such file.'],
+  [['--mqtt-port', '0', '--routes', '/none'], 'Cannot read /none: no such file.'],
 ])('%j is refused before the broker starts', async (words, text) => {
   const { seen, startBroker } = fakeBroker(1)
   await expect(start(fakeContext(), words, startBroker)).rejects.toThrow(text)
@@ -166,6 +166,6 @@ test('--override only warns about removed and unknown keys, and rejects invalid 
     /WARN +Unknown configuration key confluent.x \(from --override\)/,
   )
   await expect(start(context, ['--override', 'num.partitions=x'], startBroker)).rejects.toThrow(
-    "num.partitions is 'x' (--override)",
+    "Invalid value 'x' for num.partitions (from --override)",
   )
 })
