@@ -102,7 +102,7 @@ export function loadConfig(input: ConfigInput = {}): BrokerConfig {
   if (input.file) gatherFile(state, input.file, input.strict ?? false)
   gatherEnvironment(state, input.environment ?? {})
   for (const text of input.overrides ?? []) {
-    const entry = { ...splitAssignment(text, '--override'), place: '--override' }
+    const entry = { ...splitAssignment(text, '--override'), origin: '--override' }
     gatherProperty(state, entry, 'command line', input.strict ?? false)
   }
   for (const assignment of input.set ?? []) gatherAssignment(state, assignment)
@@ -129,12 +129,7 @@ function gatherFile(
   isStrict: boolean,
 ): void {
   for (const { name, value, line } of parseProperties(file.text)) {
-    gatherProperty(
-      state,
-      { name, value, listenersOrigin: `${file.name}, line ${line}` },
-      'file',
-      isStrict,
-    )
+    gatherProperty(state, { name, value, origin: `${file.name}, line ${line}` }, 'file', isStrict)
   }
 }
 
@@ -143,8 +138,8 @@ function gatherProperty(
   {
     name,
     value,
-    listenersOrigin: origin,
-  }: { readonly name: string; readonly value: string; readonly listenersOrigin: string },
+    origin,
+  }: { readonly name: string; readonly value: string; readonly origin: string },
   source: Source,
   isStrict: boolean,
 ): void {
@@ -442,7 +437,7 @@ function brokerConfig(state: LoadState, listenersOrigin: ListenersOrigin): Broke
     sourceOf: (name: BrokerKeyName): Source => settings.get(name)?.source ?? 'default',
     explicit,
     warnings: state.warnings,
-    remarks: state.debugMessages,
+    debugMessages: state.debugMessages,
     zooKeeperSetting: state.zooKeeperSetting,
   }
   const listenerSettings = {
