@@ -8,11 +8,11 @@ import { type ClaimedNode, claimNode, type RequestServer } from './assembly/clai
 import { isBroker, ownHost } from './assembly/cluster.ts'
 import { CoordinatorShards } from './assembly/coordinator-shards.ts'
 import { type DirectoryWatch, directoryWatch } from './assembly/directory-watch.ts'
-import { groupCoordinator, type GroupParts } from './assembly/groups.ts'
+import { groupCoordinator, type GroupDeps } from './assembly/groups.ts'
 import { repairInternalTopics } from './assembly/internal-topics.ts'
 import { createLogMaintenance, type LogMaintenance } from './assembly/log-maintenance.ts'
 import { logTriggers } from './assembly/log-triggers.ts'
-import { nodeOf, type NodeParts } from './assembly/node.ts'
+import { nodeOf, type NodeDeps } from './assembly/node.ts'
 import { layersOf, openMetadata } from './assembly/open-metadata.ts'
 import { type Component, Components } from './assembly/components.ts'
 import { partitionsOf } from './assembly/partitions.ts'
@@ -226,11 +226,11 @@ function createBroker(
 interface NodeContext {
   readonly claimed: ClaimedNode
   readonly coordinators: CoordinatorShards
-  readonly made: Pick<NodeParts, 'partitions' | 'metadata' | 'replicas' | 'maintenance' | 'links'>
+  readonly made: Pick<NodeDeps, 'partitions' | 'metadata' | 'replicas' | 'maintenance' | 'links'>
 }
 
 function nodeWithCoordinators(
-  nodeEnv: BrokerEnvironment & Pick<GroupParts, 'image' | 'layers'>,
+  nodeEnv: BrokerEnvironment & Pick<GroupDeps, 'image' | 'layers'>,
   { claimed, coordinators, made }: NodeContext,
 ): Pick<Broker, 'node' | 'shareCalls'> {
   const groups = groupCoordinator({

@@ -13,7 +13,7 @@ import { BufferPool } from '../../net/buffer-pool.ts'
 import type { Address, Network } from '../../net/network.ts'
 import type { Replied } from '../../net/peer.ts'
 
-export interface BrokerLinkParts {
+export interface BrokerLinkDeps {
   readonly nodeId: number
   readonly config: BrokerConfig
   readonly clock: Clock
@@ -32,14 +32,14 @@ const MAX_REPLY_BYTES = 16 * 1024 * 1024
 const MAX_IN_FLIGHT = 10_000
 
 export class BrokerLinks implements BrokerCalls {
-  readonly #parts: BrokerLinkParts
+  readonly #deps: BrokerLinkDeps
   readonly #pool = new BufferPool()
   /** The open connections, keyed by broker ID and purpose. */
   readonly #links = new Map<string, Opened>()
   #isStopped = false
 
-  constructor(parts: BrokerLinkParts) {
-    this.#parts = parts
+  constructor(deps: BrokerLinkDeps) {
+    this.#deps = deps
   }
 
   call<Q extends Shape, R extends Shape>(
@@ -60,9 +60,9 @@ export class BrokerLinks implements BrokerCalls {
   }
 
   #linkTo(brokerId: number, purpose: string): Link | undefined {
-    const { config, clock, deadlines, network } = this.#parts
+    const { config, clock, deadlines, network } = this.#deps
     const listener = interBrokerListener(config)
-    const endpoints = this.#parts.image().brokers.get(brokerId)?.endpoints
+    const endpoints = this.#deps.image().brokers.get(brokerId)?.endpoints
     const endpoint = endpoints?.get(listener) ?? endpoints?.values().next().value
     if (endpoint === undefined) return undefined
     const address = { host: endpoint.host, port: endpoint.port }
@@ -77,11 +77,11 @@ export class BrokerLinks implements BrokerCalls {
       deadlines,
       pool: this.#pool,
       address,
-      clientId: `broker-${this.#parts.nodeId}-${purpose}`,
+      clientId: `broker-${this.#deps.nodeId}-${purpose}`,
       requestTimeoutMs: config.get('request.timeout.ms'),
       maxFrameBytes: MAX_REPLY_BYTES,
       maxInFlight: MAX_IN_FLIGHT,
-      note: (line) => this.#parts.note(line),
+      note: (line) => this.#deps.note(line),
     })
     this.#links.set(key, { link, address })
     return link

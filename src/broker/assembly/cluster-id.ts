@@ -31,7 +31,7 @@ const MAX_REPLY_BYTES = 1024 * 1024
 const PROBE_TIMEOUT_MS = 1000
 const RETRY_MS = 200
 
-export interface ClusterIdParts {
+export interface ClusterIdDeps {
   readonly config: BrokerConfig
   readonly controllers: Controllers
   readonly nodeId: number
@@ -48,18 +48,18 @@ export interface ClusterIdParts {
  * responding, which means that the cluster is new. Returns undefined for a standalone node. Rejects
  * with StartFailure on timeout.
  */
-export async function discoverClusterId(parts: ClusterIdParts): Promise<Uuid | undefined> {
-  const { config, controllers, nodeId, clock, deadlines } = parts
+export async function discoverClusterId(deps: ClusterIdDeps): Promise<Uuid | undefined> {
+  const { config, controllers, nodeId, clock, deadlines } = deps
   const others = [...controllers.voters].filter(([id]) => id !== nodeId)
   const addresses = [...others.map(([, address]) => address), ...controllers.bootstrap]
   if (addresses.length === 0) return undefined
   const waiting = deadlines.set(clock.monotonic() + WAITING_NOTICE_MS, () =>
-    parts.note(waitingMessage(controllers)),
+    deps.note(waitingMessage(controllers)),
   )
   const until = clock.monotonic() + config.get('initial.broker.registration.timeout.ms')
   try {
     for (;;) {
-      const found = await ask(parts, addresses)
+      const found = await ask(deps, addresses)
       if (found.clusterId !== undefined) return found.clusterId
       if (found.areAllNew && others.length > 0) return idOf(controllers.voters)
       if (clock.monotonic() >= until) break
@@ -76,10 +76,10 @@ export async function discoverClusterId(parts: ClusterIdParts): Promise<Uuid | u
 
 /** Queries all addresses at once and resolves with the first cluster ID that is reported. */
 function ask(
-  parts: ClusterIdParts,
+  deps: ClusterIdDeps,
   addresses: readonly Address[],
 ): Promise<{ readonly clusterId?: Uuid; readonly areAllNew: boolean }> {
-  const { toControllers: network, clock, deadlines, nodeId } = parts
+  const { toControllers: network, clock, deadlines, nodeId } = deps
   const pool = new BufferPool()
   const draft = () => ({
     includeClusterAuthorizedOperations: false,
@@ -111,7 +111,7 @@ function ask(
         }
         if (!(result instanceof PeerError)) return count(false)
         const isOverdue = result.code === 'CONNECT_FAILED' && result.cause === undefined
-        if (isOverdue && network !== parts.network) return findListener(parts, address, count)
+        if (isOverdue && network !== deps.network) return findListener(deps, address, count)
         count(result.code === 'REQUEST_TIMED_OUT')
       })
     }
@@ -123,7 +123,7 @@ function ask(
  * handshakes, so only a plain TCP connection can distinguish it from an unreachable address.
  */
 function findListener(
-  { network, clock, deadlines }: ClusterIdParts,
+  { network, clock, deadlines }: ClusterIdDeps,
   address: Address,
   done: (isThere: boolean) => void,
 ): void {

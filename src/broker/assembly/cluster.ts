@@ -32,7 +32,7 @@ const FIRST_BOOTSTRAP_ID = -2
 /** If startup takes longer than this, the node logs that it is waiting for other nodes. */
 export const WAITING_NOTICE_MS = 1500
 
-export interface ClusterDependencies {
+export interface ClusterDeps {
   readonly config: BrokerConfig
   readonly identity: OpenedIdentity
   readonly controllers: Controllers
@@ -51,15 +51,15 @@ export interface Controllers {
   readonly bootstrap: readonly Address[]
 }
 
-export function clusterOptions(parts: ClusterDependencies): ClusterOptions | undefined {
-  const { config, identity, controllers } = parts
+export function clusterOptions(deps: ClusterDeps): ClusterOptions | undefined {
+  const { config, identity, controllers } = deps
   const { nodeId } = identity
   const voters = [...controllers.voters.keys()]
   const hasPort = config.listeners.some(({ isController }) => isController)
   const isAlone = startedAsSoleVoter(controllers, nodeId)
   if (isAlone && !hasPort) return undefined
   const addresses = new Map(controllers.voters)
-  const network = quorumNetwork(parts, addresses)
+  const network = quorumNetwork(deps, addresses)
   return {
     rules: {
       nodeId,
@@ -102,8 +102,8 @@ export function startedAsSoleVoter({ voters }: Controllers, nodeId: number): boo
  * `addresses` maps node IDs to addresses. It starts with the configured addresses and is updated
  * from the metadata log and from responses.
  */
-function quorumNetwork(parts: ClusterDependencies, addresses: Map<number, Address>): QuorumNetwork {
-  const { config, identity, controllers } = parts
+function quorumNetwork(deps: ClusterDeps, addresses: Map<number, Address>): QuorumNetwork {
+  const { config, identity, controllers } = deps
   const { nodeId } = identity
   const listener = config.get('controller.listener.names')?.[0]?.toUpperCase() ?? ''
   // A controller that was just removed from the voter set can still be the leader, so it needs its
@@ -144,13 +144,13 @@ function quorumNetwork(parts: ClusterDependencies, addresses: Map<number, Addres
       seeds = [...ids.filter((id) => id !== nodeId), ...bootstrap]
     },
     linkTo: (id, lost) =>
-      linkTo(parts, () => addresses.get(id)!, { pool, ...(lost !== undefined && { lost }) }),
+      linkTo(deps, () => addresses.get(id)!, { pool, ...(lost !== undefined && { lost }) }),
     retryBackoffMs: config.get('controller.quorum.retry.backoff.ms'),
     requestTimeoutMs: config.get('controller.quorum.request.timeout.ms'),
     joins: isController(config) && config.get('controller.quorum.auto.join.enable'),
     fetchMaxBytes: config.get('controller.quorum.fetch.max.bytes'),
     snapshotMaxBytes: config.get('controller.quorum.fetch.snapshot.max.bytes'),
-    note: (line) => parts.note(line),
+    note: (line) => deps.note(line),
   }
 }
 
@@ -171,12 +171,12 @@ export function waitingMessage(controllers: Controllers): string {
 }
 
 function linkTo(
-  parts: ClusterDependencies,
+  deps: ClusterDeps,
   /** Called for each new connection, because a node's address can change. */
   addressNow: () => Address,
   more: { readonly pool: BufferPool; readonly lost?: () => void },
 ): Link {
-  const { config, identity, network, clock, deadlines } = parts
+  const { config, identity, network, clock, deadlines } = deps
   return new Link({
     network,
     clock,
@@ -188,7 +188,7 @@ function linkTo(
     requestTimeoutMs: config.get('controller.quorum.request.timeout.ms'),
     maxFrameBytes: MAX_REPLY_BYTES,
     maxInFlight: MAX_IN_FLIGHT,
-    note: (line) => parts.note(line),
+    note: (line) => deps.note(line),
     ...more,
   })
 }

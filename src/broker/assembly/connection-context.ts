@@ -15,7 +15,7 @@ import { ReceiveBudget } from '../../net/receive-budget.ts'
  */
 const RECEIVE_TIMEOUT_MS = 10_000
 
-export interface ConnectionParts {
+export interface ConnectionDeps {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly flushQueue: FlushQueue
@@ -23,8 +23,8 @@ export interface ConnectionParts {
   readonly onRequest: OnRequest
 }
 
-export function connectionContext(config: BrokerConfig, parts: ConnectionParts): ConnectionContext {
-  const { clock, deadlines, flushQueue, peers, onRequest } = parts
+export function connectionContext(config: BrokerConfig, deps: ConnectionDeps): ConnectionContext {
+  const { clock, deadlines, flushQueue, peers, onRequest } = deps
   return {
     clock,
     deadlines,

@@ -2,7 +2,7 @@
 // shard per partition, and a shard runs on the leader of its partition.
 import type { Partition } from '../partition/partition.ts'
 import type { ReplicaManager } from '../partition/replica-manager.ts'
-import { type ElectionParts, ShardElections } from './shard-elections.ts'
+import { type ShardElectionDeps, ShardElections } from './shard-elections.ts'
 import type { BrokerEnvironment } from './environment.ts'
 
 export class CoordinatorShards {
@@ -16,7 +16,7 @@ export class CoordinatorShards {
     this.#partitions = partitions
   }
 
-  add(topic: string, shards: ElectionParts['shards']): void {
+  add(topic: string, shards: ShardElectionDeps['shards']): void {
     this.#elections.set(topic, new ShardElections({ ...this.#env, shards }))
   }
 

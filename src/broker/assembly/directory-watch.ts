@@ -14,7 +14,7 @@ import type { ReplicaManager } from '../partition/replica-manager.ts'
 import type { Component } from './components.ts'
 import type { BrokerEnvironment } from './environment.ts'
 
-export interface DirectoryWatchParts extends BrokerEnvironment {
+export interface DirectoryWatchDeps extends BrokerEnvironment {
   readonly nodeId: number
   readonly metadata: Metadata
   readonly partitions: ReplicaManager
@@ -31,9 +31,9 @@ export interface DirectoryWatch extends Component, MoveRules {
 
 const RETRY_MS = 500
 
-export function directoryWatch(parts: DirectoryWatchParts): DirectoryWatch {
-  const { nodeId, metadata, partitions, clock, deadlines, config } = parts
-  const reports = reportsOf(parts)
+export function directoryWatch(deps: DirectoryWatchDeps): DirectoryWatch {
+  const { nodeId, metadata, partitions, clock, deadlines, config } = deps
+  const reports = reportsOf(deps)
   const isKnown = (): boolean => assignsDirectories(metadataVersionOf(metadata.image()))
   const isRegistered = (id: Uuid): boolean =>
     metadata.image().brokers.get(nodeId)?.directories.includes(id) === true
@@ -61,7 +61,7 @@ export function directoryWatch(parts: DirectoryWatchParts): DirectoryWatch {
       isRunning = false
     },
     bytesPerSecond: () =>
-      effectiveValue(parts.layers(), 'replica.alter.log.dirs.io.max.bytes.per.second'),
+      effectiveValue(deps.layers(), 'replica.alter.log.dirs.io.max.bytes.per.second'),
     isAssigned({ topicId, index }, id) {
       const partition = metadata.image().topicsById.get(topicId)?.partitions[index]
       return !isKnown() || (partition !== undefined && directoryIn(partition, nodeId) === id)
@@ -82,14 +82,14 @@ export function directoryWatch(parts: DirectoryWatchParts): DirectoryWatch {
         reports.forceReport(staying, () => {
           directory.isFailureHeldBack = false
           metadata.self.directoriesMayHaveChanged()
-          parts.beatNow()
+          deps.beatNow()
         }),
       )
       // Until the controller learns of the failure, partitions keep a leader that cannot serve
       // them. Stop the broker if that takes too long.
       deadlines.set(clock.monotonic() + config.get('log.dir.failure.timeout.ms'), () => {
         if (isKnown() && !isRegistered(id)) return
-        parts.fail(
+        deps.fail(
           `the failure of ${path} could not be reported to the controller within ` +
             'log.dir.failure.timeout.ms',
         )
@@ -98,8 +98,8 @@ export function directoryWatch(parts: DirectoryWatchParts): DirectoryWatch {
   }
 }
 
-function reportsOf(parts: DirectoryWatchParts): DirectoryReports {
-  const { nodeId, metadata, partitions, clock, deadlines, turn } = parts
+function reportsOf(deps: DirectoryWatchDeps): DirectoryReports {
+  const { nodeId, metadata, partitions, clock, deadlines, turn } = deps
   return new DirectoryReports({
     nodeId,
     image: () => metadata.image(),

@@ -10,7 +10,7 @@ import { GroupCoordinatorService } from '../coordinator/group-coordinator-servic
 import { GROUP_METADATA_TOPIC } from '../handlers/internal-topics.ts'
 import { currentGroupSettings } from './group-settings.ts'
 
-export interface GroupParts {
+export interface GroupDeps {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly random: Random
@@ -29,22 +29,22 @@ export interface GroupParts {
  */
 const MAX_REQUESTS_PER_SHARD = 10_000
 
-export function groupCoordinator(parts: GroupParts): GroupCoordinatorService {
-  const { clock, deadlines, random, codecs, config } = parts
+export function groupCoordinator(deps: GroupDeps): GroupCoordinatorService {
+  const { clock, deadlines, random, codecs, config } = deps
   return new GroupCoordinatorService({
     clock,
     deadlines,
     random,
     codecs,
     decompressedMaxBytes: config.get('samsa.decompressed.max.bytes'),
-    settings: currentGroupSettings(parts),
-    cluster: () => parts.image(),
+    settings: currentGroupSettings(deps),
+    cluster: () => deps.image(),
     partitionCount: () =>
-      parts.image().topicsByName.get(GROUP_METADATA_TOPIC)?.partitions.length ??
+      deps.image().topicsByName.get(GROUP_METADATA_TOPIC)?.partitions.length ??
       config.get('offsets.topic.num.partitions'),
     maxOpenRequestsPerShard: MAX_REQUESTS_PER_SHARD,
     commitTimeoutMs: config.get('offsets.commit.timeout.ms'),
-    unexpected: (error) => parts.unexpected(error),
-    failed: (partition, error) => parts.failed(partition, error),
+    unexpected: (error) => deps.unexpected(error),
+    failed: (partition, error) => deps.failed(partition, error),
   })
 }

@@ -11,7 +11,7 @@ import type { ReplicaManager } from '../partition/replica-manager.ts'
 import type { Retention } from '../partition/retention.ts'
 import type { LogTriggers } from './running.ts'
 
-export interface TriggeredParts {
+export interface LogTriggerDeps {
   readonly partitions: ReplicaManager
   readonly maintenance: { readonly retention: Retention; readonly cleaner: LogCleaner }
   isRunning(): boolean
@@ -24,37 +24,37 @@ export interface TriggeredParts {
   cleared(topics: readonly { readonly name: string; readonly id: Uuid }[]): void
 }
 
-export function logTriggers(parts: TriggeredParts): LogTriggers {
+export function logTriggers(deps: LogTriggerDeps): LogTriggers {
   return {
     roll: (topic, partition) =>
       attempt(() => {
-        const found = chosen(parts, topic, partition)
+        const found = chosen(deps, topic, partition)
         // When rolling all topics, skip the partitions that other brokers lead.
         const own = topic === undefined ? found.filter(({ state }) => state !== 'follower') : found
-        return { segments: rollAll(parts, own) }
+        return { segments: rollAll(deps, own) }
       }),
     retain: (topic, partition) =>
       attempt(() => {
-        const partitions = chosen(parts, topic, partition)
-        return new Promise((resolve) => parts.maintenance.retention.run(partitions, resolve))
+        const partitions = chosen(deps, topic, partition)
+        return new Promise((resolve) => deps.maintenance.retention.run(partitions, resolve))
       }),
     compact: (topic, partition) =>
       attempt(() => {
-        const partitions = chosen(parts, topic, partition)
+        const partitions = chosen(deps, topic, partition)
         if (!partitions.every(({ settings }) => settings.compacted)) {
           throw new Error(`Cannot compact ${topic}: its cleanup.policy does not include 'compact'.`)
         }
         return new Promise((resolve, reject) => {
-          parts.maintenance.cleaner.compact(partitions, (round) => {
+          deps.maintenance.cleaner.compact(partitions, (round) => {
             if (isError(round)) reject(round)
             else resolve(round)
           })
         })
       }),
     reopen: (topic, partition) =>
-      attempt(() => ({ partitions: reopenAll(parts, chosen(parts, topic, partition)) })),
+      attempt(() => ({ partitions: reopenAll(deps, chosen(deps, topic, partition)) })),
     clear: (topic) =>
-      attempt(() => ({ partitions: clearAll(parts, chosen(parts, topic).filter(isOfUsers)) })),
+      attempt(() => ({ partitions: clearAll(deps, chosen(deps, topic).filter(isOfUsers)) })),
   }
 }
 
@@ -62,7 +62,7 @@ function isOfUsers({ topic }: Partition): boolean {
   return !isInternalTopic(topic)
 }
 
-function clearAll(parts: TriggeredParts, partitions: readonly Partition[]): number {
+function clearAll(deps: LogTriggerDeps, partitions: readonly Partition[]): number {
   const topics = new Map<string, { readonly name: string; readonly id: Uuid }>()
   let cleared = 0
   for (const partition of partitions) {
@@ -70,30 +70,30 @@ function clearAll(parts: TriggeredParts, partitions: readonly Partition[]): numb
     topics.set(name, { name, id })
     if (partition.log.logEndOffset === 0) continue
     const failure = partition.clear()
-    parts.touched(partition)
+    deps.touched(partition)
     if (failure !== undefined) throw failure
     cleared++
   }
-  parts.cleared([...topics.values()])
+  deps.cleared([...topics.values()])
   // Rewrite the checkpoints, because their offsets refer to the removed records and would be wrong
   // after a crash.
-  if (cleared > 0) parts.partitions.directories.writeLater(partitions)
+  if (cleared > 0) deps.partitions.directories.writeLater(partitions)
   return cleared
 }
 
-function reopenAll(parts: TriggeredParts, partitions: readonly Partition[]): number {
+function reopenAll(deps: LogTriggerDeps, partitions: readonly Partition[]): number {
   const fenced = partitions.filter(({ state }) => state === 'failed')
   for (const partition of fenced) {
-    parts.partitions.reopen(partition)
-    parts.touched(partition)
+    deps.partitions.reopen(partition)
+    deps.touched(partition)
   }
   return fenced.length
 }
 
 /** The partitions named by the caller. Throws if there are none. */
-function chosen(parts: TriggeredParts, topic?: string, index?: number): Partition[] {
-  if (!parts.isRunning()) throw new Error('The broker is not running.')
-  const partitions = parts.partitions
+function chosen(deps: LogTriggerDeps, topic?: string, index?: number): Partition[] {
+  if (!deps.isRunning()) throw new Error('The broker is not running.')
+  const partitions = deps.partitions
   const found = topic === undefined ? [...partitions.all()] : partitions.ofTopic(topic)
   if (topic !== undefined && found.length === 0)
     throw new Error(`Topic ${topic} does not exist on this broker.`)
@@ -104,7 +104,7 @@ function chosen(parts: TriggeredParts, topic?: string, index?: number): Partitio
   return one
 }
 
-function rollAll(parts: TriggeredParts, partitions: readonly Partition[]): number {
+function rollAll(deps: LogTriggerDeps, partitions: readonly Partition[]): number {
   let rolled = 0
   for (const partition of partitions) {
     const { log, name } = partition
@@ -113,7 +113,7 @@ function rollAll(parts: TriggeredParts, partitions: readonly Partition[]): numbe
       throw new Error(`Cannot roll a new segment for ${name}: ${errorName(unusable)}.`)
     const before = log.segmentCount
     const failure = log.roll()
-    parts.touched(partition)
+    deps.touched(partition)
     if (failure !== undefined) throw failure
     rolled += log.segmentCount - before
   }

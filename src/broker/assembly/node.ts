@@ -23,7 +23,7 @@ import { clientQuotas, replicationThrottle } from './quotas.ts'
 import { shareGroups } from './share-groups.ts'
 import type { BrokerEnvironment } from './environment.ts'
 
-export interface NodeParts {
+export interface NodeDeps {
   readonly partitions: ReplicaManager
   readonly metadata: Metadata
   readonly groups: GroupCoordinatorService
@@ -44,12 +44,12 @@ const MAX_FETCH_SESSION_PARTITIONS = 1_000_000
 export function nodeOf(
   env: BrokerEnvironment & { readonly layers: () => ConfigLayers },
   { identity, listeners, certificates, toBrokers }: ClaimedNode,
-  parts: NodeParts,
+  deps: NodeDeps,
 ): Node {
   const { config, clock, random, turn } = env
-  const { partitions, groups, shareStates, links, maintenance, replicas } = parts
+  const { partitions, groups, shareStates, links, maintenance, replicas } = deps
   const { nodeId: id, clusterId } = identity
-  const metadata = metadataForHandlers(parts.metadata, turn)
+  const metadata = metadataForHandlers(deps.metadata, turn)
   const takesMetrics = env.telemetry !== undefined && config.get('samsa.profile') !== 'kafka'
   const ofClients = takesMetrics ? handlersWithMetrics : handlers
   const quotaEnv = { ...env, nodeId: id, metadata }
@@ -57,7 +57,7 @@ export function nodeOf(
     id,
     clusterId,
     config,
-    authorizer: authorizerOf(env, () => parts.metadata.image()),
+    authorizer: authorizerOf(env, () => deps.metadata.image()),
     clock,
     random,
     deadlines: env.deadlines,
@@ -70,18 +70,18 @@ export function nodeOf(
     retention: maintenance.retention,
     groups,
     get transactions() {
-      return parts.transactions()
+      return deps.transactions()
     },
     shareStates,
     get sharePersister() {
-      return parts.shareCalls()
+      return deps.shareCalls()
     },
     ...shareGroups(env, () => node),
     verifications: new Verifications(),
     brokers: links,
     toBrokers,
     producerIds: new ProducerIds((done) =>
-      allocateProducerIds({ id, metadata }, parts.metadata.brokerEpoch(), done),
+      allocateProducerIds({ id, metadata }, deps.metadata.brokerEpoch(), done),
     ),
     fetchSessions: new FetchSessionCache(
       {
@@ -96,7 +96,7 @@ export function nodeOf(
     leaderThrottle: replicationThrottle('leader', quotaEnv),
     metadata,
     replicaFetched: (partition) => replicas?.fetched(partition),
-    quorum: parts.metadata.server,
+    quorum: deps.metadata.server,
     handlersOn: (listener) => (listeners.isController(listener) ? controllerHandlers : ofClients),
     ...ofListeners(listeners),
     ownEndpoint: (listener) =>

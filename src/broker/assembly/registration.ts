@@ -205,19 +205,7 @@ function heartbeatMembership(options: MembershipOptions, epoch?: number): Member
   const { metadata, clock, deadlines, config, controllerFailure, replaced } = options
   const { brokerId } = metadata.self
   const request = epoch === undefined ? metadata.self.registration(selfOf(options)) : undefined
-  let staysUntil = -Infinity
-  /**
-   * Whether this broker should ask to be fenced, so that others lead the partitions it cannot
-   * write. The last unfenced broker keeps serving, so that clients can still read and can delete
-   * topics to free space.
-   */
-  function shouldYield(): boolean {
-    if (!options.lacksReplica()) return false
-    const brokers = [...metadata.image().brokers.values()]
-    const hasOthers = brokers.some(({ id, fenced }) => id !== brokerId && !fenced)
-    if (!hasOthers) staysUntil = clock.monotonic() + YIELD_DELAY_MS
-    return clock.monotonic() >= staysUntil
-  }
+  const shouldYield = yieldCheck(options)
   /** Called once an image contains this broker's registration. */
   let arrived: (() => void) | undefined
   metadata.onImage(() => {
@@ -272,5 +260,23 @@ function heartbeatMembership(options: MembershipOptions, epoch?: number): Member
     },
     fitnessChanged: () => lifecycle.beatNow(),
     stop: () => lifecycle.stop(),
+  }
+}
+
+/**
+ * Returns a check for whether this broker should ask to be fenced, so that others lead the
+ * partitions it cannot write. The last unfenced broker keeps serving, so that clients can still
+ * read and can delete topics to free space.
+ */
+function yieldCheck(options: MembershipOptions): () => boolean {
+  const { metadata, clock } = options
+  const { brokerId } = metadata.self
+  let staysUntil = -Infinity
+  return () => {
+    if (!options.lacksReplica()) return false
+    const brokers = [...metadata.image().brokers.values()]
+    const hasOthers = brokers.some(({ id, fenced }) => id !== brokerId && !fenced)
+    if (!hasOthers) staysUntil = clock.monotonic() + YIELD_DELAY_MS
+    return clock.monotonic() >= staysUntil
   }
 }

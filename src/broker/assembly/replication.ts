@@ -17,7 +17,7 @@ import { ReplicationManager } from '../partition/replication-manager.ts'
 import type { TickScheduler } from '../partition/tick-scheduler.ts'
 import { replicationThrottle } from './quotas.ts'
 
-export interface ReplicationParts {
+export interface ReplicationDeps {
   readonly nodeId: number
   readonly metadata: Metadata
   readonly partitions: ReplicaManager
@@ -38,8 +38,8 @@ export function isrLimits(image: MetadataImage, config: BrokerConfig): IsrLimits
   return { lagMaxMs: config.get('replica.lag.time.max.ms'), liveEpoch: liveEpochIn(image.brokers) }
 }
 
-export function replication(parts: ReplicationParts): ReplicationManager | undefined {
-  const { metadata, partitions, config, clock, deadlines, network, turn } = parts
+export function replication(deps: ReplicationDeps): ReplicationManager | undefined {
+  const { metadata, partitions, config, clock, deadlines, network, turn } = deps
   if (!metadata.controller.hasOthers()) return undefined
   const pool = new BufferPool()
   const listener = interBrokerListener(config)
@@ -47,19 +47,19 @@ export function replication(parts: ReplicationParts): ReplicationManager | undef
     clock,
     deadlines,
     partitions,
-    nodeId: parts.nodeId,
+    nodeId: deps.nodeId,
     brokerEpoch: () => metadata.brokerEpoch(),
     maxWaitMs: config.get('replica.fetch.wait.max.ms'),
     minBytes: config.get('replica.fetch.min.bytes'),
     maxBytes: config.get('replica.fetch.response.max.bytes'),
     partitionMaxBytes: config.get('replica.fetch.max.bytes'),
     backoffMs: config.get('replica.fetch.backoff.ms'),
-    throttle: replicationThrottle('follower', parts),
+    throttle: replicationThrottle('follower', deps),
     lagMaxMs: config.get('replica.lag.time.max.ms'),
     settleSoon: (partition) => turn.dirty(partition),
     truncate: (partition, offset, removed) =>
       partitions.truncations.add(partition, offset, removed),
-    note: (line) => parts.note(line),
+    note: (line) => deps.note(line),
     image: () => metadata.image(),
     connect(brokerId) {
       const endpoints = metadata.image().brokers.get(brokerId)?.endpoints
@@ -72,11 +72,11 @@ export function replication(parts: ReplicationParts): ReplicationManager | undef
         deadlines,
         pool,
         address: { host, port },
-        clientId: `broker-${parts.nodeId}-fetcher`,
+        clientId: `broker-${deps.nodeId}-fetcher`,
         requestTimeoutMs: config.get('replica.socket.timeout.ms'),
         maxFrameBytes: MAX_REPLY_BYTES,
         maxInFlight: 100,
-        note: (line) => parts.note(line),
+        note: (line) => deps.note(line),
       })
     },
     alterPartition(request, answer) {

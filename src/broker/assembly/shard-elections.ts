@@ -24,7 +24,7 @@ interface LedShard {
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 60_000
 
-export interface ElectionParts {
+export interface ShardElectionDeps {
   readonly shards: {
     elect(partition: number, log: ShardLog): void
     goOn(partition: number): void
@@ -36,11 +36,11 @@ export interface ElectionParts {
 }
 
 export class ShardElections {
-  readonly #parts: ElectionParts
+  readonly #deps: ShardElectionDeps
   readonly #led = new Map<number, LedShard>()
 
-  constructor(parts: ElectionParts) {
-    this.#parts = parts
+  constructor(deps: ShardElectionDeps) {
+    this.#deps = deps
   }
 
   /**
@@ -57,12 +57,12 @@ export class ShardElections {
         this.#elect({ partition, leaderEpoch, stops: 0, electedAt: 0 })
       } else if (led.leaderEpoch !== leaderEpoch) {
         led.leaderEpoch = leaderEpoch
-        this.#parts.shards.goOn(index)
+        this.#deps.shards.goOn(index)
       }
     }
     for (const index of gone) {
       this.#led.delete(index)
-      this.#parts.shards.resign(index)
+      this.#deps.shards.resign(index)
     }
   }
 
@@ -74,7 +74,7 @@ export class ShardElections {
   stopped(index: number): void {
     const led = this.#led.get(index)
     if (led === undefined) return
-    const { clock, deadlines } = this.#parts
+    const { clock, deadlines } = this.#deps
     const now = clock.monotonic()
     if (now - led.electedAt > MAX_BACKOFF_MS) led.stops = 0
     const wait = Math.min(INITIAL_BACKOFF_MS * 2 ** led.stops++, MAX_BACKOFF_MS)
@@ -85,7 +85,7 @@ export class ShardElections {
   }
 
   #elect(led: LedShard): void {
-    const { shards, turn, clock } = this.#parts
+    const { shards, turn, clock } = this.#deps
     const { partition } = led
     led.electedAt = clock.monotonic()
     this.#led.set(partition.index, led)
@@ -109,7 +109,7 @@ export class ShardElections {
    */
   fenced(partition: Partition): void {
     if (this.#led.get(partition.index)?.partition === partition) {
-      this.#parts.shards.resign(partition.index)
+      this.#deps.shards.resign(partition.index)
     }
   }
 }

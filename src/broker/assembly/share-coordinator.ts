@@ -7,9 +7,9 @@ import type { ShareImage } from '../coordinator/share/shard-state.ts'
 import { SHARE_GROUP_STATE_TOPIC } from '../handlers/internal-topics.ts'
 import type { ReplicaManager } from '../partition/replica-manager.ts'
 import type { Retention } from '../partition/retention.ts'
-import type { GroupParts } from './groups.ts'
+import type { GroupDeps } from './groups.ts'
 
-export interface ShareParts extends GroupParts {
+export interface ShareDeps extends GroupDeps {
   readonly partitions: ReplicaManager
   readonly retention: Retention
 }
@@ -17,20 +17,20 @@ export interface ShareParts extends GroupParts {
 /** The maximum number of pending requests per shard. */
 const MAX_REQUESTS_PER_SHARD = 10_000
 
-export function shareCoordinator(parts: ShareParts): ShareCoordinatorService {
-  const { config, partitions, retention } = parts
+export function shareCoordinator(deps: ShareDeps): ShareCoordinatorService {
+  const { config, partitions, retention } = deps
   // Every request reads these values, so they are recomputed only when the metadata changes.
   let known: { readonly of: MetadataImage; readonly image: ShareImage } | undefined
   return new ShareCoordinatorService({
-    ...parts,
+    ...deps,
     decompressedMaxBytes: config.get('samsa.decompressed.max.bytes'),
     image: () => {
-      const of = parts.image()
-      if (known?.of !== of) known = { of, image: imageOf(parts, of) }
+      const of = deps.image()
+      if (known?.of !== of) known = { of, image: imageOf(deps, of) }
       return known.image
     },
     partitionCount: () =>
-      parts.image().topicsByName.get(SHARE_GROUP_STATE_TOPIC)?.partitions.length ??
+      deps.image().topicsByName.get(SHARE_GROUP_STATE_TOPIC)?.partitions.length ??
       config.get('share.coordinator.state.topic.num.partitions'),
     prune(index, { beforeOffset }) {
       const partition = partitions.get(SHARE_GROUP_STATE_TOPIC, index)
@@ -43,8 +43,8 @@ export function shareCoordinator(parts: ShareParts): ShareCoordinatorService {
   })
 }
 
-function imageOf(parts: ShareParts, image: MetadataImage): ShareImage {
-  const layers = parts.layers()
+function imageOf(deps: ShareDeps, image: MetadataImage): ShareImage {
+  const layers = deps.layers()
   const own = image.config(RESOURCE_TOPIC, SHARE_GROUP_STATE_TOPIC)
   return {
     topicsById: image.topicsById,

@@ -12,7 +12,7 @@ import type { Node } from '../handlers/node.ts'
 import { writeMarkers } from '../handlers/write-markers.ts'
 import { MarkerRequests } from './marker-requests.ts'
 
-export interface TransactionParts {
+export interface TransactionDeps {
   readonly node: Node
   readonly codecs: Codecs
   /** Called when a shard has failed and resigned. */
@@ -22,8 +22,8 @@ export interface TransactionParts {
 /** The maximum number of pending requests per shard. */
 const MAX_REQUESTS_PER_SHARD = 10_000
 
-export function transactionCoordinator(parts: TransactionParts): TransactionCoordinator {
-  const { node, codecs } = parts
+export function transactionCoordinator(deps: TransactionDeps): TransactionCoordinator {
+  const { node, codecs } = deps
   const { clock, deadlines, random, config } = node
   // Every request reads these values, so they are recomputed only when the metadata changes.
   let known: { readonly of: MetadataImage; readonly image: TxnImage } | undefined
@@ -50,7 +50,7 @@ export function transactionCoordinator(parts: TransactionParts): TransactionCoor
     maxOpenRequestsPerShard: MAX_REQUESTS_PER_SHARD,
     commitTimeoutMs: config.get('request.timeout.ms'),
     unexpected: (error) => node.unexpected(error),
-    failed: (partition, error) => parts.failed(partition, error),
+    failed: (partition, error) => deps.failed(partition, error),
   })
 }
 

@@ -73,7 +73,7 @@ export interface ControllerTypes<Token> {
   reply: ControllerReply
   image: null
   /** Asks the quorum to write the voter set to the log, which upgrades kraft.version to 1. */
-  message: 'name the voters'
+  message: 'upgrade-kraft-version'
 }
 
 export function controllerMachine<Token>(
@@ -84,22 +84,6 @@ export function controllerMachine<Token>(
   function scheduleSessionCheck(): Effect<Token, ControllerReply>[] {
     const at = sessions.nextEnd()
     return at === Infinity ? [] : [{ kind: 'timer', key: SESSIONS, at }]
-  }
-  function scheduleElections(key: string, now: number): Effect<Token, ControllerReply>[] {
-    const { balanceMs, uncleanMs } = options.elections
-    const at = now + (key === BALANCE ? balanceMs : uncleanMs)
-    return at === Infinity ? [] : [{ kind: 'timer', key, at }]
-  }
-  /**
-   * Runs the periodic elections. Elections that do not fit into one batch follow shortly
-   * afterwards.
-   */
-  function runElections(state: MetadataState, key: string, now: number) {
-    const records =
-      key === BALANCE ? balanceLeaders(state) : electUncleanLeaders(state, options.validators)
-    const isMore = records.length === MAX_ELECTIONS
-    const atOnce = { kind: 'timer' as const, key, at: now + NEXT_PASS_MS }
-    return { records, effects: isMore ? [atOnce] : scheduleElections(key, now) }
   }
   return {
     name: 'controller',
@@ -113,27 +97,27 @@ export function controllerMachine<Token>(
       switch (input.kind) {
         case 'loaded': {
           sessions.begin(state, now, options.predecessor())
-          const searches = [
-            scheduleElections(BALANCE, now),
-            scheduleElections(UNCLEAN_LEADERS, now),
+          const elections = [
+            scheduleElections(options, BALANCE, now),
+            scheduleElections(options, UNCLEAN_LEADERS, now),
           ].flat()
           const effects = [
             ...scheduleSessionCheck(),
-            ...searches,
+            ...elections,
             ...nextSweep(options.tokens, now),
           ]
           return { records: activationRecords(state, options), effects }
         }
         case 'timer': {
           if (input.key === TOKEN_SWEEP) return sweepTokens(state, options.tokens, context)
-          if (input.key !== SESSIONS) return runElections(state, input.key, now)
+          if (input.key !== SESSIONS) return runElections(state, options, input.key, now)
           // Fence one broker at a time, because each fencing depends on the state that the previous
           // one left.
-          const silent = sessions.nextExpired(state, now)
-          if (silent === undefined) return { records: [], effects: scheduleSessionCheck() }
+          const expired = sessions.nextExpired(state, now)
+          if (expired === undefined) return { records: [], effects: scheduleSessionCheck() }
           const again = { kind: 'timer' as const, key: SESSIONS, at: now }
           return {
-            records: fenceExpiredBroker(state, silent, options.validators),
+            records: fenceExpiredBroker(state, expired, options.validators),
             effects: [again],
           }
         }
@@ -145,11 +129,11 @@ export function controllerMachine<Token>(
           return { records: [], effects: scheduleSessionCheck() }
         default: {
           const { records, reply } = decideCall(state, input, { options, context, sessions })
-          const effects: Effect<Token, ControllerReply, 'name the voters'>[] = [
+          const effects: Effect<Token, ControllerReply, 'upgrade-kraft-version'>[] = [
             { kind: 'answer', token: input.token, reply },
           ]
           if (input.kind === 'updateFeatures' && isKraftUpgrade(input.request, reply, options)) {
-            effects.unshift({ kind: 'send', message: 'name the voters' })
+            effects.unshift({ kind: 'send', message: 'upgrade-kraft-version' })
           }
           if (input.kind !== 'brokerHeartbeat') return { records, effects }
           const { brokerId, brokerEpoch } = input.request
@@ -166,6 +150,28 @@ const SESSIONS = 'sessions'
 const BALANCE = 'preferred leaders'
 const UNCLEAN_LEADERS = 'unclean leaders'
 const NEXT_PASS_MS = 10
+
+function scheduleElections(
+  options: ControllerOptions,
+  key: string,
+  now: number,
+): Effect<never, never>[] {
+  const { balanceMs, uncleanMs } = options.elections
+  const at = now + (key === BALANCE ? balanceMs : uncleanMs)
+  return at === Infinity ? [] : [{ kind: 'timer', key, at }]
+}
+
+/**
+ * Runs the periodic elections. Elections that do not fit into one batch follow shortly
+ * afterwards.
+ */
+function runElections(state: MetadataState, options: ControllerOptions, key: string, now: number) {
+  const records =
+    key === BALANCE ? balanceLeaders(state) : electUncleanLeaders(state, options.validators)
+  const isMore = records.length === MAX_ELECTIONS
+  const atOnce = { kind: 'timer' as const, key, at: now + NEXT_PASS_MS }
+  return { records, effects: isMore ? [atOnce] : scheduleElections(options, key, now) }
+}
 
 function decideCall<Kind extends CallKind>(
   state: MetadataState,

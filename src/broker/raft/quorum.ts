@@ -93,7 +93,7 @@ export interface Quorum {
   /**
    * True for a voter that started with an empty log and has not yet fetched all committed records.
    * When a cluster grows from one node to three, the two empty logs form a majority. A new voter
-   * therefore becomes leader only if every voter confirms that its own log is no longer.
+   * therefore becomes leader only if every voter confirms that its own log is not ahead.
    */
   readonly isNew: boolean
 }
