@@ -1,8 +1,8 @@
 // Lessons are text, and so is the address of a moment.
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { readAct } from '../../../src/addons/lab/acts.ts'
-import { readPlace, writePlace } from '../../../src/addons/lab/address.ts'
+import { readAction } from '../../../src/addons/lab/acts.ts'
+import { decodeSharedRun, encodeSharedRun } from '../../../src/addons/lab/address.ts'
 import { holds } from '../../../src/addons/lab/conditions.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
 import { readLesson, whereShown } from '../../../src/addons/lab/lesson.ts'
@@ -84,9 +84,9 @@ describe('a lesson', () => {
 
 test('what the manual says of lessons is understood', () => {
   const manual = readFileSync('docs/learning.md', 'utf8')
-  const [acts, checks] = ['`do:` says', '`check:` is true'].map((head) => {
+  const [acts, checks] = ['### Actions', '### Checks'].map((head) => {
     const block = manual.slice(manual.indexOf(head)).split('```')[1]!
-    const cells = block.trim().split(/\n| {2,}/)
+    const cells = block.trim().split(/\n+| {2,}/)
     return cells.filter((cell) => !cell.startsWith('also: '))
   })
   expect(acts!.length).toBeGreaterThan(20)
@@ -106,20 +106,20 @@ describe('an address', () => {
   }
 
   test('holds a whole run', () => {
-    expect(readPlace(writePlace(place))).toEqual(place)
+    expect(decodeSharedRun(encodeSharedRun(place))).toEqual(place)
   })
 
   test('that was damaged is none', () => {
-    const text = writePlace(place)
-    expect(readPlace(text.slice(0, -9))).toBeUndefined()
-    expect(readPlace('')).toBeUndefined()
-    expect(readPlace(btoa('[1,2,3]'))).toBeUndefined()
+    const text = encodeSharedRun(place)
+    expect(decodeSharedRun(text.slice(0, -9))).toBeUndefined()
+    expect(decodeSharedRun('')).toBeUndefined()
+    expect(decodeSharedRun(btoa('[1,2,3]'))).toBeUndefined()
   })
 
   test('brings acts, and nothing else', () => {
-    expect(readAct({ do: 'kill', node: 1, more: 'x' })).toEqual({ do: 'kill', node: 1 })
-    expect(readAct({ do: 'kill', node: 'all' })).toBeUndefined()
-    expect(readAct({ do: 'constructor' })).toBeUndefined()
-    expect(readAct(null)).toBeUndefined()
+    expect(readAction({ do: 'kill', node: 1, more: 'x' })).toEqual({ do: 'kill', node: 1 })
+    expect(readAction({ do: 'kill', node: 'all' })).toBeUndefined()
+    expect(readAction({ do: 'constructor' })).toBeUndefined()
+    expect(readAction(null)).toBeUndefined()
   })
 })
