@@ -3,7 +3,7 @@
 import { ownValue } from '../../../base/own-value.ts'
 import { t } from './language.ts'
 
-export type Act =
+export type Action =
   | {
       readonly do: 'write'
       readonly topic: string
@@ -32,7 +32,7 @@ export type Act =
       readonly name: string
       readonly group: string
       readonly topic: string
-      readonly commits: Commits
+      readonly commits: CommitStrategy
       readonly onlyCommitted: boolean
       /** The group protocol (default: classic). */
       readonly protocol?: 'classic' | 'consumer'
@@ -40,16 +40,16 @@ export type Act =
       readonly startsAt?: 'earliest' | 'latest'
       /** Whether the consumer hands its records to another thread and polls again immediately. */
       readonly worksAside?: boolean
-    } & Partial<Pace>)
+    } & Partial<PollSettings>)
   /** Changes the processing time and poll limits of all consumers in a group. */
-  | ({ readonly do: 'tune'; readonly group: string } & Partial<Pace>)
+  | ({ readonly do: 'tune'; readonly group: string } & Partial<PollSettings>)
   /** `rewind` resets a group's offsets to the earliest. `dismiss` closes all its consumers. */
   | { readonly do: 'rewind' | 'dismiss'; readonly group: string }
   /** Changes the partition count of a topic. */
   | { readonly do: 'grow'; readonly topic: string; readonly partitions: number }
   /** `leave` closes a consumer cleanly. `crash` kills it without leaving the group. */
   | { readonly do: 'leave' | 'crash'; readonly name: string }
-  | { readonly do: NodeAct; readonly node: number }
+  | { readonly do: NodeAction; readonly node: number }
   | { readonly do: 'cut' | 'mend'; readonly from: number; readonly to: number }
   | { readonly do: 'lose'; readonly message: number }
   | {
@@ -71,14 +71,14 @@ export type Act =
       readonly name: string
       readonly from: string
       readonly to: string
-      readonly makes: Makes
+      readonly makes: Aggregation
     }
   /** Runs retention and compaction on all logs immediately. */
   | { readonly do: 'clean' }
   /** Does nothing. A `do:` line produces this action if its work is already done. */
   | { readonly do: 'nothing' }
 
-export interface Pace {
+export interface PollSettings {
   /** The processing time per record. */
   readonly workMs: number
   /** The value of max.poll.records. */
@@ -88,29 +88,33 @@ export interface Pace {
 }
 
 /** Kafka's defaults (500 records per poll, five minutes between polls) are too large to watch. */
-export const USUAL_PACE: Pace = { workMs: 300, pollRecords: 1, pollIntervalMs: 6000 }
-export const MOST_PARTITIONS = 6
+export const DEFAULT_POLL_SETTINGS: PollSettings = {
+  workMs: 300,
+  pollRecords: 1,
+  pollIntervalMs: 6000,
+}
+export const MAX_PARTITIONS = 6
 
 /** The aggregation per key: the number of records, or the sum of their values. */
-export type Makes = 'count' | 'sum'
+export type Aggregation = 'count' | 'sum'
 
 /**
  * When a consumer commits: before processing (at most once), after processing (at least once),
  * periodically (enable.auto.commit), or never.
  */
-export type Commits = 'before' | 'after' | 'by time' | 'never'
+export type CommitStrategy = 'before' | 'after' | 'by time' | 'never'
 
-const NODE_ACTS = ['kill', 'power', 'stop', 'start', 'pause', 'resume', 'fill', 'free'] as const
-export type NodeAct = (typeof NODE_ACTS)[number]
+const NODE_ACTIONS = ['kill', 'power', 'stop', 'start', 'pause', 'resume', 'fill', 'free'] as const
+export type NodeAction = (typeof NODE_ACTIONS)[number]
 
 /** An action, with the number of its event and the virtual time at which it was performed. */
-export interface Done {
+export interface RecordedAction {
   readonly event: number
   readonly at: number
-  readonly act: Act
+  readonly act: Action
 }
 
-const NODE_WORDS: Record<NodeAct, (node: number) => string> = {
+const NODE_DESCRIPTIONS: Record<NodeAction, (node: number) => string> = {
   kill: (node) => t`kill node ${node}`,
   power: (node) => t`power off node ${node}`,
   stop: (node) => t`stop node ${node}`,
@@ -121,10 +125,10 @@ const NODE_WORDS: Record<NodeAct, (node: number) => string> = {
   free: (node) => t`free the disk of node ${node}`,
 }
 
-export function wordsOf(act: Act): string {
+export function describeAction(act: Action): string {
   switch (act.do) {
     case 'write':
-      return wordsOfWrite(act)
+      return describeWrite(act)
     case 'flow':
       if (act.everyMs === 0) return t`stop the steady producer`
       if (act.hasHotKey) return t`write a record every ${act.everyMs} ms, with a hot key`
@@ -172,11 +176,11 @@ export function wordsOf(act: Act): string {
     case 'nothing':
       return t`nothing`
     default:
-      return NODE_WORDS[act.do](act.node)
+      return NODE_DESCRIPTIONS[act.do](act.node)
   }
 }
 
-function wordsOfWrite(act: Extract<Act, { readonly do: 'write' }>): string {
+function describeWrite(act: Extract<Action, { readonly do: 'write' }>): string {
   const { key, value, more = [], acks, transaction } = act
   const what =
     value === null
@@ -215,7 +219,7 @@ const ofPace = {
   pollRecords: optional(isPositive),
   pollIntervalMs: optional(isPositive),
 }
-const FIELDS: Record<Act['do'], Readonly<Record<string, Check>>> = {
+const FIELDS: Record<Action['do'], Readonly<Record<string, Check>>> = {
   write: {
     topic: isName,
     key: orNull(isText),
@@ -254,8 +258,8 @@ const FIELDS: Record<Act['do'], Readonly<Record<string, Check>>> = {
   stream: { name: isName, from: isName, to: isName, makes: oneOf('count', 'sum') },
   clean: {},
   nothing: {},
-  ...(Object.fromEntries(NODE_ACTS.map((name) => [name, ofNode])) as Record<
-    NodeAct,
+  ...(Object.fromEntries(NODE_ACTIONS.map((name) => [name, ofNode])) as Record<
+    NodeAction,
     typeof ofNode
   >),
 }
@@ -264,7 +268,7 @@ const FIELDS: Record<Act['do'], Readonly<Record<string, Check>>> = {
  * Validates an untrusted value as an action and drops unknown fields. Returns undefined if the
  * value is invalid.
  */
-export function readAct(value: unknown): Act | undefined {
+export function readAction(value: unknown): Action | undefined {
   if (typeof value !== 'object' || value === null) return undefined
   const given = value as Record<string, unknown>
   const fields = ownValue(FIELDS, String(given['do']))
@@ -274,5 +278,5 @@ export function readAct(value: unknown): Act | undefined {
     if (!isGood(given[name])) return undefined
     if (given[name] !== undefined) act[name] = given[name]
   }
-  return act as unknown as Act
+  return act as unknown as Action
 }

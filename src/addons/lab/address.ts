@@ -1,20 +1,20 @@
 // Encodes a run for a shareable link: the lesson, each action with its event number, and the
 // displayed time. The same version of Samsa replays the link identically.
-import { type Done, readAct } from './acts.ts'
+import { type RecordedAction, readAction } from './acts.ts'
 
-export interface Place {
+export interface SharedRun {
   /** The version of Samsa that created the link. */
   readonly version: string
   /** The name of the lesson, or an empty string for the sandbox. */
   readonly lesson: string
   readonly step: number
-  readonly acts: readonly Done[]
+  readonly acts: readonly RecordedAction[]
   readonly time: number
 }
 
-const MOST_ACTS = 1000
+const MAX_ACTIONS = 1000
 
-export function writePlace({ version, lesson, step, acts, time }: Place): string {
+export function encodeSharedRun({ version, lesson, step, acts, time }: SharedRun): string {
   const rows = acts.map(({ event, at, act }) => [event, at, act])
   const text = JSON.stringify([version, lesson, step, Math.round(time), rows])
   return btoa(
@@ -26,24 +26,24 @@ export function writePlace({ version, lesson, step, acts, time }: Place): string
 }
 
 /** Decodes a shared run. Returns undefined if the text is invalid, for example truncated. */
-export function readPlace(text: string): Place | undefined {
+export function decodeSharedRun(text: string): SharedRun | undefined {
   try {
     const bytes = atob(text.replaceAll('-', '+').replaceAll('_', '/'))
     const whole = new TextDecoder().decode(Uint8Array.from(bytes, (char) => char.charCodeAt(0)))
     const [version, lesson, step, time, rows] = JSON.parse(whole) as unknown[]
     if (typeof version !== 'string' || typeof lesson !== 'string') return undefined
     if (!isCount(step) || !isCount(time) || !Array.isArray(rows)) return undefined
-    const acts = rows.slice(0, MOST_ACTS).map((row) => readDone(row))
+    const acts = rows.slice(0, MAX_ACTIONS).map((row) => readRecordedAction(row))
     if (acts.includes(undefined)) return undefined
-    return { version, lesson, step, time, acts: acts as Done[] }
+    return { version, lesson, step, time, acts: acts as RecordedAction[] }
   } catch {
     return undefined
   }
 }
 
-function readDone(row: unknown): Done | undefined {
+function readRecordedAction(row: unknown): RecordedAction | undefined {
   const [event, at, given] = Array.isArray(row) ? (row as unknown[]) : []
-  const act = readAct(given)
+  const act = readAction(given)
   const isTime = typeof at === 'number' && Number.isFinite(at) && at >= 0
   return act !== undefined && isCount(event) && isTime ? { event, at, act } : undefined
 }

@@ -5,34 +5,34 @@
 import type { Client } from '../../client/client.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
 import { KafkaError } from '../../client/errors.ts'
-import { type Act, type Pace, USUAL_PACE } from './acts.ts'
+import { type Action, type PollSettings, DEFAULT_POLL_SETTINGS } from './acts.ts'
 import { type ConsumerState, LabConsumer } from '../../simulation/clients/consumer-client.ts'
 import { shownText } from '../../simulation/shown-text.ts'
 import type { ClientRow } from './tables.ts'
-import type { WorkTally } from './work-tally.ts'
+import type { ProcessingTracker } from './processing-tracker.ts'
 
 /** The default of auto.commit.interval.ms in Kafka's clients. */
 const COMMIT_INTERVAL_MS = 5000
 export const SESSION_TIMEOUT_MS = 3000
-const MOST_SEEN = 50
+const MAX_SEEN = 50
 /** The limit of records queued for asynchronous processing. At the limit, the poll loop waits. */
-const MOST_ASIDE = 100
+const MAX_ASYNC_RECORDS = 100
 
-type Consume = Extract<Act, { readonly do: 'consume' }>
+type Consume = Extract<Action, { readonly do: 'consume' }>
 
 export interface ApplicationOptions {
   readonly client: Client
   readonly act: Consume
   /** The member ID for the consumer protocol, or undefined for the classic protocol. */
   readonly memberId: string | undefined
-  readonly tally: WorkTally
+  readonly tally: ProcessingTracker
   changed(what: Partial<ClientRow>): void
 }
 
 export class Application {
   readonly #options: ApplicationOptions
   readonly #consumer: LabConsumer
-  #settings: Consume & Pace
+  #settings: Consume & PollSettings
   #member: ConsumerState = { state: 'joining', reads: {}, seen: [] }
   /**
    * `thrown out` means that it exceeded the poll interval and left the group, but is still
@@ -47,14 +47,14 @@ export class Application {
   readonly #uncommitted = new Map<number, number>()
   #isCommitDue = false
   /** The unfinished asynchronous work, one promise per record, oldest first. */
-  readonly #aside: Promise<void>[] = []
+  readonly #asyncWork: Promise<void>[] = []
   #overruns = 0
   #refusedCommits = 0
 
   constructor(options: ApplicationOptions) {
     const { client, act, memberId } = options
     this.#options = options
-    this.#settings = { ...USUAL_PACE, ...act }
+    this.#settings = { ...DEFAULT_POLL_SETTINGS, ...act }
     this.#consumer = new LabConsumer({
       ...(memberId !== undefined && { memberId }),
       client,
@@ -73,17 +73,17 @@ export class Application {
       changed: (member) => {
         this.#member = member
         this.#progress.clear()
-        this.#tell()
+        this.#publishState()
       },
     })
-    this.#tell()
-    if (act.commits === 'by time') void this.#commitByTime()
+    this.#publishState()
+    if (act.commits === 'by time') void this.#runAutoCommit()
   }
 
-  tune(pace: Partial<Pace>): void {
+  tune(pace: Partial<PollSettings>): void {
     const { workMs, pollRecords, pollIntervalMs } = { ...this.#settings, ...pace }
     this.#settings = { ...this.#settings, workMs, pollRecords, pollIntervalMs }
-    this.#tell()
+    this.#publishState()
   }
 
   refresh(): void {
@@ -93,7 +93,7 @@ export class Application {
   /** Leaves the group. Like close() in Kafka's clients, it first commits if auto commit is on. */
   async leave(): Promise<void> {
     this.#state = 'left'
-    this.#tell()
+    this.#publishState()
     // The loop stops between two records, so the processed part of the poll is committed too.
     if (this.#settings.commits === 'by time') {
       for (const [partition, next] of this.#progress) this.#uncommitted.set(partition, next)
@@ -114,7 +114,9 @@ export class Application {
     try {
       for (const record of records) this.#options.tally.hold(record, name)
       if (commits === 'before') await this.#commit(offsets)
-      await this.#within(() => (worksAside ? this.#putAside(records) : this.#workOn(records)))
+      await this.#withPollTimeout(() =>
+        worksAside ? this.#processAsync(records) : this.#workOn(records),
+      )
       if (this.#hasLeft) return
       if (commits === 'after') await this.#commit(offsets)
       if (commits !== 'by time') return
@@ -126,13 +128,13 @@ export class Application {
   }
 
   /** Runs `work` to completion, and leaves the group if it exceeds max.poll.interval.ms. */
-  async #within(work: () => Promise<void>): Promise<void> {
+  async #withPollTimeout(work: () => Promise<void>): Promise<void> {
     const { clock } = this.#options.client
     const alarm = clock.at(clock.monotonic() + this.#settings.pollIntervalMs + 1, () => {
       if (this.#hasLeft) return
       this.#state = 'thrown out'
       this.#overruns++
-      this.#tell()
+      this.#publishState()
       void this.#consumer.stepOut()
     })
     await work()
@@ -144,19 +146,19 @@ export class Application {
       await this.#work(record)
       if (this.#hasLeft) return
       this.#progress.set(record.partition, record.offset + 1)
-      this.#tell()
+      this.#publishState()
     }
   }
 
-  async #putAside(records: readonly ConsumedRecord[]): Promise<void> {
-    if (this.#aside.length >= MOST_ASIDE) await this.#aside.at(-MOST_ASIDE)
+  async #processAsync(records: readonly ConsumedRecord[]): Promise<void> {
+    if (this.#asyncWork.length >= MAX_ASYNC_RECORDS) await this.#asyncWork.at(-MAX_ASYNC_RECORDS)
     for (const record of records) {
-      const before = this.#aside.at(-1) ?? Promise.resolve()
-      this.#aside.push(
+      const before = this.#asyncWork.at(-1) ?? Promise.resolve()
+      this.#asyncWork.push(
         before.then(async () => {
           await this.#work(record)
-          void this.#aside.shift()
-          this.#tell()
+          void this.#asyncWork.shift()
+          this.#publishState()
         }),
       )
     }
@@ -165,17 +167,17 @@ export class Application {
   async #work(record: ConsumedRecord): Promise<void> {
     if (this.#hasLeft) return
     this.#inWork++
-    this.#tell()
+    this.#publishState()
     await this.#options.client.sleep(this.#settings.workMs)
     this.#inWork--
     if (this.#hasLeft) return
     const text = record.value === null ? 'tombstone' : shownText(record.value)
-    this.#seen = [...this.#seen, text].slice(-MOST_SEEN)
+    this.#seen = [...this.#seen, text].slice(-MAX_SEEN)
     this.#options.tally.finish(record, this.#settings.name)
   }
 
   /** Runs the auto commit timer. The commit happens between polls, never during processing. */
-  async #commitByTime(): Promise<void> {
+  async #runAutoCommit(): Promise<void> {
     while (!this.#hasLeft) {
       await this.#options.client.sleep(COMMIT_INTERVAL_MS)
       this.#isCommitDue = true
@@ -197,12 +199,12 @@ export class Application {
       await this.#consumer.commit(offsets)
     } catch (error) {
       if (error instanceof KafkaError && error.code === 'UNKNOWN_MEMBER_ID') this.#refusedCommits++
-      this.#tell()
+      this.#publishState()
       throw error
     }
   }
 
-  #tell(): void {
+  #publishState(): void {
     const isOut = this.#state === 'thrown out' || this.#state === 'left'
     const reads = isOut ? {} : { ...this.#member.reads }
     for (const [partition, next] of this.#progress) {

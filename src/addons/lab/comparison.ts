@@ -32,17 +32,17 @@ function factsOf(view: View): Map<string, Side> {
   const facts = new Map<string, Side>()
   for (const write of view.writes.values()) {
     facts.set(write.value === null ? t`tombstone for ${write.key}` : t`“${write.value}”`, {
-      ...fateOf(write, view),
+      ...writeStatusOf(write, view),
     })
   }
   for (const [name, partition] of view.partitions) {
-    if (!isInternal(name)) facts.set(name, leadOf(partition))
+    if (!isInternal(name)) facts.set(name, leadershipOf(partition))
   }
   for (const [id, node] of view.nodes) facts.set(t`node ${id}`, stateOf(node))
   return facts
 }
 
-function leadOf({ leader, epoch, inSync }: PartitionRow): Side {
+function leadershipOf({ leader, epoch, inSync }: PartitionRow): Side {
   if (leader < 0) return { text: t`no leader`, tone: 'bad' }
   return {
     text: t`leader: node ${leader}, epoch ${epoch}, ISR: ${inSync.join(', ')}`,
@@ -58,7 +58,7 @@ function stateOf({ state }: NodeRow): Side {
 }
 
 /** Returns the status of a write for display, such as in flight, acknowledged or lost. */
-export function fateOf(write: WriteRow, view: View): Side {
+export function writeStatusOf(write: WriteRow, view: View): Side {
   const { state, error } = write
   if (state === 'failed') {
     return { text: error === UNREACHED ? t`no response` : t`rejected`, tone: 'bad' }

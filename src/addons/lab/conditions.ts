@@ -2,7 +2,7 @@
 import { isAborted } from './aborted.ts'
 import {
   consumersOf,
-  homeOf,
+  offsetsPartitionOf,
   isAlive,
   lagOf,
   lagsOf,
@@ -115,7 +115,7 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
     ),
   ),
   form('"(.+)" is rejected', (view, value) =>
-    [...view.writes.values()].some((write) => write.value === value && isRefused(write)),
+    [...view.writes.values()].some((write) => write.value === value && isRejected(write)),
   ),
   form('"(.+)" is lost', (view, value) => {
     const copies = copiesOf(view, value)
@@ -132,7 +132,7 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
     return batches.some((batch, i) => batches[i + Number(count) - 1] === batch)
   }),
   form(`${NAME} has (\\d+) partitions?( or more)?`, (view, topic, count, more) => {
-    return isSo(partitionsOf(view, topic).length, count, more)
+    return matchesCount(partitionsOf(view, topic).length, count, more)
   }),
   form(`a key of ${NAME} is in two partitions`, (view, topic) => {
     const keys = partitionsOf(view, topic).flatMap((name) => [
@@ -154,7 +154,7 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
   ),
   form(`${PARTITION} has (\\d+) records?( or more)?`, (view, name, count, more) => {
     const records = recordsOf(view, name).filter(({ marker }) => marker === null).length
-    return isSo(records, count, more)
+    return matchesCount(records, count, more)
   }),
   form(`${PARTITION} has (\\d+) segments? or more`, (view, name, count) => {
     return (leadersLog(view, name)?.segments.length ?? 0) >= Number(count)
@@ -223,7 +223,7 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
   form('somebody has read "(.+?)"', (view, value) =>
     [...view.clients.values()].some(({ seen }) => seen.includes(value)),
   ),
-  form('a produce response was lost', (view) => [...view.lost.values()].some(isAnswerToProducer)),
+  form('a produce response was lost', (view) => [...view.lost.values()].some(isProduceResponse)),
   form('the table of ([\\w.-]+) has ([^=]+)=(.+)', (view, name, key, value) =>
     [...view.clients.values()].some((one) => one.name === name && one.table?.[key] === value),
   ),
@@ -242,10 +242,10 @@ function ofGroups(): (readonly [RegExp, Test])[] {
   const group = (text: string, test: Test) => form(`group ${NAME} ${text}`, test)
   return [
     group('has (\\d+) members?( or more)?', (view, name, count, more) => {
-      return isSo(Object.keys(view.groups.get(name)?.members ?? {}).length, count, more)
+      return matchesCount(Object.keys(view.groups.get(name)?.members ?? {}).length, count, more)
     }),
     group('has (\\d+) running consumers?( or more)?', (view, name, count, more) => {
-      return isSo(consumersOf(view, name).filter(isAlive).length, count, more)
+      return matchesCount(consumersOf(view, name).filter(isAlive).length, count, more)
     }),
     group('has only live members', (view, name) => {
       const living = new Set(
@@ -255,7 +255,7 @@ function ofGroups(): (readonly [RegExp, Test])[] {
       return members.length > 0 && members.every((member) => living.has(member))
     }),
     group('has a new coordinator', (view, name) => {
-      const { epoch = 0, leader = -1 } = homeOf(view, name) ?? {}
+      const { epoch = 0, leader = -1 } = offsetsPartitionOf(view, name) ?? {}
       return epoch > 0 && view.nodes.get(String(leader))?.state === 'running'
     }),
     group('has read "(.+?)"( twice)?', (view, name, value, twice) => {
@@ -380,7 +380,7 @@ function hasSums(view: View, topic: string): boolean {
 }
 
 /** Compares `found` with `wanted`. If `more` is not empty, larger numbers match too. */
-function isSo(found: number, wanted: string, more: string): boolean {
+function matchesCount(found: number, wanted: string, more: string): boolean {
   return more === '' ? found === Number(wanted) : found >= Number(wanted)
 }
 
@@ -394,11 +394,11 @@ function form(text: string, test: Test): readonly [RegExp, Test] {
   return [new RegExp(`^${text}$`), test]
 }
 
-function isRefused({ error }: WriteRow): boolean {
+function isRejected({ error }: WriteRow): boolean {
   return error !== null && error !== UNREACHED
 }
 
-export function isAnswerToProducer({ api, isRequest }: Message): boolean {
+export function isProduceResponse({ api, isRequest }: Message): boolean {
   return api === 'Produce' && !isRequest
 }
 

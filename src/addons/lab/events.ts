@@ -1,5 +1,5 @@
 // The setup of a run and the events that it emits. Both are plain data that the page can receive.
-import type { Act } from './acts.ts'
+import type { Action } from './acts.ts'
 import type { Change } from './tables.ts'
 
 export interface TopicSetup {
@@ -44,6 +44,6 @@ export interface LabEvent {
   readonly number: number
   /** Virtual milliseconds since the run began. */
   readonly at: number
-  readonly act?: Act
+  readonly act?: Action
   readonly changes: readonly Change[]
 }

@@ -20,7 +20,7 @@ export function consumersOf(view: View, group: string): ClientRow[] {
 }
 
 /** Returns the group's partition of __consumer_offsets, whose leader is the coordinator. */
-export function homeOf(view: View, group: string): PartitionRow | undefined {
+export function offsetsPartitionOf(view: View, group: string): PartitionRow | undefined {
   const count = [...view.partitions.values()].filter(({ topic }) => topic === OFFSETS_TOPIC).length
   if (count === 0) return undefined
   return view.partitions.get(`${OFFSETS_TOPIC}-${partitionFor(group, count)}`)
@@ -66,10 +66,14 @@ export interface Outcome {
   readonly owed: number
 }
 
-export type Fate = 'missed' | 'owed' | 'ahead' | 'settled' | 'held'
+export type ProcessingStatus = 'missed' | 'owed' | 'ahead' | 'settled' | 'held'
 
 /** Returns the processing status of a record. `place` is a key of the `work` table. */
-export function fateOfWork(view: View, place: string, { times, heldBy }: WorkRow): Fate {
+export function processingStatusOf(
+  view: View,
+  place: string,
+  { times, heldBy }: WorkRow,
+): ProcessingStatus {
   const cut = place.lastIndexOf('/')
   const isCommitted = Number(place.slice(cut + 1)) < (view.offsets.get(place.slice(0, cut)) ?? 0)
   if (times > 0) return isCommitted ? 'settled' : 'ahead'
@@ -83,7 +87,7 @@ export function outcomeOf(view: View, group: string): Outcome {
   const prefix = `${group}/`
   for (const [place, row] of view.work) {
     if (!place.startsWith(prefix)) continue
-    const fate = fateOfWork(view, place, row)
+    const fate = processingStatusOf(view, place, row)
     if (fate !== 'settled' && fate !== 'held') counts[fate]++
     if (row.times > 0) counts.done++
     if (row.times > 1) counts.twice++

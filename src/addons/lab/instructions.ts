@@ -1,16 +1,16 @@
 // Parses the `do:` lines of lessons into actions. docs/learning.md lists them.
-import { type Act, type NodeAct, USUAL_PACE } from './acts.ts'
-import { controllerOf, holds, isAnswerToProducer } from './conditions.ts'
-import { consumersOf, groupsIn, homeOf, isAlive } from './group-facts.ts'
+import { type Action, type NodeAction, DEFAULT_POLL_SETTINGS } from './acts.ts'
+import { controllerOf, holds, isProduceResponse } from './conditions.ts'
+import { consumersOf, groupsIn, offsetsPartitionOf, isAlive } from './group-facts.ts'
 import { standardAction } from './old-spellings.ts'
 import type { View } from './tables.ts'
 
 /** Builds an action from the matched parts, or returns undefined if it cannot be performed yet. */
-type Make = (view: View, ...parts: string[]) => Act | undefined
+type Make = (view: View, ...parts: string[]) => Action | undefined
 
-type Options = Partial<Extract<Act, { readonly do: 'consume' }>>
+type Options = Partial<Extract<Action, { readonly do: 'consume' }>>
 
-const NOTHING: Act = { do: 'nothing' }
+const NOTHING: Action = { do: 'nothing' }
 
 const WRITE = new RegExp(
   [
@@ -72,7 +72,7 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
     /^(kill|power off|stop|start|pause|resume|(?:fill|free) the disk of) (.+)$/,
     (view, name, text) => {
       const node = nodeOf(text, view)
-      return node === undefined ? undefined : { do: name.split(' ')[0] as NodeAct, node }
+      return node === undefined ? undefined : { do: name.split(' ')[0] as NodeAction, node }
     },
   ],
   [
@@ -97,7 +97,7 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
           ...(how === '' ? {} : { protocol: 'consumer' as const }),
         } as const,
         ...options.split(', ').slice(1).map(optionOf),
-      ) as Act,
+      ) as Action,
   ],
   [
     /^(close|crash) a consumer in group ([\w.-]+)$/,
@@ -115,7 +115,7 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
     /^change ([\w.-]+), (.+)$/,
     (_view, group, options) => {
       const pace = Object.assign({}, ...options.split(', ').map(optionOf)) as Options
-      if (Object.keys(pace).some((name) => !(name in USUAL_PACE))) {
+      if (Object.keys(pace).some((name) => !(name in DEFAULT_POLL_SETTINGS))) {
         throw new Error(
           '“change” supports only “N ms per record”, max.poll.records and max.poll.interval.ms.',
         )
@@ -163,7 +163,7 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
   [
     /^drop the produce response$/,
     (view) => {
-      const answer = [...view.messages.values()].find(isAnswerToProducer)
+      const answer = [...view.messages.values()].find(isProduceResponse)
       return answer === undefined ? undefined : { do: 'lose', message: answer.id }
     },
   ],
@@ -174,7 +174,7 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
  * Returns the action for a `do:` line in the current state, or undefined if the action must wait.
  * Throws if the line is not recognized.
  */
-export function actOf(line: string, view: View): Act | undefined {
+export function actOf(line: string, view: View): Action | undefined {
   const [, rest, how, check = ''] = CONDITION.exec(line) ?? []
   const verdict = holds(check, view)
   if (rest !== undefined && typeof verdict === 'boolean') {
@@ -256,6 +256,7 @@ function nodeOf(text: string, view: View): number | undefined {
     throw new Error(
       `Unknown node “${text}”: expected “node N”, “the controller”, “the leader of PARTITION” or “the coordinator of GROUP”.`,
     )
-  const leader = (role === 'leader' ? view.partitions.get(name) : homeOf(view, name))?.leader ?? -1
+  const leader =
+    (role === 'leader' ? view.partitions.get(name) : offsetsPartitionOf(view, name))?.leader ?? -1
   return leader < 0 ? undefined : leader
 }

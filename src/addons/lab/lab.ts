@@ -4,22 +4,22 @@
 // same run on any platform.
 import { randomOf } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
-import { type Act, type Done, USUAL_PACE, wordsOf } from './acts.ts'
+import { type Action, type RecordedAction, DEFAULT_POLL_SETTINGS, describeAction } from './acts.ts'
 import { Application, SESSION_TIMEOUT_MS } from './application.ts'
 import { type ClientProcess, startClient } from '../../simulation/clients/client-process.ts'
 import { Cluster, controllerPort } from '../../simulation/cluster.ts'
 import { LabConsumer } from '../../simulation/clients/consumer-client.ts'
 import type { LabEvent, Setup } from './events.ts'
 import { consumersOf } from './group-facts.ts'
-import { HandProducer } from './hand-producer.ts'
+import { ManualProducer } from './manual-producer.ts'
 import { Observer } from './observer.ts'
 import { SteadyProducer } from './steady-producer.ts'
 import { streamWork } from './stream-app.ts'
-import { Book, type ClientRow, type View } from './tables.ts'
+import { TableStore, type ClientRow, type View } from './tables.ts'
 import { TopicAdmin } from './topic-admin.ts'
 import { Traffic } from './traffic.ts'
 import { TransactionClient } from './transaction-client.ts'
-import { WorkTally } from './work-tally.ts'
+import { ProcessingTracker } from './processing-tracker.ts'
 
 export const NODES = [1, 2, 3]
 const PRODUCER = 101
@@ -29,7 +29,7 @@ const CONSUMERS = 201
 const TOPIC_ADMIN = 100
 /** The delay until clients discover new partitions. Kafka's clients take up to five minutes. */
 const METADATA_AGE_MS = 1000
-const MOST_SETUP_EVENTS = 100_000
+const MAX_SETUP_EVENTS = 100_000
 
 const SETTINGS = [
   'offsets.topic.num.partitions=1',
@@ -58,14 +58,14 @@ interface Reader {
 export class Lab {
   readonly #setup: Setup
   readonly #cluster: Cluster
-  readonly #book = new Book()
+  readonly #book = new TableStore()
   readonly #observer: Observer
   readonly #traffic: Traffic
   readonly #processes = new Map<number, ClientProcess>()
-  #producer: HandProducer | undefined
+  #producer: ManualProducer | undefined
   #steady: SteadyProducer | undefined
   /** The processing trackers, keyed by `group/topic`. */
-  readonly #tallies = new Map<string, WorkTally>()
+  readonly #tallies = new Map<string, ProcessingTracker>()
   readonly #transactions = new Map<string, TransactionClient>()
   readonly #consumers = new Map<string, Reader>()
   #admin: TopicAdmin | undefined
@@ -97,7 +97,7 @@ export class Lab {
     await lab.#cluster.settle()
     if (setup.isReady !== false) await lab.#prepare()
     lab.#traffic.begin()
-    lab.#look()
+    lab.#observe()
     return lab
   }
 
@@ -139,14 +139,17 @@ export class Lab {
     if (ms > 0 && at < this.nextAt) this.#cluster.clock.advance(ms)
   }
 
-  async act(act: Act): Promise<LabEvent> {
+  async act(act: Action): Promise<LabEvent> {
     this.#do(act)
     await this.#cluster.settle()
     return this.#played(act)
   }
 
   /** Replays a recorded action: executes the events before it, and then performs it. */
-  async repeat({ event, at, act }: Done, played: (event: LabEvent) => void): Promise<void> {
+  async repeat(
+    { event, at, act }: RecordedAction,
+    played: (event: LabEvent) => void,
+  ): Promise<void> {
     while (this.#events < event - 1) played(await this.step())
     this.passTo(at)
     played(await this.act(act))
@@ -161,13 +164,13 @@ export class Lab {
     return time - this.#beganAt
   }
 
-  #look(): void {
-    this.#observer.look()
+  #observe(): void {
+    this.#observer.observe()
   }
 
-  #played(act?: Act): LabEvent {
+  #played(act?: Action): LabEvent {
     this.#events++
-    this.#look()
+    this.#observe()
     const changes = this.#book.takeChanges()
     return { number: this.#events, at: this.now, changes, ...(act === undefined ? {} : { act }) }
   }
@@ -194,13 +197,13 @@ export class Lab {
 
   async #until(isTrue: () => boolean): Promise<void> {
     for (let events = 0; !isTrue(); events++) {
-      if (events > MOST_SETUP_EVENTS)
+      if (events > MAX_SETUP_EVENTS)
         throw new Error('The cluster did not become ready while the lesson was being set up')
       await this.#cluster.step()
     }
   }
 
-  #do(act: Act): void {
+  #do(act: Action): void {
     switch (act.do) {
       case 'write':
         return this.#write(act)
@@ -249,7 +252,7 @@ export class Lab {
     }
   }
 
-  #doTo(id: number, what: Extract<Act, { readonly node: number }>['do']): void {
+  #doTo(id: number, what: Extract<Action, { readonly node: number }>['do']): void {
     const cluster = this.#cluster
     const node = cluster.node(id)
     if (what === 'start') {
@@ -260,7 +263,7 @@ export class Lab {
     else if (what === 'kill') cluster.killNow(id)
     else if (what === 'power') {
       cluster.killNow(id, () => 'synced')
-      this.#observer.lookAtDisk(id)
+      this.#observer.observeDisk(id)
     } else if (what === 'stop') {
       if (node.state === 'running') cluster.stopLater(id)
     } else if (what === 'pause') cluster.pause(id)
@@ -284,15 +287,15 @@ export class Lab {
     this.#doTo(id, 'free')
   }
 
-  #write(act: Extract<Act, { readonly do: 'write' }>): void {
+  #write(act: Extract<Action, { readonly do: 'write' }>): void {
     const { id, client } = this.#process(PRODUCER, 'producer')
     const { batchBytes } = this.#setup
-    this.#producer ??= new HandProducer({ id, client, book: this.#book, batchBytes })
+    this.#producer ??= new ManualProducer({ id, client, book: this.#book, batchBytes })
     const { transaction: name } = act
     this.#producer.write(act, name === undefined ? undefined : this.#transaction(name))
   }
 
-  #flow(act: Extract<Act, { readonly do: 'flow' }>): void {
+  #flow(act: Extract<Action, { readonly do: 'flow' }>): void {
     const { client } = this.#process(STEADY_PRODUCER, 'steady')
     this.#steady ??= new SteadyProducer(client, (now) => this.#changeClient(STEADY_PRODUCER, now))
     this.#steady.set(act)
@@ -301,7 +304,7 @@ export class Lab {
   async #grow({
     topic,
     partitions,
-  }: Extract<Act, { readonly do: 'grow' }>): Promise<string | null> {
+  }: Extract<Action, { readonly do: 'grow' }>): Promise<string | null> {
     const refusal = await this.#administrator().grow(topic, partitions)
     if (refusal === null) {
       this.#cluster.clock.at(this.#cluster.clock.monotonic() + METADATA_AGE_MS, () => {
@@ -352,7 +355,7 @@ export class Lab {
     return made
   }
 
-  #consume(act: Extract<Act, { readonly do: 'consume' | 'stream' }>): void {
+  #consume(act: Extract<Action, { readonly do: 'consume' | 'stream' }>): void {
     const { name } = act
     if (this.#consumers.has(name)) return
     const id = CONSUMERS + this.#countOf('consumer')
@@ -367,7 +370,7 @@ export class Lab {
         commits: 'after',
         onlyCommitted: true,
         sessionTimeoutMs: SESSION_TIMEOUT_MS,
-        workMs: USUAL_PACE.workMs,
+        workMs: DEFAULT_POLL_SETTINGS.workMs,
         work: streamWork({ ...act, client, changed: (table) => changed({ table }) }),
         changed,
       })
@@ -380,13 +383,14 @@ export class Lab {
     // The admin client retries until the cluster has enabled the feature.
     if (isOfConsumerProtocol) void this.#administrator().serveConsumerProtocol()
     const memberId = isOfConsumerProtocol ? randomUuid(randomOf(this.#setup.seed, name)) : undefined
-    const tally = this.#tallies.get(`${group}/${topic}`) ?? new WorkTally(this.#book, group, topic)
+    const tally =
+      this.#tallies.get(`${group}/${topic}`) ?? new ProcessingTracker(this.#book, group, topic)
     this.#tallies.set(`${group}/${topic}`, tally)
     const consumer = new Application({ client, act, memberId, tally, changed })
     this.#consumers.set(name, { id, consumer, topic })
   }
 
-  #tune(act: Extract<Act, { readonly do: 'tune' }>): void {
+  #tune(act: Extract<Action, { readonly do: 'tune' }>): void {
     for (const { id, consumer } of this.#consumers.values()) {
       const isMember = this.#book.get('clients', String(id))?.group === act.group
       if (isMember && consumer instanceof Application) consumer.tune(act)
@@ -417,7 +421,7 @@ export class Lab {
   }
 
   /** Tracks an admin request and its result in the `requests` table. */
-  #request(act: Act, answer: Promise<string | null>): void {
+  #request(act: Action, answer: Promise<string | null>): void {
     const id = String(++this.#requests)
     const about = {
       kind: act.do,
@@ -426,7 +430,7 @@ export class Lab {
         shrinks: this.view.partitions.has(`${act.topic}-${act.partitions}`),
       }),
     }
-    const row = { ...about, what: wordsOf(act), state: 'sent', error: null } as const
+    const row = { ...about, what: describeAction(act), state: 'sent', error: null } as const
     this.#book.set('requests', id, row)
     void answer.then((error) =>
       this.#book.set('requests', id, { ...row, state: error === null ? 'done' : 'refused', error }),

@@ -21,19 +21,22 @@ interface Pattern {
   readonly text: string
 }
 
-const HOLE = /\{(\d)\}/g
+const PLACEHOLDER = /\{(\d)\}/g
 const WITH_CODE = /^(.+)( \([A-Z_]+\))$/s
 
 let book: PhraseBook = new Map()
 let patterns: readonly Pattern[] = []
 
 /** Sets the phrase book for the whole page. Call it before rendering. */
-export function speak(phrases: PhraseBook): void {
+export function setPhraseBook(phrases: PhraseBook): void {
   book = phrases
   // Try the most specific pattern first: “{1} is not committed” before “{1} is {2}”.
   patterns = [...phrases]
     .filter(([english]) => english.includes('{1}'))
-    .toSorted(([one], [other]) => other.replace(HOLE, '').length - one.replace(HOLE, '').length)
+    .toSorted(
+      ([one], [other]) =>
+        other.replace(PLACEHOLDER, '').length - one.replace(PLACEHOLDER, '').length,
+    )
     .map(([english, text]) => ({ form: formOf(english), text }))
 }
 
@@ -77,7 +80,7 @@ export function keyOf(parts: readonly string[]): string {
 }
 
 function filled(text: string, values: readonly Value[]): string {
-  return text.replace(HOLE, (_, place: string) => String(values[Number(place) - 1]))
+  return text.replace(PLACEHOLDER, (_, place: string) => String(values[Number(place) - 1]))
 }
 
 function formOf(english: string): RegExp {

@@ -1,6 +1,5 @@
 // Parses lesson files. docs/learning.md describes the format for teachers.
 import { isError } from '../../../base/built-in-types.ts'
-import { findTerm } from '../ui/terms.ts'
 import { holds } from './conditions.ts'
 import type { Setup, TopicSetup } from './events.ts'
 import { actOf } from './instructions.ts'
@@ -156,14 +155,14 @@ function topicOf(text: string): TopicSetup {
 
 const EMPTY = emptyView()
 
-/** Returns the first step that lists a glossary term in `shows:`, or else marks it in its text. */
+/** Returns the first step that lists one of a term's names in `shows:`, or else marks one. */
 export function whereShown(
   lessons: readonly Pick<Lesson, 'steps'>[],
-  term: string,
+  ...names: readonly string[]
 ): { readonly lesson: number; readonly step: number } | undefined {
-  const isNamed = ({ shows }: Step): boolean => shows.some((name) => findTerm(name) === term)
+  const isNamed = ({ shows }: Step): boolean => shows.some((name) => names.includes(name))
   const isMarked = ({ text }: Step): boolean =>
-    [...text.join('\n').matchAll(/\[([^\]|]+)\]/g)].some(([, name]) => findTerm(name!) === term)
+    text.some((each) => names.some((name) => each.includes(`[${name}]`)))
   for (const isThere of [isNamed, isMarked]) {
     for (const [lesson, { steps }] of lessons.entries()) {
       const step = steps.findIndex(isThere)

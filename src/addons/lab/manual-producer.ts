@@ -3,26 +3,26 @@
 import type { Client } from '../../client/client.ts'
 import { produce } from '../../client/produce.ts'
 import { Producer, type ProducerRecord } from '../../client/producer.ts'
-import type { Act } from './acts.ts'
-import { reasonOf } from './refusals.ts'
-import type { Book, WriteRow } from './tables.ts'
+import type { Action } from './acts.ts'
+import { reasonOf } from './write-errors.ts'
+import type { TableStore, WriteRow } from './tables.ts'
 import type { TransactionClient } from './transaction-client.ts'
 
-type Write = Extract<Act, { readonly do: 'write' }>
+type Write = Extract<Action, { readonly do: 'write' }>
 
 /** The default of linger.ms in Apache Kafka's Java client. */
 const LINGER_MS = 5
 
-export interface HandProducerOptions {
+export interface ManualProducerOptions {
   readonly id: number
   readonly client: Client
-  readonly book: Book
+  readonly book: TableStore
   /** The value of batch.size. If undefined, records without a key are distributed round-robin. */
   readonly batchBytes: number | undefined
 }
 
-export class HandProducer {
-  readonly #options: HandProducerOptions
+export class ManualProducer {
+  readonly #options: ManualProducerOptions
   #producer: Producer
   #writes = 0
   /** The IDs of the writes that the idempotent producer has not delivered yet. */
@@ -31,7 +31,7 @@ export class HandProducer {
   readonly #keyless = new Map<string, number>()
   readonly #lingering: (() => void)[] = []
 
-  constructor(options: HandProducerOptions) {
+  constructor(options: ManualProducerOptions) {
     this.#options = options
     this.#producer = this.#newProducer()
   }
@@ -48,7 +48,10 @@ export class HandProducer {
   }
 
   #newProducer(): Producer {
-    return new Producer({ client: this.#options.client, trouble: (why) => this.#trouble(why) })
+    return new Producer({
+      client: this.#options.client,
+      trouble: (why) => this.#onRetriableError(why),
+    })
   }
 
   #write(act: Write, transaction: TransactionClient | undefined): void {
@@ -121,7 +124,7 @@ export class HandProducer {
   }
 
   /** Records a retriable error on all pending writes, or clears it if `why` is null. */
-  #trouble(why: Error | null): void {
+  #onRetriableError(why: Error | null): void {
     for (const id of this.#sending) this.#change(id, { error: why === null ? null : reasonOf(why) })
   }
 

@@ -25,9 +25,9 @@ export function summaryOf(apiKey: number, isRequest: boolean, body: unknown): Su
 /** The API keys of routine traffic, such as heartbeats, metadata and client setup requests. */
 const ROUTINE = new Set([3, 10, 12, 18, 22, 63])
 
-type Say<Body> = (body: Body) => Summary
+type Summarizer<Body> = (body: Body) => Summary
 
-const SUMMARIES: Record<number, readonly [Say<never>, Say<never>]> = {
+const SUMMARIES: Record<number, readonly [Summarizer<never>, Summarizer<never>]> = {
   0: [
     (body: RequestOf<typeof Produce>) => {
       const batches = body.topicData.flatMap(({ partitionData }) =>

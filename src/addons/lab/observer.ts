@@ -12,7 +12,7 @@ import type { Cluster, SimulatedNode } from '../../simulation/cluster.ts'
 import { endOnDisk } from './disk-end.ts'
 import { bytesOf } from '../../simulation/checks/history.ts'
 import { type GroupChange, type LogKind, type MemberChange, rowsIn } from './record-rows.ts'
-import type { Book, LogRow, NodeRow, NodeState, PartitionRow, RecordRow } from './tables.ts'
+import type { TableStore, LogRow, NodeRow, NodeState, PartitionRow, RecordRow } from './tables.ts'
 
 /** The name of the metadata log in the tables. */
 export const METADATA = '__cluster_metadata-0'
@@ -22,7 +22,7 @@ const READ_BYTES = 1 << 20
 const MAX_DROPPED = 200
 
 /** The state of a log when it was last read. */
-interface Known {
+interface LogSnapshot {
   start: number
   end: number
   bytes: number
@@ -41,9 +41,9 @@ interface Readable {
 
 export class Observer {
   readonly #cluster: Cluster
-  readonly #book: Book
+  readonly #book: TableStore
   readonly #nodes: readonly number[]
-  readonly #known = new Map<string, Known>()
+  readonly #known = new Map<string, LogSnapshot>()
   /** The dropped records, by log key. */
   readonly #dropped = new Map<string, Pick<LogRow, 'dropped'>>()
   /** The client IDs of consumer protocol members, by member ID. */
@@ -52,19 +52,19 @@ export class Observer {
   readonly #rounds = new Map<number, number>()
   #image: unknown
 
-  constructor(cluster: Cluster, book: Book, nodes: readonly number[]) {
+  constructor(cluster: Cluster, book: TableStore, nodes: readonly number[]) {
     this.#cluster = cluster
     this.#book = book
     this.#nodes = nodes
   }
 
-  look(): void {
-    this.#lookAtMetadata()
-    for (const id of this.#nodes) this.#lookAtNode(id, this.#cluster.node(id))
+  observe(): void {
+    this.#observeMetadata()
+    for (const id of this.#nodes) this.#observeNode(id, this.#cluster.node(id))
   }
 
   /** Cuts a node's logs in the tables back to what is on its disk. Call it after a power loss. */
-  lookAtDisk(id: number): void {
+  observeDisk(id: number): void {
     const disk = this.#cluster.disk(id)!
     for (const name of this.#book.view.partitions.keys()) {
       const key = `${id}/${name}`
@@ -93,7 +93,7 @@ export class Observer {
     }
   }
 
-  #lookAtMetadata(): void {
+  #observeMetadata(): void {
     const image = this.#cluster.metadata
     if (image === undefined || image === this.#image) return
     this.#image = image
@@ -108,23 +108,24 @@ export class Observer {
       }
     }
     for (const name of gone) this.#book.set('partitions', name, undefined)
-    this.#lookAtSettings(image)
+    this.#observeSettings(image)
   }
 
-  #lookAtSettings(image: MetadataImage): void {
+  #observeSettings(image: MetadataImage): void {
     const gone = new Set(this.#book.view.settings.keys())
-    const look = (owner: string, settings: ReadonlyMap<string, string>): void => {
+    const observe = (owner: string, settings: ReadonlyMap<string, string>): void => {
       for (const [key, value] of settings) {
         this.#book.set('settings', `${owner} ${key}`, value)
         gone.delete(`${owner} ${key}`)
       }
     }
-    look('*', image.config(RESOURCE_BROKER, ''))
-    for (const topic of image.topicsByName.keys()) look(topic, image.config(RESOURCE_TOPIC, topic))
+    observe('*', image.config(RESOURCE_BROKER, ''))
+    for (const topic of image.topicsByName.keys())
+      observe(topic, image.config(RESOURCE_TOPIC, topic))
     for (const key of gone) this.#book.set('settings', key, undefined)
   }
 
-  #lookAtNode(id: number, node: SimulatedNode | undefined): void {
+  #observeNode(id: number, node: SimulatedNode | undefined): void {
     const before = this.#book.get('nodes', String(id))
     const state = stateOf(node)
     const diskIsFull = before?.diskIsFull ?? false
@@ -157,7 +158,7 @@ export class Observer {
         segments: [start],
       })
     }
-    for (const partition of parts?.partitions.opened() ?? []) this.#lookAtReplica(id, partition)
+    for (const partition of parts?.partitions.opened() ?? []) this.#observeReplica(id, partition)
   }
 
   /** Returns a node's election state. The last round's votes remain until it finds a controller. */
@@ -177,7 +178,7 @@ export class Observer {
     return { votes, failedVotes }
   }
 
-  #lookAtReplica(id: number, partition: Partition): void {
+  #observeReplica(id: number, partition: Partition): void {
     const { name, state, log, highWatermark, lastStableOffset, leaderEpoch: epoch } = partition
     if (state === 'deleted' || log.state !== 'open') return
     const { logStartOffset: start, logEndOffset: end, segmentCount } = log
@@ -224,7 +225,7 @@ export class Observer {
   }
 
   /** Returns false if the last record that was read has since been replaced. */
-  #endsAsBefore(key: string, known: Known, log: Readable): boolean {
+  #endsAsBefore(key: string, known: LogSnapshot, log: Readable): boolean {
     if (known.end === 0 || known.end > log.end || known.end <= log.start) return true
     const last = this.#book.get('records', `${key}/${known.end - 1}`)
     const rows = rowsIn(log.read(known.end - 1), kindOf(key))

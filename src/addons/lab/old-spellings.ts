@@ -1,6 +1,6 @@
 // Converts the older spellings of `do:` and `check:` lines, which teachers' files may still use, to
-// the standard spellings. The rules also match placeholders such as {1}, so they convert the keys of
-// a phrase book too. For that reason, a rule must keep its values in the same order.
+// the standard spellings. The rules also match placeholders such as {1}, so they convert the keys
+// of a phrase book too. A rule therefore must keep its values in the same order.
 
 type Rule = readonly [old: RegExp, standard: string]
 

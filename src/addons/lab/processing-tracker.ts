@@ -1,17 +1,17 @@
 // Tracks how one group processes the records of one topic. Kafka knows only the committed offset,
 // so it cannot tell which records were processed twice or skipped.
 import type { ConsumedRecord } from '../../client/consume.ts'
-import type { Book, WorkRow } from './tables.ts'
+import type { TableStore, WorkRow } from './tables.ts'
 
 const UNTOUCHED: WorkRow = { times: 0, heldBy: null, isOvertaken: false }
 
-export class WorkTally {
-  readonly #book: Book
+export class ProcessingTracker {
+  readonly #book: TableStore
   readonly #prefix: string
   /** The timestamp of the newest processed record of each key. */
-  readonly #youngest = new Map<string, number>()
+  readonly #newest = new Map<string, number>()
 
-  constructor(book: Book, group: string, topic: string) {
+  constructor(book: TableStore, group: string, topic: string) {
     this.#book = book
     this.#prefix = `${group}/${topic}`
   }
@@ -35,8 +35,8 @@ export class WorkTally {
   #isOvertaken(record: ConsumedRecord): boolean {
     if (record.key === null) return false
     const key = Buffer.from(record.key).toString()
-    if (record.timestamp < (this.#youngest.get(key) ?? 0)) return true
-    this.#youngest.set(key, record.timestamp)
+    if (record.timestamp < (this.#newest.get(key) ?? 0)) return true
+    this.#newest.set(key, record.timestamp)
     return false
   }
 

@@ -41,7 +41,7 @@ export interface NumberedRow {
   readonly change?: GroupChange | undefined
 }
 
-const MOST_BYTES = 1 << 24
+const MAX_BYTES = 1 << 24
 
 export function rowsIn(bytes: Uint8Array, kind: LogKind): NumberedRow[] {
   return batchesIn(bytes).flatMap((batch) => {
@@ -62,7 +62,7 @@ export function rowsIn(bytes: Uint8Array, kind: LogKind): NumberedRow[] {
       })
     }
     const whole = batch.buffer.subarray(batch.start, batch.end)
-    const records = decodeRecords(whole, codecs, MOST_BYTES)
+    const records = decodeRecords(whole, codecs, MAX_BYTES)
     if (!Array.isArray(records)) throw new Error(`Cannot decode a record batch: ${records.error}`)
     return records.map((record) => {
       const { offset, timestamp } = record
@@ -72,13 +72,13 @@ export function rowsIn(bytes: Uint8Array, kind: LogKind): NumberedRow[] {
   })
 }
 
-interface Said {
+interface RecordText {
   readonly key: string | null
   readonly value: string | null
   readonly change?: GroupChange
 }
 
-const TEXTS: Record<LogKind, (record: DecodedRecord) => Said> = {
+const TEXTS: Record<LogKind, (record: DecodedRecord) => RecordText> = {
   clients: ({ key, value }) => ({ key: textOf(key), value: textOf(value) }),
   metadata: ({ value }) => ({ key: null, value: value === null ? null : metadataText(value) }),
   groups: groupText,
@@ -141,7 +141,7 @@ function registrationChange(value: {
   return `broker ${value.brokerId} shutting down`
 }
 
-function groupText({ key, value }: DecodedRecord): Said {
+function groupText({ key, value }: DecodedRecord): RecordText {
   if (key === null) return { key: null, value: null }
   const record = decodeRecord(groupRecords, key, value)
   if (record.name === 'OffsetCommit') {
@@ -183,7 +183,7 @@ function assignmentText({
     readonly memberEpoch: number
     readonly assignedPartitions: NonNullable<MemberChange['reads']>['topics']
   } | null
-}): Said {
+}): RecordText {
   const change = { kind: 'member', name, memberId } as const
   if (value === null) return { key: name, value: null, change }
   const { memberEpoch: epoch, assignedPartitions: topics } = value

@@ -1,13 +1,13 @@
 // The recorded events of a run and the state at the displayed time. Seeking applies or reverts the
 // changes between two times.
-import type { Done } from './acts.ts'
+import type { RecordedAction } from './acts.ts'
 import type { LabEvent } from './events.ts'
-import { Book, type View } from './tables.ts'
+import { TableStore, type View } from './tables.ts'
 
 export class Recording {
-  readonly #book = new Book()
+  readonly #book = new TableStore()
   readonly #events: LabEvent[] = []
-  readonly #acts: Done[] = []
+  readonly #acts: RecordedAction[] = []
   /** The number of events that are applied to the displayed state. */
   #shown = 0
   /** The virtual time up to which the run has been recorded. */
@@ -27,7 +27,7 @@ export class Recording {
   }
 
   /** The user's actions, in order. */
-  get acts(): readonly Done[] {
+  get acts(): readonly RecordedAction[] {
     return this.#acts
   }
 
@@ -54,6 +54,6 @@ export class Recording {
 
   showEvents(count: number): void {
     while (this.#shown < count) this.#book.play(this.#events[this.#shown++]!.changes)
-    while (this.#shown > count) this.#book.takeBack(this.#events[--this.#shown]!.changes)
+    while (this.#shown > count) this.#book.revert(this.#events[--this.#shown]!.changes)
   }
 }

@@ -197,7 +197,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ['Plays up to this moment', 'Replay progress'],
   ['Three brokers, and nothing has happened yet.', 'Nothing has happened in this cluster yet.'],
   ['This cluster cannot go on.', 'The cluster stopped because of an error.'],
-  ['a record every', 'one record every'],
+  ['a record every', 'interval'],
   ['To the last thing that happened (←)', 'Go back to the previous event (←)'],
   ['To the next thing that happens (→)', 'Advance to the next event (→)'],
   ['Seconds of the cluster in one of yours', 'Simulated seconds per real second'],
@@ -410,7 +410,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   ['the deletion of “{1}”', 'the tombstone for “{1}”'],
   ['{1} reads nothing', '{1} has no partitions'],
-  ['{1} reads {2}', '{1} is assigned {2}'],
+  ['{1} reads {2}', '{1} gets {2}'],
   ['answered in', 'response time'],
   [
     'From the request to its answer. A Fetch waits for records, a Produce for replicas, a JoinGroup for the other members.',

@@ -10,7 +10,7 @@ import type { Step } from './lesson.ts'
 /** The virtual time between two actions. */
 const BETWEEN_MS = 400
 /** The timeout, in virtual time, for a condition or for the checks of a step to become true. */
-const MOST_MS = 90_000
+const STEP_TIMEOUT_MS = 90_000
 
 export class StepNeverDone extends Error {
   override readonly name = 'StepNeverDone'
@@ -24,7 +24,7 @@ export async function playSteps(
   for (const { title, does, checks } of steps) {
     const isDone = (): boolean => checks.every((check) => holds(check, lab.view) === true)
     const waitFor = async (isTrue: () => boolean, what: () => string): Promise<void> => {
-      const end = lab.now + MOST_MS
+      const end = lab.now + STEP_TIMEOUT_MS
       while (!isTrue()) {
         if (lab.nextAt > end)
           throw new StepNeverDone(`Step “${title}” timed out waiting for: ${what()}`)

@@ -4,10 +4,10 @@ import type { Cluster } from '../../simulation/cluster.ts'
 import type { LabEvent, SimulationSetup } from './events.ts'
 import { Observer } from './observer.ts'
 import { simulate } from '../../simulation/simulation.ts'
-import { Book } from './tables.ts'
+import { TableStore } from './tables.ts'
 
 export class SimulatedRun {
-  readonly #book = new Book()
+  readonly #book = new TableStore()
   #cluster: Cluster | undefined
   #observer: Observer | undefined
   #events = 0
@@ -15,13 +15,13 @@ export class SimulatedRun {
   #failure: Error | undefined
   #isOver = false
   /** Resumes the simulation for one event. */
-  #goOn: () => void = () => undefined
+  #resume: () => void = () => undefined
   #played: () => void = () => undefined
 
   static async start(setup: SimulationSetup): Promise<SimulatedRun> {
     const run = new SimulatedRun()
     await run.#next(() => {
-      const played = (cluster: Cluster): Promise<void> => run.#look(cluster, setup.nodes ?? 3)
+      const played = (cluster: Cluster): Promise<void> => run.#observe(cluster, setup.nodes ?? 3)
       void simulate({ ...setup, played }).then(({ failure }) => {
         run.#failure = failure
         run.#isOver = true
@@ -46,7 +46,7 @@ export class SimulatedRun {
 
   /** Executes the next event. Throws if the simulation has detected a failure. */
   async step(): Promise<LabEvent> {
-    await this.#next(this.#goOn)
+    await this.#next(this.#resume)
     if (this.#failure !== undefined) throw this.#failure
     return { number: ++this.#events, at: this.now, changes: this.#book.takeChanges() }
   }
@@ -62,13 +62,13 @@ export class SimulatedRun {
     })
   }
 
-  #look(cluster: Cluster, nodes: number): Promise<void> {
+  #observe(cluster: Cluster, nodes: number): Promise<void> {
     const ids = Array.from({ length: nodes }, (_, i) => i + 1)
     this.#cluster = cluster
     this.#observer ??= new Observer(cluster, this.#book, ids)
-    this.#observer.look()
+    this.#observer.observe()
     return new Promise((resolve) => {
-      this.#goOn = resolve
+      this.#resume = resolve
       this.#played()
     })
   }

@@ -3,20 +3,20 @@
 import type { Alarm } from '../../../base/clock.ts'
 import type { Client } from '../../client/client.ts'
 import { Producer } from '../../client/producer.ts'
-import type { Act } from './acts.ts'
+import type { Action } from './acts.ts'
 import type { ClientRow } from './tables.ts'
 
-type Flow = Extract<Act, { readonly do: 'flow' }>
+type Flow = Extract<Action, { readonly do: 'flow' }>
 
 /** These keys spread evenly over both two and three partitions. */
 const KEYS = ['anna', 'bob', 'zoe', 'mia', 'dan', 'leo']
 /** With a hot key, only one in this many records cycles through the keys. */
-const HOT_TURNS = 10
+const HOT_KEY_CYCLE = 10
 /** The producer stops after this many records, because the page keeps every record in memory. */
-const MOST_RECORDS = 500
+const MAX_RECORDS = 500
 /** The limit of unacknowledged records. At the limit, the producer skips a write. */
-const MOST_SENDING = 20
-const LEAST_EVERY_MS = 100
+const MAX_IN_FLIGHT = 20
+const MIN_INTERVAL_MS = 100
 
 export class SteadyProducer {
   readonly #client: Client
@@ -38,10 +38,10 @@ export class SteadyProducer {
 
   set(flow: Flow): void {
     this.#flow = flow
-    this.#left = MOST_RECORDS
+    this.#left = MAX_RECORDS
     this.#alarm?.cancel()
     if (flow.everyMs > 0) this.#write()
-    this.#tell()
+    this.#publishState()
   }
 
   /** Refreshes a topic's partition count, as clients do after metadata.max.age.ms. */
@@ -54,9 +54,9 @@ export class SteadyProducer {
     const { clock } = this.#client
     const { topic, everyMs } = this.#flow
     if (this.#left === 0) return this.set({ ...this.#flow, everyMs: 0 })
-    const next = clock.monotonic() + Math.max(LEAST_EVERY_MS, everyMs)
+    const next = clock.monotonic() + Math.max(MIN_INTERVAL_MS, everyMs)
     this.#alarm = clock.at(next, () => this.#write())
-    if (this.#sending >= MOST_SENDING) return
+    if (this.#sending >= MAX_IN_FLIGHT) return
     const key = this.#nextKey()
     const number = (this.#numbers.get(key) ?? 0) + 1
     this.#numbers.set(key, number)
@@ -69,7 +69,7 @@ export class SteadyProducer {
       (error) => {
         this.#sending--
         if (error === null) this.#written++
-        this.#tell()
+        this.#publishState()
       },
     )
   }
@@ -77,10 +77,10 @@ export class SteadyProducer {
   #nextKey(): string {
     const turn = this.#turns++
     if (!this.#flow.hasHotKey) return KEYS[turn % KEYS.length]!
-    return KEYS[turn % HOT_TURNS === 0 ? (turn / HOT_TURNS) % KEYS.length : 0]!
+    return KEYS[turn % HOT_KEY_CYCLE === 0 ? (turn / HOT_KEY_CYCLE) % KEYS.length : 0]!
   }
 
-  #tell(): void {
+  #publishState(): void {
     const state = this.#flow.everyMs > 0 ? 'writing' : 'stopped'
     this.#changed({ state, flow: { ...this.#flow, written: this.#written } })
   }

@@ -1,9 +1,15 @@
 // Narrates events for the learner, such as leader changes and their causes, replicated records and
 // lost records.
-import { type Act, wordsOf } from './acts.ts'
+import { type Action, describeAction } from './acts.ts'
 import { controllerOf } from './conditions.ts'
 import type { LabEvent } from './events.ts'
-import { fateOfWork, groupsIn, homeOf, isAlive, leadersLog } from './group-facts.ts'
+import {
+  processingStatusOf,
+  groupsIn,
+  offsetsPartitionOf,
+  isAlive,
+  leadersLog,
+} from './group-facts.ts'
 import { t, translated } from './language.ts'
 import { isLost, isOf, lostFrom } from './loss.ts'
 import {
@@ -36,17 +42,17 @@ export function momentsOf({ act, at, changes }: LabEvent, view: View): Moment[] 
   const say: Say = (text, tone = 'plain', isNews = false) => {
     moments.push({ at, text, tone, isNews })
   }
-  if (act !== undefined && act.do !== 'nothing') say(t`You: ${deedOf(act, view)}`, 'act')
+  if (act !== undefined && act.do !== 'nothing') say(t`You: ${describeWithTopic(act, view)}`, 'act')
   for (const change of changes) {
-    const tell = TELLERS[change.table] as Teller | undefined
-    tell?.(change, view, say)
+    const narrate = NARRATORS[change.table] as Narrator | undefined
+    narrate?.(change, view, say)
   }
   return moments
 }
 
 /** Describes an action. A write names its topic if there is more than one topic. */
-function deedOf(act: Act, view: View): string {
-  const words = wordsOf(act)
+function describeWithTopic(act: Action, view: View): string {
+  const words = describeAction(act)
   if (act.do !== 'write') return words
   const topics = [...view.partitions.values()].map(({ topic }) => topic)
   const hasOthers = topics.some((topic) => topic !== act.topic && !isInternal(topic))
@@ -59,37 +65,37 @@ export function isInternal(name: string): boolean {
 }
 
 type Say = (text: string, tone?: Tone, isNews?: boolean) => void
-type Teller = (change: Change, view: View, say: Say) => void
+type Narrator = (change: Change, view: View, say: Say) => void
 type Rows<Name extends keyof Tables> = {
   readonly key: string
   readonly before: Tables[Name] | undefined
   readonly after: Tables[Name] | undefined
 }
 
-const TELLERS: Partial<Record<keyof Tables, unknown>> = {
+const NARRATORS: Partial<Record<keyof Tables, unknown>> = {
   nodes: ({ key, before, after }: Rows<'nodes'>, view: View, say: Say): void => {
     if (before === undefined || after === undefined) return
-    tellOfNode(key, [before, after], view, say)
+    narrateNode(key, [before, after], view, say)
   },
   partitions: ({ key, before, after }: Rows<'partitions'>, view: View, say: Say): void => {
     if (after === undefined) return
     if (isInternal(key)) {
-      if (after.leader !== before?.leader) tellOfCoordinator(after, view, say)
-    } else if (before !== undefined) tellOfPartition(key, [before, after], view, say)
+      if (after.leader !== before?.leader) narrateCoordinator(after, view, say)
+    } else if (before !== undefined) narratePartition(key, [before, after], view, say)
     else if (after.leader < 0) say(t`Partition ${key} was created, but has no leader`, 'bad')
     else say(t`Partition ${key} was created with node ${after.leader} as its leader`)
   },
   logs: ({ key, before, after }: Rows<'logs'>, view: View, say: Say): void => {
     const [, name = ''] = key.split('/')
     if (isInternal(name) || before === undefined || after === undefined) return
-    if (after.unsynced === undefined) tellOfLog(key, [before, after], view, say)
-    else tellOfPowerLoss(key, Object.values(after.unsynced), view, say)
+    if (after.unsynced === undefined) narrateLog(key, [before, after], view, say)
+    else narratePowerLoss(key, Object.values(after.unsynced), view, say)
   },
   records: ({ key, before, after }: Rows<'records'>, view: View, say: Say): void => {
-    if (before !== undefined) tellOfLoss(key, before, after, { view, say })
+    if (before !== undefined) narrateRemovedRecord(key, before, after, { view, say })
   },
   writes: ({ before, after }: Rows<'writes'>, _view: View, say: Say): void => {
-    if (after !== undefined) tellOfWrite(before, after, say)
+    if (after !== undefined) narrateWrite(before, after, say)
   },
   requests: ({ after }: Rows<'requests'>, _view: View, say: Say): void => {
     if (after === undefined || after.state === 'sent') return
@@ -104,10 +110,10 @@ const TELLERS: Partial<Record<keyof Tables, unknown>> = {
   groups: ({ key, after }: Rows<'groups'>, _view: View, say: Say): void => {
     const isFirst = after?.generation === 0 || Object.keys(after?.members ?? {}).length === 0
     if (after !== undefined && !isFirst)
-      say(t`Group ${key} has a new partition assignment: ${sharesOf(after)}`)
+      say(t`Group ${key} has a new partition assignment: ${describeAssignment(after)}`)
   },
   clients: ({ before, after }: Rows<'clients'>, view: View, say: Say): void => {
-    if (before !== undefined && after !== undefined) tellOfClient([before, after], view, say)
+    if (before !== undefined && after !== undefined) narrateClient([before, after], view, say)
   },
   work: ({ key, before, after }: Rows<'work'>, view: View, say: Say): void => {
     if (after === undefined || after.times <= (before?.times ?? 0)) return
@@ -127,7 +133,7 @@ const TELLERS: Partial<Record<keyof Tables, unknown>> = {
   },
 }
 
-function tellOfWrite(before: WriteRow | undefined, after: WriteRow, say: Say): void {
+function narrateWrite(before: WriteRow | undefined, after: WriteRow, say: Say): void {
   const what = valueOf(after)
   const why = translated(after.error ?? '')
   // The error is retriable, so the write is still pending.
@@ -151,7 +157,7 @@ function tellOfWrite(before: WriteRow | undefined, after: WriteRow, say: Say): v
     )
 }
 
-function tellOfClient(
+function narrateClient(
   [before, after]: readonly [ClientRow, ClientRow],
   view: View,
   say: Say,
@@ -168,7 +174,7 @@ function tellOfClient(
     if (state === 'failed') say(t`Transaction ${name} failed. Begin a new transaction`, 'bad', true)
   }
   if (settings === undefined) return
-  if (isAlive(before) && !isAlive(after)) tellOfMissed(name, view, say)
+  if (isAlive(before) && !isAlive(after)) narrateSkipped(name, view, say)
   if ((after.overruns ?? 0) > (before.overruns ?? 0)) {
     const ms = settings.pollIntervalMs
     say(
@@ -205,9 +211,9 @@ function tellOfClient(
   }
 }
 
-function tellOfMissed(name: string, view: View, say: Say): void {
+function narrateSkipped(name: string, view: View, say: Say): void {
   const count = [...view.work].filter(([place, row]) => {
-    return row.heldBy === name && fateOfWork(view, place, row) === 'missed'
+    return row.heldBy === name && processingStatusOf(view, place, row) === 'missed'
   }).length
   if (count === 0) return
   const text =
@@ -217,15 +223,15 @@ function tellOfMissed(name: string, view: View, say: Say): void {
   say(text, 'bad', true)
 }
 
-function tellOfCoordinator(partition: PartitionRow, view: View, say: Say): void {
+function narrateCoordinator(partition: PartitionRow, view: View, say: Say): void {
   for (const group of groupsIn(view)) {
-    if (homeOf(view, group) !== partition) continue
+    if (offsetsPartitionOf(view, group) !== partition) continue
     if (partition.leader < 0) say(t`Group ${group} has no coordinator`, 'bad')
     else say(t`Node ${partition.leader} is the coordinator of group ${group}`)
   }
 }
 
-function tellOfNode(
+function narrateNode(
   id: string,
   [before, after]: readonly [NodeRow, NodeRow],
   view: View,
@@ -272,7 +278,7 @@ function tellOfNode(
   }
 }
 
-function tellOfPartition(
+function narratePartition(
   name: string,
   [before, after]: readonly [PartitionRow, PartitionRow],
   view: View,
@@ -316,7 +322,7 @@ function reasonOf(leader: number, after: PartitionRow, view: View): string {
   return t`Node ${leader} is down`
 }
 
-function tellOfLog(
+function narrateLog(
   key: string,
   [before, after]: readonly [LogRow, LogRow],
   view: View,
@@ -326,7 +332,8 @@ function tellOfLog(
   if (after.start > before.start) {
     say(t`Node ${node} deleted the records of ${name} before offset ${after.start}`)
   }
-  if (after.state === 'leader' && before.state !== 'leader') tellOfLost(node, name, view, say)
+  if (after.state === 'leader' && before.state !== 'leader')
+    narrateLostWrites(node, name, view, say)
   // Narrate only the leader's high watermark, because the followers learn it later.
   if (after.state !== 'leader' || after.highWatermark <= before.highWatermark) return
   const last = view.records.get(`${key}/${after.highWatermark - 1}`)
@@ -340,7 +347,7 @@ function tellOfLog(
   else say(t`${what} is replicated to all ${count} in-sync replicas`, 'good')
 }
 
-function tellOfPowerLoss(key: string, gone: readonly RecordRow[], view: View, say: Say): void {
+function narratePowerLoss(key: string, gone: readonly RecordRow[], view: View, say: Say): void {
   const [node = ''] = key.split('/')
   const records = gone.filter(({ marker }) => marker === null)
   const [only] = records
@@ -369,7 +376,7 @@ function hasCopy(write: WriteRow, view: View): boolean {
 }
 
 /** Narrates records that the previous leader acknowledged but the new leader never received. */
-function tellOfLost(node: string, name: string, view: View, say: Say): void {
+function narrateLostWrites(node: string, name: string, view: View, say: Say): void {
   const epoch = view.logs.get(`${node}/${name}`)!.epoch
   const last = [...view.nodes.keys()].find((id) => {
     const log = view.logs.get(`${id}/${name}`)
@@ -384,7 +391,7 @@ function tellOfLost(node: string, name: string, view: View, say: Say): void {
   }
 }
 
-function tellOfLoss(
+function narrateRemovedRecord(
   key: string,
   before: RecordRow,
   after: RecordRow | undefined,
@@ -403,24 +410,24 @@ function tellOfLoss(
       t`Compaction on node ${node} removed ${what} because a newer record has the same key`,
     )
   }
-  const told = [...view.writes.values()].find(
+  const acknowledgedWrite = [...view.writes.values()].find(
     (write) => write.state === 'acknowledged' && write.acks !== '0' && isOf(write, before),
   )
   const cut = t`Node ${node} truncated ${what} from its log because the leader does not have that record`
-  const isLast = told !== undefined && !hasCopy(told, view)
+  const isLast = acknowledgedWrite !== undefined && !hasCopy(acknowledgedWrite, view)
   const text = isLast ? t`${cut}. That was the last copy, so the record is permanently lost` : cut
-  say(text, 'bad', told !== undefined)
+  say(text, 'bad', acknowledgedWrite !== undefined)
 }
 
 function valueOf({ key, value }: Pick<RecordRow, 'key' | 'value'>): string {
   return value === null ? t`the tombstone for “${key}”` : t`“${value}”`
 }
 
-function sharesOf({ members }: GroupRow): string {
+function describeAssignment({ members }: GroupRow): string {
   const shares = Object.entries(members).map(([name, partitions]) =>
     partitions.length === 0
       ? t`${name} has no partitions`
-      : t`${name} is assigned ${partitions.join(', ')}`,
+      : t`${name} gets ${partitions.join(', ')}`,
   )
   return shares.join('; ')
 }

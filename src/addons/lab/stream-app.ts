@@ -8,7 +8,7 @@ import type { Client } from '../../client/client.ts'
 import { consume, type ConsumedRecord } from '../../client/consume.ts'
 import { partitionOfKey } from '../../client/partitioner.ts'
 import { produce } from '../../client/produce.ts'
-import type { Makes } from './acts.ts'
+import type { Aggregation } from './acts.ts'
 import { codecs } from '../../simulation/clients/batches.ts'
 import type { Work } from '../../simulation/clients/consumer-client.ts'
 import { isNumber } from '../../simulation/shown-text.ts'
@@ -17,7 +17,7 @@ export interface StreamOptions {
   readonly client: Client
   readonly from: string
   readonly to: string
-  readonly makes: Makes
+  readonly makes: Aggregation
   /** Called with the whole table after each change. */
   readonly changed: (rows: Readonly<Record<string, string>>) => void
 }
@@ -57,7 +57,7 @@ class StreamTable {
   /** Rows restored from the changelog. The next record of a key moves its row into the store. */
   readonly #restored = new Map<string, number>()
 
-  constructor(from: string, to: string, makes: Makes) {
+  constructor(from: string, to: string, makes: Aggregation) {
     const builder = new StreamsBuilder()
     const how = { as: STORE, value: Serdes.double }
     const groups = builder

@@ -1,6 +1,6 @@
 // The state of a cluster as plain rows in a few tables, and the changes between two states. Changes
 // are reversible, so the history needs no snapshots.
-import type { Act, Pace } from './acts.ts'
+import type { Action, PollSettings } from './acts.ts'
 import { phrase } from './language.ts'
 
 export type NodeState = 'down' | 'starting' | 'running' | 'paused' | 'stopping' | 'failed'
@@ -77,7 +77,7 @@ export interface ClientRow {
   /** For a stream application, the value of each key. */
   readonly table: Readonly<Record<string, string>> | null
   /** For a consumer, its settings, including later changes. */
-  readonly settings?: Extract<Act, { readonly do: 'consume' }> & Pace
+  readonly settings?: Extract<Action, { readonly do: 'consume' }> & PollSettings
   /** Whether the consumer had assigned partitions when it crashed. */
   readonly diedReading?: boolean
   /** How often the consumer left its group because it exceeded max.poll.interval.ms. */
@@ -85,7 +85,7 @@ export interface ClientRow {
   /** How many of the consumer's commits the coordinator rejected. */
   readonly refusedCommits?: number
   /** For the steady producer, its settings and the number of acknowledged records. */
-  readonly flow?: Extract<Act, { readonly do: 'flow' }> & { readonly written: number }
+  readonly flow?: Extract<Action, { readonly do: 'flow' }> & { readonly written: number }
 }
 
 /** How one group has processed one record. */
@@ -102,7 +102,7 @@ export interface WorkRow {
 
 /** An admin request and its result. */
 export interface RequestRow {
-  readonly kind: Act['do']
+  readonly kind: Action['do']
   /** The group whose offsets are reset. */
   readonly group?: string
   /** Whether the request asks for fewer partitions than the topic has. */
@@ -226,7 +226,7 @@ export function emptyView(): View {
 }
 
 /** Holds the tables and records their changes until takeChanges() collects them. */
-export class Book {
+export class TableStore {
   readonly #tables = Object.fromEntries(NAMES.map((name) => [name, new Map()])) as Stored
   #changes: Change[] = []
 
@@ -276,7 +276,7 @@ export class Book {
     })
   }
 
-  takeBack(changes: readonly Change[]): void {
+  revert(changes: readonly Change[]): void {
     for (let i = changes.length - 1; i >= 0; i--) this.#apply(changes[i]!, 'before')
   }
 

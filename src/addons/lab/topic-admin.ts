@@ -52,7 +52,7 @@ export class TopicAdmin {
     }))
     const topic = { name, numPartitions: -1, replicationFactor: -1, assignments, configs }
     const draft = { topics: [topic], timeoutMs: TIMEOUT_MS, validateOnly: false }
-    return this.#ask(errors.TOPIC_ALREADY_EXISTS, async () => {
+    return this.#retry(errors.TOPIC_ALREADY_EXISTS, async () => {
       const reply = await this.#client.send(CreateTopics, draft)
       return reply.topics[0]!
     })
@@ -63,7 +63,7 @@ export class TopicAdmin {
     const configs = [{ name, configOperation: 0, value }]
     const resourceType = topic === null ? OF_BROKERS : OF_TOPIC
     const resources = [{ resourceType, resourceName: topic ?? '', configs }]
-    return this.#ask(errors.NONE, async () => {
+    return this.#retry(errors.NONE, async () => {
       const reply = await this.#client.send(IncrementalAlterConfigs, {
         resources,
         validateOnly: false,
@@ -76,7 +76,7 @@ export class TopicAdmin {
   grow(name: string, count: number): Promise<string | null> {
     const topics = [{ name, count, assignments: null }]
     const draft = { topics, timeoutMs: TIMEOUT_MS, validateOnly: false }
-    return this.#ask(errors.NONE, async () => {
+    return this.#retry(errors.NONE, async () => {
       const reply = await this.#client.send(CreatePartitions, draft)
       return reply.results[0]!
     })
@@ -84,7 +84,7 @@ export class TopicAdmin {
 
   /** Resets a group's offsets to the earliest. Resolves with null, or with an error message. */
   rewind(group: string, topics: readonly string[]): Promise<string | null> {
-    return this.#ask(errors.NONE, async () => {
+    return this.#retry(errors.NONE, async () => {
       const offsets: GroupOffsets = new Map()
       for (const topic of topics) {
         this.#client.forget(topic)
@@ -107,7 +107,7 @@ export class TopicAdmin {
   /** Enables the consumer protocol in the cluster. */
   serveConsumerProtocol(): Promise<string | null> {
     const featureUpdates = [{ feature: GROUP_VERSION, maxVersionLevel: 1 }]
-    return this.#ask(errors.NONE, () =>
+    return this.#retry(errors.NONE, () =>
       this.#client.send(UpdateFeatures, { featureUpdates, timeoutMs: TIMEOUT_MS }),
     )
   }
@@ -115,15 +115,15 @@ export class TopicAdmin {
   /**
    * Retries a request. `done` is the error code on a retry that means an earlier attempt succeeded.
    */
-  async #ask(done: number, ask: () => Promise<Answer>): Promise<string | null> {
+  async #retry(done: number, ask: () => Promise<Answer>): Promise<string | null> {
     for (let isRepeated = false; ; isRepeated = true) {
       const answer = await ask().catch(() => undefined)
       if (answer !== undefined) {
         const { errorCode, errorMessage } = answer
         if (errorCode === errors.NONE || (isRepeated && errorCode === done)) return null
-        const mayPass = new KafkaError(errorCode, '').isRetriable
+        const isRetriable = new KafkaError(errorCode, '').isRetriable
         const isMissing = errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
-        if (!mayPass || isMissing) return errorMessage ?? errorName(errorCode)
+        if (!isRetriable || isMissing) return errorMessage ?? errorName(errorCode)
       }
       await this.#client.sleep(RETRY_MS)
     }

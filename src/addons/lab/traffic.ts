@@ -31,19 +31,22 @@ interface Kept {
 }
 
 /** The number of recent messages whose bytes are kept for decoding. */
-const MOST_KEPT = 20_000
+const MAX_KEPT = 20_000
 
 export class Traffic implements WireWatch {
   readonly #wires: Wires
   readonly #watch: TrafficWatch
   #nextId = 1
   /** The requests that await a response, by connection and correlation ID. */
-  readonly #asked = new Map<string, { readonly apiKey: number; readonly version: number }>()
+  readonly #pendingRequests = new Map<
+    string,
+    { readonly apiKey: number; readonly version: number }
+  >()
   readonly #byParcel = new Map<Parcel, number[]>()
   /**
    * The messages in flight before begin() is called. They are decoded only when they are reported.
    */
-  #untold: Map<number, () => Message> | undefined = new Map()
+  #unreported: Map<number, () => Message> | undefined = new Map()
   readonly #kept = new Map<number, Kept>()
   /** Incomplete frames, by connection and direction. */
   readonly #rest = new Map<string, Buffer>()
@@ -64,17 +67,17 @@ export class Traffic implements WireWatch {
       this.#keep(id, { parcel, bytes: frame, ...head })
       const sentAt = this.#wires.clock.monotonic()
       const describe = (): Message => this.#describe({ id, sentAt }, parcel, frame, head)
-      if (this.#untold === undefined) this.#watch.sent(describe())
-      else this.#untold.set(id, describe)
+      if (this.#unreported === undefined) this.#watch.sent(describe())
+      else this.#unreported.set(id, describe)
     }
     if (ids.length > 0) this.#byParcel.set(parcel, ids)
   }
 
   /** Starts reporting messages, beginning with those that are already in flight. */
   begin(): void {
-    const untold = this.#untold ?? new Map<number, () => Message>()
-    this.#untold = undefined
-    for (const describe of untold.values()) this.#watch.sent(describe())
+    const unreported = this.#unreported ?? new Map<number, () => Message>()
+    this.#unreported = undefined
+    for (const describe of unreported.values()) this.#watch.sent(describe())
   }
 
   arrived(parcel: Parcel): void {
@@ -105,13 +108,13 @@ export class Traffic implements WireWatch {
 
   #keep(id: number, kept: Kept): void {
     this.#kept.set(id, kept)
-    if (this.#kept.size > MOST_KEPT) this.#kept.delete(id - MOST_KEPT)
+    if (this.#kept.size > MAX_KEPT) this.#kept.delete(id - MAX_KEPT)
   }
 
   #ended(parcel: Parcel, outcome: 'arrived' | 'lost'): void {
     for (const id of this.#byParcel.get(parcel) ?? []) {
-      if (this.#untold === undefined) this.#watch.ended(id, outcome)
-      else this.#untold.delete(id)
+      if (this.#unreported === undefined) this.#watch.ended(id, outcome)
+      else this.#unreported.delete(id)
     }
     this.#byParcel.delete(parcel)
   }
@@ -135,14 +138,14 @@ export class Traffic implements WireWatch {
     const head = { apiKey: 0, apiVersion: 0, correlationId: 0, clientId: null }
     readRequestHeaderInto(head, new Reader(frame))
     const { apiKey, apiVersion: version, correlationId } = head
-    this.#asked.set(`${parcel.connection} ${correlationId}`, { apiKey, version })
+    this.#pendingRequests.set(`${parcel.connection} ${correlationId}`, { apiKey, version })
     return { apiKey, version }
   }
 
   #reply(parcel: Parcel, frame: Buffer): Head | undefined {
     const key = `${parcel.connection} ${frame.readInt32BE(0)}`
-    const asked = this.#asked.get(key)
-    this.#asked.delete(key)
+    const asked = this.#pendingRequests.get(key)
+    this.#pendingRequests.delete(key)
     return asked
   }
 
@@ -202,13 +205,13 @@ function firstError(body: unknown): number {
   return errors.NONE
 }
 
-const MOST_VALUES = 8
+const MAX_VALUES = 8
 
 function valuesOf(body: unknown): string[] {
   if (typeof body !== 'object' || body === null || ArrayBuffer.isView(body)) return []
   const found: string[] = []
   for (const [name, value] of Object.entries(body)) {
-    if (found.length >= MOST_VALUES) break
+    if (found.length >= MAX_VALUES) break
     if (name === 'records' && ArrayBuffer.isView(value)) {
       const records = recordsIn(value as Uint8Array)
       // The values in Kafka's internal topics are not text, so they are filtered out.
@@ -219,7 +222,7 @@ function valuesOf(body: unknown): string[] {
       )
     } else pushAll(found, valuesOf(value))
   }
-  return found.slice(0, MOST_VALUES)
+  return found.slice(0, MAX_VALUES)
 }
 
 function textOf(bytes: Uint8Array | null): string | null {

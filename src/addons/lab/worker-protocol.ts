@@ -1,10 +1,10 @@
 // The messages between the page and the worker that executes a run.
-import type { Act, Done } from './acts.ts'
+import type { Action, RecordedAction } from './acts.ts'
 import type { LabEvent, Setup } from './events.ts'
 import type { Step } from './lesson.ts'
 import type { NewRow } from './tables.ts'
 
-export type Order =
+export type WorkerCommand =
   /**
    * The first command. It starts a run, replays the actions, performs the given lesson steps, and
    * continues to `until`.
@@ -12,7 +12,7 @@ export type Order =
   | {
       readonly kind: 'open'
       readonly setup: Setup
-      readonly acts: readonly Done[]
+      readonly acts: readonly RecordedAction[]
       readonly steps: readonly Step[]
       readonly until: number
     }
@@ -20,19 +20,19 @@ export type Order =
   | { readonly kind: 'play'; readonly to: number }
   /** Executes events until something visible changes. */
   | { readonly kind: 'step' }
-  | { readonly kind: 'act'; readonly act: Act }
+  | { readonly kind: 'act'; readonly act: Action }
   | { readonly kind: 'decode'; readonly message: number }
 
 /** An event as sent to the page. It omits the previous rows, which the page already has. */
-export interface Heard extends Omit<LabEvent, 'changes'> {
+export interface WorkerEvent extends Omit<LabEvent, 'changes'> {
   readonly changes: readonly NewRow[]
 }
 
-export type Report =
+export type WorkerReport =
   /** No further event happens before `now`. `isDone` means that the command has finished. */
   | {
       readonly kind: 'played'
-      readonly events: readonly Heard[]
+      readonly events: readonly WorkerEvent[]
       readonly now: number
       readonly isDone: boolean
     }

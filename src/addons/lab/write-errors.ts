@@ -4,7 +4,7 @@ import { phrase } from './language.ts'
 import { UNREACHED } from './tables.ts'
 
 /** Errors that only redirect the producer or make it wait. */
-const ELSEWHERE: ReadonlySet<string> = new Set([
+const REDIRECT_ERRORS: ReadonlySet<string> = new Set([
   'NOT_LEADER_OR_FOLLOWER',
   'LEADER_NOT_AVAILABLE',
   'FENCED_LEADER_EPOCH',
@@ -24,7 +24,7 @@ const REASONS: Readonly<Record<string, string>> = {
 }
 
 export function reasonOf(error: unknown): string {
-  if (!(error instanceof KafkaError) || ELSEWHERE.has(error.code)) return UNREACHED
+  if (!(error instanceof KafkaError) || REDIRECT_ERRORS.has(error.code)) return UNREACHED
   const known = REASONS[error.code]
   return known === undefined ? error.message : `${known} (${error.code})`
 }

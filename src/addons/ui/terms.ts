@@ -157,6 +157,10 @@ const ALIASES: ReadonlyMap<string, TermName> = new Map([
   ['share group start', 'share-partition start offset'],
 ])
 
+export function aliasesOf(term: string): string[] {
+  return [...ALIASES].flatMap(([alias, name]) => (name === term ? [alias] : []))
+}
+
 /** Returns the glossary term with this name or alias, or undefined if there is none. */
 export function findTerm(name: string): TermName | undefined {
   return Object.hasOwn(TERMS, name) ? (name as TermName) : ALIASES.get(name)

@@ -1,12 +1,12 @@
 // What an administrator does while the cluster runs, and what two runs make of it.
 import { beforeAll, describe, expect, test } from 'vitest'
-import type { Act } from '../../../src/addons/lab/acts.ts'
+import type { Action } from '../../../src/addons/lab/acts.ts'
 import { differencesOf } from '../../../src/addons/lab/comparison.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
 
 const SETUP = { seed: 3, topics: [{ name: 'orders', partitions: 1, replicas: 3 }] }
 
-async function play(acts: readonly Act[], ms = 2000) {
+async function play(acts: readonly Action[], ms = 2000) {
   const lab = await Lab.start(SETUP)
   for (const act of acts) {
     await lab.act(act)

@@ -1,6 +1,6 @@
 // Does acts in the page of the lab as a person does: with its fields and buttons. Runs in a
 // browser.
-import type { Act, Pace } from '../../../src/addons/lab/acts.ts'
+import type { Action, PollSettings } from '../../../src/addons/lab/acts.ts'
 
 const MOST_MS = 240_000
 
@@ -57,7 +57,7 @@ export async function letPass(seconds: number) {
   await until('time to pass', () => secondsNow() >= end)
 }
 
-async function write(act: Extract<Act, { readonly do: 'write' }>) {
+async function write(act: Extract<Action, { readonly do: 'write' }>) {
   await type('key', act.key ?? '')
   if (find('[name="topic"]') !== null) await type('topic', act.topic)
   await type('acks', act.acks)
@@ -69,7 +69,7 @@ async function write(act: Extract<Act, { readonly do: 'write' }>) {
 }
 
 /** Records share a batch when they are written while the time stands still. */
-async function writeAtOnce({ more = [], ...act }: Extract<Act, { readonly do: 'write' }>) {
+async function writeAtOnce({ more = [], ...act }: Extract<Action, { readonly do: 'write' }>) {
   await press('play')
   for (const value of [act.value, ...more]) await write({ ...act, value })
   await press('play')
@@ -80,7 +80,7 @@ async function tick(name: string, isWanted: boolean) {
   if (box.checked !== isWanted) await click(`[name="${name}"]`)
 }
 
-async function flow({ everyMs, hasHotKey }: Extract<Act, { readonly do: 'flow' }>) {
+async function flow({ everyMs, hasHotKey }: Extract<Action, { readonly do: 'flow' }>) {
   if (everyMs === 0) return find('[data-act="stop writing"]')?.click()
   if (find('[data-act="flow"]') !== null) await press('flow')
   const field = await until('the steady producer', () => find('[name="every-ms"]'))
@@ -88,13 +88,13 @@ async function flow({ everyMs, hasHotKey }: Extract<Act, { readonly do: 'flow' }
   await tick('hot-key', hasHotKey)
 }
 
-async function setPace({ workMs, pollRecords, pollIntervalMs }: Partial<Pace>) {
+async function setPace({ workMs, pollRecords, pollIntervalMs }: Partial<PollSettings>) {
   if (workMs !== undefined) await type('work-ms', String(workMs))
   if (pollRecords !== undefined) await type('poll-records', String(pollRecords))
   if (pollIntervalMs !== undefined) await type('poll-interval', String(pollIntervalMs))
 }
 
-async function consume(act: Extract<Act, { readonly do: 'consume' }>) {
+async function consume(act: Extract<Action, { readonly do: 'consume' }>) {
   await open('consumer')
   await type('group', act.group)
   await type('commits', act.commits)
@@ -107,7 +107,7 @@ async function consume(act: Extract<Act, { readonly do: 'consume' }>) {
   await press('consume')
 }
 
-async function doToGroup(act: Extract<Act, { readonly do: 'tune' | 'rewind' | 'dismiss' }>) {
+async function doToGroup(act: Extract<Action, { readonly do: 'tune' | 'rewind' | 'dismiss' }>) {
   // A lesson lets all leave, whether there is somebody or not.
   const members = `.members:has([data-group="${act.group}"]) .client:not(.gone)`
   if (act.do === 'dismiss' && find(members) === null) return
@@ -124,7 +124,7 @@ async function lose() {
   await press('play')
 }
 
-export async function doAct(act: Act) {
+export async function doAct(act: Action) {
   switch (act.do) {
     case 'write':
       return act.more === undefined ? write(act) : writeAtOnce(act)

@@ -1,6 +1,6 @@
 // Consumers of the lab for whom the coordinator shares out the partitions.
 import { expect, test } from 'vitest'
-import { readAct } from '../../../src/addons/lab/acts.ts'
+import { readAction } from '../../../src/addons/lab/acts.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
 
 const SETUP = { seed: 5, topics: [{ name: 'orders', partitions: 2, replicas: 3 }] }
@@ -23,7 +23,7 @@ test('a member reads on what it keeps while another one joins', async () => {
     }
     for (const name of ['ann', 'bob']) {
       const about = { group: 'readers', topic: 'orders', commits: 'after', onlyCommitted: true }
-      await lab.act(readAct({ do: 'consume', name, ...about, protocol })!)
+      await lab.act(readAction({ do: 'consume', name, ...about, protocol })!)
       if (name === 'bob') states.clear()
       await pass(6000)
     }
@@ -42,13 +42,13 @@ test('two consumers take a partition each, and one that is left takes both', asy
   const consumers = () => [...lab.view.clients.values()].filter(({ kind }) => kind === 'consumer')
   for (const name of ['ann', 'bob']) {
     const about = { group: 'readers', topic: 'orders', commits: 'after', onlyCommitted: true }
-    await lab.act(readAct({ do: 'consume', name, ...about, protocol: 'consumer' })!)
+    await lab.act(readAction({ do: 'consume', name, ...about, protocol: 'consumer' })!)
     await pass(6000)
   }
   expect(consumers().map(({ reads }) => Object.keys(reads).length)).toEqual([1, 1])
   for (const key of ['a', 'b', 'c', 'd']) {
     const record = { topic: 'orders', key, value: `tea ${key}`, acks: 'all', idempotent: true }
-    await lab.act(readAct({ do: 'write', ...record })!)
+    await lab.act(readAction({ do: 'write', ...record })!)
   }
   await pass(4000)
   const seen = consumers().flatMap((each) => each.seen)

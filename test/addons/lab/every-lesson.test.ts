@@ -2,7 +2,12 @@
 // step or its answer says of Kafka is so in the brokers.
 import { expect, test } from 'vitest'
 import { holds } from '../../../src/addons/lab/conditions.ts'
-import { consumersOf, homeOf, lagsOf, outcomeOf } from '../../../src/addons/lab/group-facts.ts'
+import {
+  consumersOf,
+  offsetsPartitionOf,
+  lagsOf,
+  outcomeOf,
+} from '../../../src/addons/lab/group-facts.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
 import { readLesson } from '../../../src/addons/lab/lesson.ts'
 import { playSteps } from '../../../src/addons/lab/script.ts'
@@ -51,7 +56,7 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
       expect(shares.map(String).toSorted()).toEqual(['orders-0', 'orders-1'])
     },
     'Kill the group coordinator': (view, story) => {
-      const { leader, replicas } = homeOf(view, 'readers')!
+      const { leader, replicas } = offsetsPartitionOf(view, 'readers')!
       expect(replicas).toHaveLength(3)
       expect(story).toContain(`Node ${leader} is the coordinator of group readers`)
     },
@@ -111,7 +116,9 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
       expect(story.join()).not.toContain('no metadata can be committed')
     },
     'Lose the majority': (_view, story) => {
-      expect(story.at(-1)).toMatch(/1 of 3 votes\. Without a majority, no metadata can be committed$/)
+      expect(story.at(-1)).toMatch(
+        /1 of 3 votes\. Without a majority, no metadata can be committed$/,
+      )
     },
   },
   '11-transactions.md': {

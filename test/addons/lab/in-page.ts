@@ -4,9 +4,9 @@ import type { LabEvent } from '../../../src/addons/lab/events.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
 import type { Step } from '../../../src/addons/lab/lesson.ts'
 import { readLibrary } from '../../../src/addons/lab/library.ts'
-import type { Order, Report } from '../../../src/addons/lab/orders.ts'
+import type { WorkerCommand, WorkerReport } from '../../../src/addons/lab/worker-protocol.ts'
 import { Recording } from '../../../src/addons/lab/recording.ts'
-import { Book } from '../../../src/addons/lab/tables.ts'
+import { TableStore } from '../../../src/addons/lab/tables.ts'
 import { click, doAct, find, letPass, pause, setSpeed, speedUp, until } from './clicks.ts'
 import { digestOf } from './digest.ts'
 import { learn } from './random-learner.ts'
@@ -23,9 +23,9 @@ async function playRuns() {
   const worker = new Worker('/worker.js', { type: 'module' })
   for (const [i, { setup, acts, until: end, digest }] of runs.entries()) {
     const events: LabEvent[] = []
-    const book = new Book()
+    const book = new TableStore()
     const failure = await new Promise<string | undefined>((resolve) => {
-      worker.addEventListener('message', function hear({ data }: MessageEvent<Report>) {
+      worker.addEventListener('message', function hear({ data }: MessageEvent<WorkerReport>) {
         for (const event of data.kind === 'played' ? data.events : []) {
           events.push({ ...event, changes: book.learn(event.changes) })
         }
@@ -33,7 +33,13 @@ async function playRuns() {
         worker.removeEventListener('message', hear)
         resolve(data.kind === 'failed' ? data.why : undefined)
       })
-      worker.postMessage({ kind: 'open', setup, acts, steps: [], until: end } satisfies Order)
+      worker.postMessage({
+        kind: 'open',
+        setup,
+        acts,
+        steps: [],
+        until: end,
+      } satisfies WorkerCommand)
     })
     const played = failure ?? digestOf(events)
     const isSame = played === digest && isTheSameAgain(events)

@@ -1,6 +1,6 @@
 // The lab plays a run, and plays it again.
 import { describe, expect, test } from 'vitest'
-import type { Act, Done } from '../../../src/addons/lab/acts.ts'
+import type { Action, RecordedAction } from '../../../src/addons/lab/acts.ts'
 import type { LabEvent, Setup } from '../../../src/addons/lab/events.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
 import { lostFrom } from '../../../src/addons/lab/loss.ts'
@@ -9,12 +9,12 @@ import { momentsOf } from '../../../src/addons/lab/story.ts'
 import { UNREACHED, type WriteRow } from '../../../src/addons/lab/tables.ts'
 
 const SETUP: Setup = { seed: 4, topics: [{ name: 'orders', partitions: 1, replicas: 3 }] }
-const write = (value: string): Act => {
+const write = (value: string): Action => {
   return { do: 'write', topic: 'orders', key: null, value, acks: 'all', idempotent: false }
 }
 
 /** Plays what a viewer did once more. */
-async function repeat(acts: readonly Done[], until: number) {
+async function repeat(acts: readonly RecordedAction[], until: number) {
   const lab = await Lab.start(SETUP)
   const events: LabEvent[] = [lab.begin()]
   for (const done of acts) await lab.repeat(done, (event) => events.push(event))
@@ -23,10 +23,10 @@ async function repeat(acts: readonly Done[], until: number) {
 }
 
 /** A viewer acts at some moments; `acts` has the number that each act got. */
-async function play(wanted: readonly (readonly [number, Act])[], until: number) {
+async function play(wanted: readonly (readonly [number, Action])[], until: number) {
   const lab = await Lab.start(SETUP)
   const events: LabEvent[] = [lab.begin()]
-  const acts: Done[] = []
+  const acts: RecordedAction[] = []
   for (const [time, act] of wanted) {
     while (lab.nextAt <= time) events.push(await lab.step())
     lab.passTo(time)
@@ -43,7 +43,7 @@ describe('a run of the lab', () => {
     const wanted = [
       [70, write('tea')],
       [1500, { do: 'kill', node: 1 }],
-      [1900, { ...write('b'), idempotent: true } as Act],
+      [1900, { ...write('b'), idempotent: true } as Action],
     ] as const
     const { events, acts } = await play(wanted, 8000)
     expect(await repeat(acts, 8000)).toEqual(events)
@@ -106,7 +106,7 @@ test('a record that the only copy had is lost with its leader, and the story say
   }
   await lab.act({ do: 'cut', from: 1, to: 2 })
   await lab.act({ do: 'cut', from: 1, to: 3 })
-  await lab.act({ ...write('only here'), acks: '1' } as Act)
+  await lab.act({ ...write('only here'), acks: '1' } as Action)
   await until(600)
   const [acknowledged] = lab.view.writes.values()
   expect(acknowledged).toMatchObject({ state: 'acknowledged', offset: 0 })

@@ -2,7 +2,7 @@
 // English can change by itself.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { afterEach, describe, expect, test } from 'vitest'
-import { speak, t, translated } from '../../../src/addons/lab/language.ts'
+import { setPhraseBook, t, translated } from '../../../src/addons/lab/language.ts'
 import { readLesson } from '../../../src/addons/lab/lesson.ts'
 import { readLibrary } from '../../../src/addons/lab/library.ts'
 import { readLanguage } from '../../../src/addons/lab/phrase-book.ts'
@@ -22,25 +22,25 @@ it is too large
   er ist zu groß
 `
 
-afterEach(() => speak(new Map()))
+afterEach(() => setPhraseBook(new Map()))
 
 describe('a sentence', () => {
   test('is English until a language is chosen, and where the language lacks it', () => {
     expect(t`${'ann'} reads ${0}`).toBe('ann reads 0')
-    speak(readLanguage(BOOK).phrases)
+    setPhraseBook(readLanguage(BOOK).phrases)
     expect(t`${'ann'} writes`).toBe('ann writes')
     expect(translated('ann writes')).toBe('ann writes')
   })
 
   test('takes its values in the order of the language, and as they are', () => {
-    speak(readLanguage(BOOK).phrases)
+    setPhraseBook(readLanguage(BOOK).phrases)
     expect(t`${'{2} $&'} reads ${'it is too large'}`).toBe(
       'it is too large wird von {2} $& gelesen',
     )
   })
 
   test('that was finished in English is translated later', () => {
-    speak(readLanguage(BOOK).phrases)
+    setPhraseBook(readLanguage(BOOK).phrases)
     expect(translated('ann reads a-0')).toBe('a-0 wird von ann gelesen')
     expect(translated('ann reads nothing at all')).toBe('ann liest gar nichts')
     expect(translated('the group reads all of it')).toBe('the group reads all of it')
@@ -112,7 +112,7 @@ describe.for(readdirSync(FOLDER))('%s', (file) => {
   })
 
   test('can be read; what it lacks is listed', () => {
-    speak(phrases)
+    setPhraseBook(phrases)
     const checks = lessons.flatMap(({ lesson }) => lesson.steps.flatMap((step) => step.checks))
     const sentences = [...markedSentences(), ...Object.entries(TERMS).flat()]
     const missing = new Set([

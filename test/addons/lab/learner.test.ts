@@ -1,6 +1,6 @@
 // Learners slip and play around. `SEEDS=200 npx vitest run test/addons/lab/learner.test.ts` plays fresh ones.
 import { describe, expect, test } from 'vitest'
-import { fateOf } from '../../../src/addons/lab/comparison.ts'
+import { writeStatusOf } from '../../../src/addons/lab/comparison.ts'
 import { holds } from '../../../src/addons/lab/conditions.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
@@ -114,7 +114,7 @@ describe('in free play', () => {
       const end = lab.now + pauseMs
       while (lab.nextAt <= end) hear(await lab.step())
     }
-    const fates = [...lab.view.writes.values()].map((write) => fateOf(write, lab.view).text)
+    const fates = [...lab.view.writes.values()].map((write) => writeStatusOf(write, lab.view).text)
     return { view: lab.view, story, fates }
   }
 
@@ -164,7 +164,9 @@ describe('in free play', () => {
     expect(holds('"tea" is replicated', view)).toBe(false)
     expect(fates).toEqual(['acknowledged but lost'])
     expect(view.nodes.get('1')!.failedVotes).toBeGreaterThan(1)
-    expect(story.filter((text) => text.includes('other nodes already have a controller'))).toHaveLength(1)
+    expect(
+      story.filter((text) => text.includes('other nodes already have a controller')),
+    ).toHaveLength(1)
   })
 
   test('a leader that was not in sync is not said to have been', async () => {
@@ -189,7 +191,9 @@ describe('in free play', () => {
 
   test('a leader that the controller cannot reach does not give up its place by itself', async () => {
     const { story } = await play(['cut 2 to 1', 'clean'], 4000)
-    expect(story.find((text) => text.includes('the leader of'))).toMatch(/^Node 1 missed its heartbeats/)
+    expect(story.find((text) => text.includes('the leader of'))).toMatch(
+      /^Node 1 missed its heartbeats/,
+    )
   })
 
   test('a batch whose last record is compacted away is shown with its first', async () => {
@@ -224,7 +228,9 @@ describe('in free play', () => {
 
   test('a group with members is not rewound', async () => {
     const { story } = await play(['add a consumer to shop', 'clean', 'rewind shop'])
-    expect(story).toContain('Kafka rejected the request to reset the offsets of group shop: the group still has members')
+    expect(story).toContain(
+      'Kafka rejected the request to reset the offsets of group shop: the group still has members',
+    )
   })
 
   test('a slow member of the consumer protocol is thrown out, and joins again', async () => {

@@ -3,7 +3,7 @@
 // must never die, and the story must stay readable.
 import assert from 'node:assert'
 import { below, randomOf } from '../../../base/random.ts'
-import type { Act } from '../../../src/addons/lab/acts.ts'
+import type { Action } from '../../../src/addons/lab/acts.ts'
 import { holds } from '../../../src/addons/lab/conditions.ts'
 import type { LabEvent } from '../../../src/addons/lab/events.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
@@ -39,7 +39,7 @@ export class Learner {
     return checks.every((check) => holds(check, this.lab.view) === true)
   }
 
-  async act(act: Act, pauseMs: number): Promise<void> {
+  async act(act: Action, pauseMs: number): Promise<void> {
     const { lab } = this
     this.done.push(`${lab.now} ${JSON.stringify(act)}`)
     this.#hear(await lab.act(act))

@@ -2,8 +2,8 @@
 // narrow, light and dark, to be looked at. Needs `npm run build:pages` and Chromium; writes to
 // logs/lab.
 import { mkdirSync, readFileSync } from 'node:fs'
-import type { Done } from '../../../src/addons/lab/acts.ts'
-import { writePlace } from '../../../src/addons/lab/address.ts'
+import type { RecordedAction } from '../../../src/addons/lab/acts.ts'
+import { encodeSharedRun } from '../../../src/addons/lab/address.ts'
 import type { LabEvent } from '../../../src/addons/lab/events.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
@@ -145,7 +145,7 @@ async function placeOf({ lesson, steps, then = [] }: Moment): Promise<string> {
     readFileSync(`src/addons/lab/lessons/${lesson}.md`, 'utf8'),
   )
   const lab = await Lab.start(setup)
-  const acts: Done[] = []
+  const acts: RecordedAction[] = []
   const hear = ({ number, at, act }: LabEvent) => {
     if (act !== undefined) acts.push({ event: number, at, act })
   }
@@ -158,7 +158,7 @@ async function placeOf({ lesson, steps, then = [] }: Moment): Promise<string> {
   }
   const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
   const step = Math.min(steps, all.length - 1)
-  return writePlace({ version, lesson, step, acts, time: lab.now })
+  return encodeSharedRun({ version, lesson, step, acts, time: lab.now })
 }
 
 /** The run is played once for each language; the looks only change the window around it. */

@@ -1,17 +1,26 @@
 // Runs of the lab in which somebody does something at random now and then.
 import { below, randomOf } from '../../../base/random.ts'
-import type { Act, Done, NodeAct } from '../../../src/addons/lab/acts.ts'
+import type { Action, RecordedAction, NodeAction } from '../../../src/addons/lab/acts.ts'
 import type { LabEvent, Setup } from '../../../src/addons/lab/events.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
 import { digestOf } from './digest.ts'
 
 const ACTS = 12
 const MOST_PAUSE_MS = 900
-const ON_NODES: NodeAct[] = ['kill', 'start', 'start', 'pause', 'resume', 'resume', 'stop', 'power']
+const ON_NODES: NodeAction[] = [
+  'kill',
+  'start',
+  'start',
+  'pause',
+  'resume',
+  'resume',
+  'stop',
+  'power',
+]
 
 export interface RandomRun {
   readonly setup: Setup
-  readonly acts: readonly Done[]
+  readonly acts: readonly RecordedAction[]
   readonly until: number
   /** Of all that happened. */
   readonly digest: string
@@ -25,7 +34,7 @@ export async function playRandom(seed: number): Promise<RandomRun> {
   }
   const lab = await Lab.start(setup)
   const events: LabEvent[] = [lab.begin()]
-  const acts: Done[] = []
+  const acts: RecordedAction[] = []
   let time = 0
   const passTo = async (to: number) => {
     while (lab.nextAt <= to) events.push(await lab.step())
@@ -44,7 +53,7 @@ export async function playRandom(seed: number): Promise<RandomRun> {
   return { setup, acts, until, digest: digestOf(events) }
 }
 
-function anyAct(random: ReturnType<typeof randomOf>, i: number, lab: Lab): Act {
+function anyAct(random: ReturnType<typeof randomOf>, i: number, lab: Lab): Action {
   const node = 1 + below(random, 3)
   const other = 1 + ((node + below(random, 2)) % 3)
   const message = [...lab.view.messages.values()].at(-1)?.id ?? 1

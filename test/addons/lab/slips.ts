@@ -1,7 +1,7 @@
 // What a learner does wrong: ordinary slips with what a step asks for, and anything at all that the
 // page offers.
 import { below, type Random } from '../../../base/random.ts'
-import type { Act, NodeAct } from '../../../src/addons/lab/acts.ts'
+import type { Action, NodeAction } from '../../../src/addons/lab/acts.ts'
 import { isAlive } from '../../../src/addons/lab/group-facts.ts'
 import { nextName } from '../../../src/addons/lab/instructions.ts'
 import { topicsOf } from '../../../src/addons/lab/page/topics.ts'
@@ -11,10 +11,10 @@ export const oneOf = <Item>(random: Random, items: readonly Item[]): Item =>
   items[below(random, items.length)]!
 
 /** The act with a field left as it was, a typing error, or as it is: then it is done twice. */
-export function slipOf(act: Act, random: Random): Act {
+export function slipOf(act: Action, random: Random): Action {
   if (act.do === 'write') {
     const { transaction: _, ...outside } = act
-    return oneOf<Act>(random, [
+    return oneOf<Action>(random, [
       act,
       outside,
       { ...act, key: act.key === null ? 'anna' : null, value: act.value ?? 'rice' },
@@ -32,19 +32,19 @@ export function slipOf(act: Act, random: Random): Act {
       commits: 'after',
       onlyCommitted: true,
     } as const
-    return oneOf<Act>(random, [
+    return oneOf<Action>(random, [
       act,
       plain,
       { ...act, group: 'readers' },
       { ...act, group: 'raeders' },
     ])
   }
-  if (act.do === 'crash') return oneOf<Act>(random, [act, { do: 'leave', name: act.name }])
+  if (act.do === 'crash') return oneOf<Action>(random, [act, { do: 'leave', name: act.name }])
   if (act.do === 'set') return { ...act, value: oneOf(random, [act.value, 'many']) }
   return act
 }
 
-const ON_NODES: NodeAct[] = ['kill', 'power', 'stop', 'pause', 'fill']
+const ON_NODES: NodeAction[] = ['kill', 'power', 'stop', 'pause', 'fill']
 const SETTINGS = [
   ['min.insync.replicas', '1', '3', '4', '0'],
   ['cleanup.policy', 'compact', 'delete', 'keep'],
@@ -54,12 +54,12 @@ const SETTINGS = [
   ['unclean.leader.election.enable', 'true', 'false'],
 ] as const
 
-export function anyAct(view: View, random: Random): Act {
+export function anyAct(view: View, random: Random): Action {
   const kinds = [onNodes, onNodes, onNodes, onTopics, onClients, onClients]
   return oneOf(random, oneOf(random, kinds)(view, random))
 }
 
-function onNodes(view: View, random: Random): Act[] {
+function onNodes(view: View, random: Random): Action[] {
   const node = 1 + below(random, 3)
   const link = { from: node, to: 1 + ((node + below(random, 2)) % 3) }
   const { state, diskIsFull } = view.nodes.get(String(node))!
@@ -73,7 +73,7 @@ function onNodes(view: View, random: Random): Act[] {
   ]
 }
 
-function onTopics(view: View, random: Random): Act[] {
+function onTopics(view: View, random: Random): Action[] {
   const topic = oneOf(random, [...topicsOf(view), 'teas'])
   const [name, ...values] = oneOf<readonly string[]>(random, SETTINGS)
   const partitions = 1 + below(random, 4)
@@ -90,7 +90,7 @@ function onTopics(view: View, random: Random): Act[] {
   ]
 }
 
-function onClients(view: View, random: Random): Act[] {
+function onClients(view: View, random: Random): Action[] {
   const topics = topicsOf(view)
   if (topics.length === 0) return onTopics(view, random)
   const topic = oneOf(random, topics)
@@ -129,6 +129,6 @@ function onClients(view: View, random: Random): Act[] {
     ...clients
       .filter((one) => one.kind === 'consumer' && isAlive(one))
       .slice(0, 2)
-      .map(({ name }): Act => ({ do: oneOf(random, ['leave', 'crash']), name })),
+      .map(({ name }): Action => ({ do: oneOf(random, ['leave', 'crash']), name })),
   ]
 }

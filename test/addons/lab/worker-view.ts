@@ -1,20 +1,20 @@
 // Runs in the page of the lab: listens to its worker, so that a test knows the cluster as the `do:`
 // lines of a lesson need it.
-import type { Order, Report } from '../../../src/addons/lab/orders.ts'
-import { Book } from '../../../src/addons/lab/tables.ts'
+import type { WorkerCommand, WorkerReport } from '../../../src/addons/lab/worker-protocol.ts'
+import { TableStore } from '../../../src/addons/lab/tables.ts'
 
-let book = new Book()
+let book = new TableStore()
 let opened = new AbortController()
 
 export const viewNow = () => book.view
 
 Worker.prototype.postMessage = new Proxy(Worker.prototype.postMessage, {
-  apply(post, worker: Worker, words: [Order]) {
+  apply(post, worker: Worker, words: [WorkerCommand]) {
     if (words[0].kind === 'open') {
       opened.abort()
       opened = new AbortController()
-      book = new Book()
-      const hear = ({ data }: MessageEvent<Report>) => {
+      book = new TableStore()
+      const hear = ({ data }: MessageEvent<WorkerReport>) => {
         for (const event of data.kind === 'played' ? data.events : []) book.learn(event.changes)
       }
       worker.addEventListener('message', hear, { signal: opened.signal })

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { afterEach, expect, test } from 'vitest'
 import { holds } from '../../../src/addons/lab/conditions.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
-import { speak, translated, translatedCheck } from '../../../src/addons/lab/language.ts'
+import { setPhraseBook, translated, translatedCheck } from '../../../src/addons/lab/language.ts'
 import { readLesson } from '../../../src/addons/lab/lesson.ts'
 import { standardCheck } from '../../../src/addons/lab/old-spellings.ts'
 import { readLanguage } from '../../../src/addons/lab/phrase-book.ts'
@@ -19,13 +19,13 @@ const names = readdirSync(new URL('lessons', import.meta.url)).filter(
   (name) => !/\.de\./.test(name),
 )
 
-afterEach(() => speak(new Map()))
+afterEach(() => setPhraseBook(new Map()))
 
 test.for(names)('%s parses, and its translation and the phrase book cover it', (name) => {
   const lesson = readLesson(textOf(`lessons/${name}`))
   const german = textOf(`lessons/${name.replace('.md', '.de.md')}`)
   expect(translate(lesson, german).missing).toEqual([])
-  speak(readLanguage(textOf('de.txt')).phrases)
+  setPhraseBook(readLanguage(textOf('de.txt')).phrases)
   const checks = lesson.steps.flatMap((step) => step.checks)
   expect(checks.filter((check) => translated(check) === check)).toEqual([])
 })
@@ -58,7 +58,7 @@ test('still shows every translation of the old phrase book', () => {
 })
 
 test("translates the older spellings of checks with Samsa's own phrase book", () => {
-  speak(readLanguage(readFileSync('src/addons/lab/languages/de.txt', 'utf8')).phrases)
+  setPhraseBook(readLanguage(readFileSync('src/addons/lab/languages/de.txt', 'utf8')).phrases)
   const steps = names.flatMap((name) => readLesson(textOf(`lessons/${name}`)).steps)
   const checks = steps.flatMap((step) => step.checks)
   expect(checks.filter((check) => translatedCheck(check) === check)).toEqual([])

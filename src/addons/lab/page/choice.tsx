@@ -38,12 +38,12 @@ export const AS_TYPED = { autocapitalize: 'off', autocorrect: 'off', spellcheck:
 interface CountProps {
   readonly label: string
   readonly name: string
-  readonly most: number
+  readonly max: number
   readonly value: number
   readonly set: (value: number) => void
 }
 
-export function Count({ label, name, most, value, set }: CountProps) {
+export function Count({ label, name, max, value, set }: CountProps) {
   return (
     <label>
       {label}
@@ -52,7 +52,7 @@ export function Count({ label, name, most, value, set }: CountProps) {
         type="number"
         name={name}
         min={1}
-        max={most}
+        max={max}
         required
         value={Number.isNaN(value) ? '' : value}
         onInput={({ currentTarget }) => set(currentTarget.valueAsNumber)}

@@ -1,6 +1,6 @@
 // The cards for producers, consumers and stream applications next to the nodes.
 import { useState } from 'preact/hooks'
-import { type Act, USUAL_PACE } from '../acts.ts'
+import { type Action, DEFAULT_POLL_SETTINGS } from '../acts.ts'
 import { groupsIn, isAlive, lagsOf, settingsOf } from '../group-facts.ts'
 import { nextName } from '../instructions.ts'
 import { phrase, t, translated } from '../language.ts'
@@ -9,13 +9,17 @@ import { Choice } from './choice.tsx'
 import { NewConsumer } from './consumer-form.tsx'
 import { GroupCard } from './group-card.tsx'
 import { Popover } from './popover.tsx'
-import { SteadyCard, USUAL_EVERY_MS } from './steady-card.tsx'
+import { SteadyCard, DEFAULT_INTERVAL_MS } from './steady-card.tsx'
 import { topicsOf } from './topics.ts'
 import { PRODUCER, Writer } from './writer.tsx'
 
-const MOST_SEEN = 6
+const MAX_SEEN = 6
 
-const USUAL_SETTINGS = { ...USUAL_PACE, startsAt: 'earliest', onlyCommitted: true } as const
+const DEFAULT_SETTINGS = {
+  ...DEFAULT_POLL_SETTINGS,
+  startsAt: 'earliest',
+  onlyCommitted: true,
+} as const
 
 const STATES: Readonly<Record<string, string>> = {
   running: phrase('running'),
@@ -34,7 +38,7 @@ const STATES: Readonly<Record<string, string>> = {
 
 interface ClientsProps {
   readonly view: View
-  readonly act: (act: Act) => void
+  readonly act: (act: Action) => void
 }
 
 export function Producers({ view, act }: ClientsProps) {
@@ -106,7 +110,7 @@ function MoreClients({ view, act }: ClientsProps) {
           type="button"
           class="button plain"
           data-act="flow"
-          onClick={() => act({ do: 'flow', topic, everyMs: USUAL_EVERY_MS, hasHotKey: false })}
+          onClick={() => act({ do: 'flow', topic, everyMs: DEFAULT_INTERVAL_MS, hasHotKey: false })}
         >
           {t`+ Steady producer`}
         </button>
@@ -124,7 +128,7 @@ function ClientCard({ id, client, view, act }: CardProps) {
   const { name, kind, group, state, reads, seen, table } = client
   const lives = isAlive(client)
   const lags = group === null ? undefined : lagsOf(view, group)
-  const habits = lives ? habitsOf(client) : []
+  const labels = lives ? settingLabelsOf(client) : []
   const isIdle = lives && view.groups.get(group ?? '')?.members[name]?.length === 0
   return (
     <article class={`client ${kind} ${lives ? '' : 'gone'}`} data-client={name}>
@@ -132,7 +136,7 @@ function ClientCard({ id, client, view, act }: CardProps) {
         {name} <span class="place" data-place={id} />
         <span class={`state ${state.replace(' ', '-')}`}>{translated(STATES[state] ?? state)}</span>
       </h2>
-      {habits.length > 0 && <p class="reads">{habits.join(' · ')}</p>}
+      {labels.length > 0 && <p class="reads">{labels.join(' · ')}</p>}
       {isIdle && <p class="reads">{t`no partition assigned`}</p>}
       {Object.entries(reads).map(([partition, next]) => (
         <p key={partition} class="reads">
@@ -143,7 +147,7 @@ function ClientCard({ id, client, view, act }: CardProps) {
       {table !== null && lives && <Table rows={table} />}
       {seen.length > 0 && table === null && (
         <p class="seen">
-          {seen.slice(-MOST_SEEN).map((value, i) => (
+          {seen.slice(-MAX_SEEN).map((value, i) => (
             <span key={i}>{value}</span>
           ))}
         </p>
@@ -155,7 +159,7 @@ function ClientCard({ id, client, view, act }: CardProps) {
 }
 
 /** Returns labels for the consumer's settings that differ from the lab's defaults. */
-function habitsOf(client: ClientRow): string[] {
+function settingLabelsOf(client: ClientRow): string[] {
   const { settings, protocol } = client
   if (settings === undefined) return []
   const commits = {
@@ -164,10 +168,12 @@ function habitsOf(client: ClientRow): string[] {
     'by time': [t`auto commit`],
     never: [t`never commits`],
   }
-  const usual = settingsOf({ ...client, settings: { ...settings, ...USUAL_SETTINGS } })
+  const usual = settingsOf({ ...client, settings: { ...settings, ...DEFAULT_SETTINGS } })
   return [
     ...commits[settings.commits],
-    ...(settings.workMs === USUAL_PACE.workMs ? [] : [t`${settings.workMs / 1000} s per record`]),
+    ...(settings.workMs === DEFAULT_POLL_SETTINGS.workMs
+      ? []
+      : [t`${settings.workMs / 1000} s per record`]),
     ...(settings.worksAside === true ? [t`processes asynchronously`] : []),
     ...(protocol === 'consumer' ? [t`consumer protocol`] : []),
     ...Object.entries(settingsOf(client)).flatMap(([key, value]) =>

@@ -3,7 +3,7 @@ import { differencesOf } from '../comparison.ts'
 import { t } from '../language.ts'
 import type { Player } from './player.ts'
 
-const MOST = 9
+const MAX_ROWS = 9
 
 export function ComparisonView({ player }: { readonly player: Player }) {
   const [one, other] = player.shown
@@ -23,7 +23,7 @@ export function ComparisonView({ player }: { readonly player: Player }) {
             </tr>
           </thead>
           <tbody>
-            {differences.slice(0, MOST).map(({ what, sides }) => (
+            {differences.slice(0, MAX_ROWS).map(({ what, sides }) => (
               <tr key={what}>
                 <th scope="row">{what}</th>
                 {sides.map(({ text, tone }, i) => (

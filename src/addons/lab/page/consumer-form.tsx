@@ -1,14 +1,19 @@
 // The forms for adding a consumer and for reconfiguring all consumers in a group.
 import { createContext } from 'preact'
 import { useContext, useState } from 'preact/hooks'
-import { type Act, type Commits, type Pace, USUAL_PACE } from '../acts.ts'
+import {
+  type Action,
+  type CommitStrategy,
+  type PollSettings,
+  DEFAULT_POLL_SETTINGS,
+} from '../acts.ts'
 import { nextName, suggestedGroup } from '../instructions.ts'
 import { t } from '../language.ts'
 import type { View } from '../tables.ts'
 import { AS_TYPED, Choice, Count } from './choice.tsx'
 import { topicsOf } from './topics.ts'
 
-type Draft = Required<Omit<Extract<Act, { readonly do: 'consume' }>, 'do' | 'name'>>
+type Draft = Required<Omit<Extract<Action, { readonly do: 'consume' }>, 'do' | 'name'>>
 
 const WORK_MS = [100, 300, 1000, 2000]
 
@@ -17,7 +22,7 @@ export const StepInstructions = createContext<readonly string[] | undefined>(und
 
 interface NewConsumerProps {
   readonly view: View
-  readonly act: (act: Act) => void
+  readonly act: (act: Action) => void
   readonly close: () => void
 }
 
@@ -25,7 +30,7 @@ export function NewConsumer({ view, act, close }: NewConsumerProps) {
   const topics = topicsOf(view)
   const does = useContext(StepInstructions) ?? []
   const [draft, setDraft] = useState<Draft>({
-    ...USUAL_PACE,
+    ...DEFAULT_POLL_SETTINGS,
     group: suggestedGroup(does, view),
     topic: topics[0] ?? '',
     commits: 'after',
@@ -70,7 +75,7 @@ export function NewConsumer({ view, act, close }: NewConsumerProps) {
         label={t`Commit offsets`}
         name="commits"
         value={draft.commits}
-        choose={(commits) => change({ commits: commits as Commits })}
+        choose={(commits) => change({ commits: commits as CommitStrategy })}
       >
         {commitChoices()}
       </Choice>
@@ -83,7 +88,7 @@ export function NewConsumer({ view, act, close }: NewConsumerProps) {
   )
 }
 
-function commitChoices(): [Commits, string][] {
+function commitChoices(): [CommitStrategy, string][] {
   return [
     ['after', t`after processing`],
     ['before', t`before processing`],
@@ -148,7 +153,7 @@ function MoreSettings({ draft, change }: FieldsProps<Draft>) {
   )
 }
 
-function WorkTime({ draft, change }: FieldsProps<Pace>) {
+function WorkTime({ draft, change }: FieldsProps<PollSettings>) {
   const times = [...new Set([...WORK_MS, draft.workMs])].toSorted((a, b) => a - b)
   return (
     <Choice
@@ -162,20 +167,20 @@ function WorkTime({ draft, change }: FieldsProps<Pace>) {
   )
 }
 
-function PollLimits({ draft, change }: FieldsProps<Pace>) {
+function PollLimits({ draft, change }: FieldsProps<PollSettings>) {
   return (
     <>
       <Count
         label="max.poll.records"
         name="poll-records"
-        most={9999}
+        max={9999}
         value={draft.pollRecords}
         set={(pollRecords) => change({ pollRecords })}
       />
       <Count
         label="max.poll.interval.ms"
         name="poll-interval"
-        most={999_999}
+        max={999_999}
         value={draft.pollIntervalMs}
         set={(pollIntervalMs) => change({ pollIntervalMs })}
       />
@@ -186,14 +191,14 @@ function PollLimits({ draft, change }: FieldsProps<Pace>) {
 interface GroupFormProps extends Omit<NewConsumerProps, 'view'> {
   readonly group: string
   /** The settings of one running consumer in the group, or undefined if none is running. */
-  readonly pace: Pace | undefined
+  readonly pace: PollSettings | undefined
 }
 
 export function GroupForm({ group, pace, act, close }: GroupFormProps) {
   // Send only the changed fields, because the consumers' other settings may differ.
-  const [changes, setChanges] = useState<Partial<Pace>>({})
-  const change = (what: Partial<Pace>): void => setChanges((now) => ({ ...now, ...what }))
-  const does = (what: Act) => (event: Event) => {
+  const [changes, setChanges] = useState<Partial<PollSettings>>({})
+  const change = (what: Partial<PollSettings>): void => setChanges((now) => ({ ...now, ...what }))
+  const does = (what: Action) => (event: Event) => {
     event.preventDefault()
     act(what)
     close()

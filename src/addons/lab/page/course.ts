@@ -8,20 +8,20 @@ import { indexOfLesson, type Library, type NamedLesson } from '../library.ts'
 import type { BookmarkStore } from './bookmark-store.ts'
 import {
   addressOf,
-  forgetWishes,
+  removeUrlOptions,
   NO_LESSON,
-  placeInAddress,
-  simulationInAddress,
-  type Wishes,
+  sharedRunInUrl,
+  simulationInUrl,
+  type UrlOptions,
 } from './page-address.ts'
 import type { Opening, Player } from './player.ts'
 import type { Run } from './run.ts'
-import { inLanguage, speakOnPage } from './speech.ts'
+import { inLanguage, setPageLanguage } from './page-language.ts'
 
-const FREE: Setup = { seed: 1, topics: [{ name: 'orders', partitions: 1, replicas: 3 }] }
+const SANDBOX: Setup = { seed: 1, topics: [{ name: 'orders', partitions: 1, replicas: 3 }] }
 
 /** The virtual time after *Show me* or the last action until the page offers to restart or skip. */
-const PATIENCE_MS = 20_000
+const STUCK_AFTER_MS = 20_000
 
 export class Course {
   readonly library: Library
@@ -54,15 +54,15 @@ export class Course {
     player: Player,
     library: Library,
     bookmarks: BookmarkStore,
-    wishes: Wishes & { readonly language: string },
+    urlOptions: UrlOptions & { readonly language: string },
   ) {
     this.#player = player
     this.library = library
     this.bookmarks = bookmarks
-    this.language = wishes.language
-    this.#isEmbedded = wishes.form === 'embed'
-    this.#begin(wishes)
-    player.listen(() => this.#look())
+    this.language = urlOptions.language
+    this.#isEmbedded = urlOptions.form === 'embed'
+    this.#begin(urlOptions)
+    player.listen(() => this.#evaluateChecks())
   }
 
   /** The current lesson in the page's language. */
@@ -145,7 +145,7 @@ export class Course {
 
   go(step: number): void {
     if (this.#named === undefined || step === this.step) return
-    forgetWishes('#')
+    removeUrlOptions('#')
     if (this.isDone) this.reached = Math.max(this.reached, step)
     this.#enter(step)
     this.#player.endDemonstration()
@@ -176,12 +176,12 @@ export class Course {
     else if (this.hasNextLesson) this.startAt(0, this.index + 1)
   }
 
-  speak(language: string): void {
+  setLanguage(language: string): void {
     this.language = language
-    speakOnPage(this.library, language)
+    setPageLanguage(this.library, language)
     this.bookmarks.change({ language })
-    forgetWishes('lang')
-    for (const run of this.#player.runs) run.retell()
+    removeUrlOptions('lang')
+    for (const run of this.#player.runs) run.rebuildNarration()
     this.#player.changed()
   }
 
@@ -206,16 +206,16 @@ export class Course {
   /** Replay time does not count, because a fast learner can act before the replay has finished. */
   #hasWaitedSince(time: number): boolean {
     if (this.isDone || this.#jumping !== undefined) return false
-    return this.#player.time > Math.max(time, this.#arrivedAt) + PATIENCE_MS
+    return this.#player.time > Math.max(time, this.#arrivedAt) + STUCK_AFTER_MS
   }
 
   /** Opens what the URL requests, or else the most recently opened lesson. */
-  #begin(wishes: Wishes): void {
-    const simulation = simulationInAddress()
+  #begin(urlOptions: UrlOptions): void {
+    const simulation = simulationInUrl()
     if (simulation !== undefined) {
       return this.#player.open({ seed: simulation.seed, topics: [], simulation })
     }
-    const place = placeInAddress()
+    const place = sharedRunInUrl()
     if (typeof place === 'object') {
       const index = indexOfLesson(this.library, place.lesson)
       const step = this.#within(index, place.step)
@@ -223,7 +223,7 @@ export class Course {
       this.step = this.reached = step
       this.#player.isPlaying = false
       const [shared, own] = [place.version, this.library.version]
-      if (index < 0 && place.lesson !== '') this.#lack(place.lesson)
+      if (index < 0 && place.lesson !== '') this.#reportMissing(place.lesson)
       else if (shared !== own) {
         this.notice = () =>
           t`This link was created with Samsa ${shared}, but this lab runs Samsa ${own}. The replay may differ from the original run.`
@@ -233,19 +233,19 @@ export class Course {
     const { last = '', steps } = this.bookmarks.now
     const first = this.library.lessons[0]?.name ?? ''
     // If a teacher has added a first lesson that the learner has not seen, open that lesson.
-    const name = wishes.lesson ?? (Object.hasOwn(steps, first) ? last : first)
+    const name = urlOptions.lesson ?? (Object.hasOwn(steps, first) ? last : first)
     this.bookmarks.change({ steps: { [first]: 0, ...steps } })
     const found = indexOfLesson(this.library, name)
     const index = found < 0 && name !== NO_LESSON ? 0 : found
-    if (wishes.step === undefined) this.choose(index)
-    else this.startAt(wishes.step, index)
-    if (index !== found && wishes.lesson !== undefined) this.#lack(wishes.lesson)
+    if (urlOptions.step === undefined) this.choose(index)
+    else this.startAt(urlOptions.step, index)
+    if (index !== found && urlOptions.lesson !== undefined) this.#reportMissing(urlOptions.lesson)
     if (place === 'damaged') {
       this.notice = () => t`This link is incomplete or damaged, so the shared run cannot be shown.`
     }
   }
 
-  #lack(lesson: string): void {
+  #reportMissing(lesson: string): void {
     this.notice = () => t`Lesson “${lesson}” was not found.`
   }
 
@@ -254,8 +254,8 @@ export class Course {
   }
 
   #jump(index: number, step: number, done: number): void {
-    if (this.#isEmbedded) forgetWishes('#')
-    else forgetWishes('lesson', 'step', '#')
+    if (this.#isEmbedded) removeUrlOptions('#')
+    else removeUrlOptions('lesson', 'step', '#')
     const steps = this.library.lessons[index]?.steps.slice(0, done) ?? []
     this.#enter(step)
     this.reached = done
@@ -269,7 +269,7 @@ export class Course {
     this.openings++
     this.notice = this.#jumping = undefined
     this.#arrivedAt = 0
-    const setup = this.#named?.setup ?? FREE
+    const setup = this.#named?.setup ?? SANDBOX
     const { begin } = this.library
     const first = JSON.stringify(begin?.setup) === JSON.stringify(setup) ? begin?.event : undefined
     this.#player.showsQuorum = this.#named?.showsQuorum ?? false
@@ -297,12 +297,12 @@ export class Course {
     })
   }
 
-  #look(): void {
+  #evaluateChecks(): void {
     const { run, time } = this.#player
     this.#arrivedAt = Math.min(this.#arrivedAt, time)
     // An action during the replay has branched a new run, which will never reach the step.
     if (run !== this.#jumping) this.#jumping = undefined
-    else if (!run.isComing) {
+    else if (!run.isReplaying) {
       this.#jumping = undefined
       this.#arrivedAt = time
       if (run.failure !== undefined) {
@@ -321,7 +321,7 @@ export class Course {
     }
     const isOpen = this.step === this.reached && checks.length > 0
     // Checks count only at the present time. At an earlier time they may be true by coincidence.
-    const isNow = events.length > 0 && !run.isComing && this.#player.isAtEnd(run)
+    const isNow = events.length > 0 && !run.isReplaying && this.#player.isAtEnd(run)
     if (isOpen && isNow && this.truths.every(Boolean)) {
       this.reached++
       this.#keepStep()

@@ -1,10 +1,10 @@
 // The glossary panel. Each term links to the lesson step that demonstrates it.
 import { useState } from 'preact/hooks'
-import { HEADINGS, TERMS } from '../../ui/terms.ts'
+import { aliasesOf, HEADINGS, TERMS } from '../../ui/terms.ts'
 import { t, translated } from '../language.ts'
 import { whereShown } from '../lesson.ts'
 import type { Course } from './course.ts'
-import { inLanguage } from './speech.ts'
+import { inLanguage } from './page-language.ts'
 
 interface GlossaryProps {
   readonly course: Course
@@ -46,7 +46,7 @@ export function Glossary({ course, close }: GlossaryProps) {
       {found.length === 0 && <p class="faint">{t`No matching term.`}</p>}
       <dl>
         {found.map(([name, meaning]) => {
-          const place = whereShown(lessons, name)
+          const place = whereShown(lessons, name, ...aliasesOf(name))
           const lesson = place && inLanguage(lessons[place.lesson]!, course.language)
           return (
             <div key={name}>

@@ -1,7 +1,14 @@
 // The header of a consumer group: its coordinator, its lag, and its duplicate, skipped and
 // out-of-order records.
-import type { Act } from '../acts.ts'
-import { consumersOf, homeOf, isAlive, lagOf, lagsOf, outcomeOf } from '../group-facts.ts'
+import type { Action } from '../acts.ts'
+import {
+  consumersOf,
+  offsetsPartitionOf,
+  isAlive,
+  lagOf,
+  lagsOf,
+  outcomeOf,
+} from '../group-facts.ts'
 import { t } from '../language.ts'
 import type { View } from '../tables.ts'
 import { GroupForm } from './consumer-form.tsx'
@@ -13,12 +20,12 @@ const HIGH_LAG = 5
 interface GroupProps {
   readonly group: string
   readonly view: View
-  readonly act: (act: Act) => void
+  readonly act: (act: Action) => void
 }
 
 export function GroupCard({ group, view, act }: GroupProps) {
   const pace = consumersOf(view, group).findLast(isAlive)?.settings
-  const coordinator = homeOf(view, group)?.leader ?? -1
+  const coordinator = offsetsPartitionOf(view, group)?.leader ?? -1
   const lag = lagOf(view, group)
   const lags = [...lagsOf(view, group).values()]
   const { twice, missed, overtaken } = outcomeOf(view, group)

@@ -46,7 +46,7 @@ export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
         {shown.question !== '' && <Question course={course} step={shown} />}
         {shown.checks.length > 0 && <Checks course={course} step={shown} />}
       </div>
-      <WayOn course={course} />
+      <StuckNotice course={course} />
       <div class="lesson-acts">
         <Acts {...{ course, isDemonstrating }} step={shown} />
         <StartOver course={course} />
@@ -64,7 +64,7 @@ export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
   )
 }
 
-function WayOn({ course }: Pick<LessonProps, 'course'>) {
+function StuckNotice({ course }: Pick<LessonProps, 'course'>) {
   if (course.seemsStuck) {
     return (
       <p class="notice warn stuck" role="status">

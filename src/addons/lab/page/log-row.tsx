@@ -8,7 +8,7 @@ import type { LogRow, RecordRow, View } from '../tables.ts'
 import { assignmentsIn } from './assignments.tsx'
 import { colourOf } from './colours.ts'
 import { Word } from './lesson-text.tsx'
-import { mishapOf, type PlacedSign, placeSigns, signsOf } from './log-signs.ts'
+import { problemLabelOf, type PlacedSign, placeSigns, signsOf } from './log-signs.ts'
 
 /** A longer note leaves no room for the offset above a narrow record. */
 const MAX_SHORT_NOTE = 4
@@ -77,7 +77,7 @@ export function LogView(props: LogProps) {
             record={view.records.get(`${key}/${offset}`)}
             before={view.records.get(`${key}/${offset - 1}`)}
             isAborted={isAborted(view, key, offset)}
-            mishap={mishapOf(view, groups, `${name}/${offset}`)}
+            mishap={problemLabelOf(view, groups, `${name}/${offset}`)}
             signs={signs.filter((sign) => Math.min(sign.offset, to - 1) === offset)}
             isSelected={selected === `${key}/${offset}`}
             select={() => select(`${key}/${offset}`)}

@@ -1,6 +1,6 @@
 // Computes the annotations on a leader's log: consumer positions, committed offsets, and processing
 // problems.
-import { fateOfWork } from '../group-facts.ts'
+import { processingStatusOf } from '../group-facts.ts'
 import { t } from '../language.ts'
 import { type LabelPlace, placeLabels } from '../sign-layout.ts'
 import type { View } from '../tables.ts'
@@ -57,10 +57,16 @@ function shortName(name: string): string {
 }
 
 /** Returns a label for the most serious processing problem that any group had with a record. */
-export function mishapOf(view: View, groups: readonly string[], place: string): string | undefined {
+export function problemLabelOf(
+  view: View,
+  groups: readonly string[],
+  place: string,
+): string | undefined {
   const rows = groups.flatMap((group) => {
     const row = view.work.get(`${group}/${place}`)
-    return row === undefined ? [] : [{ ...row, fate: fateOfWork(view, `${group}/${place}`, row) }]
+    return row === undefined
+      ? []
+      : [{ ...row, fate: processingStatusOf(view, `${group}/${place}`, row) }]
   })
   if (rows.some(({ fate }) => fate === 'missed')) return t`skipped`
   if (rows.some(({ isOvertaken }) => isOvertaken)) return t`late`

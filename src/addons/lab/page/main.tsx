@@ -9,31 +9,32 @@ import { Course } from './course.ts'
 import { followScreenSize } from './full-screen.ts'
 import { Handout } from './handout.tsx'
 import { listenToKeys } from './keys.ts'
-import { NO_LESSON, wishesInAddress } from './page-address.ts'
+import { NO_LESSON, readUrlOptions } from './page-address.ts'
 import { Page } from './page.tsx'
 import { Player } from './player.ts'
-import { bestLanguage, inLanguage, speakOnPage } from './speech.ts'
+import { bestLanguage, inLanguage, setPageLanguage } from './page-language.ts'
 
 async function open(library: Library, root: HTMLElement): Promise<void> {
-  const wishes = wishesInAddress()
+  const urlOptions = readUrlOptions()
   const home = library.keepsBookmarks === true ? 'file' : 'browser'
-  const bookmarks = await BookmarkStore.open(wishes.form === 'embed' ? 'nowhere' : home)
-  const language = bestLanguage(library, [wishes.language, bookmarks.now.language])
-  speakOnPage(library, language)
-  if (wishes.form === 'handout') {
+  const bookmarks = await BookmarkStore.open(urlOptions.form === 'embed' ? 'nowhere' : home)
+  const language = bestLanguage(library, [urlOptions.language, bookmarks.now.language])
+  setPageLanguage(library, language)
+  if (urlOptions.form === 'handout') {
     const all = library.lessons.map((lesson, i) => {
       return { number: i + 1, lesson: inLanguage(lesson, language) }
     })
-    const wanted = all[indexOfLesson(library, wishes.lesson ?? '')]
+    const wanted = all[indexOfLesson(library, urlOptions.lesson ?? '')]
     document.documentElement.dataset['theme'] = 'light'
     document.title = wanted?.lesson.title ?? t`Samsa lab`
-    const lacked = wanted === undefined && wishes.lesson !== NO_LESSON ? wishes.lesson : undefined
+    const lacked =
+      wanted === undefined && urlOptions.lesson !== NO_LESSON ? urlOptions.lesson : undefined
     return render(<Handout sheets={wanted === undefined ? all : [wanted]} lacked={lacked} />, root)
   }
   const player = new Player()
-  const course = new Course(player, library, bookmarks, { ...wishes, language })
+  const course = new Course(player, library, bookmarks, { ...urlOptions, language })
   player.changed()
-  render(<Page player={player} course={course} isEmbedded={wishes.form === 'embed'} />, root)
+  render(<Page player={player} course={course} isEmbedded={urlOptions.form === 'embed'} />, root)
   listenToKeys(player, course)
   followScreenSize()
   // Reload when a shared link is pasted into the address bar of an open lab.

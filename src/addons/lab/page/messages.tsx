@@ -8,9 +8,9 @@ import { arc, centresIn, type Curve, line, pathOf, type Point, pointAt } from '.
 import { isMain } from './pace.ts'
 import { PRODUCER } from './writer.tsx'
 
-const MOST_LABEL = 26
+const MAX_LABEL_LENGTH = 26
 /** Limits the curves, so that messages stay between the clients and the nodes. */
-const MOST_BEND_PX = 100
+const MAX_BEND_PX = 100
 
 interface MessagesProps {
   readonly view: View
@@ -89,7 +89,7 @@ function Parcel({ message, isSelected, select }: ParcelProps) {
 }
 
 function short(text: string): string {
-  return text.length > MOST_LABEL ? `${text.slice(0, MOST_LABEL)}…` : text
+  return text.length > MAX_LABEL_LENGTH ? `${text.slice(0, MAX_LABEL_LENGTH)}…` : text
 }
 
 function isShown(
@@ -155,7 +155,7 @@ function curveOf(
   if (!isBetweenNodes) return line(start, end)
   // On a narrow stage, the clients are above the nodes instead of to their left.
   const gap = start.x - (places.get(PRODUCER)?.x ?? 0)
-  return arc(start, end, Math.min(MOST_BEND_PX, gap > 0 ? gap * 0.85 : start.x * 0.8))
+  return arc(start, end, Math.min(MAX_BEND_PX, gap > 0 ? gap * 0.85 : start.x * 0.8))
 }
 
 /** Returns how far a message has travelled, from 0 to 1. It stops halfway along a cut link. */

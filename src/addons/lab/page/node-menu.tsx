@@ -1,17 +1,17 @@
 // The buttons and the menu for one node.
-import type { Act, NodeAct } from '../acts.ts'
+import type { Action, NodeAction } from '../acts.ts'
 import { phrase, t, translated } from '../language.ts'
 import type { NodeRow, View } from '../tables.ts'
 import { Popover } from './popover.tsx'
 
 interface MenuProps {
-  readonly act: (act: Act) => void
+  readonly act: (act: Action) => void
   readonly id: number
   readonly node: NodeRow
   readonly view: View
 }
 
-const OF_A_PROCESS: readonly (readonly [NodeAct, string, string])[] = [
+const OF_A_PROCESS: readonly (readonly [NodeAction, string, string])[] = [
   [
     'stop',
     phrase('Stop'),
@@ -28,7 +28,7 @@ const OF_A_PROCESS: readonly (readonly [NodeAct, string, string])[] = [
 ]
 
 export function NodeMenu({ act, id, node, view }: MenuProps) {
-  const does = (what: Act) => () => act(what)
+  const does = (what: Action) => () => act(what)
   if (node.state === 'down' || node.state === 'failed') {
     return (
       <div class="node-acts">
@@ -83,7 +83,7 @@ function MoreActs({ act, id, node, view }: MenuProps) {
       side="end"
     >
       {(close) => {
-        const does = (what: Act) => () => {
+        const does = (what: Action) => () => {
           act(what)
           close()
         }
@@ -124,6 +124,6 @@ function MoreActs({ act, id, node, view }: MenuProps) {
   )
 }
 
-function linkAct(from: number, to: number, view: View): Extract<Act, { readonly from: number }> {
+function linkAct(from: number, to: number, view: View): Extract<Action, { readonly from: number }> {
   return { do: view.cuts.has(`${from}>${to}`) ? 'mend' : 'cut', from, to }
 }

@@ -1,7 +1,7 @@
 // Renders a lane for each node, with its state and its logs.
-import type { Act } from '../acts.ts'
+import type { Action } from '../acts.ts'
 import { controllerOf } from '../conditions.ts'
-import { groupsIn, homeOf } from '../group-facts.ts'
+import { groupsIn, offsetsPartitionOf } from '../group-facts.ts'
 import { t } from '../language.ts'
 import { isInternal } from '../story.ts'
 import type { NodeRow, View } from '../tables.ts'
@@ -22,7 +22,7 @@ interface Columns {
 
 interface NodesProps {
   readonly view: View
-  readonly act: (act: Act) => void
+  readonly act: (act: Action) => void
   readonly columns: Columns
   readonly showsQuorum: boolean
   readonly selected: string | undefined
@@ -116,7 +116,7 @@ function NodeSigns({ id, node, view }: SignsProps) {
     paused: t`paused`,
     running: undefined,
   }[node.state]
-  const own = groupsIn(view).filter((group) => homeOf(view, group)?.leader === id)
+  const own = groupsIn(view).filter((group) => offsetsPartitionOf(view, group)?.leader === id)
   return (
     <p class="signs">
       {state !== undefined && <span class="badge bad">{state}</span>}
@@ -189,7 +189,13 @@ function rangeOf(name: string, view: View, { usual, dense }: Columns) {
   const gaps = logs.map(
     ({ segments }) => segments.filter((base) => base > 0 && base > to - columns).length,
   )
-  const most = Math.max(3, columns - Math.floor((Math.max(0, ...gaps) + 1) / GAPS_A_CELL))
-  const hasOlder = logs.some(({ start }) => start < to - most)
-  return { from: Math.max(0, to - most + Number(hasOlder)), to, hasOlder, isDense, fitting: most }
+  const maxCells = Math.max(3, columns - Math.floor((Math.max(0, ...gaps) + 1) / GAPS_A_CELL))
+  const hasOlder = logs.some(({ start }) => start < to - maxCells)
+  return {
+    from: Math.max(0, to - maxCells + Number(hasOlder)),
+    to,
+    hasOlder,
+    isDense,
+    fitting: maxCells,
+  }
 }

@@ -1,10 +1,10 @@
 // Reads and updates the page's URL. The query selects the lesson, language and layout. The hash
 // holds a shared run or the seed of a simulation.
-import { type Place, readPlace, writePlace } from '../address.ts'
+import { type SharedRun, decodeSharedRun, encodeSharedRun } from '../address.ts'
 import type { SimulationSetup } from '../events.ts'
 import type { Player } from './player.ts'
 
-export interface Wishes {
+export interface UrlOptions {
   /** A lesson's name, or `none` for the sandbox. */
   readonly lesson: string | undefined
   /** The zero-based step index. The URL counts from 1. */
@@ -15,7 +15,7 @@ export interface Wishes {
 
 export const NO_LESSON = 'none'
 
-export function wishesInAddress(): Wishes {
+export function readUrlOptions(): UrlOptions {
   const asked = new URLSearchParams(location.search)
   const step = asked.get('step') ?? ''
   return {
@@ -27,7 +27,7 @@ export function wishesInAddress(): Wishes {
 }
 
 /** Removes parameters from the URL, so that a reload does not undo a later choice. */
-export function forgetWishes(...names: readonly ('lesson' | 'step' | 'lang' | '#')[]): void {
+export function removeUrlOptions(...names: readonly ('lesson' | 'step' | 'lang' | '#')[]): void {
   const address = new URL(location.href)
   for (const name of names) address.searchParams.delete(name)
   if (names.includes('#')) address.hash = ''
@@ -35,7 +35,7 @@ export function forgetWishes(...names: readonly ('lesson' | 'step' | 'lang' | '#
 }
 
 /** Returns the options of the `npm run sim` run that the URL requests, if any. */
-export function simulationInAddress(): SimulationSetup | undefined {
+export function simulationInUrl(): SimulationSetup | undefined {
   const asked = new URLSearchParams(location.hash.slice(1))
   const seed = asked.get('seed')
   if (seed === null || !/^\d+$/.test(seed)) return undefined
@@ -55,20 +55,20 @@ export function simulationInAddress(): SimulationSetup | undefined {
 }
 
 /** Returns the shared run in the URL, if any, or `damaged` if it cannot be decoded. */
-export function placeInAddress(): Place | 'damaged' | undefined {
+export function sharedRunInUrl(): SharedRun | 'damaged' | undefined {
   const text = new URLSearchParams(location.hash.slice(1)).get('run')
-  return text === null ? undefined : (readPlace(text) ?? 'damaged')
+  return text === null ? undefined : (decodeSharedRun(text) ?? 'damaged')
 }
 
 /** Returns a link to the displayed moment, including all actions that led to it. */
 export function addressOf(
   player: Player,
-  where: Pick<Place, 'version' | 'lesson' | 'step'>,
+  where: Pick<SharedRun, 'version' | 'lesson' | 'step'>,
 ): string {
   const { time, run } = player
   const acts = run.acts.filter(({ at }) => at <= time)
   const address = new URL(location.href)
   address.search = ''
-  address.hash = new URLSearchParams({ run: writePlace({ ...where, acts, time }) }).toString()
+  address.hash = new URLSearchParams({ run: encodeSharedRun({ ...where, acts, time }) }).toString()
   return address.href
 }

@@ -1,5 +1,5 @@
 // Selects the language of the page.
-import { speak } from '../language.ts'
+import { setPhraseBook } from '../language.ts'
 import type { Lesson } from '../lesson.ts'
 import type { Library, NamedLesson } from '../library.ts'
 
@@ -11,8 +11,8 @@ export function bestLanguage(library: Library, wanted: readonly (string | undefi
   return codes.find((code) => library.languages.has(code)) ?? 'en'
 }
 
-export function speakOnPage(library: Library, code: string): void {
-  speak(library.languages.get(code)!.phrases)
+export function setPageLanguage(library: Library, code: string): void {
+  setPhraseBook(library.languages.get(code)!.phrases)
   document.documentElement.lang = code
 }
 

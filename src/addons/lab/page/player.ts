@@ -1,7 +1,7 @@
 // Controls playback: which runs are shown, at what time, and at what speed. An action at the end of
 // a run continues that run. An action at an earlier time branches a new run, and both are shown
 // side by side.
-import type { Act, Done } from '../acts.ts'
+import type { Action, RecordedAction } from '../acts.ts'
 import type { LabEvent, Setup } from '../events.ts'
 import { actOf } from '../instructions.ts'
 import type { Step } from '../lesson.ts'
@@ -16,17 +16,17 @@ export const SPEEDS = [0.02, 0.05, 0.1, 0.25, 1, 5] as const
 const QUIET_SPEED = 0.7
 /** The virtual time between two actions of *Show me*. */
 const SHOWN_EVERY_MS = 400
-const LONGEST_FRAME_MS = 100
+const MAX_FRAME_MS = 100
 /**
  * The maximum virtual time per frame while *Show me* waits to drop a message. A message is in
  * flight for at least 40 ms.
  */
 const CATCHING_MS = 20
 /** The number of runs is limited because each has a worker with its own cluster. */
-const MOST_RUNS = 6
+const MAX_RUNS = 6
 
 export interface Opening {
-  readonly acts?: readonly Done[]
+  readonly acts?: readonly RecordedAction[]
   readonly until?: number
   readonly steps?: readonly Step[]
   /** The initial state of the run, if it was precomputed. */
@@ -54,7 +54,7 @@ export class Player {
   #spare: Worker | undefined
   #lastFrame = 0
   /** The `do:` lines that *Show me* has yet to perform. */
-  #shows: string[] = []
+  #pendingLines: string[] = []
   #shownAt = 0
   /** Whether the displayed time jumps to the end of the run when the worker reports. */
   #follows = false
@@ -67,7 +67,7 @@ export class Player {
     }
     this.runs = []
     this.other = undefined
-    this.#shows = []
+    this.#pendingLines = []
     this.time = until
     this.selected = undefined
     this.#begin({ setup, acts, until, steps, first })
@@ -75,18 +75,18 @@ export class Player {
   }
 
   /** Registers a listener that is called after each change. Returns a function that removes it. */
-  listen(told: () => void): () => void {
-    this.#listeners.add(told)
-    return () => this.#listeners.delete(told)
+  listen(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
   }
 
   changed(): void {
-    for (const told of this.#listeners) told()
+    for (const listener of this.#listeners) listener()
   }
 
   start(): void {
     const frame = (now: number): void => {
-      const passed = Math.min(LONGEST_FRAME_MS, now - this.#lastFrame)
+      const passed = Math.min(MAX_FRAME_MS, now - this.#lastFrame)
       this.#lastFrame = now
       this.#pass(passed)
       requestAnimationFrame(frame)
@@ -111,7 +111,7 @@ export class Player {
   seek(time: number): void {
     this.isPlaying = false
     this.#follows = false
-    this.#shows = []
+    this.#pendingLines = []
     for (const run of this.shown) run.isLive = false
     this.#show(Math.max(0, Math.min(time, this.end)))
   }
@@ -145,24 +145,24 @@ export class Player {
 
   /** Performs `do:` lines one by one, with a pause between them. */
   demonstrate(lines: readonly string[]): void {
-    this.#shows = [...lines]
+    this.#pendingLines = [...lines]
     this.#shownAt = -Infinity
     this.isPlaying = true
     this.changed()
   }
 
   endDemonstration(): void {
-    this.#shows = []
+    this.#pendingLines = []
   }
 
   get isDemonstrating(): boolean {
-    return this.#shows.length > 0
+    return this.#pendingLines.length > 0
   }
 
   /**
    * Performs an action at the displayed time. If that time is in the past, it branches a new run.
    */
-  act(act: Act, run = this.run): void {
+  act(act: Action, run = this.run): void {
     this.actCount++
     this.lastActAt = this.time
     if (run !== this.run) this.choose(run)
@@ -201,11 +201,11 @@ export class Player {
     const used = new Set(this.runs.map(({ name }) => name))
     const names = Array.from({ length: 26 }, (_, i) => String.fromCharCode(65 + i))
     const name = names.find((one) => !used.has(one))!
-    const run = new Run({ ...options, name }, this.#spare, () => this.#heard(run))
+    const run = new Run({ ...options, name }, this.#spare, () => this.#onReport(run))
     this.#spare = undefined
     this.run = run
     this.runs = [...this.runs, run]
-    if (this.runs.length > MOST_RUNS) this.#forget()
+    if (this.runs.length > MAX_RUNS) this.#forget()
     this.#show(this.time)
   }
 
@@ -216,7 +216,7 @@ export class Player {
     oldest.close()?.terminate()
   }
 
-  #heard(run: Run): void {
+  #onReport(run: Run): void {
     // The next frame renders this anyway, and rendering twice would double the cost.
     const isAhead = run.recording.end > this.time && run.failure === undefined
     if (isAhead && this.isPlaying && !this.#follows && !this.#isWaiting) return
@@ -237,7 +237,7 @@ export class Player {
   }
 
   get #isWaiting(): boolean {
-    return this.shown.some(({ isComing }) => isComing)
+    return this.shown.some(({ isReplaying: isComing }) => isComing)
   }
 
   #pass(realMs: number): void {
@@ -246,8 +246,10 @@ export class Player {
     const chosen = SPEEDS[this.speed]!
     const isNothing = shown.every(({ recording }) => isQuiet(recording.view))
     const isSkipping = this.skipsQuiet && chosen < QUIET_SPEED && isNothing
-    const most = standardAction(this.#shows[0] ?? '').startsWith('drop ') ? CATCHING_MS : Infinity
-    const wanted = this.time + Math.min(most, realMs * (isSkipping ? QUIET_SPEED : chosen))
+    const maxMs = standardAction(this.#pendingLines[0] ?? '').startsWith('drop ')
+      ? CATCHING_MS
+      : Infinity
+    const wanted = this.time + Math.min(maxMs, realMs * (isSkipping ? QUIET_SPEED : chosen))
     const known = Math.min(...shown.map(({ recording }) => recording.end))
     const time = Math.min(wanted, Math.max(this.time, known))
     if (time !== this.time) this.#show(time)
@@ -258,13 +260,13 @@ export class Player {
 
   #demonstrate(): void {
     const { run } = this
-    const [next] = this.#shows
+    const [next] = this.#pendingLines
     if (next === undefined || run.isBusy) return
     const act = actOf(next, run.recording.view)
     // If the action has to wait for a condition, perform it as soon as the condition is met.
     if (act === undefined) this.#shownAt = -Infinity
     else if (this.time >= this.#shownAt + SHOWN_EVERY_MS) {
-      this.#shows.shift()
+      this.#pendingLines.shift()
       this.#shownAt = this.time
       this.act(act)
     }

@@ -1,12 +1,12 @@
 // The page's side of one run: its recording, and the worker that executes it.
-import type { Act, Done } from '../acts.ts'
+import type { Action, RecordedAction } from '../acts.ts'
 import type { LabEvent, Setup } from '../events.ts'
 import { t } from '../language.ts'
 import type { Step } from '../lesson.ts'
-import type { Heard, Order, Report } from '../orders.ts'
+import type { WorkerEvent, WorkerCommand, WorkerReport } from '../worker-protocol.ts'
 import { Recording } from '../recording.ts'
 import { type Moment, momentsOf } from '../story.ts'
-import { Book } from '../tables.ts'
+import { TableStore } from '../tables.ts'
 
 export type Content = { readonly version: number; readonly body: unknown } | undefined
 
@@ -14,7 +14,7 @@ export interface RunOptions {
   readonly name: string
   readonly setup: Setup
   /** The actions to replay first, up to the time `until`. */
-  readonly acts?: readonly Done[]
+  readonly acts?: readonly RecordedAction[]
   readonly until?: number
   /** The lesson steps to perform after those actions. */
   readonly steps?: readonly Step[]
@@ -41,19 +41,19 @@ export class Run {
   isLive = true
   isBusy = true
   /** Whether the run is still replaying up to its starting point. */
-  isComing = true
+  isReplaying = true
   failure: string | undefined
   /** The worker. It is undefined until the page has rendered the precomputed state. */
   #worker: Worker | undefined
-  readonly #waiting: Order[] = []
+  readonly #waiting: WorkerCommand[] = []
   readonly #closing = new AbortController()
-  readonly #told: () => void
-  readonly #book = new Book()
-  readonly #asking = new Map<number, (content: Content) => void>()
-  readonly #repeated: readonly Done[]
+  readonly #onChange: () => void
+  readonly #book = new TableStore()
+  readonly #pendingDecodes = new Map<number, (content: Content) => void>()
+  readonly #repeated: readonly RecordedAction[]
 
   /** `spare` is an idle worker to reuse. */
-  constructor(options: RunOptions, spare: Worker | undefined, told: () => void) {
+  constructor(options: RunOptions, spare: Worker | undefined, onChange: () => void) {
     const { name, setup, acts = [], until = 0, steps = [], first, parent } = options
     this.name = name
     this.setup = setup
@@ -61,7 +61,7 @@ export class Run {
     this.forkedAt = until
     this.hasPast = until > 0 || steps.length > 0
     this.#repeated = acts
-    this.#told = told
+    this.#onChange = onChange
     this.#send({ kind: 'open', setup, acts, steps, until })
     if (first === undefined) this.#start(spare)
     else {
@@ -72,13 +72,13 @@ export class Run {
   }
 
   /** All actions in this run, including those inherited from its parent. */
-  get acts(): readonly Done[] {
+  get acts(): readonly RecordedAction[] {
     const { acts } = this.recording
     return acts.length < this.#repeated.length ? this.#repeated : acts
   }
 
   /** The actions performed since this run branched. */
-  get ownActs(): readonly Done[] {
+  get ownActs(): readonly RecordedAction[] {
     return this.recording.acts.slice(this.#repeated.length)
   }
 
@@ -97,21 +97,21 @@ export class Run {
     this.#send({ kind: 'step' })
   }
 
-  act(act: Act): void {
+  act(act: Action): void {
     this.isBusy = true
     this.#send({ kind: 'act', act })
   }
 
   decode(message: number): Promise<Content> {
     return new Promise((resolve) => {
-      this.#asking.set(message, resolve)
+      this.#pendingDecodes.set(message, resolve)
       this.#send({ kind: 'decode', message })
     })
   }
 
   /** Rebuilds the narration in the page's current language. */
-  retell(): void {
-    const book = new Book()
+  rebuildNarration(): void {
+    const book = new TableStore()
     this.moments = this.recording.events.flatMap((event) => {
       book.play(event.changes)
       return event.number > 0 ? momentsOf(event, book.view) : []
@@ -121,7 +121,7 @@ export class Run {
   /** Closes the run. Returns its worker if it is idle, because reusing a warm worker is faster. */
   close(): Worker | undefined {
     this.#closing.abort()
-    const isIdle = !this.isBusy && this.failure === undefined && this.#asking.size === 0
+    const isIdle = !this.isBusy && this.failure === undefined && this.#pendingDecodes.size === 0
     if (isIdle) return this.#worker
     this.#worker?.terminate()
     return undefined
@@ -132,47 +132,47 @@ export class Run {
     if (signal.aborted) return
     const url = new URL('worker.js', import.meta.url)
     const worker = spare ?? new Worker(url, { type: 'module' })
-    const hear = ({ data }: MessageEvent<Report>): void => this.#hear(data)
+    const onMessage = ({ data }: MessageEvent<WorkerReport>): void => this.#onReport(data)
     // The event has no message if the script failed to load.
     const fail = ({ message }: Partial<ErrorEvent>): void => {
       const why = t`Could not load worker.js. Check that the web server serves it as text/javascript.`
-      this.#hear({ kind: 'failed', why: message ?? why })
+      this.#onReport({ kind: 'failed', why: message ?? why })
     }
-    worker.addEventListener('message', hear, { signal })
+    worker.addEventListener('message', onMessage, { signal })
     worker.addEventListener('error', fail, { signal })
     this.#worker = worker
     for (const order of this.#waiting.splice(0)) worker.postMessage(order)
   }
 
-  #send(order: Order): void {
+  #send(order: WorkerCommand): void {
     if (this.#worker === undefined) this.#waiting.push(order)
     else this.#worker.postMessage(order)
   }
 
-  #hear(report: Report): void {
+  #onReport(report: WorkerReport): void {
     if (report.kind === 'decoded') {
-      this.#asking.get(report.message)?.(report.content)
-      this.#asking.delete(report.message)
+      this.#pendingDecodes.get(report.message)?.(report.content)
+      this.#pendingDecodes.delete(report.message)
       return
     }
     if (report.kind === 'failed') {
       this.failure = report.why
-      this.isBusy = this.isComing = false
+      this.isBusy = this.isReplaying = false
     } else {
       const isKnown = report.events[0]?.number === 0 && this.recording.events.length > 0
       this.#add(isKnown ? report.events.slice(1) : report.events, report.now)
-      if (report.isDone) this.isBusy = this.isComing = false
+      if (report.isDone) this.isBusy = this.isReplaying = false
     }
-    this.#told()
+    this.#onChange()
   }
 
-  #add(heard: readonly Heard[], now: number): void {
-    const events = heard.map((event) => this.#tell(event))
+  #add(heard: readonly WorkerEvent[], now: number): void {
+    const events = heard.map((event) => this.#applyEvent(event))
     this.recording.add(events, now)
   }
 
   /** Applies an event from the worker and narrates it once, so later rendering is only a lookup. */
-  #tell(heard: Heard): LabEvent {
+  #applyEvent(heard: WorkerEvent): LabEvent {
     const event = { ...heard, changes: this.#book.learn(heard.changes) }
     if (event.number > 0)
       for (const one of momentsOf(event, this.#book.view)) this.moments.push(one)

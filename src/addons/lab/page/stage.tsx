@@ -1,7 +1,7 @@
 // Renders one run: the clients on the left, a lane for each node, and the messages in flight.
 // Unchanged parts are not rendered again.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { type Act, wordsOf } from '../acts.ts'
+import { type Action, describeAction } from '../acts.ts'
 import { t } from '../language.ts'
 import type { Moment } from '../story.ts'
 import { Assignments } from './assignments.tsx'
@@ -29,7 +29,7 @@ export function Stage({ player, run, selected, select }: StageProps) {
   const { recording } = run
   const { view, shown } = recording
   const [field, columns] = useColumns()
-  const act = (what: Act): void => player.act(what, run)
+  const act = (what: Action): void => player.act(what, run)
   const cluster = useMemo(
     () => (
       <>
@@ -73,7 +73,7 @@ function RunHead({ player, run }: { readonly player: Player; readonly run: Run }
   const { parent, forkedAt, ownActs } = run
   const [first] = ownActs
   const since = t`branched at ${(forkedAt / 1000).toFixed(2)} s`
-  const what = first === undefined ? since : `${since}: ${wordsOf(first.act)}`
+  const what = first === undefined ? since : `${since}: ${describeAction(first.act)}`
   return (
     <header class="run-head">
       <b class="run-name">{run.name}</b>
@@ -95,7 +95,7 @@ function RunHead({ player, run }: { readonly player: Player; readonly run: Run }
 /** Shows the latest narration as a caption above the cluster. */
 function Caption({ run, time }: { readonly run: Run; readonly time: number }) {
   const last = lastOf(run.moments, time)
-  if (run.isComing && run.hasPast) {
+  if (run.isReplaying && run.hasPast) {
     return (
       <p class="caption" role="status">
         {t`Replaying the run…`}

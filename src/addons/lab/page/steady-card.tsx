@@ -1,23 +1,23 @@
 // The card of the steady producer, with controls for its rate and its keys.
 import { useRef } from 'preact/hooks'
-import type { Act } from '../acts.ts'
+import type { Action } from '../acts.ts'
 import { t } from '../language.ts'
 import type { ClientRow } from '../tables.ts'
 import { Choice } from './choice.tsx'
 
-export const USUAL_EVERY_MS = 1000
-const EVERY_MS = [2000, USUAL_EVERY_MS, 500]
+export const DEFAULT_INTERVAL_MS = 1000
+const EVERY_MS = [2000, DEFAULT_INTERVAL_MS, 500]
 
 interface SteadyProps {
   readonly id: string
   readonly flow: NonNullable<ClientRow['flow']>
   readonly topics: readonly string[]
-  readonly act: (act: Act) => void
+  readonly act: (act: Action) => void
 }
 
 export function SteadyCard({ id, flow, topics, act }: SteadyProps) {
   const { topic, everyMs, hasHotKey, written } = flow
-  const last = useRef(USUAL_EVERY_MS)
+  const last = useRef(DEFAULT_INTERVAL_MS)
   if (everyMs > 0) last.current = everyMs
   const change = (what: Partial<typeof flow>): void =>
     act({ topic, everyMs: last.current, hasHotKey, ...what, do: 'flow' })
@@ -30,7 +30,7 @@ export function SteadyCard({ id, flow, topics, act }: SteadyProps) {
       </h2>
       <div class="options">
         <Choice
-          label={t`one record every`}
+          label={t`interval`}
           name="every-ms"
           value={String(last.current)}
           choose={(ms) => change({ everyMs: Number(ms) })}

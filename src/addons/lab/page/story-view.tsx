@@ -4,7 +4,7 @@ import { t } from '../language.ts'
 import type { Player } from './player.ts'
 import type { Run } from './run.ts'
 
-const MOST_MOMENTS = 60
+const MAX_MOMENTS = 60
 
 interface StoryProps {
   readonly player: Player
@@ -17,7 +17,7 @@ export function StoryView({ player, run }: StoryProps) {
   while (count > 0 && moments[count - 1]!.at > player.time) count--
   const isAlone = player.other === undefined
   return useMemo(() => {
-    const known = moments.slice(Math.max(0, count - MOST_MOMENTS), count)
+    const known = moments.slice(Math.max(0, count - MAX_MOMENTS), count)
     return (
       <section class="story" aria-label={t`What happened`}>
         <h2>{isAlone ? t`What happened` : t`What happened in ${run.name}`}</h2>

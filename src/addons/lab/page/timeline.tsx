@@ -46,7 +46,7 @@ export function Timeline({ player }: { readonly player: Player }) {
 /** The real time between updates of the clock and the slider during playback. */
 const CLOCK_MS = 100
 /** How far the displayed clock may fall behind, in virtual time. */
-const MOST_BEHIND_MS = 1000
+const MAX_CLOCK_LAG_MS = 1000
 
 /**
  * Throttles updates of the clock and the slider, because each one causes a page layout and creates
@@ -55,9 +55,9 @@ const MOST_BEHIND_MS = 1000
 function useClock({ time, end, isPlaying, run }: Player) {
   const shown = useRef({ time, end: 1, run, isComing: true, at: -Infinity })
   const now = performance.now()
-  const { isComing } = run
+  const { isReplaying: isComing } = run
   const isOther = run !== shown.current.run || isComing !== shown.current.isComing
-  const hasLeapt = Math.abs(time - shown.current.time) > MOST_BEHIND_MS
+  const hasLeapt = Math.abs(time - shown.current.time) > MAX_CLOCK_LAG_MS
   if (!isPlaying || isOther || hasLeapt || now - shown.current.at >= CLOCK_MS) {
     shown.current = { time, end: scaleOf(end), run, isComing, at: now }
   }
@@ -192,7 +192,7 @@ function Runs({ player }: { readonly player: Player }) {
   )
 }
 
-const MOST_MARKS = 200
+const MAX_MARKS = 200
 
 interface MarksProps {
   readonly run: Run
@@ -207,7 +207,7 @@ function Marks({ run, end, isAlone }: MarksProps) {
   const marks = useMemo(() => {
     const important = moments.filter(({ tone }) => tone === 'act' || tone === 'bad')
     return important
-      .slice(-MOST_MARKS)
+      .slice(-MAX_MARKS)
       .map(({ at, tone }, i) => <i key={i} class={tone} style={{ '--at': at }} />)
   }, [run, moments.length])
   return (

@@ -7,7 +7,7 @@ import { Choice } from './choice.tsx'
 import type { Course } from './course.ts'
 import { toggleFullScreen } from './full-screen.ts'
 import { MenuItem, Popover } from './popover.tsx'
-import { inLanguage } from './speech.ts'
+import { inLanguage } from './page-language.ts'
 
 interface BarProps {
   readonly course: Course
@@ -120,7 +120,7 @@ function Menu({ course, close }: Pick<BarProps, 'course'> & { readonly close: ()
           label={t`Language`}
           name="language"
           value={language}
-          choose={(code) => course.speak(code)}
+          choose={(code) => course.setLanguage(code)}
         >
           {[...library.languages].map(([code, one]) => [code, one.name])}
         </Choice>

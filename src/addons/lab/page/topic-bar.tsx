@@ -1,6 +1,6 @@
 // Admin controls for creating topics and changing topic and broker configuration at runtime.
 import { useState } from 'preact/hooks'
-import { type Act, MOST_PARTITIONS } from '../acts.ts'
+import { type Action, MAX_PARTITIONS } from '../acts.ts'
 import { partitionsOf } from '../conditions.ts'
 import { t } from '../language.ts'
 import type { View } from '../tables.ts'
@@ -29,7 +29,7 @@ const OF_BROKERS = [
 
 interface BarProps {
   readonly view: View
-  readonly act: (act: Act) => void
+  readonly act: (act: Action) => void
 }
 
 export function TopicBar({ view, act }: BarProps) {
@@ -158,7 +158,7 @@ function Partitions({ topic, view, act, close }: PartitionsProps) {
       <Count
         label={t`Partitions`}
         name="partitions"
-        most={MOST_PARTITIONS}
+        max={MAX_PARTITIONS}
         value={partitions}
         set={set}
       />
@@ -201,13 +201,13 @@ function NewTopic({ act, close }: NewTopicProps) {
       <Count
         label={t`Partitions`}
         name="partitions"
-        most={MOST_PARTITIONS}
+        max={MAX_PARTITIONS}
         {...{ value: partitions, set: setPartitions }}
       />
       <Count
         label={t`Replication factor`}
         name="replicas"
-        most={3}
+        max={3}
         {...{ value: replicas, set: setReplicas }}
       />
       <button type="submit" class="button main" data-act="create">

@@ -1,7 +1,7 @@
 // The producer's form, and the status of its latest records.
 import { useState } from 'preact/hooks'
-import type { Act } from '../acts.ts'
-import { fateOf } from '../comparison.ts'
+import type { Action } from '../acts.ts'
+import { writeStatusOf } from '../comparison.ts'
 import { t, translated } from '../language.ts'
 import type { View, WriteRow } from '../tables.ts'
 import { AS_TYPED, Choice } from './choice.tsx'
@@ -9,17 +9,17 @@ import { colourOf } from './colours.ts'
 import { topicsOf } from './topics.ts'
 
 export const PRODUCER = 101
-const MOST_WRITES = 5
+const MAX_WRITES = 5
 const EXAMPLES = ['coffee', 'tea', 'cake', 'juice', 'soup', 'bread', 'apple', 'rice']
 
-type Write = Extract<Act, { readonly do: 'write' }>
+type Write = Extract<Action, { readonly do: 'write' }>
 
 const EMPTY = { key: '', value: '', acks: 'all', topic: '', transaction: '', deletes: false }
 type Draft = typeof EMPTY
 
 interface WriterProps {
   readonly view: View
-  readonly act: (act: Act) => void
+  readonly act: (act: Action) => void
 }
 
 export function Writer({ view, act }: WriterProps) {
@@ -154,7 +154,7 @@ function writeOf(
 }
 
 function Writes({ view }: { readonly view: View }) {
-  const writes = [...view.writes].slice(-MOST_WRITES)
+  const writes = [...view.writes].slice(-MAX_WRITES)
   return (
     <ol class="writes">
       {writes.length === 0 && <li>{t`No records written yet.`}</li>}
@@ -168,7 +168,7 @@ function Writes({ view }: { readonly view: View }) {
 const SIGNS = { good: '✓', bad: '✕', plain: '…' }
 
 function Written({ write, view }: { readonly write: WriteRow; readonly view: View }) {
-  const { text, tone } = fateOf(write, view)
+  const { text, tone } = writeStatusOf(write, view)
   return (
     <li class={tone} title={write.error === null ? undefined : translated(write.error)}>
       <span aria-hidden="true">{SIGNS[tone]}</span>{' '}

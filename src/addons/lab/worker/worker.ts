@@ -5,56 +5,59 @@ import type { LabEvent } from '../events.ts'
 import { Lab } from '../lab.ts'
 import { playSteps } from '../script.ts'
 import { SimulatedRun } from '../simulated-run.ts'
-import type { Heard, Order, Report } from '../orders.ts'
+import type { WorkerEvent, WorkerCommand, WorkerReport } from '../worker-protocol.ts'
 
 interface WorkerScope {
-  addEventListener(type: 'message', told: (event: { readonly data: Order }) => void): void
-  postMessage(report: Report, options: object): void
+  addEventListener(
+    type: 'message',
+    listener: (event: { readonly data: WorkerCommand }) => void,
+  ): void
+  postMessage(report: WorkerReport, options: object): void
 }
 
 const scope = globalThis as unknown as WorkerScope
 
 /** Events are reported at least this often. */
 const REPORT_MS = 30
-const MOST_STEPS = 2000
+const MAX_STEPS = 2000
 
 /** The current run: an interactive lab or a read-only simulation. */
 let run: Lab | SimulatedRun | undefined
 let last: Promise<void> = Promise.resolve()
-let events: Heard[] = []
+let events: WorkerEvent[] = []
 let reportedAt = 0
 
 scope.addEventListener('message', ({ data }) => {
   last = last
-    .then(() => carryOut(data))
+    .then(() => execute(data))
     .catch((error: unknown) => {
-      tell({ kind: 'failed', why: error instanceof Error ? String(error.stack) : String(error) })
+      post({ kind: 'failed', why: error instanceof Error ? String(error.stack) : String(error) })
     })
 })
 
-function tell(report: Report): void {
+function post(report: WorkerReport): void {
   scope.postMessage(report, {})
 }
 
-async function carryOut(order: Order): Promise<void> {
+async function execute(order: WorkerCommand): Promise<void> {
   reportedAt = performance.now()
   if (order.kind === 'open') return open(order)
   if (run === undefined) throw new Error('The worker received a command before a run was opened')
   if (order.kind === 'play') return playTo(run, order.to)
   if (order.kind === 'step') {
-    for (let steps = 0; steps < MOST_STEPS; steps++) {
+    for (let steps = 0; steps < MAX_STEPS; steps++) {
       const event = await run.step()
       add(event)
       if (event.changes.some(isOfInterest)) break
     }
   } else if (order.kind === 'decode') {
     const content = run instanceof Lab ? run.decode(order.message) : undefined
-    return tell({ kind: 'decoded', message: order.message, content })
+    return post({ kind: 'decoded', message: order.message, content })
   } else if (run instanceof Lab) add(await run.act(order.act))
   report(run.now, true)
 }
 
-async function open(order: Extract<Order, { readonly kind: 'open' }>): Promise<void> {
+async function open(order: Extract<WorkerCommand, { readonly kind: 'open' }>): Promise<void> {
   const { setup, acts, steps, until } = order
   if (setup.simulation !== undefined) {
     run = await SimulatedRun.start(setup.simulation)
@@ -85,7 +88,7 @@ function add(event: LabEvent): void {
 
 function report(now: number, isDone: boolean): void {
   reportedAt = performance.now()
-  tell({ kind: 'played', events, now, isDone })
+  post({ kind: 'played', events, now, isDone })
   events = []
 }
 
