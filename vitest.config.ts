@@ -43,7 +43,7 @@ const ON_WINDOWS_FILES = [
 /** Single files that are too slow for `npm run test:quick`. */
 const SLOW_FILES = [
   'test/broker/coordinator/group/compacted-log.test.ts',
-  'test/broker/handlers/kept-topics.test.ts',
+  'test/broker/handlers/encoded-topic-cache.test.ts',
   'test/broker/raft/quorum.test.ts',
   'test/protocol/api/hostile-bytes.test.ts',
   'test/protocol/api/round-trip.test.ts',

@@ -32,7 +32,7 @@ import { transactionCoordinator } from './assembly/transactions.ts'
 import type { ConfigLayers } from '../config/layers.ts'
 import { METADATA_VERSION } from './controller/features.ts'
 import type { Metadata } from './controller/metadata.ts'
-import { Dispatch } from './handlers/dispatch.ts'
+import { RequestDispatcher } from './handlers/dispatch.ts'
 import {
   GROUP_METADATA_TOPIC,
   SHARE_GROUP_STATE_TOPIC,
@@ -268,7 +268,7 @@ function replacedLine(id: number): string {
 
 function serverOf({ env, node, metadata }: Broker, options: BrokerOptions): RequestServer {
   const { groups } = node
-  const dispatch = new Dispatch(node, requestTrace(env.log), options.interceptor)
+  const dispatch = new RequestDispatcher(node, requestTrace(env.log), options.interceptor)
   return {
     layers: () => node.configLayers(),
     image: () => metadata.image(),

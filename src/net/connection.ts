@@ -11,14 +11,14 @@ import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../base/deadlines.ts'
 import { MalformedFrame } from '../../protocol/wire/reader.ts'
-import type { Asked } from './asked.ts'
+import type { RequestStats } from './request-stats.ts'
 import type { BufferPool } from './buffer-pool.ts'
 import type { FlushQueue } from './flush-queue.ts'
-import { FrameCutter, recognise } from './frames.ts'
+import { FrameSplitter, describeProtocol } from './frames.ts'
 import type { Heartbeats } from './heartbeats.ts'
 import type { Socket, SocketEvents } from './network.ts'
 import type { PeerLog } from './peer-log.ts'
-import type { Holder, ReceiveBudget } from './receive-budget.ts'
+import type { BudgetHolder, ReceiveBudget } from './receive-budget.ts'
 import { ReplyQueue } from './reply-queue.ts'
 import { ReplySlot } from './reply-slot.ts'
 import { ANONYMOUS, type Principal, type Session } from './session.ts'
@@ -36,7 +36,7 @@ const HALF_CLOSED_MS = 100
  * megabytes at once, and without a limit all their responses would pile up in memory while other
  * connections wait.
  */
-const MAX_STARTS_PER_TURN = 256
+const MAX_STARTS_PER_TICK = 256
 
 /**
  * The state of a request when its handler returns. 'answered' means that its slot is complete.
@@ -94,7 +94,7 @@ export interface ConnectionContext {
  */
 type State = 'open' | 'peer-ended' | 'stopping' | 'ending' | 'closed'
 
-export class Connection implements SocketEvents, Holder {
+export class Connection implements SocketEvents, BudgetHolder {
   readonly socket: Socket
   readonly listenerName: string
   /** The client ID from the latest request header. */
@@ -111,12 +111,12 @@ export class Connection implements SocketEvents, Holder {
   /** The monotonic time when bytes were last received or sent. */
   lastActiveMs: number
   /** Statistics for each API that the connection has used, if telemetry is on (src/telemetry/). */
-  readonly asked: Asked[] = []
+  readonly asked: RequestStats[] = []
   readonly #context: ConnectionContext
-  readonly #cutter: FrameCutter
+  readonly #splitter: FrameSplitter
   #state: State = 'open'
   readonly #replies = new ReplyQueue<Connection>()
-  #startsInTurn = 0
+  #startsInTick = 0
   /** The number of pending requests whose order is fixed. */
   #fixedPending = 0
   /** The pending request that blocks all later requests. */
@@ -135,14 +135,14 @@ export class Connection implements SocketEvents, Holder {
   #idle: Deadline | null = null
   #linger: Deadline | null = null
   /** The deadline for parked requests after the peer has half-closed the connection. */
-  #patience: Deadline | null = null
+  #halfCloseTimeout: Deadline | null = null
   #whenClosed: ((connection: Connection) => void)[] = []
 
   constructor(socket: Socket, listenerName: string, context: ConnectionContext) {
     this.socket = socket
     this.listenerName = listenerName
     this.#context = context
-    this.#cutter = new FrameCutter(context.pool, context.limits.maxFrameBytes)
+    this.#splitter = new FrameSplitter(context.pool, context.limits.maxFrameBytes)
     this.lastActiveMs = context.clock.monotonic()
     this.#armIdle()
   }
@@ -181,7 +181,7 @@ export class Connection implements SocketEvents, Holder {
    * instead.
    */
   keepMemory(view: Uint8Array): { readonly byteLength: number; release(): void } | undefined {
-    const buffer = this.#cutter.giveAway(view)
+    const buffer = this.#splitter.giveAway(view)
     if (buffer === undefined) return undefined
     const { pool } = this.#context
     return { byteLength: buffer.length, release: () => pool.give(buffer) }
@@ -189,7 +189,7 @@ export class Connection implements SocketEvents, Holder {
 
   /** Sets the maximum request size, which is lower before authentication than after it. */
   limitFrames(maxBytes: number): void {
-    this.#cutter.maxFrameBytes = maxBytes
+    this.#splitter.maxFrameBytes = maxBytes
   }
 
   /**
@@ -216,7 +216,7 @@ export class Connection implements SocketEvents, Holder {
   refuse(reason: string): void {
     if (!this.isServing()) return
     this.#logClosing(reason)
-    this.#letGo()
+    this.#releaseResources()
     this.socket.destroy()
   }
 
@@ -226,7 +226,7 @@ export class Connection implements SocketEvents, Holder {
     if (this.#state !== 'open' && this.#state !== 'peer-ended') return
     this.lastActiveMs = this.#context.clock.monotonic()
     try {
-      this.#cutter.offer(chunk)
+      this.#splitter.offer(chunk)
       this.#pump()
     } catch (error) {
       this.#failed(error)
@@ -244,7 +244,7 @@ export class Connection implements SocketEvents, Holder {
   ended(): void {
     if (this.#state !== 'open') return
     this.#state = 'peer-ended'
-    if (this.#replies.hasParked()) this.#armPatience()
+    if (this.#replies.hasParked()) this.#armHalfCloseTimeout()
     this.#enlist()
   }
 
@@ -254,7 +254,7 @@ export class Connection implements SocketEvents, Holder {
       const line = `connection ${this.describe()}: ${error.message}`
       this.#context.log.line('debug', this.socket.remote.host, line)
     }
-    if (this.isServing()) this.#letGo()
+    if (this.isServing()) this.#releaseResources()
     this.#state = 'closed'
     this.#context.heartbeats.closed(this)
     if (this.#linger !== null) this.#context.deadlines.cancel(this.#linger)
@@ -288,7 +288,7 @@ export class Connection implements SocketEvents, Holder {
    */
   flush(): void {
     this.#isEnlisted = false
-    this.#startsInTurn = 0
+    this.#startsInTick = 0
     if (!this.isServing()) return
     try {
       this.#sendReady()
@@ -312,9 +312,9 @@ export class Connection implements SocketEvents, Holder {
       this.#isPumping = false
     }
     if (!this.isServing()) return
-    if (this.#state === 'stopping') this.#cutter.drop()
-    else this.#cutter.keep()
-    this.#countHeld(this.#cutter.heldBytes())
+    if (this.#state === 'stopping') this.#splitter.drop()
+    else this.#splitter.keep()
+    this.#countHeld(this.#splitter.heldBytes())
     this.#updateReading()
     this.#endWhenServed()
   }
@@ -326,18 +326,18 @@ export class Connection implements SocketEvents, Holder {
   #startNext(): boolean {
     this.#isStalled = !this.#mayStart()
     if (this.#isStalled) return false
-    const cut = this.#cutter.next()
+    const cut = this.#splitter.next()
     if (cut === 'more') return false
     if (cut === 'refused') {
       this.#refuseBytes()
       return false
     }
-    const { buffer, start, end } = this.#cutter
+    const { buffer, start, end } = this.#splitter
     if (this.#fixedPending > 0 && !isProduce(buffer, start, end)) {
       this.#isStalled = true
       return false
     }
-    this.#cutter.consume()
+    this.#splitter.consume()
     this.#start(buffer, start, end)
     return this.#state === 'open' || this.#state === 'peer-ended'
   }
@@ -348,7 +348,7 @@ export class Connection implements SocketEvents, Holder {
     if (this.#blockedBy !== null) return false
     if (this.#fixedPending >= limits.maxPendingRequests) return false
     if (this.socket.unsent + this.#replies.readyBytes() > limits.maxUnsentBytes) return false
-    if (this.#startsInTurn >= MAX_STARTS_PER_TURN) {
+    if (this.#startsInTick >= MAX_STARTS_PER_TICK) {
       this.#enlist()
       return false
     }
@@ -358,7 +358,7 @@ export class Connection implements SocketEvents, Holder {
   #start(buffer: Buffer, start: number, end: number): void {
     const slot = new ReplySlot<Connection>(this)
     this.#replies.add(slot)
-    this.#startsInTurn++
+    this.#startsInTick++
     const started = this.#run(slot, buffer, start, end)
     if (slot.state !== 'waiting' || !this.isServing()) return
     assert(started !== 'answered', 'a request that is reported as answered must have a response')
@@ -367,7 +367,7 @@ export class Connection implements SocketEvents, Holder {
       this.#fixedPending++
     } else {
       this.#blockedBy = slot
-      if (this.#state === 'peer-ended') this.#armPatience()
+      if (this.#state === 'peer-ended') this.#armHalfCloseTimeout()
     }
   }
 
@@ -398,15 +398,15 @@ export class Connection implements SocketEvents, Holder {
   }
 
   #refuseBytes(): void {
-    const first = this.#cutter.firstBytes()
-    const known = recognise(first)
+    const first = this.#splitter.firstBytes()
+    const known = describeProtocol(first)
     const { maxFrameBytes } = this.#context.limits
     const what =
       known ??
       `a request with an invalid size of ${first.readInt32BE(0)} bytes (expected 0 to ` +
         `${maxFrameBytes})`
     this.#logClosing(`the client sent ${what}`)
-    this.#cutter.drop()
+    this.#splitter.drop()
     this.#state = 'stopping'
     this.#enlist()
   }
@@ -434,7 +434,7 @@ export class Connection implements SocketEvents, Holder {
 
   #end(): void {
     const { clock, deadlines } = this.#context
-    this.#letGo()
+    this.#releaseResources()
     this.#linger = deadlines.set(clock.monotonic() + LINGER_MS, () => this.socket.destroy())
     this.socket.end()
   }
@@ -467,11 +467,11 @@ export class Connection implements SocketEvents, Holder {
    * sending, it can still receive prompt responses. If it is gone, its parked requests must be
    * dropped.
    */
-  #armPatience(): void {
-    if (this.#patience !== null) return
+  #armHalfCloseTimeout(): void {
+    if (this.#halfCloseTimeout !== null) return
     const { clock, deadlines } = this.#context
-    this.#patience = deadlines.set(clock.monotonic() + HALF_CLOSED_MS, () => {
-      this.#patience = null
+    this.#halfCloseTimeout = deadlines.set(clock.monotonic() + HALF_CLOSED_MS, () => {
+      this.#halfCloseTimeout = null
       if (!this.isServing()) return
       this.#blockedBy = null
       this.#replies.abandonParked()
@@ -491,19 +491,19 @@ export class Connection implements SocketEvents, Holder {
     this.#idle = deadlines.set(this.lastActiveMs + limits.maxIdleMs, () => {
       if (clock.monotonic() - this.lastActiveMs < limits.maxIdleMs) this.#armIdle()
       else if (this.isServing()) {
-        this.#letGo()
+        this.#releaseResources()
         this.socket.destroy()
       }
     })
   }
 
   /** Releases the connection's timers and buffers, and abandons its pending requests. */
-  #letGo(): void {
+  #releaseResources(): void {
     this.#state = 'ending'
     if (this.#idle !== null) this.#context.deadlines.cancel(this.#idle)
-    if (this.#patience !== null) this.#context.deadlines.cancel(this.#patience)
+    if (this.#halfCloseTimeout !== null) this.#context.deadlines.cancel(this.#halfCloseTimeout)
     if (this.#unmute !== null) this.#context.deadlines.cancel(this.#unmute)
-    this.#cutter.drop()
+    this.#splitter.drop()
     this.#countHeld(0)
     this.#blockedBy = null
     this.#replies.abandonAll()

@@ -11,11 +11,11 @@ const PREFIX = 4
  * Once a peer has sent a frame of some size, the next buffer is allocated at that size immediately,
  * up to this limit.
  */
-const MOST_TRUSTED_BYTES = 2 * 1024 * 1024
+const MAX_PREALLOCATED_BYTES = 2 * 1024 * 1024
 
-export type Cut = 'frame' | 'more' | 'refused'
+export type SplitResult = 'frame' | 'more' | 'refused'
 
-export class FrameCutter {
+export class FrameSplitter {
   /**
    * After next() returns 'frame', buffer[start..end) holds the frame without its length prefix. The
    * bytes stay valid until the next call of next(), offer() or keep().
@@ -33,7 +33,7 @@ export class FrameCutter {
   #held: Buffer | null = null
   #heldFrom = 0
   #heldTo = 0
-  /** The size of the largest frame so far, up to MOST_TRUSTED_BYTES. */
+  /** The size of the largest frame so far, up to MAX_PREALLOCATED_BYTES. */
   #trustedBytes = 0
   /** The end position of the frame that next() found, or -1 if there is none. */
   #foundEnd = -1
@@ -58,7 +58,7 @@ export class FrameCutter {
    * 'refused' if the length is negative or above the limit, and firstBytes() then shows what was
    * received.
    */
-  next(): Cut {
+  next(): SplitResult {
     if (this.#foundEnd >= 0) return 'frame'
     if (this.#heldTo === this.#heldFrom) {
       this.#releaseHeld()
@@ -134,7 +134,7 @@ export class FrameCutter {
     this.#releaseHeld()
   }
 
-  #nextInChunk(): Cut {
+  #nextInChunk(): SplitResult {
     const left = this.#chunk.length - this.#chunkFrom
     if (left < PREFIX) return 'more'
     const length = this.#chunk.readInt32BE(this.#chunkFrom)
@@ -143,7 +143,7 @@ export class FrameCutter {
     return this.#found(this.#chunk, this.#chunkFrom, length)
   }
 
-  #nextInHeld(): Cut {
+  #nextInHeld(): SplitResult {
     if (this.heldBytes() < PREFIX) this.#appendToHeld(PREFIX - this.heldBytes(), 0)
     if (this.heldBytes() < PREFIX) return 'more'
     const length = this.#held!.readInt32BE(this.#heldFrom)
@@ -154,9 +154,9 @@ export class FrameCutter {
     return this.#found(this.#held!, this.#heldFrom, length)
   }
 
-  #found(buffer: Buffer, from: number, length: number): Cut {
+  #found(buffer: Buffer, from: number, length: number): SplitResult {
     const whole = PREFIX + length
-    if (whole > this.#trustedBytes) this.#trustedBytes = Math.min(whole, MOST_TRUSTED_BYTES)
+    if (whole > this.#trustedBytes) this.#trustedBytes = Math.min(whole, MAX_PREALLOCATED_BYTES)
     this.buffer = buffer
     this.start = from + PREFIX
     this.end = this.start + length
@@ -214,7 +214,7 @@ export class FrameCutter {
  * Describes the protocol of a non-Kafka peer from its first bytes. Returns undefined if it is not
  * recognized.
  */
-export function recognise(firstBytes: Buffer): string | undefined {
+export function describeProtocol(firstBytes: Buffer): string | undefined {
   if (firstBytes.length >= 3 && firstBytes[0] === 0x16 && firstBytes[1] === 0x03) {
     return 'a TLS client hello (this listener is plaintext)'
   }

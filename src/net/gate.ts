@@ -4,7 +4,7 @@
 // protocol.
 import type { Clock } from '../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../base/deadlines.ts'
-import type { ConnectionCount, Occupant, Waiting } from './connection-count.ts'
+import type { ConnectionLimiter, CountedConnection, WaitingClient } from './connection-limiter.ts'
 import type { Socket, SocketEvents } from './network.ts'
 import type { PeerLog } from './peer-log.ts'
 
@@ -19,7 +19,7 @@ export interface Admission {
 export interface GateOptions {
   /** The listener name as in `listeners`, such as PLAINTEXT or CONTROLLER. */
   readonly name: string
-  readonly count: ConnectionCount
+  readonly count: ConnectionLimiter
   /** Applies the rate limits. Called once for each connection that gets a slot. */
   readonly pace?: (host: string) => Admission
   readonly context: { readonly clock: Clock; readonly deadlines: Deadlines; readonly log: PeerLog }
@@ -36,7 +36,7 @@ export class Gate {
   #isClosed = false
 
   /** `occupants` is the live set of connections that are being served. */
-  constructor(options: GateOptions, occupants: ReadonlySet<Occupant>, serve: Serve) {
+  constructor(options: GateOptions, occupants: ReadonlySet<CountedConnection>, serve: Serve) {
     this.#options = options
     this.#serve = serve
     options.count.watch(options.name, occupants)
@@ -51,7 +51,7 @@ export class Gate {
     const { count, name } = this.#options
     const denial = count.enter(socket.remote.host, name)
     if (denial === undefined) return this.#enter(socket)
-    const waiting = denial.isPassing ? this.#awaitPlace(socket) : undefined
+    const waiting = denial.isTemporary ? this.#awaitSlot(socket) : undefined
     if (waiting === undefined) this.#logRefusal(socket, denial.reason)
     return waiting
   }
@@ -74,20 +74,20 @@ export class Gate {
       left()
     })
     const time: Deadline = context.deadlines.set(context.clock.monotonic() + waitMs, () => {
-      if (this.#mayGoOn(socket, refusal)) events.receiver = this.#serve(socket, left)
+      if (this.#endWait(socket, refusal)) events.receiver = this.#serve(socket, left)
     })
     return events
   }
 
   /** Queues the socket for a connection slot. Returns undefined if the queue is full. */
-  #awaitPlace(socket: Socket): SocketEvents | undefined {
+  #awaitSlot(socket: Socket): SocketEvents | undefined {
     const { count, name } = this.#options
     const { host } = socket.remote
-    const client: Waiting = {
+    const client: WaitingClient = {
       host,
       listener: name,
       called: (refusal) => {
-        if (this.#mayGoOn(socket, refusal)) events.receiver = this.#enter(socket)
+        if (this.#endWait(socket, refusal)) events.receiver = this.#enter(socket)
         else if (refusal === undefined) count.leave(host, name)
       },
     }
@@ -97,24 +97,24 @@ export class Gate {
   }
 
   /** Pauses the socket. `gone` is called if it closes before it has a receiver. */
-  #hold(socket: Socket, gone: () => void): LateEvents {
+  #hold(socket: Socket, gone: () => void): DeferredEvents {
     this.#held.add(socket)
     socket.pause()
-    return new LateEvents(socket, () => {
+    return new DeferredEvents(socket, () => {
       this.#held.delete(socket)
       gone()
     })
   }
 
   /** Ends a socket's wait. Returns false if the socket was closed instead of resumed. */
-  #mayGoOn(socket: Socket, refusal: string | undefined): boolean {
+  #endWait(socket: Socket, refusal: string | undefined): boolean {
     this.#held.delete(socket)
     if (refusal !== undefined) this.#logRefusal(socket, refusal)
-    const mayGoOn = refusal === undefined && !this.#isClosed
+    const isAdmitted = refusal === undefined && !this.#isClosed
     // Resume before the receiver gets the socket, because the receiver may pause it again.
-    if (mayGoOn) socket.resume()
+    if (isAdmitted) socket.resume()
     else socket.destroy()
-    return mayGoOn
+    return isAdmitted
   }
 
   #logRefusal({ remote: { host } }: Socket, reason: string): void {
@@ -127,7 +127,7 @@ export class Gate {
 }
 
 /** Forwards socket events to a receiver that is created later. */
-class LateEvents implements SocketEvents {
+class DeferredEvents implements SocketEvents {
   receiver: SocketEvents | undefined
   readonly #socket: Socket
   readonly #goneBefore: () => void

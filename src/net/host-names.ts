@@ -7,11 +7,11 @@ import type { Network } from './network.ts'
 /**
  * A name that is still in use is resolved again after this long, because its addresses may change.
  */
-const FRESH_MS = 60_000
+const REFRESH_MS = 60_000
 /** The maximum time that startup waits for DNS. */
-const PATIENCE_MS = 5000
+const STARTUP_TIMEOUT_MS = 5000
 /** The maximum number of cached names. The oldest entry is evicted first. */
-const MOST_NAMES = 10_000
+const MAX_NAMES = 10_000
 
 export interface HostNamesOptions {
   readonly clock: Clock
@@ -63,7 +63,7 @@ export class HostNames {
 
   /**
    * Resolves the names before a connection needs them. Settles when all lookups have completed, or
-   * after PATIENCE_MS.
+   * after STARTUP_TIMEOUT_MS.
    */
   async prepare(limits: HostLimits): Promise<void> {
     const names = Array.from(this.#sort(limits).names.keys(), (name) => this.#fresh(name))
@@ -73,7 +73,7 @@ export class HostNames {
     if (answers.length === 0) return
     const { clock } = this.#options
     await new Promise<void>((resolve) => {
-      const late = clock.at(clock.monotonic() + PATIENCE_MS, resolve)
+      const late = clock.at(clock.monotonic() + STARTUP_TIMEOUT_MS, resolve)
       void Promise.all(answers).then(() => {
         late.cancel()
         resolve()
@@ -82,10 +82,10 @@ export class HostNames {
   }
 
   /** Checks whether a name currently resolves. The callback is called once, never synchronously. */
-  exists(name: string, told: (isFound: boolean) => void): void {
+  exists(name: string, onResult: (isFound: boolean) => void): void {
     const known = this.#remembered(name)
     if (known.waiting === undefined) this.#ask(name, known)
-    known.waiting!.push(told)
+    known.waiting!.push(onResult)
   }
 
   #sort(limits: HostLimits): Sorted {
@@ -103,7 +103,7 @@ export class HostNames {
 
   #fresh(name: string): Name {
     const known = this.#remembered(name)
-    const isOld = this.#options.clock.monotonic() - known.askedAt >= FRESH_MS
+    const isOld = this.#options.clock.monotonic() - known.askedAt >= REFRESH_MS
     if (!isOld || known.waiting !== undefined) return known
     const isFirst = known.addresses === undefined
     this.#ask(name, known)
@@ -120,7 +120,7 @@ export class HostNames {
   #remembered(name: string): Name {
     let known = this.#names.get(name)
     if (known !== undefined) return known
-    if (this.#names.size >= MOST_NAMES) this.#names.delete(this.#names.keys().next().value!)
+    if (this.#names.size >= MAX_NAMES) this.#names.delete(this.#names.keys().next().value!)
     known = { addresses: undefined, askedAt: -Infinity, waiting: undefined }
     this.#names.set(name, known)
     return known
@@ -136,7 +136,7 @@ export class HostNames {
       // Keep the old addresses if the lookup fails, so that a DNS outage does not lift a limit.
       if (found.length > 0) known.addresses = found.flatMap((text) => literalAddress(text) ?? [])
       known.addresses ??= []
-      for (const told of waiting) told(found.length > 0)
+      for (const onResult of waiting) onResult(found.length > 0)
     }
     if (network.resolve === undefined) clock.endOfTurn(() => answered([]))
     else network.resolve(name, answered)

@@ -8,11 +8,11 @@ import type { Alarm, Clock } from '../../base/clock.ts'
  * Above this limit, the connection that has been idle the longest is closed. If none is idle, the
  * new one is closed.
  */
-export const MOST_HTTP_CONNECTIONS = 1024
+export const MAX_HTTP_CONNECTIONS = 1024
 /** The timeout for all headers of a request, and for each gap in its body. */
-const PATIENCE_MS = 30_000
+const READ_TIMEOUT_MS = 30_000
 /** The timeout for a whole request body, even if bytes keep arriving. */
-const BODY_MS = 300_000
+const BODY_TIMEOUT_MS = 300_000
 
 export interface HttpOptions {
   readonly clock: Clock
@@ -23,8 +23,8 @@ export interface HttpOptions {
    * complete.
    */
   readonly isStream?: ((request: IncomingMessage) => boolean) | undefined
-  /** Default: MOST_HTTP_CONNECTIONS. */
-  readonly mostConnections?: number
+  /** Default: MAX_HTTP_CONNECTIONS. */
+  readonly maxConnections?: number
 }
 
 type Socket = IncomingMessage['socket']
@@ -33,7 +33,7 @@ type Socket = IncomingMessage['socket']
 export function httpServer(options: HttpOptions, serve: RequestListener): Server {
   const connections = new HttpConnections(options)
   // With `keepsIdle`, Node's own timeout covers headers that stall on an idle connection.
-  const ofIdle = { keepAliveTimeout: 0, headersTimeout: PATIENCE_MS }
+  const ofIdle = { keepAliveTimeout: 0, headersTimeout: READ_TIMEOUT_MS }
   const server = createServer(options.keepsIdle === true ? ofIdle : {}, (request, response) => {
     response.once('close', connections.begin(request))
     if (toOriginForm(request)) return serve(request, response)
@@ -83,7 +83,7 @@ class HttpConnections {
     socket.once('close', () => this.#forget(socket))
     this.#open.set(socket, 0)
     this.#awaitRequest(socket, true)
-    if (this.#open.size <= (this.#options.mostConnections ?? MOST_HTTP_CONNECTIONS)) return
+    if (this.#open.size <= (this.#options.maxConnections ?? MAX_HTTP_CONNECTIONS)) return
     const oldest = this.#waiting.keys().next().value!
     this.#forget(oldest)
     oldest.destroy()
@@ -101,9 +101,10 @@ class HttpConnections {
     const beganAt = clock.monotonic()
     let body: Alarm
     const watch = (bytesBefore: number): void => {
-      body = clock.at(clock.monotonic() + PATIENCE_MS, () => {
+      body = clock.at(clock.monotonic() + READ_TIMEOUT_MS, () => {
         if (request.complete || this.#options.isStream?.(request) === true) return
-        const isLate = socket.bytesRead === bytesBefore || clock.monotonic() - beganAt >= BODY_MS
+        const isLate =
+          socket.bytesRead === bytesBefore || clock.monotonic() - beganAt >= BODY_TIMEOUT_MS
         if (isLate) socket.destroy()
         else watch(socket.bytesRead)
       })
@@ -129,7 +130,7 @@ class HttpConnections {
   #awaitRequest(socket: Socket, isLimited: boolean): void {
     const { clock } = this.#options
     const close = (): void => void socket.destroy()
-    const end = isLimited ? clock.at(clock.monotonic() + PATIENCE_MS, close) : undefined
+    const end = isLimited ? clock.at(clock.monotonic() + READ_TIMEOUT_MS, close) : undefined
     this.#waiting.set(socket, end)
   }
 

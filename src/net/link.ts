@@ -85,8 +85,8 @@ export class Link {
    * Closes the connection and fails the pending requests. A later call reconnects only if the
    * argument is false.
    */
-  close(forGood = true): void {
-    this.#isClosed ||= forGood
+  close(permanently = true): void {
+    this.#isClosed ||= permanently
     this.#peer?.close()
   }
 

@@ -260,11 +260,11 @@ class MemorySocket implements Socket {
     this.#isScheduled = true
     this.#clock.endOfTurn(() => {
       this.#isScheduled = false
-      this.#turn()
+      this.#tick()
     })
   }
 
-  #turn(): void {
+  #tick(): void {
     if (this.#isClosed) return
     this.#deliver()
     if (this.#isClosed) return

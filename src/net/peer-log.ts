@@ -6,7 +6,7 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 export type LogLine = (level: LogLevel, line: string) => void
 
 /** A client whose connection was rejected, or closed because of its behavior. */
-export interface TurnedAway {
+export interface RejectedClient {
   readonly host: string
   readonly clientId: string | null
   /** The software name and version from ApiVersions. */
@@ -26,7 +26,7 @@ interface Window {
 export class PeerLog {
   readonly #clock: Clock
   readonly #log: LogLine
-  readonly #heard: ((client: TurnedAway) => void) | undefined
+  readonly #onRejected: ((client: RejectedClient) => void) | undefined
   /**
    * The rate limit window of each address, ordered by start time so that the oldest is evicted
    * first.
@@ -34,15 +34,15 @@ export class PeerLog {
   readonly #windows = new Map<string, Window>()
 
   /** The callback is called for every rejected client, even if the log line is suppressed. */
-  constructor(clock: Clock, log: LogLine, heard?: (client: TurnedAway) => void) {
+  constructor(clock: Clock, log: LogLine, onRejected?: (client: RejectedClient) => void) {
     this.#clock = clock
     this.#log = log
-    this.#heard = heard
+    this.#onRejected = onRejected
   }
 
   /** Reports a rejected client and logs `line` as a warning. */
-  turnedAway(client: TurnedAway, line: string): void {
-    this.#heard?.(client)
+  turnedAway(client: RejectedClient, line: string): void {
+    this.#onRejected?.(client)
     this.line('warn', client.host, line)
   }
 

@@ -19,7 +19,7 @@ import type { Part } from '../../protocol/wire/part.ts'
 import { Reader } from '../../protocol/wire/reader.ts'
 import { Writer } from '../../protocol/wire/writer.ts'
 import type { BufferPool } from './buffer-pool.ts'
-import { FrameCutter } from './frames.ts'
+import { FrameSplitter } from './frames.ts'
 import type { Address, Network, Socket, SocketEvents } from './network.ts'
 
 export type PeerErrorCode =
@@ -93,7 +93,7 @@ type State = 'new' | 'connecting' | 'open' | 'closed'
 export class Peer implements SocketEvents {
   readonly address: Address
   readonly #options: PeerOptions
-  readonly #cutter: FrameCutter
+  readonly #splitter: FrameSplitter
   readonly #writer = new Writer(8 * 1024)
   readonly #reader = new Reader(Buffer.alloc(0))
   #state: State = 'new'
@@ -110,7 +110,7 @@ export class Peer implements SocketEvents {
   constructor(options: PeerOptions) {
     this.#options = options
     this.address = options.address
-    this.#cutter = new FrameCutter(options.pool, options.maxFrameBytes)
+    this.#splitter = new FrameSplitter(options.pool, options.maxFrameBytes)
   }
 
   state(): State {
@@ -179,18 +179,18 @@ export class Peer implements SocketEvents {
 
   bytes(chunk: Buffer): void {
     if (this.#state !== 'open') return
-    this.#cutter.offer(chunk)
+    this.#splitter.offer(chunk)
     for (;;) {
-      const cut = this.#cutter.next()
+      const cut = this.#splitter.next()
       if (cut === 'refused')
         this.#fail('MALFORMED_REPLY', 'received a response with an invalid size')
       if (cut !== 'frame') break
-      const { buffer, start, end } = this.#cutter
-      this.#cutter.consume()
+      const { buffer, start, end } = this.#splitter
+      this.#splitter.consume()
       this.#replied(buffer, start, end)
       if (this.state() !== 'open') return
     }
-    if (this.state() === 'open') this.#cutter.keep()
+    if (this.state() === 'open') this.#splitter.keep()
   }
 
   drained(): void {
@@ -315,7 +315,7 @@ export class Peer implements SocketEvents {
     const { deadlines, clock } = this.#options
     if (this.#connectDeadline !== null) deadlines.cancel(this.#connectDeadline)
     this.#socket?.destroy()
-    this.#cutter.drop()
+    this.#splitter.drop()
     this.#unsent = []
     const error = this.#error(code, message, cause)
     const pending = this.#pending.splice(0)

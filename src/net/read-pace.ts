@@ -7,12 +7,12 @@
  * A background read that is at most this slow counts as a cache hit. The time includes the switch
  * to another thread.
  */
-const QUICK_LATER_MS = 0.5
+const FAST_ASYNC_READ_MS = 0.5
 /** A read on the event loop that is slower than this counts as a cache miss. */
-const QUICK_NOW_MS = 0.25
-const FEWEST_QUICK = 8
+const FAST_SYNC_READ_MS = 0.25
+const MIN_FAST_READS = 8
 /** With pieces of 256 KB, this many reads cover one gigabyte. */
-const MOST_QUICK = 4096
+const MAX_FAST_READS = 4096
 
 export class ReadPace {
   /**
@@ -20,7 +20,7 @@ export class ReadPace {
    * be fast.
    */
   #quick = 0
-  #wanted = FEWEST_QUICK
+  #wanted = MIN_FAST_READS
 
   /** Whether the next read is likely to be fast. */
   isQuick(): boolean {
@@ -29,7 +29,7 @@ export class ReadPace {
 
   /** Records the duration of a background read. */
   later(ms: number): void {
-    this.#quick = ms <= QUICK_LATER_MS ? this.#quick + 1 : 0
+    this.#quick = ms <= FAST_ASYNC_READ_MS ? this.#quick + 1 : 0
   }
 
   /**
@@ -37,8 +37,8 @@ export class ReadPace {
    * required before the next.
    */
   now(ms: number): void {
-    if (ms <= QUICK_NOW_MS) return
+    if (ms <= FAST_SYNC_READ_MS) return
     this.#quick = 0
-    this.#wanted = Math.min(this.#wanted * 4, MOST_QUICK)
+    this.#wanted = Math.min(this.#wanted * 4, MAX_FAST_READS)
   }
 }

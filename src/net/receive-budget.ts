@@ -10,7 +10,7 @@ import type { Clock } from '../../base/clock.ts'
  */
 const SMALL_BYTES = 64 * 1024
 
-export interface Holder {
+export interface BudgetHolder {
   /** Called when the connection should check again whether it may read. */
   mayReadAgain(): void
   /**
@@ -29,10 +29,10 @@ export class ReceiveBudget {
   readonly #clock: Clock
   readonly #deadlines: Deadlines
   readonly #limits: ReceiveBudgetLimits
-  readonly #waiting = new Set<Holder>()
+  readonly #waiting = new Set<BudgetHolder>()
   #bytes = 0
-  #favoured: Holder | null = null
-  #patience: Deadline | null = null
+  #favoured: BudgetHolder | null = null
+  #timeout: Deadline | null = null
 
   constructor(clock: Clock, deadlines: Deadlines, limits: ReceiveBudgetLimits) {
     this.#clock = clock
@@ -41,7 +41,7 @@ export class ReceiveBudget {
   }
 
   /** Records that the bytes buffered by `holder` changed from `before` to `after`. */
-  changed(holder: Holder, before: number, after: number): void {
+  changed(holder: BudgetHolder, before: number, after: number): void {
     const wasOver = this.isOver()
     this.#bytes += after - before
     const finished = after < before && holder === this.#favoured
@@ -54,13 +54,13 @@ export class ReceiveBudget {
    * Whether a connection that buffers `held` bytes may read more. If not, it is notified later
    * through `mayReadAgain`.
    */
-  mayRead(holder: Holder, held: number): boolean {
+  mayRead(holder: BudgetHolder, held: number): boolean {
     if (!this.isOver() || held < SMALL_BYTES || holder === this.#favoured) return true
     if (this.#favoured === null) {
       this.#favoured = holder
       this.#waiting.delete(holder)
       const until = this.#clock.monotonic() + this.#limits.patienceMs
-      this.#patience = this.#deadlines.set(until, () => holder.tooSlow())
+      this.#timeout = this.#deadlines.set(until, () => holder.tooSlow())
       return true
     }
     this.#waiting.add(holder)
@@ -80,8 +80,8 @@ export class ReceiveBudget {
   }
 
   #unfavour(): void {
-    if (this.#patience !== null) this.#deadlines.cancel(this.#patience)
-    this.#patience = null
+    if (this.#timeout !== null) this.#deadlines.cancel(this.#timeout)
+    this.#timeout = null
     this.#favoured = null
   }
 

@@ -63,5 +63,5 @@ export interface Session {
    * Processes one token from the client. The callback is called once, possibly before this method
    * returns.
    */
-  authenticate(token: Uint8Array, told: (outcome: LoginOutcome) => void): void
+  authenticate(token: Uint8Array, onOutcome: (outcome: LoginOutcome) => void): void
 }

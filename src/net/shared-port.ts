@@ -4,7 +4,7 @@ import type { Listening, Network, Socket, SocketEvents } from './network.ts'
 
 export type Accept = Parameters<Network['listen']>[1]
 
-export interface Porter {
+export interface ConnectionRouter {
   /**
    * Resolves to the accept callback of the broker that takes the connection, or to undefined for
    * the broker that listens on the port. If it rejects, the connection is closed.
@@ -13,12 +13,12 @@ export interface Porter {
   left(socket: Socket): void
 }
 
-/** Wraps `inner` so that its listeners ask `porter` where to route each connection. */
-export function sharedPorts(inner: Network, porter: Porter): Network {
+/** Wraps `inner` so that its listeners ask `router` where to route each connection. */
+export function sharedPorts(inner: Network, router: ConnectionRouter): Network {
   return {
     ...(inner.resolve !== undefined && { resolve: inner.resolve.bind(inner) }),
     listen: (address, accept, tls): Promise<Listening> =>
-      inner.listen(address, (socket) => new Arrival(socket, accept, porter), tls),
+      inner.listen(address, (socket) => new RoutedConnection(socket, accept, router), tls),
     connect: (address, events, connected, tls) => inner.connect(address, events, connected, tls),
   }
 }
@@ -56,17 +56,17 @@ export function keptPorts(inner: Network): Network & { release(): Promise<void> 
   }
 }
 
-class Arrival implements SocketEvents {
+class RoutedConnection implements SocketEvents {
   readonly #socket: Socket
-  readonly #porter: Porter
+  readonly #router: ConnectionRouter
   #broker: SocketEvents | undefined
   #isClosed = false
 
-  constructor(socket: Socket, accept: Accept, porter: Porter) {
+  constructor(socket: Socket, accept: Accept, router: ConnectionRouter) {
     this.#socket = socket
-    this.#porter = porter
+    this.#router = router
     socket.pause()
-    void porter.arrived(socket).then(
+    void router.arrived(socket).then(
       (chosen) => this.#pass(chosen ?? accept),
       () => socket.destroy(),
     )
@@ -95,7 +95,7 @@ class Arrival implements SocketEvents {
 
   closed(error: Error | null): void {
     this.#isClosed = true
-    this.#porter.left(this.#socket)
+    this.#router.left(this.#socket)
     this.#broker?.closed(error)
   }
 }

@@ -16,11 +16,11 @@ import {
   SCRATCH_BYTES,
   TLS_SCRATCH_BYTES,
 } from './scratch-socket.ts'
-import { TcpSocket, type TcpSurroundings } from './tcp-socket.ts'
+import { TcpSocket, type TcpSocketContext } from './tcp-socket.ts'
 import type { ClientTls } from './tls-network.ts'
 import type { TlsListening, TlsServer } from './tls-server.ts'
 import { type Secured, TlsSocket } from './tls-socket.ts'
-import { TurnBudget } from './turn-budget.ts'
+import { FileSendBudget } from './file-send-budget.ts'
 
 type Accept = (socket: Socket) => SocketEvents | undefined
 
@@ -53,7 +53,7 @@ class TcpNetwork implements Network {
   readonly hostName = hostname()
   readonly #reading: 'scratch' | 'data'
   readonly #clock: Clock
-  readonly #around: TcpSurroundings
+  readonly #shared: TcpSocketContext
   #scratch: Buffer | null = null
   #tlsScratch: Buffer | null = null
   #nextId = 1
@@ -63,10 +63,10 @@ class TcpNetwork implements Network {
     const clock = options.clock ?? systemClock()
     this.#clock = clock
     const pool = options.pool ?? new BufferPool()
-    this.#around = {
+    this.#shared = {
       pool,
       monotonic: () => clock.monotonic(),
-      turn: new TurnBudget(clock),
+      turn: new FileSendBudget(clock),
       descriptorOf,
     }
   }
@@ -154,7 +154,7 @@ class TcpNetwork implements Network {
     raw.once('error', failed)
     raw.once('connect', () => {
       raw.off('error', failed)
-      socket = new TcpSocket(this.#nextId++, raw, this.#around)
+      socket = new TcpSocket(this.#nextId++, raw, this.#shared)
       socket.attach(events)
       // pause() and resume() take effect from here on.
       socket.begin()
@@ -169,7 +169,7 @@ class TcpNetwork implements Network {
     const moved =
       this.#reading === 'scratch' ? moveToScratch(accepted, { scratch, onBytes }) : undefined
     const raw = moved ?? accepted
-    socket = new TcpSocket(this.#nextId++, raw, this.#around)
+    socket = new TcpSocket(this.#nextId++, raw, this.#shared)
     const events = accept(socket)
     if (events === undefined) {
       raw.on('error', () => undefined)
@@ -207,7 +207,7 @@ class TcpNetwork implements Network {
   #overTls(raw: TLSSocket): TcpSocket {
     // Disable zero-copy: the descriptor belongs to the TCP connection, so a file would be sent
     // unencrypted.
-    return new TcpSocket(this.#nextId++, raw, { ...this.#around, descriptorOf: () => -1 })
+    return new TcpSocket(this.#nextId++, raw, { ...this.#shared, descriptorOf: () => -1 })
   }
 
   #begin(socket: TcpSocket, raw: TLSSocket, events: SocketEvents): void {

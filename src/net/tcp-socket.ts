@@ -10,7 +10,7 @@ import type { BufferPool } from './buffer-pool.ts'
 import type { Address, ReadableRegion, Socket, SocketEvents } from './network.ts'
 import { ReadPace } from './read-pace.ts'
 import { type RegionPiece, RegionReader } from './region-reader.ts'
-import type { TurnBudget } from './turn-budget.ts'
+import type { FileSendBudget } from './file-send-budget.ts'
 
 /**
  * Consecutive parts up to this total size are copied into one buffer, because one small write is
@@ -32,12 +32,12 @@ const SEND_FILE_FROM_BYTES = 64 * 1024
 const PROBE_BYTES = 16 * 1024
 
 /** The components that all sockets of a network share. */
-export interface TcpSurroundings {
+export interface TcpSocketContext {
   readonly pool: BufferPool
   /** Returns the monotonic time in milliseconds, for timing reads. */
   readonly monotonic: () => number
   /** Limits the file bytes that are sent per tick. */
-  readonly turn: TurnBudget
+  readonly turn: FileSendBudget
   /**
    * Returns the descriptor for zero-copy sends, or -1 if the socket transforms its data, as TLS
    * does.
@@ -45,7 +45,7 @@ export interface TcpSurroundings {
   readonly descriptorOf: (socket: NodeSocket) => number
 }
 
-interface Told {
+interface WriteCallback {
   /** The callback runs once this many writes have completed. */
   readonly after: number
   readonly run: () => void
@@ -63,7 +63,7 @@ export class TcpSocket implements Socket {
   readonly #socket: NodeSocket
   readonly #pool: BufferPool
   readonly #monotonic: () => number
-  readonly #turn: TurnBudget
+  readonly #budget: FileSendBudget
   readonly #descriptorOf: (socket: NodeSocket) => number
   #events: SocketEvents | null = null
   #queue: Sending[] = []
@@ -87,14 +87,14 @@ export class TcpSocket implements Socket {
   #writesBegun = 0
   #writesDone = 0
   /** Callbacks that are waiting for their writes to complete. */
-  #untold: Told[] = []
+  #callbacks: WriteCallback[] = []
   /**
    * The number of the pending write that carries a piece of a region, or 0. Nothing else is written
    * until it completes.
    */
   #heldByWrite = 0
   /** True if this tick's budget is used up and the region continues in a later tick. */
-  #awaitsTurn = false
+  #awaitsBudget = false
   #hasBegun = false
   #isPaused = false
   /**
@@ -103,7 +103,7 @@ export class TcpSocket implements Socket {
    */
   #isSilent = true
   /** Bytes that arrived while the socket was paused, from at most one read. */
-  readonly #late: Buffer[] = []
+  readonly #buffered: Buffer[] = []
   /** True if the peer's end of stream must be reported after the buffered bytes are delivered. */
   #owesEnded = false
   #isEnding = false
@@ -111,13 +111,13 @@ export class TcpSocket implements Socket {
   /** True if data has had to be queued since the last drained() event. */
   #owesDrained = false
 
-  constructor(id: number, socket: NodeSocket, around: TcpSurroundings) {
+  constructor(id: number, socket: NodeSocket, context: TcpSocketContext) {
     this.id = id
     this.#socket = socket
-    this.#pool = around.pool
-    this.#monotonic = around.monotonic
-    this.#turn = around.turn
-    this.#descriptorOf = around.descriptorOf
+    this.#pool = context.pool
+    this.#monotonic = context.monotonic
+    this.#budget = context.turn
+    this.#descriptorOf = context.descriptorOf
     const { local, remote } = endsOf(socket)
     this.local = local
     this.remote = remote
@@ -131,8 +131,8 @@ export class TcpSocket implements Socket {
       failure = error
     })
     this.#socket.on('end', () => {
-      if (this.#late.length > 0) this.#owesEnded = true
-      else this.#tellEnded()
+      if (this.#buffered.length > 0) this.#owesEnded = true
+      else this.#emitEnded()
     })
     this.#socket.on('finish', () => this.#socket.destroy())
     this.#socket.on('close', () => {
@@ -142,7 +142,7 @@ export class TcpSocket implements Socket {
     })
   }
 
-  #tellEnded(): void {
+  #emitEnded(): void {
     this.#owesEnded = false
     if (this.#events!.ended === undefined) this.end()
     else this.#events!.ended()
@@ -153,7 +153,7 @@ export class TcpSocket implements Socket {
     if (this.#isClosed) return
     this.#isSilent = false
     if (this.#isPaused) this.#socket.pause()
-    if (this.#isPaused || this.#late.length > 0) this.#late.push(Buffer.from(chunk))
+    if (this.#isPaused || this.#buffered.length > 0) this.#buffered.push(Buffer.from(chunk))
     else this.#events!.bytes(chunk)
   }
 
@@ -197,10 +197,10 @@ export class TcpSocket implements Socket {
   resume(): void {
     this.#isPaused = false
     if (!this.#hasBegun || this.#isClosed) return
-    if (this.#late.length > 0) {
+    if (this.#buffered.length > 0) {
       // Deliver asynchronously, because the caller does not expect bytes before this method
       // returns.
-      process.nextTick(this.#tellLate)
+      process.nextTick(this.#deliverBuffered)
       return
     }
     this.#read()
@@ -211,12 +211,12 @@ export class TcpSocket implements Socket {
     this.#socket.read(0)
   }
 
-  readonly #tellLate = (): void => {
-    while (this.#late.length > 0 && !this.#isPaused && !this.#isClosed) {
-      this.#events!.bytes(this.#late.shift()!)
+  readonly #deliverBuffered = (): void => {
+    while (this.#buffered.length > 0 && !this.#isPaused && !this.#isClosed) {
+      this.#events!.bytes(this.#buffered.shift()!)
     }
-    if (this.#late.length > 0 || this.#isClosed) return
-    if (this.#owesEnded) this.#tellEnded()
+    if (this.#buffered.length > 0 || this.#isClosed) return
+    if (this.#owesEnded) this.#emitEnded()
     else if (!this.#isPaused) this.resume()
   }
 
@@ -232,7 +232,7 @@ export class TcpSocket implements Socket {
 
   /** Writes as much of the queue as is possible now. */
   #advance(): void {
-    if (this.#heldByWrite !== 0 || this.#awaitsTurn) return
+    if (this.#heldByWrite !== 0 || this.#awaitsBudget) return
     if (this.#isClosed || this.#socket.destroyed) return
     this.#socket.cork()
     while (this.#queue.length > 0 && this.#advanceFirst());
@@ -254,8 +254,8 @@ export class TcpSocket implements Socket {
     }
     this.#queue.shift()
     this.#partIndex = 0
-    if (sent !== undefined) this.#untold.push({ after: this.#writesBegun, run: sent })
-    this.#tell()
+    if (sent !== undefined) this.#callbacks.push({ after: this.#writesBegun, run: sent })
+    this.#runCallbacks()
     return true
   }
 
@@ -312,12 +312,12 @@ export class TcpSocket implements Socket {
    */
   #writeRegion(region: ReadableRegion): boolean {
     while (this.#regionFrom < region.byteLength) {
-      if (this.#turn.left === 0) {
-        this.#awaitTurn()
+      if (this.#budget.left === 0) {
+        this.#awaitBudget()
         return false
       }
       const isFull = this.#isSendable(region) && this.#sendFile(region)
-      if (this.#regionFrom === region.byteLength || this.#turn.left === 0) continue
+      if (this.#regionFrom === region.byteLength || this.#budget.left === 0) continue
       const piece = isFull ? this.#readNow(region, PROBE_BYTES) : this.#nextPiece(region)
       if (piece === undefined || !this.#writePiece(piece)) return false
     }
@@ -326,12 +326,12 @@ export class TcpSocket implements Socket {
     return true
   }
 
-  #awaitTurn(): void {
-    this.#awaitsTurn = true
-    this.#turn.wait(() => {
-      this.#awaitsTurn = false
+  #awaitBudget(): void {
+    this.#awaitsBudget = true
+    this.#budget.wait(() => {
+      this.#awaitsBudget = false
       this.#advance()
-      this.#tellDrained()
+      this.#emitDrained()
     })
   }
 
@@ -353,13 +353,13 @@ export class TcpSocket implements Socket {
     // The file would overtake data that is still buffered in Node.
     if (!isTaken) return true
     const socket = this.#descriptorOf(this.#socket)
-    const length = Math.min(region.byteLength - this.#regionFrom, this.#turn.left)
+    const length = Math.min(region.byteLength - this.#regionFrom, this.#budget.left)
     const from = region.position + this.#regionFrom
     const result = socket < 0 ? -1 : accelerator().sendFile(socket, region.descriptor, from, length)
     const sent = result < 0 ? -1 - result : result
     this.#regionFrom += sent
     this.#queuedBytes -= sent
-    if (sent > 0) this.#turn.spend(sent)
+    if (sent > 0) this.#budget.spend(sent)
     return result >= 0 && sent < length
   }
 
@@ -369,7 +369,7 @@ export class TcpSocket implements Socket {
    */
   #writePiece({ buffer, length }: RegionPiece): boolean {
     this.#regionFrom += length
-    this.#turn.spend(length)
+    this.#budget.spend(length)
     if (this.#peerKeepsUp) this.#reader?.readAhead()
     const write = this.#writesBegun + 1
     this.#heldByWrite = write
@@ -409,8 +409,8 @@ export class TcpSocket implements Socket {
     return this.#readNow(region, REGION_PIECE_BYTES)
   }
 
-  #readNow(region: ReadableRegion, most: number): RegionPiece | undefined {
-    const length = Math.min(most, region.byteLength - this.#regionFrom)
+  #readNow(region: ReadableRegion, maxBytes: number): RegionPiece | undefined {
+    const length = Math.min(maxBytes, region.byteLength - this.#regionFrom)
     const buffer = this.#pool.take(length)
     const beganAt = this.#monotonic()
     try {
@@ -449,7 +449,7 @@ export class TcpSocket implements Socket {
   #write(bytes: Uint8Array, run: (() => void) | undefined): void {
     this.#queuedBytes -= bytes.byteLength
     this.#writesBegun++
-    if (run !== undefined) this.#untold.push({ after: this.#writesBegun, run })
+    if (run !== undefined) this.#callbacks.push({ after: this.#writesBegun, run })
     this.#socket.write(bytes, this.#written)
   }
 
@@ -459,20 +459,20 @@ export class TcpSocket implements Socket {
    */
   readonly #written = (): void => {
     this.#writesDone++
-    this.#tell()
-    this.#tellDrained()
+    this.#runCallbacks()
+    this.#emitDrained()
   }
 
-  #tellDrained(): void {
+  #emitDrained(): void {
     if (!this.#owesDrained || this.#socket.destroyed || this.unsent > 0) return
     this.#owesDrained = false
     this.#events!.drained()
   }
 
   /** Notifies the senders whose parts are no longer needed. */
-  #tell(): void {
-    while (this.#untold.length > 0 && this.#untold[0]!.after <= this.#writesDone) {
-      this.#untold.shift()!.run()
+  #runCallbacks(): void {
+    while (this.#callbacks.length > 0 && this.#callbacks[0]!.after <= this.#writesDone) {
+      this.#callbacks.shift()!.run()
     }
   }
 
@@ -481,7 +481,7 @@ export class TcpSocket implements Socket {
     this.#queue = []
     this.#queuedBytes = 0
     this.#writesDone = this.#writesBegun
-    this.#tell()
+    this.#runCallbacks()
     const tell = (): void => {
       for (const { sent } of queue) sent?.()
     }

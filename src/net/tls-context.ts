@@ -33,7 +33,7 @@ export function contextOf(tls: TlsSettings): SecureContextOptions {
   const named = (tls.ciphers ?? []).map(openSslName)
   const isOnlyNewer = named.length > 0 && named.every(isOfTls13)
   const minVersion = isOnlyNewer && maxVersion !== 'TLSv1.2' ? 'TLSv1.3' : tls.minVersion
-  const ciphers = tls.tooWeak === undefined ? named : withoutDemands(named)
+  const ciphers = tls.tooWeak === undefined ? named : withSecurityLevelZero(named)
   return {
     ...(key !== undefined && { key, cert: chain.join('\n') }),
     // As in Java, a chain may end at any certificate of the trust store, not only at a root.
@@ -45,7 +45,7 @@ export function contextOf(tls: TlsSettings): SecureContextOptions {
 }
 
 /** Returns OpenSSL's error message if it rejects these settings. */
-export function contextFault(tls: TlsSettings): string | undefined {
+export function secureContextError(tls: TlsSettings): string | undefined {
   try {
     createSecureContext(contextOf(tls))
     return undefined
@@ -76,7 +76,7 @@ export function peerWeakness(
 }
 
 /** Returns the CA certificates that are trusted if no truststore is configured. */
-export function usualAuthorities(): readonly string[] {
+export function defaultCaCertificates(): readonly string[] {
   return rootCertificates
 }
 
@@ -84,7 +84,7 @@ export function usualAuthorities(): readonly string[] {
  * Sets OpenSSL's security level to 0. The level is part of the TLS 1.2 cipher list, which must
  * contain at least one suite.
  */
-function withoutDemands(named: readonly string[]): string[] {
+function withSecurityLevelZero(named: readonly string[]): string[] {
   const usual = DEFAULT_CIPHERS.split(':')
   const added = named.every(isOfTls13) ? usual.filter((name) => !isOfTls13(name)) : []
   return [...(named.length === 0 ? usual : [...named, ...added]), '@SECLEVEL=0']

@@ -13,7 +13,7 @@ import { BufferPool } from './buffer-pool.ts'
 import type { Address, Network } from './network.ts'
 import { TcpSocket } from './tcp-socket.ts'
 import { contextOf, peerWeakness, type TlsSettings } from './tls-context.ts'
-import { TurnBudget } from './turn-budget.ts'
+import { FileSendBudget } from './file-send-budget.ts'
 
 /**
  * A client's TLS settings: the CA certificates that it trusts and the certificate that it presents.
@@ -36,17 +36,17 @@ export interface TlsNetworkOptions {
   readonly clock?: Clock
 }
 
-const SILENCE_MS = 30_000
+const HANDSHAKE_TIMEOUT_MS = 30_000
 
 /**
  * Returns a network for outgoing TLS connections to services other than Kafka. It cannot listen.
  */
 export function tlsNetwork(options: TlsNetworkOptions = {}): Network {
   const { ca, clock = systemClock() } = options
-  const around = {
+  const context = {
     pool: new BufferPool(),
     monotonic: () => clock.monotonic(),
-    turn: new TurnBudget(clock),
+    turn: new FileSendBudget(clock),
     // Disable zero-copy: the descriptor belongs to the TCP connection, so a file would be sent
     // unencrypted.
     descriptorOf: () => -1,
@@ -58,7 +58,7 @@ export function tlsNetwork(options: TlsNetworkOptions = {}): Network {
       const trusted = ca === undefined ? undefined : [typeof ca === 'string' ? ca : ca()]
       openTls(address, { trusted, checksHost: true }, (raw) => {
         if (isError(raw)) return connected(raw)
-        const socket = new TcpSocket(nextId++, raw, around)
+        const socket = new TcpSocket(nextId++, raw, context)
         socket.attach(events)
         raw.on('data', (chunk: Buffer) => socket.receive(chunk))
         socket.begin()
@@ -86,8 +86,8 @@ export function openTls(
   })
   raw.setNoDelay(true)
   // The timeout is set here, because the caller has no socket yet that it could close.
-  raw.setTimeout(SILENCE_MS, () => {
-    const error = new Error(`the TLS handshake timed out after ${SILENCE_MS} ms`)
+  raw.setTimeout(HANDSHAKE_TIMEOUT_MS, () => {
+    const error = new Error(`the TLS handshake timed out after ${HANDSHAKE_TIMEOUT_MS} ms`)
     raw.destroy(Object.assign(error, { code: 'ETIMEDOUT' }))
   })
   raw.once('error', opened)

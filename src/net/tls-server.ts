@@ -26,13 +26,13 @@ export interface TlsListening {
  * Effectively disables Node's timeout, which measures only inactivity. The connection's owner
  * limits the whole handshake.
  */
-const LONGEST_TIMER_MS = 2 ** 31 - 1
+const MAX_TIMER_MS = 2 ** 31 - 1
 
 export class TlsServer {
   #server: Server
   readonly #listening: TlsListening
   /** The handshakes in progress, keyed by the local and remote address of their connections. */
-  readonly #shaking = new Map<string, (socket: TLSSocket) => void>()
+  readonly #handshakes = new Map<string, (socket: TLSSocket) => void>()
 
   constructor(listening: TlsListening) {
     this.#listening = listening
@@ -45,9 +45,9 @@ export class TlsServer {
    */
   shake(carrier: NodeSocket, done: (socket: TLSSocket) => void): void {
     const name = nameOf(carrier)
-    this.#shaking.set(name, done)
+    this.#handshakes.set(name, done)
     carrier.once('close', () => {
-      if (this.#shaking.get(name) === done) this.#shaking.delete(name)
+      if (this.#handshakes.get(name) === done) this.#handshakes.delete(name)
     })
     // A peer that half-closes the connection cannot finish a handshake.
     carrier.allowHalfOpen = false
@@ -66,9 +66,9 @@ export class TlsServer {
         ...options,
         requestCert: tls.clientCertificate !== 'none',
         rejectUnauthorized: tls.clientCertificate === 'required',
-        handshakeTimeout: LONGEST_TIMER_MS,
+        handshakeTimeout: MAX_TIMER_MS,
       },
-      (socket) => this.#shaken(socket, tls),
+      (socket) => this.#onSecured(socket, tls),
     )
     // Node's TLS server does not pass this option on to its secure context.
     if (options.allowPartialTrustChain === true) {
@@ -78,7 +78,7 @@ export class TlsServer {
     return server
   }
 
-  #shaken(socket: TLSSocket, tls: ServerTls): void {
+  #onSecured(socket: TLSSocket, tls: ServerTls): void {
     // A client certificate may be optional, but an invalid one is always rejected.
     const isWrong = !socket.authorized && socket.getPeerX509Certificate() !== undefined
     if (isWrong && tls.clientCertificate !== 'none') {
@@ -88,9 +88,9 @@ export class TlsServer {
     if (weakness !== undefined) return this.#refuse(socket, weakness)
     const carrier = carrierOf(socket)
     const name = nameOf(carrier)
-    const done = this.#shaking.get(name)
-    if (done === undefined || carrier.destroyed) return this.#refuse(socket, LEFT)
-    this.#shaking.delete(name)
+    const done = this.#handshakes.get(name)
+    if (done === undefined || carrier.destroyed) return this.#refuse(socket, DISCONNECTED)
+    this.#handshakes.delete(name)
     socket.allowHalfOpen = true
     done(socket)
   }
@@ -98,7 +98,7 @@ export class TlsServer {
   #refuse(socket: TLSSocket, why: string): void {
     const carrier = carrierOf(socket)
     // If the connection's owner closed it, the owner has already logged the reason.
-    const isGivenUp = why === LEFT && carrier.destroyed && !socket.readableEnded
+    const isGivenUp = why === DISCONNECTED && carrier.destroyed && !socket.readableEnded
     if (!isGivenUp) this.#listening.refused(endsOf(carrier).remote.host, why)
     socket.on('error', () => undefined)
     socket.destroy()
@@ -109,12 +109,12 @@ interface NodeInternals {
   readonly _sharedCreds?: { readonly context?: { setAllowPartialTrustChain?(): void } }
 }
 
-const LEFT = 'the client disconnected during the TLS handshake'
+const DISCONNECTED = 'the client disconnected during the TLS handshake'
 
 function whyOf(error: Error & { reason?: string; code?: string }, socket: TLSSocket): string {
   // Despite its declared type, this is null until a certificate has been checked.
   if ((socket.authorizationError as unknown) !== null) return notAccepted(socket)
-  return error.code === 'ECONNRESET' ? LEFT : (error.reason ?? error.message)
+  return error.code === 'ECONNRESET' ? DISCONNECTED : (error.reason ?? error.message)
 }
 
 function notAccepted(socket: TLSSocket): string {

@@ -19,7 +19,7 @@ export interface Secured {
   begin(events: SocketEvents): void
 }
 
-export interface TlsSocketSurroundings {
+export interface TlsSocketOptions {
   readonly clock: Clock
   readonly patienceMs: number | undefined
   /** Starts the handshake. If it fails, the TCP socket is closed and `done` is not called. */
@@ -36,22 +36,22 @@ export class TlsSocket implements Socket {
   peerCertificate?: Uint8Array
   /** The TCP connection. */
   readonly #carrier: NodeSocket
-  readonly #around: TlsSocketSurroundings
+  readonly #options: TlsSocketOptions
   #state: State = 'silent'
   #inner: TcpSocket | undefined
   #events: SocketEvents | undefined
   #isPaused = false
   #isEnding = false
   /** The handshake timeout, which runs from the moment the handshake is allowed to start. */
-  #patience: Alarm | undefined
+  #timeout: Alarm | undefined
   #whenSecured: (() => void)[] = []
   /** Data that was passed to send() before the handshake finished. */
   #early: { readonly parts: readonly Part[]; readonly sent: (() => void) | undefined }[] = []
 
-  constructor(id: number, carrier: NodeSocket, around: TlsSocketSurroundings) {
+  constructor(id: number, carrier: NodeSocket, options: TlsSocketOptions) {
     this.id = id
     this.#carrier = carrier
-    this.#around = around
+    this.#options = options
     const { local, remote } = endsOf(carrier)
     this.local = local
     this.remote = remote
@@ -67,9 +67,9 @@ export class TlsSocket implements Socket {
     carrier.once('readable', () => {
       if (carrier.readableLength === 0) return this.destroy()
       this.#state = 'spoken'
-      this.#goOn()
+      this.#advance()
     })
-    this.#goOn()
+    this.#advance()
   }
 
   whenSecured(run: () => void): void {
@@ -93,8 +93,8 @@ export class TlsSocket implements Socket {
     this.#isPaused = true
     if (this.#inner !== undefined) this.#inner.pause()
     else if (this.#state !== 'shaking') {
-      this.#patience?.cancel()
-      this.#patience = undefined
+      this.#timeout?.cancel()
+      this.#timeout = undefined
     }
   }
 
@@ -102,7 +102,7 @@ export class TlsSocket implements Socket {
     this.#isPaused = false
     if (this.#inner !== undefined) this.#inner.resume()
     // Defer, because the socket may be paused again before the caller returns.
-    else process.nextTick(() => this.#goOn())
+    else process.nextTick(() => this.#advance())
   }
 
   end(): void {
@@ -116,11 +116,11 @@ export class TlsSocket implements Socket {
     else this.#inner.destroy()
   }
 
-  #goOn(): void {
+  #advance(): void {
     if (this.#isPaused || this.#events === undefined || this.#carrier.destroyed) return
     if (this.#state !== 'silent' && this.#state !== 'spoken') return
-    const { clock, patienceMs = HANDSHAKE_MS, shake, refused } = this.#around
-    this.#patience ??= clock.at(clock.monotonic() + patienceMs, () => {
+    const { clock, patienceMs = HANDSHAKE_MS, shake, refused } = this.#options
+    this.#timeout ??= clock.at(clock.monotonic() + patienceMs, () => {
       refused(
         this.remote.host,
         `the client did not complete the TLS handshake within ${patienceMs} ms`,
@@ -135,7 +135,7 @@ export class TlsSocket implements Socket {
   #secured(secured: Secured): void {
     const { socket, peerCertificate } = secured
     this.#state = 'secured'
-    this.#patience?.cancel()
+    this.#timeout?.cancel()
     this.#inner = socket
     if (peerCertificate !== undefined) this.peerCertificate = peerCertificate
     if (this.#isPaused) socket.pause()
@@ -149,7 +149,7 @@ export class TlsSocket implements Socket {
   #carrierClosed(): void {
     if (this.#state === 'secured') return
     this.#state = 'closed'
-    this.#patience?.cancel()
+    this.#timeout?.cancel()
     for (const { sent } of this.#early.splice(0)) sent?.()
     this.#events!.closed(null)
   }

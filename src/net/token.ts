@@ -3,13 +3,13 @@ import type { IncomingMessage } from 'node:http'
 import { isSameSecret } from '../../base/same-secret.ts'
 
 /** The header that makes a browser prompt for credentials. */
-export const ASKS_FOR_TOKEN = { 'www-authenticate': 'Basic realm="Samsa", charset="UTF-8"' }
+export const BASIC_CHALLENGE = { 'www-authenticate': 'Basic realm="Samsa", charset="UTF-8"' }
 
 /**
  * Whether a request has the token, either as `Authorization: Bearer TOKEN` or as the Basic password
  * of any user. Browsers and URLs such as http://samsa:TOKEN@host use the second form.
  */
-export function bringsToken({ headers }: Pick<IncomingMessage, 'headers'>, token: string): boolean {
+export function hasToken({ headers }: Pick<IncomingMessage, 'headers'>, token: string): boolean {
   const [, scheme = '', given = ''] = /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? []
   if (scheme.toLowerCase() === 'bearer') return isSameSecret(given, token)
   if (scheme.toLowerCase() !== 'basic') return false

@@ -5,7 +5,7 @@ import { StoreError } from './store-entries.ts'
 export const OCTET_STRING = 0x04
 export const OBJECT_IDENTIFIER = 0x06
 const CONSTRUCTED = 0x20
-const MOST_DEPTH = 32
+const MAX_DEPTH = 32
 
 export interface Value {
   readonly tag: number
@@ -23,26 +23,27 @@ export function parseValue(bytes: Buffer): Value {
 function valueAt(bytes: Buffer, at: number, depth: number): { value: Value; end: number } {
   const tag = bytes[at]
   const first = bytes[at + 1]
-  if (tag === undefined || first === undefined || depth > MOST_DEPTH) throw cutOff()
+  if (tag === undefined || first === undefined || depth > MAX_DEPTH) throw truncatedError()
   const lengthBytes = first > 0x80 ? first - 0x80 : 0
   const begin = at + 2 + lengthBytes
-  if (lengthBytes > 4 || begin > bytes.length) throw cutOff()
+  if (lengthBytes > 4 || begin > bytes.length) throw truncatedError()
   const isOpen = first === 0x80
   const length = lengthBytes === 0 ? first : bytes.readUIntBE(at + 2, lengthBytes)
   const limit = isOpen ? bytes.length : begin + length
-  if (limit > bytes.length) throw cutOff()
+  if (limit > bytes.length) throw truncatedError()
   const parts: Value[] = []
   let end = limit
   if ((tag & CONSTRUCTED) !== 0) {
     let next = begin
-    const isEnd = (place: number): boolean => isOpen && bytes[place] === 0 && bytes[place + 1] === 0
+    const isEnd = (position: number): boolean =>
+      isOpen && bytes[position] === 0 && bytes[position + 1] === 0
     while (next < limit && !isEnd(next)) {
       const part = valueAt(bytes.subarray(0, limit), next, depth + 1)
       parts.push(part.value)
       next = part.end
     }
     if (isOpen) {
-      if (next + 2 > limit) throw cutOff()
+      if (next + 2 > limit) throw truncatedError()
       return { value: { tag, content: bytes.subarray(begin, next), parts }, end: next + 2 }
     }
     end = next
@@ -84,6 +85,6 @@ export function integer({ content }: Value): number {
   return content.readUIntBE(0, content.length)
 }
 
-function cutOff(): StoreError {
+function truncatedError(): StoreError {
   return new StoreError('the data is truncated or corrupt')
 }

@@ -3,20 +3,20 @@
 // that it can respond synchronously and name the certificate that is wrong.
 import { X509Certificate } from 'node:crypto'
 import { parsedTime } from '../../base/clock.ts'
-import { usualAuthorities } from '../net/tls-context.ts'
+import { defaultCaCertificates } from '../net/tls-context.ts'
 import { distinguishedName } from './certificate-principal.ts'
 import { nameOf } from './certificate-strength.ts'
 import type { ListenerTls } from './listener-tls.ts'
 
 const PURPOSES = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' }
-const MOST_CHAIN_LENGTH = 10
+const MAX_CHAIN_LENGTH = 10
 
 /**
  * Returns an error message if the new certificate changes names that must stay the same. ACLs
  * depend on the distinguished name, and clients check the subject alternative names against the
  * host.
  */
-export function nameFault(
+export function nameChangeError(
   before: ListenerTls,
   after: ListenerTls,
   allowed: { readonly dnChanges: boolean; readonly sanChanges: boolean },
@@ -46,19 +46,19 @@ export function nameFault(
  * the settings `server` would fail. Host names are not checked. `now` is the wall-clock time in
  * milliseconds.
  */
-export function meetingFault(
+export function handshakeError(
   client: ListenerTls,
   server: ListenerTls,
   now: number,
 ): string | undefined {
   // This node has no certificate for a listener that exists only on other nodes.
   if (server.chain === undefined) return undefined
-  const fault = trustFault(server.chain, client.trusted, { purpose: 'server', now })
+  const fault = trustError(server.chain, client.trusted, { purpose: 'server', now })
   if (fault !== undefined || server.clientCertificate !== 'required') return fault
-  return trustFault(client.chain ?? [], server.trusted, { purpose: 'client', now })
+  return trustError(client.chain ?? [], server.trusted, { purpose: 'client', now })
 }
 
-function trustFault(
+function trustError(
   chain: readonly string[],
   trusted: ListenerTls['trusted'],
   { purpose, now }: { readonly purpose: keyof typeof PURPOSES; readonly now: number },
@@ -71,16 +71,16 @@ function trustFault(
   if (usages?.includes(PURPOSES[purpose]) === false) {
     return `the extended key usage of ${nameOf(own)} does not allow TLS ${purpose} authentication`
   }
-  const anchors = parsed(trusted ?? usualAuthorities())
+  const anchors = parsed(trusted ?? defaultCaCertificates())
   // A CA may appear twice, from before and after its renewal, so valid certificates are tried
   // first.
   const issuers = [...anchors, ...others].toSorted(
     (one, other) => Number(isValid(other, now)) - Number(isValid(one, now)),
   )
   let next: X509Certificate | undefined = own
-  for (let length = 0; next !== undefined && length < MOST_CHAIN_LENGTH; length++) {
+  for (let length = 0; next !== undefined && length < MAX_CHAIN_LENGTH; length++) {
     const certificate: X509Certificate = next
-    const lapse = lapseOf(certificate, now)
+    const lapse = validityError(certificate, now)
     if (lapse !== undefined) return lapse
     if (anchors.some(({ raw }) => raw.equals(certificate.raw))) return undefined
     next = issuers.find(
@@ -92,7 +92,7 @@ function trustFault(
 }
 
 /** Returns an error message if the certificate has expired or is not valid yet. */
-export function lapseOf(certificate: X509Certificate, now: number): string | undefined {
+export function validityError(certificate: X509Certificate, now: number): string | undefined {
   if (isValid(certificate, now)) return undefined
   return (
     `${nameOf(certificate)} is valid only from ${certificate.validFrom} to ` +

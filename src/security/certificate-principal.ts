@@ -3,7 +3,7 @@
 import { type Groups, JavaPattern, MatchTooCostly, PatternError } from '../../base/java-pattern.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { identifier, parseValue, part, type Value } from './asn1.ts'
-import { inner } from './der.ts'
+import { tagged } from './der.ts'
 
 /**
  * The attributes for which Java has names. Others appear as an OID with their hex-encoded value.
@@ -21,7 +21,7 @@ const NAMED: ReadonlyMap<string, string> = new Map([
 ])
 const VERSION = 0xa0
 /** The index of the subject in a certificate that has no version field. */
-const SUBJECT_PLACE = 4
+const SUBJECT_INDEX = 4
 const UTF8_STRING = 0x0c
 const BMP_STRING = 0x1e
 /** Printable, Teletex, IA5 and General strings. */
@@ -34,7 +34,7 @@ const ONE_BYTE_STRINGS = [0x13, 0x14, 0x16, 0x1b]
  */
 export function distinguishedName(certificate: Uint8Array): string {
   const signed = part(parseValue(Buffer.from(certificate)), 0)
-  const subject = part(signed, SUBJECT_PLACE + (part(signed, 0).tag === VERSION ? 1 : 0))
+  const subject = part(signed, SUBJECT_INDEX + (part(signed, 0).tag === VERSION ? 1 : 0))
   return subject.parts
     .toReversed()
     .map(({ parts }) => parts.map(attribute).join('+'))
@@ -47,7 +47,7 @@ function attribute(pair: Value): string {
   const name = NAMED.get(type)
   const text = name === undefined ? undefined : textOf(value)
   if (text === undefined) {
-    return `${name ?? type}=#${inner(value.tag, value.content).toString('hex')}`
+    return `${name ?? type}=#${tagged(value.tag, value.content).toString('hex')}`
   }
   const escaped = text
     .replaceAll(/[,=+<>#;"\\]/g, '\\$&')

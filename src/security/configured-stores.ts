@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
-import { contextFault, type TlsSettings } from '../net/tls-context.ts'
+import { secureContextError, type TlsSettings } from '../net/tls-context.ts'
 import type { ClientTls } from '../net/tls-network.ts'
 import { isOutdated, tooWeakForJava } from './certificate-strength.ts'
 import { readPem, readStore, type Store, StoreError } from './stores.ts'
@@ -27,7 +27,7 @@ const STORE_KEYS = [
 export type StoreValue = (name: (typeof STORE_KEYS)[number]) => string | null
 
 /** For comparison, an operating system's CA bundle is about 0.2 MB. */
-const MOST_STORE_BYTES = 16 * 1024 * 1024
+const MAX_STORE_BYTES = 16 * 1024 * 1024
 
 /**
  * Returns a reader that accepts only regular files of limited size. A path may come from a request,
@@ -38,7 +38,7 @@ export function storeReader(fs: FileSystem): ReadFile {
     const found = fs.stat(path)
     if (found === undefined) return undefined
     if (found.kind !== 'file') throw new StoreError('the path is not a regular file')
-    if (found.size > MOST_STORE_BYTES)
+    if (found.size > MAX_STORE_BYTES)
       throw new StoreError('the file is too large for a keystore or truststore (limit: 16 MB)')
     return readFile(fs, path)
   }
@@ -83,7 +83,7 @@ export function clientTls(value: StoreValue, read: ReadFile): ClientTls {
  * Returns the settings, or throws StoreError if OpenSSL would reject them at the first connection.
  */
 export function usable<Settings extends TlsSettings>(tls: Settings): Settings {
-  const fault = contextFault(tls)
+  const fault = secureContextError(tls)
   if (fault === undefined) return tls
   if (/key (values|type) mismatch/.test(fault)) {
     throw new StoreError('the first certificate in the keystore does not match its private key')

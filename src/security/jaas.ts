@@ -87,7 +87,7 @@ function expectWord(words: Token[], sign: string, where: string): void {
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', f: '\f' }
 
 function tokens(saved: string): Token[] {
-  const text = withoutRemains(saved)
+  const text = trimInvisibleEnd(saved)
   const pattern =
     /\s+|\/\/.*|#.*|\/\*[\s\S]*?\*\/|"((?:[^"\\\n]|\\.)*)"|'((?:[^'\\\n]|\\.)*)'|([{};=])|([^\s{};="']+)/y
   const found: Token[] = []
@@ -108,10 +108,10 @@ function tokens(saved: string): Token[] {
 }
 
 /** Removes invisible characters that old editors and web pages leave at the end of a text. */
-function withoutRemains(text: string): string {
+function trimInvisibleEnd(text: string): string {
   const end = text.trimEnd()
   return /[\u200B\u2060]$/.test(end) || end.endsWith('\u001A')
-    ? withoutRemains(end.slice(0, -1))
+    ? trimInvisibleEnd(end.slice(0, -1))
     : text
 }
 

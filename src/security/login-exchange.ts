@@ -23,7 +23,7 @@ import { oauthBearerToken } from './oauthbearer.ts'
 import { plainToken } from './plain.ts'
 import { scramClient, type ScramMechanism } from './scram.ts'
 
-export interface LoginSurroundings {
+export interface SaslClientContext {
   readonly clock: Clock
   readonly random: Random
 }
@@ -31,7 +31,7 @@ export interface LoginSurroundings {
 /** The correlation ID of all SASL requests. Java's clients reserve it for that purpose too. */
 export const LOGIN_CORRELATION_ID = 0x7ffffff8
 /** A longer response cannot be a valid SASL response. */
-export const MOST_REPLY_BYTES = 64 * 1024
+export const MAX_SASL_RESPONSE_BYTES = 64 * 1024
 
 export type LoginStep =
   | { readonly send: readonly Part[] }
@@ -43,9 +43,9 @@ export class LoginExchange {
   readonly #tokens: Iterator<Uint8Array, void, Uint8Array>
   #state: 'choosing' | 'proving' = 'choosing'
 
-  constructor(login: ClientLogin, around: LoginSurroundings) {
+  constructor(login: ClientLogin, context: SaslClientContext) {
     this.#login = login
-    this.#tokens = tokensOf(login, around)
+    this.#tokens = tokensOf(login, context)
   }
 
   /** Returns the first request. */
@@ -106,7 +106,7 @@ function read<A extends Api>(api: A, version: number, frame: Buffer): ResponseOf
 /** Yields the client's tokens and receives the broker's. */
 function* tokensOf(
   login: ClientLogin,
-  { clock, random }: LoginSurroundings,
+  { clock, random }: SaslClientContext,
 ): Generator<Uint8Array, void, Uint8Array> {
   const { mechanism, user, password, isToken } = login
   if (mechanism === 'PLAIN') {

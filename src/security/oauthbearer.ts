@@ -52,7 +52,7 @@ export function oauthBearerExchange(check: CheckToken): Exchange {
         return answer(failed('invalid OAUTHBEARER client first message'))
       }
       const authorizationId = (match[1] ?? '').replaceAll('=2C', ',').replaceAll('=3D', '=')
-      const told = (valid: ValidToken): void => answer(checked(valid, authorizationId))
+      const accept = (valid: ValidToken): void => answer(checked(valid, authorizationId))
       const refuse = (error: unknown): void => answer(invalid(error))
       let result: ReturnType<CheckToken>
       try {
@@ -60,8 +60,8 @@ export function oauthBearerExchange(check: CheckToken): Exchange {
       } catch (error) {
         return refuse(error)
       }
-      if (isPromise(result)) result.then(told, refuse)
-      else told(result)
+      if (isPromise(result)) result.then(accept, refuse)
+      else accept(result)
     },
   }
 }

@@ -28,7 +28,7 @@ interface Known {
   readonly digest: Buffer
 }
 
-const MOST_KNOWN = 10_000
+const MAX_CACHED = 10_000
 const KEY_BYTES = 32
 
 export class PasswordLogin {
@@ -39,12 +39,12 @@ export class PasswordLogin {
    * A dummy credential, so that rejecting an unknown user takes as long as rejecting a wrong
    * password.
    */
-  readonly #nobody: ScramCredential
+  readonly #dummyCredential: ScramCredential
 
   constructor(users: PasswordUsers, random: Random) {
     this.#users = users
     this.#key = random.bytes(KEY_BYTES)
-    this.#nobody = credentialOf('SCRAM-SHA-256', 'nobody', random)
+    this.#dummyCredential = credentialOf('SCRAM-SHA-256', 'nobody', random)
   }
 
   isRight(name: string, password: string): boolean {
@@ -59,7 +59,7 @@ export class PasswordLogin {
       if (this.#isPassword(`${mechanism} ${name}`, password, mechanism, credential)) return true
     }
     if (!hasCredential && this.#users.scram.size > 0) {
-      isPasswordOf('SCRAM-SHA-256', password, this.#nobody)
+      isPasswordOf('SCRAM-SHA-256', password, this.#dummyCredential)
     }
     return false
   }
@@ -76,7 +76,7 @@ export class PasswordLogin {
     const isSame = known !== undefined && Buffer.compare(known.storedKey, storedKey) === 0
     if (isSame && timingSafeEqual(known.digest, digest)) return true
     if (!isPasswordOf(mechanism, password, credential)) return false
-    if (this.#known.size >= MOST_KNOWN) this.#known.clear()
+    if (this.#known.size >= MAX_CACHED) this.#known.clear()
     this.#known.set(id, { storedKey, digest })
     return true
   }

@@ -26,7 +26,7 @@ const OLD: Readonly<Record<string, readonly [name: string, keyBytes: number]>> =
   '1.2.840.113549.1.12.1.6': ['rc2', 5],
 }
 /** More iterations could block startup for minutes. */
-const MOST_ITERATIONS = 5_000_000
+const MAX_ITERATIONS = 5_000_000
 
 /**
  * Decrypts the data. A wrong password usually throws StoreError, but may by chance return garbage.
@@ -82,9 +82,9 @@ function unpadded(bytes: Buffer): Buffer {
 
 export function iterationsOf(value: Value): number {
   const iterations = integer(value)
-  if (iterations >= 1 && iterations <= MOST_ITERATIONS) return iterations
+  if (iterations >= 1 && iterations <= MAX_ITERATIONS) return iterations
   throw new StoreError(
-    `the PKCS12 store has an iteration count of ${iterations}: expected 1 to ${MOST_ITERATIONS}`,
+    `the PKCS12 store has an iteration count of ${iterations}: expected 1 to ${MAX_ITERATIONS}`,
   )
 }
 

@@ -3,7 +3,7 @@
 // schemes.
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { identifier, octets, parseValue, part, type Value } from './asn1.ts'
-import { inner } from './der.ts'
+import { tagged } from './der.ts'
 import { decrypted, derivedKey, iterationsOf, wrongPassword } from './pkcs12-encryption.ts'
 import { exportedKey, type KeyEntry, pemOf, type Store, StoreError } from './store-entries.ts'
 
@@ -96,5 +96,5 @@ function bagsIn(contents: Value): Bag[] {
 
 function privateKey({ kind, value }: Bag, password: string): Buffer {
   if (kind === ENCRYPTED_KEY) return decrypted(part(value, 0), octets(part(value, 1)), password)
-  return inner(value.tag, value.content)
+  return tagged(value.tag, value.content)
 }

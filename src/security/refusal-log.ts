@@ -8,11 +8,11 @@ import type { Network, Socket, SocketEvents } from '../net/network.ts'
  * Failures must persist this long before they are logged, because a node that is shutting down also
  * aborts handshakes briefly.
  */
-const LASTING_MS = 1000
-const MOST_ADDRESSES = 1000
-const MOST_REASONS = 10
+const MIN_FAILURE_MS = 1000
+const MAX_ADDRESSES = 1000
+const MAX_REASONS = 10
 /** Error codes that mean that the node is unreachable, not that it rejected the connection. */
-const ABSENT = /^(ECONNREFUSED|EHOST|ENET|ENOTFOUND|EAI_|ETIMEDOUT|EADDRNOTAVAIL)/
+const UNREACHABLE = /^(ECONNREFUSED|EHOST|ENET|ENOTFOUND|EAI_|ETIMEDOUT|EADDRNOTAVAIL)/
 /**
  * With TLS 1.3, the client finishes its handshake before the server checks its certificate, so a
  * rejection looks like a closed connection.
@@ -24,7 +24,7 @@ const CLOSED =
 interface Refusals {
   /** The monotonic time of the first failure. */
   readonly since: number
-  readonly said: Set<string>
+  readonly logged: Set<string>
 }
 
 /**
@@ -40,17 +40,17 @@ export function withRefusalLog(
   const failed = (address: string, error: Error | null): void => {
     const { code = '', reason } = (error?.cause ?? error ?? {}) as NodeFailure
     const known = refusals.get(address)
-    if (ABSENT.test(code)) {
-      if (known?.said.size === 0) refusals.delete(address)
+    if (UNREACHABLE.test(code)) {
+      if (known?.logged.size === 0) refusals.delete(address)
     } else if (known === undefined) {
-      if (refusals.size >= MOST_ADDRESSES) refusals.clear()
-      refusals.set(address, { since: clock.monotonic(), said: new Set() })
-    } else if (clock.monotonic() - known.since >= LASTING_MS) {
+      if (refusals.size >= MAX_ADDRESSES) refusals.clear()
+      refusals.set(address, { since: clock.monotonic(), logged: new Set() })
+    } else if (clock.monotonic() - known.since >= MIN_FAILURE_MS) {
       // Prefer `reason`, because OpenSSL's full message contains a thread address.
       const why =
         error === null || /^(EPIPE|ECONNRESET)$/.test(code) ? CLOSED : (reason ?? error.message)
-      if (known.said.has(why) || known.said.size >= MOST_REASONS) return
-      known.said.add(why)
+      if (known.logged.has(why) || known.logged.size >= MAX_REASONS) return
+      known.logged.add(why)
       warn(address, why)
     }
   }

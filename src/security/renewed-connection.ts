@@ -10,13 +10,13 @@ import {
   LOGIN_CORRELATION_ID,
   LoginExchange,
   type LoginStep,
-  type LoginSurroundings,
-  MOST_REPLY_BYTES,
+  type SaslClientContext,
+  MAX_SASL_RESPONSE_BYTES,
 } from './login-exchange.ts'
 
-export interface LoginMeans {
+export interface SaslClientOptions {
   readonly login: ClientLogin
-  readonly around: LoginSurroundings
+  readonly context: SaslClientContext
   /** Gets the token for the next authentication, if tokens come from a token endpoint or a file. */
   readonly nextToken?: (() => Promise<string>) | undefined
 }
@@ -38,7 +38,7 @@ const LATEST = 0.95
 export class RenewedConnection implements Socket, SocketEvents {
   readonly #socket: Socket
   readonly #events: SocketEvents
-  readonly #by: LoginMeans
+  readonly #options: SaslClientOptions
   /** The monotonic time at which re-authentication is due. */
   #renewAt: number
   /** The re-authentication in progress. It is set once the token, if any, is available. */
@@ -63,10 +63,10 @@ export class RenewedConnection implements Socket, SocketEvents {
    */
   #own: Buffer[] | undefined
 
-  constructor(socket: Socket, events: SocketEvents, by: LoginMeans, lifetimeMs: number) {
+  constructor(socket: Socket, events: SocketEvents, by: SaslClientOptions, lifetimeMs: number) {
     this.#socket = socket
     this.#events = events
-    this.#by = by
+    this.#options = by
     this.#renewAt = this.#renewalOf(lifetimeMs)
   }
 
@@ -88,7 +88,7 @@ export class RenewedConnection implements Socket, SocketEvents {
 
   send(parts: readonly Part[], sent?: () => void): void {
     const isRenewing = this.#held.length > 0
-    const isDue = this.#state === 'open' && this.#by.around.clock.monotonic() >= this.#renewAt
+    const isDue = this.#state === 'open' && this.#options.context.clock.monotonic() >= this.#renewAt
     if (!isRenewing && !isDue) return this.#socket.send(parts, sent)
     this.#held.push({ parts, sent })
     if (!isRenewing) this.#renew()
@@ -108,7 +108,7 @@ export class RenewedConnection implements Socket, SocketEvents {
 
   destroy(): void {
     if (this.#state === 'open') this.#state = 'destroyed'
-    this.#letGo()
+    this.#releaseHeld()
     this.#socket.destroy()
   }
 
@@ -130,8 +130,8 @@ export class RenewedConnection implements Socket, SocketEvents {
         const isWhole = this.#headLength === HEAD_BYTES
         if (isWhole) this.#begin()
         if (isWhole && !isSplit && this.#own === undefined) continue
-        this.#handOn(chunk.subarray(from, begin))
-        if (isWhole && this.#own === undefined) this.#handOn(Buffer.from(this.#head))
+        this.#forward(chunk.subarray(from, begin))
+        if (isWhole && this.#own === undefined) this.#forward(Buffer.from(this.#head))
         from = at
         continue
       }
@@ -144,7 +144,7 @@ export class RenewedConnection implements Socket, SocketEvents {
       at = end
       if (this.#own !== undefined && this.#left === 0) this.#answered(this.#own)
     }
-    this.#handOn(chunk.subarray(from))
+    this.#forward(chunk.subarray(from))
   }
 
   drained(): void {
@@ -159,15 +159,15 @@ export class RenewedConnection implements Socket, SocketEvents {
   closed(error: Error | null): void {
     if (this.#state === 'closed') return
     this.#state = 'closed'
-    this.#letGo()
+    this.#releaseHeld()
     this.#events.closed(error)
   }
 
   #renew(): void {
-    const { login, around, nextToken } = this.#by
+    const { login, context, nextToken } = this.#options
     const logIn = (as: ClientLogin): void => {
       if (this.#state !== 'open') return
-      this.#exchange = new LoginExchange(as, around)
+      this.#exchange = new LoginExchange(as, context)
       this.#socket.send(this.#exchange.begin())
     }
     if (nextToken === undefined) return logIn(login)
@@ -185,10 +185,11 @@ export class RenewedConnection implements Socket, SocketEvents {
     this.#left = Math.max(0, this.#head.readInt32BE(0) - 4)
     const isOwn = this.#exchange !== undefined && this.#head.readInt32BE(4) === LOGIN_CORRELATION_ID
     this.#own = isOwn ? [Buffer.from(this.#head.subarray(4))] : undefined
-    if (isOwn && this.#left > MOST_REPLY_BYTES) this.#refuse("the broker's response is too long")
+    if (isOwn && this.#left > MAX_SASL_RESPONSE_BYTES)
+      this.#refuse("the broker's response is too long")
   }
 
-  #handOn(bytes: Buffer): void {
+  #forward(bytes: Buffer): void {
     if (bytes.length > 0 && this.#state === 'open') this.#events.bytes(bytes)
   }
 
@@ -214,7 +215,7 @@ export class RenewedConnection implements Socket, SocketEvents {
 
   #renewalOf(lifetimeMs: number): number {
     if (lifetimeMs === 0) return Infinity
-    const { clock, random } = this.#by.around
+    const { clock, random } = this.#options.context
     const share = EARLIEST + random.float() * (LATEST - EARLIEST)
     return clock.monotonic() + lifetimeMs * share
   }
@@ -226,7 +227,7 @@ export class RenewedConnection implements Socket, SocketEvents {
   }
 
   /** Releases the waiting requests, which will never be sent. */
-  #letGo(): void {
+  #releaseHeld(): void {
     const held = this.#held
     this.#held = []
     for (const { sent } of held) sent?.()

@@ -14,7 +14,7 @@ import type { SaslListener } from './sasl-session.ts'
 import { type FindCredential, scramExchange, type ScramMechanism } from './scram.ts'
 import type { SignedRules } from './signed-jwt.ts'
 
-export interface SaslSurroundings {
+export interface SaslListenerContext {
   readonly clock: Clock
   readonly random: Random
   /** The content of this process's JAAS file, if one is configured. */
@@ -36,18 +36,18 @@ const MODULES: Readonly<Record<string, string>> = {
 }
 export const MECHANISMS = Object.keys(MODULES)
 
-const OF_TOKENS = 'org.apache.kafka.common.security.oauthbearer.'
-const UNSECURED = `${OF_TOKENS}internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`
+const OAUTH_PACKAGE = 'org.apache.kafka.common.security.oauthbearer.'
+const UNSECURED = `${OAUTH_PACKAGE}internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`
 const SIGNED = [
-  `${OF_TOKENS}OAuthBearerValidatorCallbackHandler`,
-  `${OF_TOKENS}secured.OAuthBearerValidatorCallbackHandler`,
+  `${OAUTH_PACKAGE}OAuthBearerValidatorCallbackHandler`,
+  `${OAUTH_PACKAGE}secured.OAuthBearerValidatorCallbackHandler`,
 ]
 
-const OF_SCRAM = 'org.apache.kafka.common.security.scram.internals.ScramServerCallbackHandler'
-const USUAL_HANDLERS: Readonly<Record<string, string>> = {
+const SCRAM_HANDLER = 'org.apache.kafka.common.security.scram.internals.ScramServerCallbackHandler'
+const DEFAULT_HANDLERS: Readonly<Record<string, string>> = {
   PLAIN: 'org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler',
-  'SCRAM-SHA-256': OF_SCRAM,
-  'SCRAM-SHA-512': OF_SCRAM,
+  'SCRAM-SHA-256': SCRAM_HANDLER,
+  'SCRAM-SHA-512': SCRAM_HANDLER,
   OAUTHBEARER: UNSECURED,
 }
 
@@ -60,7 +60,7 @@ export class SaslError extends Error {
 export function saslListener(
   listener: string,
   value: ListenerValue,
-  around: SaslSurroundings,
+  context: SaslListenerContext,
 ): SaslListener {
   const mechanisms = value('sasl.enabled.mechanisms')
   const unknown = mechanisms.find((mechanism) => !MECHANISMS.includes(mechanism))
@@ -73,19 +73,19 @@ export function saslListener(
   }
   const makers = new Map<string, () => Exchange>()
   for (const mechanism of mechanisms) {
-    const modules = loginModules(listener, mechanism, value, around.jaasFile)
+    const modules = loginModules(listener, mechanism, value, context.jaasFile)
     const options = optionsOf(modules, mechanism)
     const handler = callbackHandler(mechanism, value)
     // In this case Apache Kafka would accept any self-made token, even on its controllers.
     if (options === undefined && mechanism === 'OAUTHBEARER' && handler === UNSECURED) {
-      around.warn(
+      context.warn(
         `Listener ${listener} does not accept unsecured OAUTHBEARER tokens, because it has ` +
           `no login module for them. To accept them, set ${keyOf(listener, mechanism)}.`,
       )
       continue
     }
     const settings = { listener, handler, options: options ?? new Map<string, string>() }
-    makers.set(mechanism, exchangeMaker(mechanism, settings, value, around))
+    makers.set(mechanism, exchangeMaker(mechanism, settings, value, context))
   }
   if (makers.size === 0 && mechanisms.length > 0) throw moduleMissing(listener, 'OAUTHBEARER')
   return {
@@ -157,12 +157,12 @@ function sectionOf(jaasFile: string | undefined, listener: string): readonly Log
   return sections.get(`${listener.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer') ?? []
 }
 
-function read<Read>(place: string, parse: (text: string) => Read, text: string): Read {
+function read<Read>(source: string, parse: (text: string) => Read, text: string): Read {
   try {
     return parse(text)
   } catch (error) {
     if (!(error instanceof JaasError)) throw error
-    throw new SaslError(`${place} is not valid: ${error.message}.`)
+    throw new SaslError(`${source} is not valid: ${error.message}.`)
   }
 }
 
@@ -194,8 +194,8 @@ function callbackHandler(mechanism: string, value: ListenerValue): string {
   const isOfOther =
     mechanism !== 'OAUTHBEARER' &&
     named === value('sasl.server.callback.handler.class') &&
-    named?.startsWith(OF_TOKENS) === true
-  return named === null || isOfOther ? USUAL_HANDLERS[mechanism]! : named
+    named?.startsWith(OAUTH_PACKAGE) === true
+  return named === null || isOfOther ? DEFAULT_HANDLERS[mechanism]! : named
 }
 
 interface MechanismSettings {
@@ -208,14 +208,14 @@ function exchangeMaker(
   mechanism: string,
   settings: MechanismSettings,
   value: ListenerValue,
-  around: SaslSurroundings,
+  context: SaslListenerContext,
 ): () => Exchange {
   const { handler, options } = settings
   if (mechanism === 'OAUTHBEARER') {
-    const check = tokenCheck(settings, value, around)
+    const check = tokenCheck(settings, value, context)
     return () => oauthBearerExchange(check)
   }
-  if (handler !== USUAL_HANDLERS[mechanism]) {
+  if (handler !== DEFAULT_HANDLERS[mechanism]) {
     throw new SaslError(
       `Unsupported sasl.server.callback.handler.class ${handler} for ${mechanism}: Samsa ` +
         'cannot run custom Java classes. Remove the setting to use the built-in ' +
@@ -227,20 +227,20 @@ function exchangeMaker(
     return () => plainExchange(users)
   }
   const scram = mechanism as ScramMechanism
-  const find = around.find(scram)
-  return () => scramExchange(scram, find, around.random)
+  const find = context.find(scram)
+  return () => scramExchange(scram, find, context.random)
 }
 
 function tokenCheck(
   { listener, handler, options }: MechanismSettings,
   value: ListenerValue,
-  around: SaslSurroundings,
+  context: SaslListenerContext,
 ): CheckToken {
-  const { clock } = around
+  const { clock } = context
   const url = value('sasl.oauthbearer.jwks.endpoint.url', 'OAUTHBEARER')
   if (handler === UNSECURED) {
     if (url !== null) {
-      around.warn(
+      context.warn(
         `Listener ${listener} accepts unsigned OAUTHBEARER tokens from anybody and ignores ` +
           `sasl.oauthbearer.jwks.endpoint.url. To require signed tokens, set listener.name.${listener.toLowerCase()}` +
           `.oauthbearer.sasl.server.callback.handler.class=${SIGNED[0]}`,
@@ -263,21 +263,21 @@ function tokenCheck(
     )
   }
   if (!/^(https?|file):/i.test(url)) {
-    around.warn(
+    context.warn(
       `Listener ${listener} cannot load signing keys from '${url}' (sasl.oauthbearer.jwks.endpoint.url): ` +
         'expected a URL such as https://HOST/jwks or file:///PATH/jwks.json.',
     )
   }
   const rules = signedRules(value)
   if (rules.audiences.length === 0 && !rules.allowsUnverifiedAudience) {
-    around.warn(
+    context.warn(
       `Listener ${listener} rejects every OAUTHBEARER token that has an "aud" claim, because ` +
         'sasl.oauthbearer.expected.audience is not set. Set it to the audience of your tokens, or ' +
         'set sasl.oauthbearer.allow.unverified.audience=true to accept tokens for any application.',
     )
   }
   if (rules.issuer === null && !value('sasl.oauthbearer.allow.unverified.issuer', 'OAUTHBEARER')) {
-    around.warn(
+    context.warn(
       `Listener ${listener} accepts OAUTHBEARER tokens of any issuer, because ` +
         'sasl.oauthbearer.expected.issuer is not set. Set it to the issuer of your tokens, or set ' +
         'sasl.oauthbearer.allow.unverified.issuer=true to silence this warning.',
@@ -285,8 +285,8 @@ function tokenCheck(
   }
   const jwks = new Jwks({
     clock,
-    load: () => around.load(url),
-    warn: around.warn,
+    load: () => context.load(url),
+    warn: context.warn,
     refreshMs: value('sasl.oauthbearer.jwks.endpoint.refresh.ms', 'OAUTHBEARER'),
     retryMs: value('sasl.oauthbearer.jwks.endpoint.retry.backoff.ms', 'OAUTHBEARER'),
   })

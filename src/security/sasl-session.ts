@@ -33,7 +33,7 @@ export interface SaslSessionOptions {
 }
 
 /** The minimum time between the starts of two re-authentications, as in Apache Kafka. */
-const LEAST_BETWEEN_LOGINS_MS = 1000
+const MIN_REAUTH_INTERVAL_MS = 1000
 
 type State = 'new' | 'versions known' | 'logging in' | 'open' | 'refused'
 
@@ -108,7 +108,7 @@ export class SaslSession implements Session {
     const { listener, clock } = this.#options
     const isAgain = this.#state === 'open'
     if (isAgain) {
-      const isSoon = clock.monotonic() - this.#renewedAt < LEAST_BETWEEN_LOGINS_MS
+      const isSoon = clock.monotonic() - this.#renewedAt < MIN_REAUTH_INTERVAL_MS
       if (isSoon || this.#endsAt === Infinity) return 'logged in'
       this.#renewedAt = clock.monotonic()
     }
@@ -129,8 +129,8 @@ export class SaslSession implements Session {
   }
 
   /** Processes one token from the client. */
-  authenticate(token: Uint8Array, told: (outcome: LoginOutcome) => void): void {
-    this.#exchange!.step(token, (step) => told(this.#stepped(step)))
+  authenticate(token: Uint8Array, onOutcome: (outcome: LoginOutcome) => void): void {
+    this.#exchange!.step(token, (step) => onOutcome(this.#stepped(step)))
   }
 
   fail(reason: string): void {

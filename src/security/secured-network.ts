@@ -8,40 +8,40 @@ import type { ClientLogin, ClientSecurity } from './client-security.ts'
 import {
   LoginExchange,
   type LoginStep,
-  type LoginSurroundings,
-  MOST_REPLY_BYTES,
+  type SaslClientContext,
+  MAX_SASL_RESPONSE_BYTES,
 } from './login-exchange.ts'
-import { type LoginMeans, RenewedConnection } from './renewed-connection.ts'
+import { type SaslClientOptions, RenewedConnection } from './renewed-connection.ts'
 
-const PATIENCE_MS = 30_000
+const AUTHENTICATION_TIMEOUT_MS = 30_000
 /**
  * Node's error codes for a failed TLS handshake. UNSPECIFIED covers OpenSSL's newer verification
  * errors, such as a weak signature.
  */
-const OF_TLS =
+const TLS_ERROR_CODES =
   /CERT|^ERR_(SSL|TLS)|^EPROTO|^UNABLE_TO_|^INVALID_(CA|PURPOSE)|^PATH_LENGTH|^UNSPECIFIED/
 
 /** Returns `inner` itself if the client uses neither TLS nor SASL. */
 export function securedNetwork(
   inner: Network,
   { tls, login }: ClientSecurity,
-  around: LoginSurroundings,
+  context: SaslClientContext,
 ): Network {
   if (tls === undefined && login === undefined) return inner
   const source = login?.tokenSource
-  const nextToken = source && (() => source({ network: inner, clock: around.clock }))
+  const nextToken = source && (() => source({ network: inner, clock: context.clock }))
   return {
     ...(inner.hostName !== undefined && { hostName: inner.hostName }),
     listen: (address, accept, listening) => inner.listen(address, accept, listening),
     connect(address: Address, events: SocketEvents, connected: Connected) {
-      const told = (result: Socket | Error): void => connected(asRefusal(result))
-      if (login === undefined) return inner.connect(address, events, told, tls?.())
+      const onConnected = (result: Socket | Error): void => connected(asRefusal(result))
+      if (login === undefined) return inner.connect(address, events, onConnected, tls?.())
       const logIn = (as: ClientLogin): void => {
-        const attempt = new Login({ login: as, around, nextToken }, events, told)
+        const attempt = new Login({ login: as, context, nextToken }, events, onConnected)
         inner.connect(address, attempt, (result) => attempt.begin(result), tls?.())
       }
       if (nextToken === undefined) return logIn(login)
-      nextToken().then((token) => logIn({ ...login, token }), told)
+      nextToken().then((token) => logIn({ ...login, token }), onConnected)
     },
   }
 }
@@ -59,7 +59,7 @@ function asRefusal(result: Socket | Error): Socket | Error {
 
 function tlsCodeOf(error: Error): string | undefined {
   const code = (error as { readonly code?: string }).code ?? ''
-  return OF_TLS.test(code) ? code : undefined
+  return TLS_ERROR_CODES.test(code) ? code : undefined
 }
 
 type Connected = (result: Socket | Error) => void
@@ -69,21 +69,21 @@ type Connected = (result: Socket | Error) => void
  * the owner.
  */
 class Login implements SocketEvents {
-  readonly #by: LoginMeans
+  readonly #options: SaslClientOptions
   readonly #exchange: LoginExchange
   /**
    * The owner's receiver. If the session expires, this becomes the RenewedConnection that wraps it.
    */
   #events: SocketEvents
   readonly #connected: Connected
-  #patience: Alarm | undefined
+  #timeout: Alarm | undefined
   #socket: Socket | undefined
   #state: 'logging in' | 'open' | 'failed' = 'logging in'
   #received = Buffer.alloc(0)
 
-  constructor(by: LoginMeans, events: SocketEvents, connected: Connected) {
-    this.#by = by
-    this.#exchange = new LoginExchange(by.login, by.around)
+  constructor(by: SaslClientOptions, events: SocketEvents, connected: Connected) {
+    this.#options = by
+    this.#exchange = new LoginExchange(by.login, by.context)
     this.#events = events
     this.#connected = connected
   }
@@ -94,8 +94,8 @@ class Login implements SocketEvents {
       return this.#connected(result)
     }
     this.#socket = result
-    const { clock } = this.#by.around
-    this.#patience = clock.at(clock.monotonic() + PATIENCE_MS, () => {
+    const { clock } = this.#options.context
+    this.#timeout = clock.at(clock.monotonic() + AUTHENTICATION_TIMEOUT_MS, () => {
       this.#fail("timed out waiting for the broker's SASL response", LoginUnanswered)
     })
     result.send(this.#exchange.begin())
@@ -107,7 +107,7 @@ class Login implements SocketEvents {
     this.#received = Buffer.concat([this.#received, chunk])
     if (this.#received.length < 4) return
     const length = this.#received.readInt32BE(0)
-    if (length < 0 || length > MOST_REPLY_BYTES)
+    if (length < 0 || length > MAX_SASL_RESPONSE_BYTES)
       return this.#fail(
         "the server's SASL response is not in the Kafka protocol. Check the address and " +
           'security.protocol',
@@ -146,10 +146,10 @@ class Login implements SocketEvents {
 
   #open(lifetimeMs: number): void {
     this.#state = 'open'
-    this.#patience?.cancel()
+    this.#timeout?.cancel()
     let socket = this.#socket!
     if (lifetimeMs > 0) {
-      const renewed = new RenewedConnection(socket, this.#events, this.#by, lifetimeMs)
+      const renewed = new RenewedConnection(socket, this.#events, this.#options, lifetimeMs)
       this.#events = renewed
       socket = renewed
     }
@@ -160,7 +160,7 @@ class Login implements SocketEvents {
   #fail(why: string, Failure = LoginRefused): void {
     if (this.#state !== 'logging in') return
     this.#state = 'failed'
-    this.#patience?.cancel()
+    this.#timeout?.cancel()
     this.#socket?.destroy()
     this.#connected(new Failure(why))
   }

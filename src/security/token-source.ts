@@ -10,7 +10,7 @@ import { clientTls, type ReadFile } from './configured-stores.ts'
 import { InvalidToken, parseJwt } from './jwt.ts'
 import { StoreError } from './stores.ts'
 
-interface Way {
+interface Transport {
   readonly network: Network
   readonly clock: Clock
 }
@@ -19,7 +19,7 @@ interface Way {
  * Called before each authentication. Rejects with LoginRefused, or with LoginUnanswered if the
  * failure may be temporary.
  */
-export type TokenSource = (way: Way) => Promise<string>
+export type TokenSource = (transport: Transport) => Promise<string>
 
 type Settings = ReadonlyMap<string, string>
 
@@ -38,9 +38,9 @@ interface HeldToken {
 }
 
 const PREFIX = 'sasl.oauthbearer.'
-const PATIENCE_MS = 10_000
+const REQUEST_TIMEOUT_MS = 10_000
 /** While the cached token is still valid, authentication waits at most this long for a new one. */
-const RENEWAL_PATIENCE_MS = 1000
+const RENEWAL_WAIT_MS = 1000
 /**
  * Java's default for sasl.login.refresh.window.factor. Connections re-authenticate later in the
  * token's lifetime, so they get a new token.
@@ -120,16 +120,16 @@ function credentialsOf(
 function sharedTokens(request: TokenRequest): TokenSource {
   let held: HeldToken | undefined
   let asking: Promise<HeldToken> | undefined
-  return async (way) => {
-    if (held !== undefined && way.clock.now() < held.renewAt) return held.text
-    const asked = (asking ??= ask(request, way)
+  return async (transport) => {
+    if (held !== undefined && transport.clock.now() < held.renewAt) return held.text
+    const asked = (asking ??= ask(request, transport)
       .then((token) => (held = token))
       .finally(() => {
         asking = undefined
       }))
     const validText = (): string | undefined =>
-      held !== undefined && way.clock.now() < held.expiresAt ? held.text : undefined
-    if (validText() !== undefined) await settledWithin(RENEWAL_PATIENCE_MS, asked, way.clock)
+      held !== undefined && transport.clock.now() < held.expiresAt ? held.text : undefined
+    if (validText() !== undefined) await settledWithin(RENEWAL_WAIT_MS, asked, transport.clock)
     return validText() ?? (await asked).text
   }
 }
@@ -145,10 +145,13 @@ function settledWithin(ms: number, promise: Promise<unknown>, clock: Clock): Pro
   })
 }
 
-async function ask({ url, tls, authorization, body }: TokenRequest, way: Way): Promise<HeldToken> {
+async function ask(
+  { url, tls, authorization, body }: TokenRequest,
+  transport: Transport,
+): Promise<HeldToken> {
   const server = `the token endpoint at ${url.origin}`
-  const askedAt = way.clock.now()
-  const reply = await callRest(way, {
+  const askedAt = transport.clock.now()
+  const reply = await callRest(transport, {
     to: {
       host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
       port: Number(url.port || (tls === undefined ? 80 : 443)),
@@ -163,7 +166,7 @@ async function ask({ url, tls, authorization, body }: TokenRequest, way: Way): P
       'content-type': 'application/x-www-form-urlencoded',
     },
     body,
-    timeoutMs: PATIENCE_MS,
+    timeoutMs: REQUEST_TIMEOUT_MS,
   }).catch((error: Error) => {
     throw new LoginUnanswered(`${server} did not respond: ${error.message}`, { cause: error })
   })
@@ -171,8 +174,8 @@ async function ask({ url, tls, authorization, body }: TokenRequest, way: Way): P
   if (reply.status < 200 || reply.status >= 300) {
     // Show only the error code, because other parts of the response may echo the secret.
     const code = typeof error === 'string' && /^\w{1,60}$/.test(error) ? `: ${error}` : ''
-    const mayPass = reply.status >= 500 || reply.status === 408 || reply.status === 429
-    throw new (mayPass ? LoginUnanswered : LoginRefused)(
+    const isTemporary = reply.status >= 500 || reply.status === 408 || reply.status === 429
+    throw new (isTemporary ? LoginUnanswered : LoginRefused)(
       `${server} responded with HTTP status ${reply.status}${code}`,
     )
   }

@@ -15,7 +15,7 @@ export interface PushedMetrics {
 }
 
 /** The limit for all clients together. The client whose last push is oldest is evicted first. */
-const MOST_BYTES = 8 * 1024 * 1024
+const MAX_BYTES = 8 * 1024 * 1024
 
 export class ClientMetrics {
   /** Oldest push first. */
@@ -27,7 +27,7 @@ export class ClientMetrics {
     this.#pushed.set(pushed.instanceId, pushed)
     this.#bytes += pushed.metrics.length
     for (const [instanceId] of this.#pushed) {
-      if (this.#bytes <= MOST_BYTES) break
+      if (this.#bytes <= MAX_BYTES) break
       this.forget(instanceId)
     }
   }

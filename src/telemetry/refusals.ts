@@ -3,9 +3,9 @@
 import type { Refusal, Refused } from './report.ts'
 
 /** The maximum number of entries. */
-export const MOST_REFUSALS = 200
+export const MAX_REFUSALS = 200
 /** The maximum length of client-supplied text, because names in Kafka can be long. */
-const MOST_CHARS = 500
+const MAX_CHARS = 500
 
 export class Refusals {
   /** The entries, least recently updated first. */
@@ -26,7 +26,7 @@ export class Refusals {
     const key = JSON.stringify([...what, client.id, client.host])
     const before = this.#kept.get(key)
     this.#kept.delete(key)
-    if (this.#kept.size >= MOST_REFUSALS) this.#makeRoom()
+    if (this.#kept.size >= MAX_REFUSALS) this.#makeRoom()
     const firstAt = before?.firstAt ?? now
     const count = (before?.count ?? 0) + 1
     this.#kept.set(key, { ...refused, count, firstAt, lastAt: now })
@@ -68,5 +68,5 @@ function shortened(refused: Refused): Refused {
 }
 
 function cut(text: string): string {
-  return text.length <= MOST_CHARS ? text : `${text.slice(0, MOST_CHARS)} …`
+  return text.length <= MAX_CHARS ? text : `${text.slice(0, MAX_CHARS)} …`
 }

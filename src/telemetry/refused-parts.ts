@@ -14,12 +14,12 @@ export interface RefusedPart {
  * The maximum number of errors to collect from one response. Further errors are usually of the same
  * kind.
  */
-const MOST_FOUND = 20
+const MAX_ERRORS = 20
 /**
  * The maximum number of values to visit, so that a response with many thousands of partitions does
  * not block other requests.
  */
-const MOST_LOOKED = 20_000
+const MAX_VISITED = 20_000
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -30,16 +30,16 @@ export function refusedParts(
   topicName: (id: string) => string | undefined,
 ): RefusedPart[] {
   const found: RefusedPart[] = []
-  let left = MOST_LOOKED
-  const visit = (value: unknown, around: Subject): void => {
+  let left = MAX_VISITED
+  const visit = (value: unknown, enclosing: Subject): void => {
     if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return
-    if (found.length >= MOST_FOUND || left-- <= 0) return
+    if (found.length >= MAX_ERRORS || left-- <= 0) return
     if (Array.isArray(value)) {
-      for (const each of value) visit(each, around)
+      for (const each of value) visit(each, enclosing)
       return
     }
     const fields = value as Fields
-    const subject = { ...around, ...subjectIn(fields, topicName) }
+    const subject = { ...enclosing, ...subjectIn(fields, topicName) }
     for (const name of ERROR_CODES) {
       const errorCode = fields[name]
       if (typeof errorCode !== 'number' || errorCode === errors.NONE) continue

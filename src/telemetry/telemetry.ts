@@ -4,9 +4,9 @@
 import type { Clock } from '../../base/clock.ts'
 import { errorName, type ErrorName, errors } from '../../protocol/errors.ts'
 import type { Api } from '../../protocol/schema/message.ts'
-import { Asked } from '../net/asked.ts'
+import { RequestStats } from '../net/request-stats.ts'
 import type { Connection } from '../net/connection.ts'
-import type { TurnedAway } from '../net/peer-log.ts'
+import type { RejectedClient } from '../net/peer-log.ts'
 import { ClientMetrics } from './client-metrics.ts'
 import { Latencies } from './latencies.ts'
 import { isOfNode, isOwn } from './own-clients.ts'
@@ -81,10 +81,10 @@ export class Telemetry {
   }
 
   /** Returns the statistics for an API on a connection, creating them on first use. */
-  asked(connection: Connection, api: Api): Asked {
+  asked(connection: Connection, api: Api): RequestStats {
     for (const asked of connection.asked) if (asked.api === api) return asked
     const total = this.totalOf(api, connection.clientId)
-    const asked = new Asked(api, (ms, workMs) => {
+    const asked = new RequestStats(api, (ms, workMs) => {
       total.times.add(ms)
       total.workTimes.add(workMs)
       total.waitTimes.add(ms - workMs)
@@ -102,14 +102,14 @@ export class Telemetry {
     for (const { errorCode, subject, message } of parts) {
       const error = errorName(errorCode)
       counts.set(error, (counts.get(error) ?? 0) + 1)
-      const isUsual = USUAL.has(error as ErrorName) || isStep(api, error)
+      const isUsual = ROUTINE_ERRORS.has(error as ErrorName) || isVersionNegotiation(api, error)
       if (isOwn(clientId)) continue
       const refused = { error, message, api: api.name, version, subject, client, isUsual }
       this.refusals.add(refused, this.#clock.now())
     }
   }
 
-  turnedAway({ host, clientId, software, reason }: TurnedAway): void {
+  connectionRejected({ host, clientId, software, reason }: RejectedClient): void {
     const client = { id: clientId, host, software }
     const closed = { error: null, api: null, version: -1, subject: {}, isUsual: false }
     this.refusals.add({ ...closed, message: reason, client }, this.#clock.now())
@@ -207,7 +207,7 @@ const EXPECTED_OF_READS: ReadonlySet<number> = new Set([
 ])
 
 /** Routine errors that clients expect and handle automatically. */
-const USUAL: ReadonlySet<ErrorName> = new Set<ErrorName>([
+const ROUTINE_ERRORS: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'MEMBER_ID_REQUIRED',
   'REBALANCE_IN_PROGRESS',
   'LEADER_NOT_AVAILABLE',
@@ -232,6 +232,6 @@ const USUAL: ReadonlySet<ErrorName> = new Set<ErrorName>([
  * Whether the error is part of version negotiation: a newer client tries its highest ApiVersions
  * version first, and then downgrades.
  */
-function isStep({ name }: Api, error: string): boolean {
+function isVersionNegotiation({ name }: Api, error: string): boolean {
   return name === 'ApiVersions' && error === 'UNSUPPORTED_VERSION'
 }

@@ -7,7 +7,7 @@ import type { Client } from '../client/client.ts'
 import { KafkaError } from '../client/errors.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { type KafkaJsSasl, kafkaJsSasl } from '../security/kafkajs-sasl.ts'
-import type { OwnCertificates } from '../security/own-authority.ts'
+import type { OwnCertificates } from '../security/local-ca.ts'
 import { checkFields, refuseValue } from './arguments.ts'
 
 /** Passwords by user name. */
@@ -66,7 +66,7 @@ export class Access {
   /** undefined: everybody comes in. `now` is wall time in milliseconds. */
   static async of({ users = {}, tls = false }: AccessOptions, now: number) {
     if (!tls) return Object.keys(users).length === 0 ? undefined : new Access(users, undefined)
-    certificates ??= import('../security/own-authority.ts').then(({ ownCertificates }) =>
+    certificates ??= import('../security/local-ca.ts').then(({ ownCertificates }) =>
       ownCertificates(NAMES, now),
     )
     return new Access(users, await certificates)

@@ -9,8 +9,8 @@ import { StartFailure } from '../config/start-failure.ts'
 import { endResponse, goneSignal, HALF_CLOSED, readBody } from '../net/http-messages.ts'
 import { httpServer } from '../net/http-server.ts'
 import type { Address } from '../net/network.ts'
-import { mayBeJson, strangerIn } from '../net/stranger.ts'
-import { ASKS_FOR_TOKEN, bringsToken } from '../net/token.ts'
+import { mayBeJson, crossOriginError } from '../net/cross-origin.ts'
+import { BASIC_CHALLENGE, hasToken } from '../net/token.ts'
 import { type ControlRequest, Lines, type Route, routes } from './control-routes.ts'
 import type { Clusters } from './clusters.ts'
 import type { TestKafka } from './kafka.ts'
@@ -45,9 +45,9 @@ export async function openControlPort(
   // A client may send its next request just when the server closes an idle connection, and does not
   // repeat a POST: Java then fails with 'header parser received no bytes'.
   const server = httpServer({ clock: systemClock(), keepsIdle: true }, (request, response) => {
-    if (token === undefined || bringsToken(request, token)) {
+    if (token === undefined || hasToken(request, token)) {
       void serve(target, request, response, version)
-    } else fail(response, 401, WANTS_TOKEN, ASKS_FOR_TOKEN)
+    } else fail(response, 401, WANTS_TOKEN, BASIC_CHALLENGE)
   })
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
@@ -75,7 +75,7 @@ async function serve(
 ): Promise<void> {
   const signal = goneSignal(request, response)
   try {
-    const stranger = strangerIn(request)
+    const stranger = crossOriginError(request)
     if (stranger !== undefined) return fail(response, 403, stranger)
     const url = new URL(request.url ?? '/', 'http://localhost')
     if (request.method === 'GET' && url.pathname === '/openapi.json') {

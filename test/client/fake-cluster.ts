@@ -23,7 +23,7 @@ import { BufferPool } from '../../src/net/buffer-pool.ts'
 import type { OnRequest } from '../../src/net/connection.ts'
 import { FlushQueue } from '../../src/net/flush-queue.ts'
 import { Heartbeats } from '../../src/net/heartbeats.ts'
-import { ConnectionCount } from '../../src/net/connection-count.ts'
+import { ConnectionLimiter } from '../../src/net/connection-limiter.ts'
 import { Listener } from '../../src/net/listener.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
 import { PeerLog } from '../../src/net/peer-log.ts'
@@ -92,7 +92,7 @@ export class FakeCluster {
       name: 'PLAINTEXT',
       address: { host: HOST, port: 0 },
       network: this.network,
-      count: new ConnectionCount(() => ({
+      count: new ConnectionLimiter(() => ({
         total: 100,
         defaultPerHost: 100,
         exceptions: new Map(),

@@ -12,7 +12,7 @@ import {
   topicOffsets,
 } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
-import { ownCertificates } from '../../src/security/own-authority.ts'
+import { ownCertificates } from '../../src/security/local-ca.ts'
 import { hostPort, startApache } from '../apache/apache.ts'
 import type { Endpoint } from '../apache/cluster.ts'
 import { apacheLibs } from '../apache/libs.ts'

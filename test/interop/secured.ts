@@ -7,7 +7,7 @@ import { systemRandom } from '../../base/random.ts'
 import type { Network } from '../../src/net/network.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { clientSecurity } from '../../src/security/client-security.ts'
-import { ownCertificates } from '../../src/security/own-authority.ts'
+import { ownCertificates } from '../../src/security/local-ca.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
 
 const MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule required'

@@ -4,10 +4,10 @@ import { X509Certificate } from 'node:crypto'
 import { connect as connectTls } from 'node:tls'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
-import { ConnectionCount } from '../../src/net/connection-count.ts'
+import { ConnectionLimiter } from '../../src/net/connection-limiter.ts'
 import { Listener } from '../../src/net/listener.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
-import { ownCertificates } from '../../src/security/own-authority.ts'
+import { ownCertificates } from '../../src/security/local-ca.ts'
 import { bodies, reply, request, World } from './kit.ts'
 import { eventually, HALF_A_HELLO, isLetGo, peerAt } from './real-peers.ts'
 
@@ -20,7 +20,7 @@ async function start(options: Record<string, object | boolean> = {}) {
     slot.fill([reply(frame.toString('latin1', begin + 2, end))])
     return 'answered'
   })
-  const count = new ConnectionCount(() => ({
+  const count = new ConnectionLimiter(() => ({
     total: 100,
     defaultPerHost: 100,
     exceptions: new Map(),

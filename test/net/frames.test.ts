@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { BufferPool } from '../../src/net/buffer-pool.ts'
-import { FrameCutter, recognise } from '../../src/net/frames.ts'
+import { FrameSplitter, describeProtocol } from '../../src/net/frames.ts'
 
 const MAX = 100 * 1024 * 1024
 
@@ -12,7 +12,7 @@ function frame(body: string): Buffer {
 }
 
 /** Feeds the pieces as a socket does: each one borrowed, and overwritten after the call. */
-function cutAll(cutter: FrameCutter, pieces: readonly Buffer[]): string[] {
+function cutAll(cutter: FrameSplitter, pieces: readonly Buffer[]): string[] {
   const frames: string[] = []
   for (const piece of pieces) {
     const borrowed = Buffer.from(piece)
@@ -32,7 +32,7 @@ test('three frames are cut the same wherever the bytes are cut once or twice', (
   const expected = ['first', '', 'the third one']
   for (let a = 0; a <= bytes.length; a++) {
     for (let b = a; b <= bytes.length; b++) {
-      const cutter = new FrameCutter(new BufferPool(), MAX)
+      const cutter = new FrameSplitter(new BufferPool(), MAX)
       const pieces = [bytes.subarray(0, a), bytes.subarray(a, b), bytes.subarray(b)]
       expect(cutAll(cutter, pieces)).toEqual(expected)
       expect(cutter.heldBytes()).toBe(0)
@@ -43,7 +43,7 @@ test('three frames are cut the same wherever the bytes are cut once or twice', (
 test('byte by byte, frames of many sizes arrive whole', () => {
   const bodies = [0, 1, 1019, 1020, 1021, 3000].map((size) => 'x'.repeat(size))
   const bytes = Buffer.concat(bodies.map(frame))
-  const cutter = new FrameCutter(new BufferPool(), MAX)
+  const cutter = new FrameSplitter(new BufferPool(), MAX)
   const pieces = Array.from(bytes, (byte) => Buffer.from([byte]))
   expect(cutAll(cutter, pieces)).toEqual(bodies)
 })
@@ -53,7 +53,7 @@ test('a frame far larger than a chunk is put together, and the next one follows'
   const bytes = Buffer.concat([frame(big), frame('after')])
   const pieces: Buffer[] = []
   for (let at = 0; at < bytes.length; at += 262_144) pieces.push(bytes.subarray(at, at + 262_144))
-  const frames = cutAll(new FrameCutter(new BufferPool(), MAX), pieces)
+  const frames = cutAll(new FrameSplitter(new BufferPool(), MAX), pieces)
   expect(frames.length).toBe(2)
   expect(frames[0] === big).toBe(true)
   expect(frames[1]).toBe('after')
@@ -61,7 +61,7 @@ test('a frame far larger than a chunk is put together, and the next one follows'
 
 test('a frame in one piece is a view of the chunk, not a copy', () => {
   const chunk = frame('here')
-  const cutter = new FrameCutter(new BufferPool(), MAX)
+  const cutter = new FrameSplitter(new BufferPool(), MAX)
   cutter.offer(chunk)
   expect(cutter.next()).toBe('frame')
   expect(cutter.buffer).toBe(chunk)
@@ -76,7 +76,7 @@ test('memory follows the bytes received, never the length announced', () => {
       return buffer
     }
   }
-  const cutter = new FrameCutter(new CountingPool(), MAX)
+  const cutter = new FrameSplitter(new CountingPool(), MAX)
   const prefix = Buffer.alloc(4)
   prefix.writeInt32BE(90 * 1024 * 1024)
   expect(cutAll(cutter, [prefix])).toEqual([])
@@ -87,7 +87,7 @@ test('memory follows the bytes received, never the length announced', () => {
 })
 
 test('unconsumed frames wait as bytes and are found again after more bytes came', () => {
-  const cutter = new FrameCutter(new BufferPool(), MAX)
+  const cutter = new FrameSplitter(new BufferPool(), MAX)
   for (const body of ['one', 'two', 'three']) {
     cutter.offer(frame(body))
     expect(cutter.next()).toBe('frame')
@@ -104,7 +104,7 @@ test.each([
   ['TLS', Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00, 0x01]), 'a TLS client hello'],
 ])('%s is refused, and named where it is known', (_name, bytes, named) => {
   for (const pieces of [[bytes], [bytes.subarray(0, 3), bytes.subarray(3)]]) {
-    const cutter = new FrameCutter(new BufferPool(), MAX)
+    const cutter = new FrameSplitter(new BufferPool(), MAX)
     let cut = ''
     for (const piece of pieces) {
       cutter.offer(piece)
@@ -112,7 +112,7 @@ test.each([
       if (piece !== pieces.at(-1)) cutter.keep()
     }
     expect(cut).toBe('refused')
-    const what = recognise(cutter.firstBytes())
+    const what = describeProtocol(cutter.firstBytes())
     if (named === undefined) expect(what).toBeUndefined()
     else expect(what).toContain(named)
   }
@@ -126,7 +126,7 @@ test('who has sent a large frame gets room for the next one at once, and for no 
       return super.take(bytes)
     }
   }
-  const cutter = new FrameCutter(new CountingPool(), MAX)
+  const cutter = new FrameSplitter(new CountingPool(), MAX)
   const large = frame('x'.repeat(1_000_000))
   const pieces = [0, 1, 2, 3].map((i) => large.subarray(i * 262_144, (i + 1) * 262_144))
   expect(cutAll(cutter, pieces)).toHaveLength(1)
@@ -143,7 +143,7 @@ test('who has sent a large frame gets room for the next one at once, and for no 
 
 test('the buffer of a frame is given away once, and only where nothing else is in it', () => {
   const pool = new BufferPool()
-  const cutter = new FrameCutter(pool, MAX)
+  const cutter = new FrameSplitter(pool, MAX)
   const large = frame('x'.repeat(1000))
   const receive = (...chunks: Buffer[]): Buffer => {
     for (const chunk of chunks) {

@@ -79,7 +79,7 @@ test('an answer may take as long as it likes, and a kept connection stays', asyn
 })
 
 test('one too many takes the place of the oldest without a request, or has none', async () => {
-  const { connect } = await start({ mostConnections: 2 })
+  const { connect } = await start({ maxConnections: 2 })
   const clients = [await connect(STREAM), await connect(), await connect(STREAM), await connect()]
   expect(clients.map(({ socket }) => socket.destroyed)).toEqual([false, true, false, true])
 })

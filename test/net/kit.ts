@@ -5,7 +5,7 @@ import { BufferPool } from '../../src/net/buffer-pool.ts'
 import type { ConnectionContext, ConnectionLimits, OnRequest } from '../../src/net/connection.ts'
 import { FlushQueue } from '../../src/net/flush-queue.ts'
 import { Heartbeats } from '../../src/net/heartbeats.ts'
-import { ConnectionCount } from '../../src/net/connection-count.ts'
+import { ConnectionLimiter } from '../../src/net/connection-limiter.ts'
 import { Listener } from '../../src/net/listener.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
 import type { MemoryNetworkOptions } from '../../src/net/memory-network.ts'
@@ -66,10 +66,10 @@ export class World {
   readonly budget: ReceiveBudget
   readonly context: ConnectionContext
   listener: Listener | null = null
-  readonly #count: ConnectionCount
+  readonly #count: ConnectionLimiter
 
   constructor(options: WorldOptions, onRequest: OnRequest) {
-    this.#count = new ConnectionCount(() => ({
+    this.#count = new ConnectionLimiter(() => ({
       total: 1000,
       ...options.places,
       internalListeners: new Set(['NODES']),

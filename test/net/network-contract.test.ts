@@ -5,7 +5,7 @@ import { VirtualClock } from '../../base/virtual-clock.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
 import type { Listening, Network, Socket, SocketEvents } from '../../src/net/network.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
-import { ownCertificates } from '../../src/security/own-authority.ts'
+import { ownCertificates } from '../../src/security/local-ca.ts'
 import { FakeRegion } from './fake-region.ts'
 
 interface World {

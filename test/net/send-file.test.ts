@@ -9,7 +9,7 @@ import { systemClock } from '../../base/clock.ts'
 import { below, type Random, seededRandom } from '../../base/random.ts'
 import type { Socket } from '../../src/net/network.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
-import { FILE_BYTES_PER_TURN, TurnBudget } from '../../src/net/turn-budget.ts'
+import { FILE_BYTES_PER_TICK, FileSendBudget } from '../../src/net/file-send-budget.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { FileRegion } from '../../storage/segment/file-region.ts'
 import type { LogSlice, ReadOptions } from '../../storage/log/log-slice.ts'
@@ -194,10 +194,10 @@ test('a reader that keeps up gets no more in a turn than the budget of all socke
     received += chunk.length
   })
   client.resume()
-  const region = new FileRegion(handle, 0, FILE_BYTES_PER_TURN, FINAL)
+  const region = new FileRegion(handle, 0, FILE_BYTES_PER_TICK, FINAL)
   server.send([region, region, region])
   for (let turns = 1; turns <= 3; turns++) {
-    const due = turns * FILE_BYTES_PER_TURN
+    const due = turns * FILE_BYTES_PER_TICK
     await until(() => received >= due)
     for (let i = 0; i < 20; i++) await turn()
     expect(received).toBe(due)
@@ -211,9 +211,9 @@ test('a reader that keeps up gets no more in a turn than the budget of all socke
 
 test('a request that came while files left is answered before the next files leave', () => {
   const held = []
-  const budget = new TurnBudget({ endOfTurn: (run) => held.push(run) })
+  const budget = new FileSendBudget({ endOfTurn: (run) => held.push(run) })
   const order = []
-  budget.spend(FILE_BYTES_PER_TURN)
+  budget.spend(FILE_BYTES_PER_TICK)
   budget.wait(() => order.push('files'))
   held.push(() => order.push('reply'))
   while (held.length > 0) held.shift()()

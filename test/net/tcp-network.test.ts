@@ -9,7 +9,7 @@ import type { Part } from '../../protocol/wire/part.ts'
 import { BufferPool } from '../../src/net/buffer-pool.ts'
 import { FlushQueue } from '../../src/net/flush-queue.ts'
 import { Heartbeats } from '../../src/net/heartbeats.ts'
-import { ConnectionCount } from '../../src/net/connection-count.ts'
+import { ConnectionLimiter } from '../../src/net/connection-limiter.ts'
 import { Listener } from '../../src/net/listener.ts'
 import type { Socket } from '../../src/net/network.ts'
 import { PeerLog } from '../../src/net/peer-log.ts'
@@ -42,7 +42,7 @@ describe.each(['scratch', 'data'] as const)('a served port, reading by %s', (rea
       name: 'PLAINTEXT',
       address: LOOPBACK,
       network: tcpNetwork({ reading }),
-      count: new ConnectionCount(() => ({ total: 10, defaultPerHost: 10, exceptions: new Map() })),
+      count: new ConnectionLimiter(() => ({ total: 10, defaultPerHost: 10, exceptions: new Map() })),
       context: {
         clock,
         deadlines,

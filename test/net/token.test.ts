@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { bringsToken } from '../../src/net/token.ts'
+import { hasToken } from '../../src/net/token.ts'
 
 const basic = (text) => `Basic ${Buffer.from(text).toString('base64')}`
 
@@ -16,5 +16,5 @@ test.each([
   ['geheim', false],
   [undefined, false],
 ])('%s: %s', (authorization, isRight) => {
-  expect(bringsToken({ headers: { authorization } }, 'geheim')).toBe(isRight)
+  expect(hasToken({ headers: { authorization } }, 'geheim')).toBe(isRight)
 })

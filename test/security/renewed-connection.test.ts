@@ -75,7 +75,7 @@ function connection(lifetimeMs = 1000) {
     bytes: (chunk) => received.push(Buffer.from(chunk)),
     closed: (error) => seen.closed.push(error),
   }
-  const by = { login: LOGIN, around: { clock, random: seededRandom(1) } }
+  const by = { login: LOGIN, context: { clock, random: seededRandom(1) } }
   const renewed = new RenewedConnection(socket, events, by, lifetimeMs)
   return { clock, renewed, sent, received, seen }
 }

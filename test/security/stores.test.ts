@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import { octets, parseValue, part } from '../../src/security/asn1.ts'
-import { inner, oid } from '../../src/security/der.ts'
+import { tagged, oid } from '../../src/security/der.ts'
 import { readPem, readStore } from '../../src/security/stores.ts'
 
 const read = (name) => readFileSync(new URL(`stores/${name}`, import.meta.url))
@@ -74,13 +74,13 @@ function inPieces(store) {
   const content = octets(part(part(safe, 1), 0))
   const pieces = []
   for (let at = 0; at < content.length; at += 1000) {
-    pieces.push(inner(0x04, content.subarray(at, at + 1000)))
+    pieces.push(tagged(0x04, content.subarray(at, at + 1000)))
   }
   return open(
     0x30,
-    inner(version.tag, version.content),
+    tagged(version.tag, version.content),
     open(0x30, oid('1.2.840.113549.1.7.1'), open(0xa0, open(0x24, ...pieces))),
-    inner(checksum.tag, checksum.content),
+    tagged(checksum.tag, checksum.content),
   )
 }
 

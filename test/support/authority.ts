@@ -41,12 +41,12 @@ export function issue(name: string, wishes: Wishes = {}): Issued {
       : generateKeyPairSync('rsa', { modulusLength: bits })
   const signer = by?.privateKey ?? privateKey
   const kind = signer.asymmetricKeyType
-  const parameters = kind === 'rsa' ? [der.inner(0x05)] : []
+  const parameters = kind === 'rsa' ? [der.tagged(0x05)] : []
   const algorithm = der.sequence(der.oid(ALGORITHMS[`${kind} ${digest}`]!), ...parameters)
   const spki = publicKey.export({ type: 'spki', format: 'der' })
   const content = der.sequence(
-    der.explicit(0, der.whole(Buffer.of(2))),
-    der.whole(spki.subarray(-16)),
+    der.explicit(0, der.unsignedInteger(Buffer.of(2))),
+    der.unsignedInteger(spki.subarray(-16)),
     algorithm,
     commonName(by?.name ?? name),
     der.sequence(der.time(FROM_MS), der.time(untilMs)),
@@ -63,18 +63,18 @@ export function issue(name: string, wishes: Wishes = {}): Issued {
 }
 
 function commonName(name: string): Buffer {
-  return der.sequence(der.inner(0x31, der.sequence(der.oid('2.5.4.3'), der.text(name))))
+  return der.sequence(der.tagged(0x31, der.sequence(der.oid('2.5.4.3'), der.text(name))))
 }
 
 function extensions(wishes: Wishes): Buffer[] {
   const { by, isAuthority = by === undefined, hosts = ['localhost', '127.0.0.1'] } = wishes
   const extension = (id: string, ...parts: Buffer[]): Buffer =>
     der.sequence(der.oid(id), der.bytes(der.sequence(...parts)))
-  if (isAuthority) return [extension('2.5.29.19', der.truth(true))]
+  if (isAuthority) return [extension('2.5.29.19', der.booleanValue(true))]
   const names = hosts.map((host) =>
     /^[\d.]+$/.test(host)
-      ? der.inner(0x87, Buffer.from(host.split('.').map(Number)))
-      : der.inner(0x82, Buffer.from(host)),
+      ? der.tagged(0x87, Buffer.from(host.split('.').map(Number)))
+      : der.tagged(0x82, Buffer.from(host)),
   )
   const purposes = [extension('2.5.29.37', der.oid('1.3.6.1.5.5.7.3.1'))]
   return [extension('2.5.29.17', ...names), ...(wishes.isOnlyForServers === true ? purposes : [])]

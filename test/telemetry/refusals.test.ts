@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { MOST_REFUSALS, Refusals } from '../../src/telemetry/refusals.ts'
+import { MAX_REFUSALS, Refusals } from '../../src/telemetry/refusals.ts'
 
 const CLIENT = { id: 'app', host: '127.0.0.1', software: 'kafkajs 2.2.4' }
 
@@ -25,13 +25,13 @@ test('the newest are kept, and what clients handle by themselves goes first', ()
   const refusals = new Refusals()
   refusals.add(refused('first'), 0)
   refusals.add(refused('usual', { isUsual: true }), 1)
-  for (let i = 0; i < MOST_REFUSALS - 1; i++) refusals.add(refused(`${i}`), 2 + i)
+  for (let i = 0; i < MAX_REFUSALS - 1; i++) refusals.add(refused(`${i}`), 2 + i)
   const topics = refusals.list().map(({ subject }) => subject.topic)
-  expect(topics).toHaveLength(MOST_REFUSALS)
+  expect(topics).toHaveLength(MAX_REFUSALS)
   expect(topics.at(-1)).toBe('first')
   expect(topics).not.toContain('usual')
   refusals.add(refused('last'), 1000)
-  expect(refusals.list()).toHaveLength(MOST_REFUSALS)
+  expect(refusals.list()).toHaveLength(MAX_REFUSALS)
   expect(refusals.list().at(-1)!.subject.topic).toBe('0')
 })
 

@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { endResponse, goneSignal, HALF_CLOSED, readBody } from '../../net/http-messages.ts'
-import { mayBeJson, strangerIn } from '../../net/stranger.ts'
+import { mayBeJson, crossOriginError } from '../../net/cross-origin.ts'
 import { addressOf, ClusterSession, type ConsoleOptions } from './cluster-session.ts'
 import { calls } from './calls.ts'
 import { type Calls, MUTATING_CALLS } from './contract.ts'
@@ -62,7 +62,7 @@ export class ConsoleServer {
       const url = new URL(request.url ?? '/', 'http://localhost')
       const [, name, pathname = '/'] = OF_CLUSTER.exec(url.pathname)!
       const isPage = isPageNavigation(request, pathname)
-      const rejection = strangerIn(isPage ? hostOf(request) : request)
+      const rejection = crossOriginError(isPage ? hostOf(request) : request)
       if (rejection !== undefined) throw new ConsoleError(rejection, 403)
       // Serve the page even for an unknown cluster. It shows the error and lets the user choose
       // another cluster.

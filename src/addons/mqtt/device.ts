@@ -2,7 +2,7 @@
 // message is acknowledged when Kafka has it; what a client subscribes to comes by its session.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
-import type { Occupant } from '../../net/connection-count.ts'
+import type { CountedConnection } from '../../net/connection-limiter.ts'
 import type { Socket } from '../../net/network.ts'
 import { ANONYMOUS, type Principal } from '../../net/session.ts'
 import type { Appearances } from './appearances.ts'
@@ -69,7 +69,7 @@ const LIMITS = {
   topicAliasMaximum: MAX_TOPIC_ALIASES,
 }
 
-export class Device implements Occupant {
+export class Device implements CountedConnection {
   readonly remote: string
   readonly host: string
   clientId: string | null = null

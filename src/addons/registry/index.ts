@@ -11,7 +11,7 @@ export { Registry } from './registry.ts'
 
 /** Rejects with Node's own `code` (EADDRINUSE, ...). */
 export function openRegistryPort(
-  options: Omit<RestPortOptions, 'mediaType' | 'mostBodyBytes'>,
+  options: Omit<RestPortOptions, 'mediaType' | 'maxBodyBytes'>,
 ): Promise<RestPort> {
-  return RestPort.open({ ...options, mediaType: MEDIA_TYPE, mostBodyBytes: MOST_BODY_BYTES })
+  return RestPort.open({ ...options, mediaType: MEDIA_TYPE, maxBodyBytes: MOST_BODY_BYTES })
 }

@@ -8,12 +8,12 @@ export { RestProxy } from './proxy.ts'
 
 export type ProxyGuard = RestGuard<ProxyUser>
 
-export type ProxyPortOptions = Omit<RestPortOptions<ProxyUser>, 'mediaType' | 'mostBodyBytes'> & {
+export type ProxyPortOptions = Omit<RestPortOptions<ProxyUser>, 'mediaType' | 'maxBodyBytes'> & {
   readonly guard: ProxyGuard
 }
 
 /** Rejects with Node's own `code` (EADDRINUSE, ...). */
 export function openProxyPort(options: ProxyPortOptions): Promise<RestPort<ProxyUser>> {
-  const own = { mediaType: V2_TYPE, mostBodyBytes: MOST_BODY_BYTES, isStream: isRecordStream }
+  const own = { mediaType: V2_TYPE, maxBodyBytes: MOST_BODY_BYTES, isStream: isRecordStream }
   return RestPort.open({ ...options, ...own })
 }

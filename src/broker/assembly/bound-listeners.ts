@@ -2,7 +2,7 @@
 // so that their ports are known, but requests are read only once the node is ready. On shutdown
 // they close first.
 import type { Connection, ConnectionContext } from '../../net/connection.ts'
-import type { ConnectionCount } from '../../net/connection-count.ts'
+import type { ConnectionLimiter } from '../../net/connection-limiter.ts'
 import type { GateOptions } from '../../net/gate.ts'
 import type { HostNames } from '../../net/host-names.ts'
 import { Listener } from '../../net/listener.ts'
@@ -20,7 +20,7 @@ export interface ListenerEnvironment {
   /** The TLS and SASL setup by listener name. Plaintext listeners have no entry. */
   readonly securityByListener: ReadonlyMap<string, ListenerSecurity>
   readonly network: Network
-  readonly count: ConnectionCount
+  readonly count: ConnectionLimiter
   readonly rates: ConnectionQuotas
   readonly context: ConnectionContext
   /** The timeout for a client's TLS handshake. */
@@ -84,7 +84,7 @@ export class BoundListeners {
 
   /** Admits waiting connections after a configuration change, which may have raised the limits. */
   limitsChanged(): void {
-    this.#env?.count.callWaiting()
+    this.#env?.count.admitWaiting()
     // Until a new host name is resolved, the default limits apply to its addresses.
     void this.resolveNames()
   }
@@ -126,7 +126,7 @@ export class BoundListeners {
   }
 
   /** Whether the listener advertises to each client the address that the client connected to. */
-  answersByConnection(name: string): boolean {
+  advertisesConnectionAddress(name: string): boolean {
     return this.#named(name)?.advertised === null
   }
 

@@ -13,7 +13,7 @@ import { type ExpectedQuorum, loadDirectory, type LoadedDirectory } from '../con
 import type { ConfiguredDirectory } from '../partition/log-directories.ts'
 import type { Connection, OnRequest } from '../../net/connection.ts'
 import type { Network } from '../../net/network.ts'
-import { ConnectionCount } from '../../net/connection-count.ts'
+import { ConnectionLimiter } from '../../net/connection-limiter.ts'
 import { HostNames } from '../../net/host-names.ts'
 import type { ScramUser } from '../../security/scram-user.ts'
 import { BoundListeners } from './bound-listeners.ts'
@@ -89,7 +89,11 @@ export async function claimNode(
     listeners.bind(config.listeners, {
       securityByListener,
       network: env.network,
-      count: new ConnectionCount(() => connectionLimits(layers()), env.budgets.connections, names),
+      count: new ConnectionLimiter(
+        () => connectionLimits(layers()),
+        env.budgets.connections,
+        names,
+      ),
       rates: connectionRates(env, () => server?.image(), layers, names),
       context: connectionContext(config, {
         ...env,

@@ -61,7 +61,7 @@ export function createEnvironment(host: HostInterfaces, options: BrokerOptions):
     flushQueue: new FlushQueue(() => turn.schedule()),
     notices: new Notices(clock, (line) => log.warn(line)),
     log,
-    peers: new PeerLog(clock, note, (client) => telemetry?.turnedAway(client)),
+    peers: new PeerLog(clock, note, (client) => telemetry?.connectionRejected(client)),
     telemetry,
     note,
     unexpected,

@@ -9,9 +9,9 @@ import { listenerPrefix, listenerValues } from '../../config/listener-values.ts'
 import type { Certificates } from '../handlers/node.ts'
 import type { ServerTls } from '../../net/tls-server.ts'
 import {
-  lapseOf,
-  meetingFault,
-  nameFault,
+  validityError,
+  handshakeError,
+  nameChangeError,
   ownCertificate,
 } from '../../security/certificate-change.ts'
 import { outdatedPart } from '../../security/certificate-strength.ts'
@@ -196,11 +196,14 @@ export class NodeCertificates implements Certificates {
     const { config, clock } = this.#env
     const value = listenerValues(this.#layers, name)
     const dnChanges = value('ssl.allow.dn.changes')
-    const fault = nameFault(inUse, next, { dnChanges, sanChanges: value('ssl.allow.san.changes') })
+    const fault = nameChangeError(inUse, next, {
+      dnChanges,
+      sanChanges: value('ssl.allow.san.changes'),
+    })
     const isBetweenNodes = [controllerListener(config), interBrokerListener(config)].includes(name)
     if (fault !== undefined || !isBetweenNodes || isStandalone(config)) return fault
-    const trustError = meetingFault(next, next, clock.now())
-    if (trustError === undefined || meetingFault(inUse, inUse, clock.now()) !== undefined) {
+    const trustError = handshakeError(next, next, clock.now())
+    if (trustError === undefined || handshakeError(inUse, inUse, clock.now()) !== undefined) {
       return undefined
     }
     return `nodes with the new stores would not accept each other: ${trustError}`
@@ -216,10 +219,10 @@ export class NodeCertificates implements Certificates {
     }
     if (name !== interBrokerListener(this.#env.config)) return undefined
     const now = this.#env.clock.now()
-    const fault = meetingFault(inUse, next, now) ?? meetingFault(next, inUse, now)
+    const fault = handshakeError(inUse, next, now) ?? handshakeError(next, inUse, now)
     // Allow the change if the current stores are already invalid, so that an expired certificate
     // can be replaced.
-    if (fault === undefined || meetingFault(inUse, inUse, now) !== undefined) return undefined
+    if (fault === undefined || handshakeError(inUse, inUse, now) !== undefined) return undefined
     return (
       'brokers with the old stores and brokers with the new stores would not accept each ' +
       `other: ${fault}`
@@ -244,7 +247,7 @@ export class NodeCertificates implements Certificates {
    * report why. As in Apache Kafka, the certificate is still served.
    */
   #warnIfExpired(name: string, { own }: ListenerStores): void {
-    const lapse = own && lapseOf(own, this.#env.clock.now())
+    const lapse = own && validityError(own, this.#env.clock.now())
     if (lapse === undefined) return
     this.#env.notices.once(
       `listener ${name} presents a certificate that clients will reject: ${lapse}`,

@@ -7,7 +7,7 @@ import type { ShareCoordinatorService } from '../coordinator/share-coordinator-s
 import type { TransactionCoordinator } from '../coordinator/transaction-coordinator.ts'
 import { imageCache } from '../handlers/image-cache.ts'
 import { controllerHandlers, handlers, handlersWithMetrics } from '../handlers/index.ts'
-import type { Node, Parked } from '../handlers/node.ts'
+import type { Node, ParkedRequest } from '../handlers/node.ts'
 import { ProducerIds } from '../handlers/producer-ids.ts'
 import { Verifications } from '../handlers/verifications.ts'
 import { FetchSessionCache } from '../partition/fetch-session.ts'
@@ -105,7 +105,7 @@ export function nodeOf(
     configLayers: env.layers,
     certificates,
     groupConfig: (groupId) => groups.settings().of(groupId),
-    parked: new Set<Parked>(),
+    parked: new Set<ParkedRequest>(),
     limits: { fetchMaxBytes: config.get('fetch.max.bytes') },
     imageCache: imageCache(),
   }
@@ -114,11 +114,11 @@ export function nodeOf(
 
 function ofListeners(
   listeners: ClaimedNode['listeners'],
-): Pick<Node, 'answersByConnection' | 'gateOptions' | 'hostNames' | 'isControllerListener'> {
+): Pick<Node, 'advertisesConnectionAddress' | 'gateOptions' | 'hostNames' | 'isControllerListener'> {
   return {
     gateOptions: (name) => listeners.gateOptions(name),
     hostNames: listeners.names,
     isControllerListener: (name) => listeners.isController(name),
-    answersByConnection: (name) => listeners.answersByConnection(name),
+    advertisesConnectionAddress: (name) => listeners.advertisesConnectionAddress(name),
   }
 }

@@ -18,7 +18,7 @@ import {
 import { coordinatorKey, type SharePartition } from '../coordinator/share/share-partition.ts'
 import { createInternalTopic } from '../handlers/auto-create.ts'
 import { SHARE_GROUP_STATE_TOPIC } from '../handlers/internal-topics.ts'
-import type { Node, ShareStateQuestions } from '../handlers/node.ts'
+import type { Node, ShareStateClient } from '../handlers/node.ts'
 import type {
   PersisterError,
   ReadShareState,
@@ -54,7 +54,7 @@ const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   errors.NETWORK_EXCEPTION,
 ])
 
-export class PersisterStateManager implements SharePersister, ShareStateQuestions {
+export class PersisterStateManager implements SharePersister, ShareStateClient {
   readonly #node: Node
   /**
    * The calls queued for each share partition. A share partition has an entry only while a call is

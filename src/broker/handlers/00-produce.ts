@@ -28,9 +28,14 @@ import {
 import type { Partition } from '../partition/partition.ts'
 import type { AppendWaiter } from '../partition/purgatory.ts'
 import { lacksReplicas } from '../partition/settings.ts'
-import { type Admission, admitWrites, COORDINATOR_IS_BUSY, type TxnWrite } from './admit-writes.ts'
+import {
+  type Admission,
+  admitWrites,
+  TRANSIENT_COORDINATOR_ERRORS,
+  type TxnWrite,
+} from './admit-writes.ts'
 import { copyOf } from './frame-copy.ts'
-import { handle, type Later, type RequestContext } from './handler.ts'
+import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import { nodeEndpoint } from './endpoints.ts'
 import { isInternalTopic } from './internal-topics.ts'
 import { may } from './rights.ts'
@@ -58,7 +63,7 @@ const PARTITIONS_AT_ONCE = 100
  */
 export const produce = handle(Produce, '3-13', serve, { orderIsFixed: true })
 
-function serve(context: RequestContext<Reply>, request: Request): Reply | Later<Reply> {
+function serve(context: RequestContext<Reply>, request: Request): Reply | DeferredResponse<Reply> {
   const pending = new PendingProduce(context, request.acks)
   for (const topic of request.topicData) {
     for (const { index, records } of topic.partitionData) {
@@ -72,7 +77,7 @@ function serve(context: RequestContext<Reply>, request: Request): Reply | Later<
   return run(pending, request)
 }
 
-function run(pending: PendingProduce, request: Request): Reply | Later<Reply> {
+function run(pending: PendingProduce, request: Request): Reply | DeferredResponse<Reply> {
   const { topicData, timeoutMs } = request
   let refusal: number | undefined
   if (hasTransactional(request)) {
@@ -167,10 +172,10 @@ function transactionOf(context: RequestContext<Reply>, request: Request): TxnWri
  * Rejects a write that failed transaction verification. Producers handle few coordinator errors, so
  * transient ones become NOT_ENOUGH_REPLICAS, which producers retry immediately.
  */
-function refuseWrite(reply: PartitionReply, errorCode: number): void {
-  const isPassing = COORDINATOR_IS_BUSY.has(errorCode)
-  reply.refuse(isPassing ? errors.NOT_ENOUGH_REPLICAS : errorCode)
-  if (isPassing) {
+function rejectUnverifiedWrite(reply: PartitionReply, errorCode: number): void {
+  const isTransient = TRANSIENT_COORDINATOR_ERRORS.has(errorCode)
+  reply.refuse(isTransient ? errors.NOT_ENOUGH_REPLICAS : errorCode)
+  if (isTransient) {
     reply.errorMessage = `The transaction coordinator could not verify the transaction: ${errorName(errorCode)}.`
   } else if (errorCode === errors.INVALID_TXN_STATE) {
     reply.errorMessage = 'The partition has not been added to the transaction.'
@@ -183,8 +188,8 @@ class PendingProduce {
   readonly #acks: number
   #topics: readonly TopicReply[] = NO_TOPICS
   /** The number of appends that are still waiting to be written or replicated. */
-  #open = 0
-  #later: Later<Reply> | null = null
+  #pendingAppends = 0
+  #later: DeferredResponse<Reply> | null = null
   #timeout: Deadline | null = null
   /** The results of validating large batches in advance, keyed by the batch. */
   #examined: Map<Uint8Array, PrevalidatedBatch> | undefined
@@ -204,9 +209,9 @@ class PendingProduce {
    * Validates batches with a large decompressed size in slices, between other requests, and then
    * processes the request as usual.
    */
-  runExamined(request: Request): Later<Reply> {
+  runExamined(request: Request): DeferredResponse<Reply> {
     const { node } = this.#context
-    const later = this.#ownLater()
+    const later = this.#deferResponse()
     const copied = copyOf(recordsIn(request.topicData))
     const topicData = request.topicData.map((topic) => ({
       ...topic,
@@ -219,7 +224,7 @@ class PendingProduce {
     return later
   }
 
-  *#examineAndRun(request: Request, later: Later<Reply>): Generator<void, void> {
+  *#examineAndRun(request: Request, later: DeferredResponse<Reply>): Generator<void, void> {
     const { node, version } = this.#context
     try {
       this.#examined = new Map()
@@ -245,7 +250,7 @@ class PendingProduce {
    * Reserves the response slot. Later requests on the connection do not start until this one has
    * its response.
    */
-  #ownLater(): Later<Reply> {
+  #deferResponse(): DeferredResponse<Reply> {
     return (this.#later ??= this.#context.later('effects to come'))
   }
 
@@ -262,11 +267,11 @@ class PendingProduce {
    * Appends after the transaction coordinator has confirmed that the producer may write to the
    * partitions.
    */
-  runInTransaction(request: Request, write: TxnWrite): Reply | Later<Reply> {
+  runInTransaction(request: Request, write: TxnWrite): Reply | DeferredResponse<Reply> {
     const { topicData, timeoutMs } = request
     const of: { records: (view: Buffer) => Buffer } = { records: (view) => view }
-    let later: Later<Reply> | undefined
-    let answer: Reply | Later<Reply> | undefined
+    let later: DeferredResponse<Reply> | undefined
+    let answer: Reply | DeferredResponse<Reply> | undefined
     admitWrites(this.#context.node, write, (admission) => {
       this.#admission = admission
       const steps = this.#steps(topicData, undefined, of)
@@ -275,8 +280,8 @@ class PendingProduce {
       if (later !== undefined && answer !== later) later.answer(answer as Reply)
     })
     if (answer !== undefined) return answer
-    later = this.#ownLater()
-    of.records = this.#kept(topicData)
+    later = this.#deferResponse()
+    of.records = this.#retainRecords(topicData)
     return later
   }
 
@@ -288,11 +293,11 @@ class PendingProduce {
     topicData: readonly TopicData[],
     refusal: number | undefined,
     timeoutMs: number,
-  ): Later<Reply> {
+  ): DeferredResponse<Reply> {
     const { node } = this.#context
-    const later = this.#ownLater()
+    const later = this.#deferResponse()
     // This extra count keeps the request from completing until all appends have been started.
-    this.#open = 1
+    this.#pendingAppends = 1
     const of: { records: (view: Buffer) => Buffer } = { records: (view) => view }
     let isRunning = true
     inSlices(node.clock, this.#steps(topicData, refusal, of), (error) => {
@@ -302,11 +307,11 @@ class PendingProduce {
         later.close('an unexpected error occurred while handling the request')
         return
       }
-      this.#open--
+      this.#pendingAppends--
       const answer = this.start(timeoutMs)
       if (answer !== later) later.answer(answer as Reply)
     })
-    if (isRunning) of.records = this.#kept(topicData)
+    if (isRunning) of.records = this.#retainRecords(topicData)
     return later
   }
 
@@ -314,7 +319,7 @@ class PendingProduce {
    * Returns a function that maps a batch to bytes that stay valid after the request's frame is
    * released.
    */
-  #kept(topicData: readonly TopicData[]): (view: Buffer) => Buffer {
+  #retainRecords(topicData: readonly TopicData[]): (view: Buffer) => Buffer {
     return this.#examined === undefined ? copyOf(recordsIn(topicData)) : (view) => view
   }
 
@@ -389,7 +394,7 @@ class PendingProduce {
       return fault === undefined ? reply.refuse(errors.INVALID_REQUIRED_ACKS) : reply.take(fault)
     }
     const verification = this.#admission?.of(topic, index)
-    if (typeof verification === 'number') return refuseWrite(reply, verification)
+    if (typeof verification === 'number') return rejectUnverifiedWrite(reply, verification)
     const received = this.#context.connection
     const examined = this.#examined?.get(bytes)
     const origin = 'client'
@@ -411,16 +416,16 @@ class PendingProduce {
     }
     if (verification !== undefined) node.verifications.end(partition, verification.producerId)
     node.turn.dirty(partition)
-    this.#open++
+    this.#pendingAppends++
     partition.awaitAppend(reply, this.#acks === -1)
   }
 
-  start(timeoutMs: number): Reply | Later<Reply> {
-    if (this.#open === 0 && this.#acks !== 0) return this.#reply()
+  start(timeoutMs: number): Reply | DeferredResponse<Reply> {
+    if (this.#pendingAppends === 0 && this.#acks !== 0) return this.#reply()
     const later = this.#later ?? this.#context.later()
     this.#later = later
     // Even with acks=0, the next request waits for the write so that it can read the records.
-    if (this.#open === 0) this.#finish()
+    if (this.#pendingAppends === 0) this.#finish()
     if (this.#acks === -1) {
       const { clock, deadlines } = this.#context.node
       this.#timeout = deadlines.set(clock.monotonic() + timeoutMs, () => this.#timedOut())
@@ -430,12 +435,12 @@ class PendingProduce {
 
   /** Called when one append has been written or replicated as required, or has failed. */
   settled(): void {
-    this.#open--
-    if (this.#open === 0) this.#finish()
+    this.#pendingAppends--
+    if (this.#pendingAppends === 0) this.#finish()
   }
 
   #timedOut(): void {
-    this.#open = 0
+    this.#pendingAppends = 0
     for (const topic of this.#topics) {
       for (const reply of topic.partitionResponses) reply.timedOut()
     }

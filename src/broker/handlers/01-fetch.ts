@@ -13,7 +13,7 @@ import type { Isolation, Partition } from '../partition/partition.ts'
 import type { ReadWaiter } from '../partition/purgatory.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import type { ReplicationQuotaManager } from '../quotas/replication-throttle.ts'
-import { type Filling, handle, type Later, type RequestContext } from './handler.ts'
+import { type Mutable, handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import { selectsByRack } from '../../config/load.ts'
 import { nodeEndpoint } from './endpoints.ts'
 import { nearestFollower } from './read-replica.ts'
@@ -22,7 +22,7 @@ import { may, mayOnCluster } from './rights.ts'
 type Request = RequestOf<typeof Fetch>
 type Reply = ResponseDraft<typeof Fetch>
 type TopicReply = Reply['responses'][number]
-type PartitionReply = Filling<TopicReply['partitions'][number]>
+type PartitionReply = Mutable<TopicReply['partitions'][number]>
 type Context = RequestContext<Reply>
 
 export const fetch = handle(Fetch, '4-18', (context: Context, request: Request) => {
@@ -89,7 +89,7 @@ interface ReadPartition {
    * True if the records come from an older segment. The fetch then completes without waiting for
    * more bytes.
    */
-  readonly goesOn?: boolean
+  readonly hasLaterSegments?: boolean
   /**
    * True if the partition is missing from this broker's metadata or the client may not read it.
    * Such partitions come last in the response and do not end the wait for the others.
@@ -116,17 +116,17 @@ class PendingFetch implements ReadWaiter {
    * waiting follower gets its response as soon as a high watermark advances, instead of with the
    * next records.
    */
-  #waitsAbove: readonly number[] | undefined
+  #initialHighWatermarks: readonly number[] | undefined
   /** The maximum total size of the records in the response. */
-  readonly #mostBytes: number
+  readonly #maxBytes: number
   /**
    * Throttles followers that are not in the ISR. Undefined for consumers, and if no throttle rate
    * is set.
    */
   readonly #throttle: ReplicationQuotaManager | undefined
   readonly #watched = new Set<Partition>()
-  #later: Later<Reply> | null = null
-  #lookScheduled = false
+  #later: DeferredResponse<Reply> | null = null
+  #isCheckScheduled = false
   #cancelTimeout: () => void = () => undefined
 
   constructor(context: Context, request: Request, session: FetchContext) {
@@ -141,7 +141,7 @@ class PendingFetch implements ReadWaiter {
       const { leaderThrottle } = context.node
       if (leaderThrottle.isSet()) this.#throttle = leaderThrottle
     }
-    this.#mostBytes = Math.min(
+    this.#maxBytes = Math.min(
       request.maxBytes,
       context.node.limits.fetchMaxBytes,
       context.meter?.maxFetchBytes() ?? Infinity,
@@ -154,14 +154,14 @@ class PendingFetch implements ReadWaiter {
           : 'read_uncommitted'
   }
 
-  start(): Reply | Later<Reply> {
+  start(): Reply | DeferredResponse<Reply> {
     const read = this.#read()
     if (this.#replicaId >= 0) this.#noteProgress(read)
     if (this.#isEnough(read) || this.#request.maxWaitMs <= 0) return this.#reply(read)
     releaseAll(read)
     const selector = this.#context.node.config.get('replica.selector.class')
     if (this.#replicaId >= 0 && selectsByRack(selector)) {
-      this.#waitsAbove = read.map(({ reply }) => reply.highWatermark)
+      this.#initialHighWatermarks = read.map(({ reply }) => reply.highWatermark)
     }
     const later = this.#context.later()
     this.#later = later
@@ -195,20 +195,20 @@ class PendingFetch implements ReadWaiter {
    * Called when a watched partition changes. Schedules one more read after all writes of this tick.
    */
   readable(): void {
-    if (this.#lookScheduled || this.#later === null) return
-    this.#lookScheduled = true
+    if (this.#isCheckScheduled || this.#later === null) return
+    this.#isCheckScheduled = true
     this.#context.node.turn.afterWrites(() => {
-      this.#lookScheduled = false
-      this.#look(false)
+      this.#isCheckScheduled = false
+      this.#tryComplete(false)
     })
   }
 
   /** Responds with whatever is available. Called when maxWaitMs expires or the node shuts down. */
   stop(): void {
-    this.#look(true)
+    this.#tryComplete(true)
   }
 
-  #look(isLast: boolean): void {
+  #tryComplete(isLast: boolean): void {
     const later = this.#later
     if (later === null) return
     try {
@@ -237,22 +237,22 @@ class PendingFetch implements ReadWaiter {
   }
 
   #read(): ReadPartition[] {
-    let left = this.#mostBytes
+    let left = this.#maxBytes
     let minOneMessage = true
     return this.#asked.map((asked) => {
       const read = this.#readOne(asked, Math.min(asked.maxBytes, left), minOneMessage)
       const bytes = read.records?.byteLength ?? 0
       if (bytes > 0) minOneMessage = false
-      if (read.reply.errorCode !== errors.NONE) this.#tellLeader(read)
+      if (read.reply.errorCode !== errors.NONE) this.#addCurrentLeader(read)
       left = Math.max(0, left - bytes)
       return read
     })
   }
 
   /** Adds the current leader to a response that sends the client to another broker (KIP-951). */
-  #tellLeader({ asked, reply }: ReadPartition): void {
+  #addCurrentLeader({ asked, reply }: ReadPartition): void {
     const { node, version } = this.#context
-    if (version < 16 || !SENT_AWAY.has(reply.errorCode) || asked.topic === null) return
+    if (version < 16 || !LEADER_CHANGE_ERRORS.has(reply.errorCode) || asked.topic === null) return
     const topic = node.metadata.image().topicsByName.get(asked.topic)
     const partition = topic?.partitions[asked.partition]
     if (partition === undefined) return
@@ -265,7 +265,7 @@ class PendingFetch implements ReadWaiter {
       reply: refused(asked.partition, errorCode, this.#context.version),
       records: null,
     })
-    const unknown = (errorCode: number): ReadPartition => toldLast(failed(errorCode))
+    const unknown = (errorCode: number): ReadPartition => markUnknown(failed(errorCode))
     const refusal = this.#refusal(asked.topic)
     if (asked.topic === null || refusal !== errors.NONE) return unknown(refusal)
     const image = this.#context.node.metadata.image().topicsByName.get(asked.topic)
@@ -287,10 +287,12 @@ class PendingFetch implements ReadWaiter {
     const by = this.#readsFollowers ? 'any replica' : 'leader'
     const wrongEpoch = partition.checkForReading(Math.max(-1, asked.currentLeaderEpoch), by)
     if (wrongEpoch !== errors.NONE) return failed(wrongEpoch)
-    const isStranger = this.#replicaId >= 0 && !partition.replicas?.isFollower(this.#replicaId)
+    const isUnknownFollower =
+      this.#replicaId >= 0 && !partition.replicas?.isFollower(this.#replicaId)
     // The follower may have been added a moment ago, so it gets an error that makes it retry.
     const isNew = asked.currentLeaderEpoch >= 0
-    if (isStranger) return failed(errors[isNew ? 'UNKNOWN_LEADER_EPOCH' : 'NOT_LEADER_OR_FOLLOWER'])
+    if (isUnknownFollower)
+      return failed(errors[isNew ? 'UNKNOWN_LEADER_EPOCH' : 'NOT_LEADER_OR_FOLLOWER'])
     if (asked.lastFetchedEpoch >= 0) {
       const end = partition.log.endOffsetForEpoch(asked.lastFetchedEpoch)
       if (end === undefined) return failed(errors.OFFSET_OUT_OF_RANGE)
@@ -298,7 +300,8 @@ class PendingFetch implements ReadWaiter {
         return { asked, reply: diverging(asked.partition, partition, end), records: null }
       }
     }
-    const empty = this.#sentOn(partition, asked) ?? this.#heldBack(partition, asked)
+    const empty =
+      this.#redirectedResult(partition, asked) ?? this.#throttledResult(partition, asked)
     if (empty !== undefined) return empty
     if (maxBytes < 0) return failed(errors.UNKNOWN_SERVER_ERROR)
     const read = partition.read({
@@ -324,8 +327,8 @@ class PendingFetch implements ReadWaiter {
       abortedTransactions,
       records: records === null ? EMPTY : partsOf(records),
     }
-    const goesOn = partition.continuesInLaterSegment(asked.fetchOffset, this.#isolation)
-    return { asked, reply, records, goesOn }
+    const hasLaterSegments = partition.continuesInLaterSegment(asked.fetchOffset, this.#isolation)
+    return { asked, reply, records, hasLaterSegments }
   }
 
   /**
@@ -347,7 +350,7 @@ class PendingFetch implements ReadWaiter {
    * Returns an empty result if the follower is not in the ISR and the replication throttle is
    * exceeded.
    */
-  #heldBack(partition: Partition, asked: FetchPartition): ReadPartition | undefined {
+  #throttledResult(partition: Partition, asked: FetchPartition): ReadPartition | undefined {
     const throttle = this.#throttle
     if (throttle?.names(partition) !== true || !throttle.isExceeded()) return undefined
     const isInSync = partition.replicas?.assignment.isr.includes(this.#replicaId) === true
@@ -359,11 +362,11 @@ class PendingFetch implements ReadWaiter {
    * Returns an empty result with a preferred read replica if the consumer has a replica in its own
    * rack.
    */
-  #sentOn(partition: Partition, asked: FetchPartition): ReadPartition | undefined {
+  #redirectedResult(partition: Partition, asked: FetchPartition): ReadPartition | undefined {
     const { rackId } = this.#request
     if (rackId === '') return undefined
-    const wish = { rackId, offset: asked.fetchOffset }
-    const preferredReadReplica = nearestFollower(this.#context, partition, wish)
+    const consumer = { rackId, offset: asked.fetchOffset }
+    const preferredReadReplica = nearestFollower(this.#context, partition, consumer)
     if (preferredReadReplica === undefined) return undefined
     const reply = { ...withoutRecords(asked.partition, partition), preferredReadReplica }
     return { asked, reply, records: null }
@@ -371,15 +374,16 @@ class PendingFetch implements ReadWaiter {
 
   #isEnough(read: readonly ReadPartition[]): boolean {
     if (read.every(({ isUnknown }) => isUnknown)) return true
-    if (this.#waitsAbove?.some((told, i) => read[i]!.reply.highWatermark > told)) return true
+    if (this.#initialHighWatermarks?.some((previous, i) => read[i]!.reply.highWatermark > previous))
+      return true
     let bytes = 0
-    for (const { reply, records, isUnknown, goesOn } of read) {
+    for (const { reply, records, isUnknown, hasLaterSegments } of read) {
       if (isUnknown) continue
-      if (goesOn) return true
+      if (hasLaterSegments) return true
       if (reply.errorCode !== errors.NONE || mustSend(reply)) return true
       bytes += records?.byteLength ?? 0
     }
-    return bytes >= Math.min(this.#request.minBytes, this.#mostBytes)
+    return bytes >= Math.min(this.#request.minBytes, this.#maxBytes)
   }
 
   #reply(found: readonly ReadPartition[]): Reply {
@@ -449,12 +453,12 @@ function countFetched(
   }
 }
 
-const SENT_AWAY: ReadonlySet<number> = new Set([
+const LEADER_CHANGE_ERRORS: ReadonlySet<number> = new Set([
   errors.NOT_LEADER_OR_FOLLOWER,
   errors.FENCED_LEADER_EPOCH,
 ])
 
-function toldLast({ reply, ...read }: ReadPartition): ReadPartition {
+function markUnknown({ reply, ...read }: ReadPartition): ReadPartition {
   return { ...read, reply: { ...reply, abortedTransactions: [] }, isUnknown: true }
 }
 

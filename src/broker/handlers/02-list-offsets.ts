@@ -12,12 +12,12 @@ import {
   offsetForTimestamp,
   type TimestampOffset,
 } from '../../../storage/log/time-search.ts'
-import { handle, type Later, type RequestContext } from './handler.ts'
+import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import { splitTopics } from './rights.ts'
 
 type Request = RequestOf<typeof ListOffsets>
 type Reply = ResponseDraft<typeof ListOffsets>
-type Asked = Request['topics'][number]['partitions'][number]
+type RequestedPartition = Request['topics'][number]['partitions'][number]
 type PartitionReply = Reply['topics'][number]['partitions'][number]
 type Context = RequestContext<Reply>
 
@@ -31,7 +31,7 @@ const EARLIEST_PENDING_UPLOAD = -6
 /**
  * The first version that supports each special timestamp (KIP-734, KIP-405, KIP-1005, KIP-1023).
  */
-const SINCE: Record<number, number> = {
+const MIN_VERSIONS: Record<number, number> = {
   [MAX_TIMESTAMP]: 7,
   [EARLIEST_LOCAL]: 8,
   [LATEST_TIERED]: 9,
@@ -54,7 +54,7 @@ export const listOffsets = handle(ListOffsets, '1-11', (context: Context, reques
     }
   }
   const hidden = topics.refused.map(({ name, partitions }) => {
-    const refuse = (asked: Asked) => refused(asked, errors.TOPIC_AUTHORIZATION_FAILED)
+    const refuse = (asked: RequestedPartition) => refused(asked, errors.TOPIC_AUTHORIZATION_FAILED)
     return { name, partitions: partitions.map(refuse) }
   })
   const steps = lookUpAll(context, request, { topics: topics.allowed, duplicates, hidden })
@@ -68,7 +68,7 @@ export const listOffsets = handle(ListOffsets, '1-11', (context: Context, reques
 function* answered(
   { node }: Context,
   steps: Generator<void, Reply>,
-  later: Later<Reply>,
+  later: DeferredResponse<Reply>,
 ): Generator<void, void> {
   try {
     later.answer(yield* steps)
@@ -91,7 +91,7 @@ function* lookUpAll(
   const topics: Reply['topics'][number][] = []
   for (const { name, partitions } of of.topics) {
     const found: PartitionReply[] = []
-    for (const asked of firsts(partitions)) {
+    for (const asked of distinctPartitions(partitions)) {
       const isAmbiguous = of.duplicates.has(`${asked.partitionIndex}:${name}`)
       if (isAmbiguous) found.push(refused(asked, errors.INVALID_REQUEST))
       else found.push(yield* lookUp(context, request, { topic: name, asked }))
@@ -102,7 +102,7 @@ function* lookUpAll(
 }
 
 /** Removes duplicates, so that a partition that is requested twice gets one response. */
-function firsts(partitions: readonly Asked[]): Asked[] {
+function distinctPartitions(partitions: readonly RequestedPartition[]): RequestedPartition[] {
   const seen = new Set<number>()
   return partitions.filter(({ partitionIndex }) => {
     if (seen.has(partitionIndex)) return false
@@ -114,11 +114,11 @@ function firsts(partitions: readonly Asked[]): Asked[] {
 function* lookUp(
   context: Context,
   request: Request,
-  { topic, asked }: { topic: string; asked: Asked },
+  { topic, asked }: { topic: string; asked: RequestedPartition },
 ): Generator<void, PartitionReply> {
   const { version, node } = context
   if (asked.timestamp < 0 && asked.timestamp < EARLIEST) {
-    const since = SINCE[asked.timestamp]
+    const since = MIN_VERSIONS[asked.timestamp]
     if (since === undefined || version < since) return refused(asked, errors.UNSUPPORTED_VERSION)
   }
   const image = node.metadata.image().topicsByName.get(topic)
@@ -158,9 +158,9 @@ function* lookUp(
     const start = { offset: log.logStartOffset, timestamp: -1, epoch: epochAtStart(log) }
     return found(asked, start, version)
   }
-  const search = placeOf(partition, asked.timestamp)
+  const search = searchOffset(partition, asked.timestamp)
   const next = () => search.next()
-  let place: Place | undefined
+  let place: OffsetResult | undefined
   for (;;) {
     const step = partition.reading<ReturnType<typeof next> | number>(next, (errorCode) => errorCode)
     if (typeof step === 'number') return refused(asked, step)
@@ -178,13 +178,16 @@ function* lookUp(
   return found(asked, place, version)
 }
 
-interface Place {
+interface OffsetResult {
   readonly offset: number
   readonly timestamp: number
   readonly epoch: number
 }
 
-function* placeOf(partition: Partition, timestamp: number): Generator<void, Place | undefined> {
+function* searchOffset(
+  partition: Partition,
+  timestamp: number,
+): Generator<void, OffsetResult | undefined> {
   const { log, codecs, settings } = partition
   const decompression = { codecs, maxDecompressedBytes: settings.decompressedMaxBytes }
   switch (timestamp) {
@@ -198,7 +201,7 @@ function* placeOf(partition: Partition, timestamp: number): Generator<void, Plac
   }
 }
 
-function place(found: TimestampOffset | undefined): Place | undefined {
+function place(found: TimestampOffset | undefined): OffsetResult | undefined {
   if (found === undefined) return undefined
   const { offset, timestamp, leaderEpoch: epoch } = found
   return { offset, timestamp, epoch }
@@ -213,7 +216,7 @@ function epochAtStart(log: Log): number {
   return first !== undefined && first.startOffset <= log.logStartOffset ? first.epoch : -1
 }
 
-function found(asked: Asked, place: Place, version: number): PartitionReply {
+function found(asked: RequestedPartition, place: OffsetResult, version: number): PartitionReply {
   return {
     partitionIndex: asked.partitionIndex,
     errorCode: errors.NONE,
@@ -225,6 +228,6 @@ function found(asked: Asked, place: Place, version: number): PartitionReply {
   }
 }
 
-function refused(asked: Asked, errorCode: number): PartitionReply {
+function refused(asked: RequestedPartition, errorCode: number): PartitionReply {
   return { partitionIndex: asked.partitionIndex, errorCode, timestamp: -1, offset: -1 }
 }

@@ -7,9 +7,9 @@ import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.
 import type { PartitionImage, TopicImage } from '../controller/image.ts'
 import { autoCreate, type Refusals } from './auto-create.ts'
 import { liveEndpoints, liveIds } from './endpoints.ts'
-import { type Filling, handle, type Later, type RequestContext } from './handler.ts'
+import { type Mutable, handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import { isInternalTopic } from './internal-topics.ts'
-import type { TopicDraft } from './kept-topics.ts'
+import type { TopicDraft } from './encoded-topic-cache.ts'
 import { has, hasOnCluster, may, mayOnCluster, operationsOn, splitTopics } from './rights.ts'
 import { CLUSTER_NAME } from '../controller/authorizer.ts'
 import { offlineReplicas } from '../controller/replica-directories.ts'
@@ -17,37 +17,40 @@ import { invalidTopicName } from '../controller/topic-name.ts'
 
 type Request = RequestOf<typeof Metadata>
 type Reply = ResponseDraft<typeof Metadata>
-type TopicReply = Filling<TopicDraft>
+type TopicReply = Mutable<TopicDraft>
 type PartitionReply = TopicReply['partitions'][number]
 type Context = RequestContext<Reply>
 
 export const metadata = handle(Metadata, '0-13', serve)
 
-function serve(context: Context, request: Request): Reply | Later<Reply> {
+function serve(context: Context, request: Request): Reply | DeferredResponse<Reply> {
   const fault = badTopic(context.version, request)
   if (fault !== undefined) return fault
   const wanted = wantedTopics(context, request)
-  if (wanted === 'all') return ofAllTopics(context, request)
+  if (wanted === 'all') return describeAllTopics(context, request)
   const ids = wanted.ids.map((id) => byId(context, id))
   const { allowed, refused } = splitTopics(context, 'DESCRIBE', wanted.names, (name) => name)
   const missing = allowed.filter((name) => !exists(context, name))
   const creates =
     request.allowAutoTopicCreation && context.node.config.get('auto.create.topics.enable')
-  const notMade = new Set(creates ? missing.filter((name) => !mayCreate(context, name)) : [])
+  const unauthorized = new Set(creates ? missing.filter((name) => !mayCreate(context, name)) : [])
   const finish = (refusals?: Refusals): Reply => {
     const named = allowed.map((name) => {
-      if (notMade.has(name)) return topicReply(errors.TOPIC_AUTHORIZATION_FAILED, name, ZERO_UUID)
+      if (unauthorized.has(name))
+        return topicReply(errors.TOPIC_AUTHORIZATION_FAILED, name, ZERO_UUID)
       const refusal = refusals?.get(name)
       return refusal === undefined ? byName(context, name) : topicReply(refusal, name, ZERO_UUID)
     })
-    const isAsked = asksForRights(context.version, request)
-    const known = [...ids, ...named].map((topic) => withRights(context, isAsked, topic))
+    const isAsked = includesAuthorizedOperations(context.version, request)
+    const known = [...ids, ...named].map((topic) =>
+      withAuthorizedOperations(context, isAsked, topic),
+    )
     return reply(context, request, [...known, ...refused.map(hidden)])
   }
-  if (!creates || missing.length === notMade.size) return finish()
+  if (!creates || missing.length === unauthorized.size) return finish()
   const later = context.later()
-  const made = missing.filter((name) => !notMade.has(name))
-  autoCreate(context, made, (refusals) => later.answer(finish(refusals)))
+  const toCreate = missing.filter((name) => !unauthorized.has(name))
+  autoCreate(context, toCreate, (refusals) => later.answer(finish(refusals)))
   return later
 }
 
@@ -69,13 +72,13 @@ function hidden(name: string): TopicReply {
  * encoded again for a new metadata image. Authorized operations that depend on the client's ACLs
  * are not cached.
  */
-function ofAllTopics(context: Context, request: Request): Reply {
+function describeAllTopics(context: Context, request: Request): Reply {
   const { node, version } = context
   const image = node.metadata.image()
-  const isAsked = asksForRights(version, request)
+  const isAsked = includesAuthorizedOperations(version, request)
   const isVisible = ({ name }: TopicImage): boolean => has(context, 'DESCRIBE', 'TOPIC', name)
   const describeFor = (topic: TopicImage): TopicReply =>
-    withRights(context, isAsked, describe(context, topic))
+    withAuthorizedOperations(context, isAsked, describe(context, topic))
   if (isAsked && context.rights !== null) {
     const visible = [...image.topicsByName.values()].filter(isVisible)
     return reply(context, request, visible.map(describeFor))
@@ -83,7 +86,7 @@ function ofAllTopics(context: Context, request: Request): Reply {
   const asked = {
     image,
     version,
-    surroundings: `${isAsked} ${knownBrokers(context)}`,
+    cacheKey: `${isAsked} ${knownBrokers(context)}`,
     describe: describeFor,
   }
   const { topics } = node.imageCache
@@ -104,11 +107,15 @@ function knownBrokers(context: Context): string {
   return known
 }
 
-function asksForRights(version: number, request: Request): boolean {
+function includesAuthorizedOperations(version: number, request: Request): boolean {
   return version >= 8 && request.includeTopicAuthorizedOperations
 }
 
-function withRights(context: Context, isAsked: boolean, topic: TopicReply): TopicReply {
+function withAuthorizedOperations(
+  context: Context,
+  isAsked: boolean,
+  topic: TopicReply,
+): TopicReply {
   const isHidden = topic.errorCode === errors.TOPIC_AUTHORIZATION_FAILED
   if (!isAsked || isHidden || topic.name == null) return topic
   topic.topicAuthorizedOperations = operationsOn(context, 'TOPIC', topic.name)
@@ -198,24 +205,24 @@ function describe(context: Context, topic: TopicImage): TopicReply {
 function describePartition(context: Context, partition: PartitionImage): PartitionReply {
   const live = liveIds(context)
   const { replicas, isr, leader } = partition
-  const isWhole = replicas.every((id) => live.has(id)) && isr.every((id) => live.has(id))
+  const allReplicasLive = replicas.every((id) => live.has(id)) && isr.every((id) => live.has(id))
   // Version 0 omits unavailable replicas and reports an error. Later versions list them without an
   // error.
-  const isLess = !isWhole && context.version === 0
+  const omitsReplicas = !allReplicasLive && context.version === 0
   const leaderAlive = leader >= 0 && live.has(leader)
   return {
     errorCode: leaderAlive
-      ? isLess
+      ? omitsReplicas
         ? errors.REPLICA_NOT_AVAILABLE
         : errors.NONE
       : noLeader(context, leader),
     partitionIndex: partition.index,
     leaderId: leaderAlive ? leader : -1,
     leaderEpoch: partition.leaderEpoch,
-    replicaNodes: isLess ? replicas.filter((id) => live.has(id)) : replicas,
-    isrNodes: isLess ? isr.filter((id) => live.has(id)) : isr,
+    replicaNodes: omitsReplicas ? replicas.filter((id) => live.has(id)) : replicas,
+    isrNodes: omitsReplicas ? isr.filter((id) => live.has(id)) : isr,
     offlineReplicas:
-      isWhole && isr.length === replicas.length && leaderAlive
+      allReplicasLive && isr.length === replicas.length && leaderAlive
         ? NONE
         : offlineReplicas(context.node.metadata.image(), partition, live),
   }

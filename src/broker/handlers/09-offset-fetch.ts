@@ -24,7 +24,7 @@ type Topic = NonNullable<Group['topics']>[number]
 export const offsetFetch = handle(OffsetFetch, '1-10', (context, request) => {
   const { node, version } = context
   const groups = version >= 8 ? request.groups : [onlyGroup(request)]
-  const asking: Asking = {
+  const scope: FetchScope = {
     groups: node.groups,
     image: node.metadata.image(),
     caller: callerOf(context),
@@ -33,13 +33,13 @@ export const offsetFetch = handle(OffsetFetch, '1-10', (context, request) => {
   }
   const later = context.later()
   gather<OffsetFetchResponseGroup>(
-    groups.map((group) => (found) => fetchGroup(asking, group, found)),
+    groups.map((group) => (found) => fetchGroup(scope, group, found)),
     (found) => later.answer(toReply(version, found)),
   )
   return later
 })
 
-interface Asking {
+interface FetchScope {
   readonly groups: GroupCoordinatorService
   readonly image: MetadataImage
   readonly caller: Caller
@@ -53,11 +53,11 @@ function onlyGroup({ groupId, topics }: Request): Group {
 }
 
 function fetchGroup(
-  asking: Asking,
+  scope: FetchScope,
   group: Group,
   found: (reply: OffsetFetchResponseGroup) => void,
 ): void {
-  const { caller, image, requireStable, by } = asking
+  const { caller, image, requireStable, by } = scope
   if (!may(by, 'DESCRIBE', 'GROUP', group.groupId)) {
     return found(groupError(group, errors.GROUP_AUTHORIZATION_FAILED, caller.apiVersion))
   }
@@ -68,9 +68,9 @@ function fetchGroup(
   const asked = splitTopics(by, 'DESCRIBE', named?.filter(isKnown) ?? [], ({ name }) => name)
   const topics = named === null ? null : asked.allowed
   const question = { caller, request: { ...group, topics, requireStable } }
-  asking.groups.submit('offset-fetch', group.groupId, question, ({ errorCode, reply }) => {
+  scope.groups.submit('offset-fetch', group.groupId, question, ({ errorCode, reply }) => {
     if (reply === null) return found(groupError(group, errorCode, caller.apiVersion))
-    const fetched = topics === null ? allOf(asking, reply.topics) : reply.topics
+    const fetched = topics === null ? allOf(scope, reply.topics) : reply.topics
     const hidden = asked.refused.map((one) => noOffsets(one, errors.TOPIC_AUTHORIZATION_FAILED))
     const missing = unknown.map((topic) => noOffsets(topic, errors.UNKNOWN_TOPIC_ID))
     found({ ...reply, topics: [...fetched, ...hidden, ...missing] })
@@ -79,7 +79,7 @@ function fetchGroup(
 
 /** Filters the offsets down to the topics that the client is authorized to describe. */
 function allOf(
-  { by, image, caller }: Asking,
+  { by, image, caller }: FetchScope,
   topics: readonly OffsetFetchResponseTopic[],
 ): readonly OffsetFetchResponseTopic[] {
   const { allowed } = splitTopics(by, 'DESCRIBE', topics, ({ name }) => name)

@@ -87,22 +87,22 @@ function hashedKey(keyType: number, key: string): string {
 
 function find(context: Context, keyType: number, key: string): Found {
   const refused = refusal(context, keyType, key)
-  if (refused !== errors.NONE) return nowhere(key, refused)
+  if (refused !== errors.NONE) return noCoordinator(key, refused)
   const name = TOPICS.get(keyType)
   if (name === undefined) {
     const errorMessage = `Unknown coordinator type ${keyType}.`
-    return { ...nowhere(key, errors.INVALID_REQUEST), errorMessage }
+    return { ...noCoordinator(key, errors.INVALID_REQUEST), errorMessage }
   }
   const topic = context.node.metadata.image().topicsByName.get(name)
-  if (topic === undefined) return nowhere(key, errors.COORDINATOR_NOT_AVAILABLE)
+  if (topic === undefined) return noCoordinator(key, errors.COORDINATOR_NOT_AVAILABLE)
   const partition = topic.partitions[partitionFor(hashedKey(keyType, key), topic.partitions.length)]
   const endpoint = partition === undefined ? undefined : nodeEndpoint(context, partition.leader)
-  if (endpoint === undefined) return nowhere(key, errors.COORDINATOR_NOT_AVAILABLE)
+  if (endpoint === undefined) return noCoordinator(key, errors.COORDINATOR_NOT_AVAILABLE)
   const { nodeId, host, port } = endpoint
   return { key, errorCode: errors.NONE, nodeId, host, port }
 }
 
-function nowhere(key: string, errorCode: number): Found {
+function noCoordinator(key: string, errorCode: number): Found {
   return { key, errorCode, nodeId: -1, host: '', port: -1 }
 }
 

@@ -3,7 +3,7 @@
 import { SaslHandshake } from '../../../protocol/api/17-sasl-handshake.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { handle } from './handler.ts'
-import { stopLater } from './login.ts'
+import { failAuthentication } from './login.ts'
 
 export const saslHandshake = handle(SaslHandshake, '0-1', (context, { mechanism }) => {
   const { connection, version } = context
@@ -14,7 +14,7 @@ export const saslHandshake = handle(SaslHandshake, '0-1', (context, { mechanism 
   if (outcome === 'logged in') return { errorCode: errors.ILLEGAL_SASL_STATE, mechanisms: [] }
   const mechanisms = [...session!.mechanisms]
   if (outcome === 'chosen') return { errorCode: errors.NONE, mechanisms }
-  return stopLater(
+  return failAuthentication(
     context,
     { errorCode: errors.UNSUPPORTED_SASL_MECHANISM, mechanisms },
     context.later(),

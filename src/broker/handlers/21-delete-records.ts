@@ -8,7 +8,7 @@ import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { Partition } from '../partition/partition.ts'
-import { handle, type Later, type RequestContext } from './handler.ts'
+import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import { isInternalTopic } from './internal-topics.ts'
 import { may } from './rights.ts'
 
@@ -26,7 +26,7 @@ const TO_HIGH_WATERMARK = -1
 export const deleteRecords = handle(
   DeleteRecords,
   '0-2',
-  (context: RequestContext<Reply>, request: Request): Reply | Later<Reply> => {
+  (context: RequestContext<Reply>, request: Request): Reply | DeferredResponse<Reply> => {
     const { timeoutMs } = request
     const moved = new Map<Result, Partition>()
     const topics = request.topics.map(({ name, partitions }) => ({
@@ -55,7 +55,7 @@ export const deleteRecords = handle(
 )
 
 /** How often to check the followers' log start offsets, which they report with each fetch. */
-const LOOK_AGAIN_MS = 10
+const POLL_INTERVAL_MS = 10
 
 /**
  * Calls `done` when all live followers have advanced their log start offsets. Partitions that are
@@ -74,7 +74,7 @@ function awaitReplicas(
       if (isSettled(result, partition, { isAlive, isLast })) moved.delete(result)
     }
     if (moved.size > 0) {
-      const at = Math.min(clock.monotonic() + LOOK_AGAIN_MS, until)
+      const at = Math.min(clock.monotonic() + POLL_INTERVAL_MS, until)
       next = deadlines.set(at, () => look(clock.monotonic() >= until))
       return
     }

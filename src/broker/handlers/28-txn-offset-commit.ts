@@ -8,7 +8,7 @@ import type { TxnOffsetCommitRequest } from '../coordinator/group/messages.ts'
 import { type Admission, admitWrites } from './admit-writes.ts'
 import { mergeTopics, refuseTopic, sortTopics } from './committed-topics.ts'
 import { callerOf } from './group-caller.ts'
-import { handle, type Later, type RequestContext } from './handler.ts'
+import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import { GROUP_METADATA_TOPIC } from './internal-topics.ts'
 import { may } from './rights.ts'
 
@@ -23,7 +23,7 @@ const KNOWS_LOADING = 2
 export const txnOffsetCommit = handle(
   TxnOffsetCommit,
   '0-6',
-  (context: Context, request: Request): Reply | Later<Reply> => {
+  (context: Context, request: Request): Reply | DeferredResponse<Reply> => {
     const { node, version } = context
     const byId = version >= BY_ID
     const forbidden = forbiddenBy(context, request)

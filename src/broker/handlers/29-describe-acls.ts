@@ -3,7 +3,7 @@ import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { describedAcls, matchingAcls } from '../controller/acls.ts'
-import { handle, type Later, type RequestContext } from './handler.ts'
+import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
 import { mayOnCluster } from './rights.ts'
 
@@ -22,7 +22,7 @@ const UNKNOWN = 0
  * Closes the connection because an enum field is UNKNOWN. Clients send that code only for a value
  * that they do not recognize themselves, and Apache Kafka treats such a request as malformed.
  */
-export function closeOnUnknown<Reply>(context: RequestContext<Reply>): Later<Reply> {
+export function closeOnUnknown<Reply>(context: RequestContext<Reply>): DeferredResponse<Reply> {
   const later = context.later()
   later.close('an ACL request has a field with the value UNKNOWN')
   return later
@@ -31,7 +31,7 @@ export function closeOnUnknown<Reply>(context: RequestContext<Reply>): Later<Rep
 export const describeAcls = handle(
   DescribeAcls,
   '1-3',
-  (context: RequestContext<Reply>, request: Request): Reply | Later<Reply> => {
+  (context: RequestContext<Reply>, request: Request): Reply | DeferredResponse<Reply> => {
     const { authorizer, metadata } = context.node
     const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = request
     if ([resourceTypeFilter, patternTypeFilter, operation, permissionType].includes(UNKNOWN)) {

@@ -4,17 +4,20 @@ import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { closeOnUnknown, NO_AUTHORIZER } from './29-describe-acls.ts'
 import { askController, isDecidedElsewhere } from './ask-controller.ts'
 import { handleCall } from './call-handlers.ts'
-import type { Later } from './handler.ts'
+import type { DeferredResponse } from './handler.ts'
 
 type Reply = ResponseDraft<typeof CreateAcls>
 
-export const createAcls = handleCall('createAcls', (context, request): Reply | Later<Reply> => {
-  const codes = request.creations.flatMap((acl) => {
-    return [acl.resourceType, acl.resourcePatternType, acl.operation, acl.permissionType]
-  })
-  if (codes.includes(0)) return closeOnUnknown(context)
-  if (context.node.authorizer !== null || isDecidedElsewhere(context)) {
-    return askController(context, 'createAcls', request)
-  }
-  return { throttleTimeMs: 0, results: request.creations.map(() => NO_AUTHORIZER) }
-})
+export const createAcls = handleCall(
+  'createAcls',
+  (context, request): Reply | DeferredResponse<Reply> => {
+    const codes = request.creations.flatMap((acl) => {
+      return [acl.resourceType, acl.resourcePatternType, acl.operation, acl.permissionType]
+    })
+    if (codes.includes(0)) return closeOnUnknown(context)
+    if (context.node.authorizer !== null || isDecidedElsewhere(context)) {
+      return askController(context, 'createAcls', request)
+    }
+    return { throttleTimeMs: 0, results: request.creations.map(() => NO_AUTHORIZER) }
+  },
+)

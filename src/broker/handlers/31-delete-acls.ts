@@ -5,19 +5,22 @@ import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { closeOnUnknown, NO_AUTHORIZER } from './29-describe-acls.ts'
 import { askController, isDecidedElsewhere } from './ask-controller.ts'
 import { handleCall } from './call-handlers.ts'
-import type { Later } from './handler.ts'
+import type { DeferredResponse } from './handler.ts'
 
 type Reply = ResponseDraft<typeof DeleteAcls>
 
-export const deleteAcls = handleCall('deleteAcls', (context, request): Reply | Later<Reply> => {
-  const codes = request.filters.flatMap((filter) => {
-    const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter
-    return [resourceTypeFilter, patternTypeFilter, operation, permissionType]
-  })
-  if (codes.includes(0)) return closeOnUnknown(context)
-  if (context.node.authorizer !== null || isDecidedElsewhere(context)) {
-    return askController(context, 'deleteAcls', request)
-  }
-  const filterResults = request.filters.map(() => ({ ...NO_AUTHORIZER, matchingAcls: [] }))
-  return { throttleTimeMs: 0, filterResults }
-})
+export const deleteAcls = handleCall(
+  'deleteAcls',
+  (context, request): Reply | DeferredResponse<Reply> => {
+    const codes = request.filters.flatMap((filter) => {
+      const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter
+      return [resourceTypeFilter, patternTypeFilter, operation, permissionType]
+    })
+    if (codes.includes(0)) return closeOnUnknown(context)
+    if (context.node.authorizer !== null || isDecidedElsewhere(context)) {
+      return askController(context, 'deleteAcls', request)
+    }
+    const filterResults = request.filters.map(() => ({ ...NO_AUTHORIZER, matchingAcls: [] }))
+    return { throttleTimeMs: 0, filterResults }
+  },
+)

@@ -9,7 +9,7 @@ import { EncodedItems } from '../../../protocol/wire/part.ts'
 import { Writer } from '../../../protocol/wire/writer.ts'
 import { cordonsDirectories, metadataVersionOf } from '../controller/features.ts'
 import type { LogDirectory } from '../partition/log-directory.ts'
-import { handle, type Later, type RequestContext } from './handler.ts'
+import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import { mayOnCluster } from './rights.ts'
 
 type Request = RequestOf<typeof DescribeLogDirs>
@@ -21,7 +21,7 @@ type Context = RequestContext<Reply>
 export const describeLogDirs = handle(
   DescribeLogDirs,
   '1-5',
-  (context: Context, request: Request): Reply | Later<Reply> => {
+  (context: Context, request: Request): Reply | DeferredResponse<Reply> => {
     if (!mayOnCluster(context, 'DESCRIBE')) {
       return { throttleTimeMs: 0, errorCode: errors.CLUSTER_AUTHORIZATION_FAILED, results: [] }
     }

@@ -2,7 +2,7 @@
 import { SaslAuthenticate } from '../../../protocol/api/36-sasl-authenticate.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { handle } from './handler.ts'
-import { stopLater } from './login.ts'
+import { failAuthentication } from './login.ts'
 
 const NO_BYTES = new Uint8Array(0)
 
@@ -29,7 +29,7 @@ export const saslAuthenticate = handle(SaslAuthenticate, '0-2', (context, { auth
     }
     const errorCode = errors.SASL_AUTHENTICATION_FAILED
     const reply = { errorCode, errorMessage: outcome.message, authBytes: NO_BYTES }
-    stopLater(context, reply, later)
+    failAuthentication(context, reply, later)
   })
   return later
 })

@@ -8,7 +8,7 @@ import { callerOf } from './group-caller.ts'
 import { handle } from './handler.ts'
 import type { Node } from './node.ts'
 import { may } from './rights.ts'
-import { deleteStates, isWell } from './share-groups.ts'
+import { deleteStates, isSuccess } from './share-groups.ts'
 
 type Result = ResponseDraft<typeof DeleteGroups>['results'][number]
 
@@ -52,7 +52,7 @@ function forgetShareStates(
     if (reply === null || reply.errorCode !== errors.NONE)
       return done(reply?.errorCode ?? errorCode)
     deleteStates(node, { groupId, toDelete: reply.toDelete }, (results) => {
-      done(results.find((result) => !isWell(result))?.errorCode ?? errors.NONE)
+      done(results.find((result) => !isSuccess(result))?.errorCode ?? errors.NONE)
     })
   })
 }

@@ -5,7 +5,7 @@ import { askController, isDecidedElsewhere, mayCall } from './ask-controller.ts'
 import { handleCall } from './call-handlers.ts'
 import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
 
-const WELL = { errorCode: errors.NONE, errorMessage: '' }
+const SUCCESS = { errorCode: errors.NONE, errorMessage: '' }
 
 export const alterPartitionReassignments = handleCall(
   'alterPartitionReassignments',
@@ -17,7 +17,7 @@ export const alterPartitionReassignments = handleCall(
     const { refuse } = CALLS.alterPartitionReassignments
     return refuse(
       request,
-      mayCall(context, 'alterPartitionReassignments') ? WELL : CLUSTER_UNAUTHORIZED,
+      mayCall(context, 'alterPartitionReassignments') ? SUCCESS : CLUSTER_UNAUTHORIZED,
       context.version,
     )
   },

@@ -7,7 +7,7 @@ import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.
 import { QUORUM_CALLS } from '../controller/calls.ts'
 import type { DescribeQuorumResponse } from '../controller/describe-quorum.ts'
 import { askerOf, mayCall } from './ask-controller.ts'
-import { handle, type Later, type RequestContext } from './handler.ts'
+import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
 
 type Request = RequestOf<typeof DescribeQuorum>
@@ -18,7 +18,7 @@ const { api, versions } = QUORUM_CALLS.describeQuorum
 export const describeQuorum = handle(
   api,
   versions,
-  (context: RequestContext<Reply>, request: Request): Reply | Later<Reply> => {
+  (context: RequestContext<Reply>, request: Request): Reply | DeferredResponse<Reply> => {
     const { metadata } = context.node
     const isController = context.node.isControllerListener(context.connection.listenerName)
     if ((isController || metadata.isActive()) && !mayCall(context, 'describeQuorum')) {

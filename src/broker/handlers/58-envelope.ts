@@ -16,7 +16,7 @@ import {
 } from '../controller/envelope.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { RequestMeter } from '../quotas/request-meter.ts'
-import { handle, type Handler, type Later, type RequestContext } from './handler.ts'
+import { handle, type Handler, type DeferredResponse, type RequestContext } from './handler.ts'
 import type { Node } from './node.ts'
 import { isNode } from './rights.ts'
 
@@ -27,7 +27,7 @@ type Context = RequestContext<Reply>
 export const envelope = handle(
   Envelope,
   '0',
-  (context: Context, request: Request): Reply | Later<Reply> => {
+  (context: Context, request: Request): Reply | DeferredResponse<Reply> => {
     if (!isNode(context)) {
       return { errorCode: errors.CLUSTER_AUTHORIZATION_FAILED }
     }
@@ -62,7 +62,7 @@ function orRefused<Value>(read: () => Value, errorCode: number): Value | number 
 }
 
 /** The context that the handler of the enclosed request sees. */
-class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
+class EnclosedRequest implements RequestContext<unknown>, DeferredResponse<unknown> {
   readonly isForwarded = true
   readonly node: Node
   readonly version: number
@@ -74,7 +74,7 @@ class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
   readonly #handler: Handler
   readonly #correlationId: number
   readonly #outer: Context
-  readonly #later: Later<Reply>
+  readonly #later: DeferredResponse<Reply>
 
   constructor(outer: Context, { head, client }: DecodedEnvelope, handler: Handler) {
     const { node, connection } = outer
@@ -93,13 +93,13 @@ class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
     this.#later = outer.later()
   }
 
-  serve(request: unknown): Later<Reply> {
+  serve(request: unknown): DeferredResponse<Reply> {
     const result = this.#handler.serve(this, request)
     if (result !== this) this.answer(result)
     return this.#later
   }
 
-  later(): Later<unknown> {
+  later(): DeferredResponse<unknown> {
     return this
   }
 
@@ -111,11 +111,11 @@ class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
     const { api } = this.#handler
     // An Apache Kafka broker looks for another controller only if the Envelope itself fails.
     if (api === DescribeQuorum && isNotLeader(reply as DescribeQuorumResponse)) return this.close()
-    const told = this.meter === null ? reply : this.meter.tell(reply)
+    const response = this.meter === null ? reply : this.meter.tell(reply)
     const enclosed = { api, version: this.version }
     let responseData: Uint8Array
     try {
-      responseData = encodeEnvelopeResponse(enclosed, this.#correlationId, told)
+      responseData = encodeEnvelopeResponse(enclosed, this.#correlationId, response)
     } catch (error) {
       // Keep the connection open, because it also carries requests of the broker and its other
       // clients.

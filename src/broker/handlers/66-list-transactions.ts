@@ -30,7 +30,7 @@ export const listTransactions = handle(ListTransactions, '0-2', (context, reques
     if (pattern === undefined) return later.answer(answer(errorCode, visible))
     const found: ListedTransaction[] = []
     const matchFrom = (start: number): void => {
-      const end = start + IDS_PER_TURN
+      const end = start + IDS_PER_TICK
       const more = matching(visible.slice(start, end), pattern)
       if (more === 'too slow') return later.answer(answer(errors.INVALID_REGULAR_EXPRESSION))
       pushAll(found, more)
@@ -52,8 +52,8 @@ function patternOf(text: string | null): TopicPattern | undefined | 'invalid' {
   }
 }
 
-const IDS_PER_TURN = 2000
-const PATIENCE_MS = 100
+const IDS_PER_TICK = 2000
+const MATCH_TIMEOUT_MS = 100
 
 /**
  * Filters the transactions with a time limit, because a large pattern over many IDs would block all
@@ -66,9 +66,9 @@ function matching(
   const isMatch = ({ transactionalId }: ListedTransaction): boolean =>
     pattern.matches(transactionalId)
   try {
-    const around = { transactions, isMatch }
-    const timeout = { timeout: PATIENCE_MS }
-    return runInNewContext('transactions.filter(isMatch)', around, timeout) as ListedTransaction[]
+    const sandbox = { transactions, isMatch }
+    const timeout = { timeout: MATCH_TIMEOUT_MS }
+    return runInNewContext('transactions.filter(isMatch)', sandbox, timeout) as ListedTransaction[]
   } catch {
     return 'too slow'
   }

@@ -7,7 +7,7 @@ import { softwareOf } from '../../telemetry/telemetry.ts'
 import { subscriptionOf } from './client-subscription.ts'
 import { handle } from './handler.ts'
 
-const MOST_COMPRESSION_TYPE = 4
+const MAX_COMPRESSION_TYPE = 4
 
 export const pushTelemetry = handle(PushTelemetry, '0', (context, request) => {
   const { node, connection, clientId } = context
@@ -17,7 +17,7 @@ export const pushTelemetry = handle(PushTelemetry, '0', (context, request) => {
   if (instanceId === ZERO_UUID) return answer(errors.INVALID_REQUEST)
   const { id } = subscriptionOf(node.metadata.image(), instanceId, connection)
   if (subscriptionId !== id) return answer(errors.UNKNOWN_SUBSCRIPTION_ID)
-  if (compressionType < 0 || compressionType > MOST_COMPRESSION_TYPE) {
+  if (compressionType < 0 || compressionType > MAX_COMPRESSION_TYPE) {
     return answer(errors.UNSUPPORTED_COMPRESSION_TYPE)
   }
   if (metrics.length > node.config.get('telemetry.max.bytes')) {

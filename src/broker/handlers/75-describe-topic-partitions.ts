@@ -34,8 +34,8 @@ export const describeTopicPartitions = handle(
     }
     // Apache Kafka fails the whole request if a topic name is empty.
     if (names.includes('')) return refuseAll(request, errors.UNKNOWN_SERVER_ERROR)
-    const most = context.node.config.get('max.request.partition.size.limit')
-    let left = Math.max(1, Math.min(most, request.responsePartitionLimit))
+    const limit = context.node.config.get('max.request.partition.size.limit')
+    let left = Math.max(1, Math.min(limit, request.responsePartitionLimit))
     const topics: TopicReply[] = []
     /**
      * Unauthorized topics come last in the response. They are omitted if the request is for all

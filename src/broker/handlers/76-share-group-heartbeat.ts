@@ -6,7 +6,7 @@ import { checkShareHeartbeat } from '../coordinator/group/share/check-heartbeat.
 import { callerOf } from './group-caller.ts'
 import { handle } from './handler.ts'
 import { may, splitTopics } from './rights.ts'
-import { isMemberId, makeStates, servesShareGroups } from './share-groups.ts'
+import { isMemberId, initializeStates, servesShareGroups } from './share-groups.ts'
 
 export const shareGroupHeartbeat = handle(ShareGroupHeartbeat, '1', (context, request) => {
   const { node } = context
@@ -28,7 +28,7 @@ export const shareGroupHeartbeat = handle(ShareGroupHeartbeat, '1', (context, re
     later.answer(reply?.response ?? refused({ errorCode }))
     // The member receives the new partitions in a later heartbeat, after their state is
     // initialized.
-    if (reply !== null) makeStates(node, { caller, groupId, toMake: reply.toInitialize })
+    if (reply !== null) initializeStates(node, { caller, groupId, toMake: reply.toInitialize })
   })
   return later
 })

@@ -9,13 +9,13 @@ import {
   type SessionPartition,
   type ShareSession,
 } from '../share/share-sessions.ts'
-import { handle, type Later, type RequestContext } from './handler.ts'
+import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import {
   type AcknowledgedPartition,
   acknowledgeRecords,
   refusedShareCall,
 } from './share-acknowledgements.ts'
-import { ShareRead, type SharedPartition } from './share-read.ts'
+import { DelayedShareFetch, type SharedPartition } from './share-read.ts'
 import { byTopic, leadersOf, lockDurationOf } from './share-replies.ts'
 import { waitForSession } from './share-session-wait.ts'
 
@@ -43,7 +43,7 @@ function failed(errorCode: number): Reply {
   }
 }
 
-function fetchWhenThereIsRoom(context: Context, request: Request): Later<Reply> {
+function fetchWhenThereIsRoom(context: Context, request: Request): DeferredResponse<Reply> {
   const later = context.later()
   waitForSession(context.node, later, {
     maxWaitMs: request.maxWaitMs,
@@ -109,8 +109,8 @@ class PendingShareFetch {
   /** The session's epoch when this request arrived. */
   readonly #epoch: number
   readonly #partitions: readonly SessionPartition[]
-  #later: Later<Reply> | null = null
-  #reading: ShareRead | undefined
+  #later: DeferredResponse<Reply> | null = null
+  #reading: DelayedShareFetch | undefined
   #read: readonly SharedPartition[] | undefined
   #acknowledged: readonly AcknowledgedPartition[] | undefined
   #reply: Reply | undefined
@@ -127,7 +127,7 @@ class PendingShareFetch {
   }
 
   /** `later` is given if the request has already waited. */
-  start(later: Later<Reply> | null = null): Reply | Later<Reply> {
+  start(later: DeferredResponse<Reply> | null = null): Reply | DeferredResponse<Reply> {
     this.#later = later
     if (hasAcknowledgements(this.#request)) {
       acknowledgeRecords(this.#context, this.#request, (outcomes) => {
@@ -139,7 +139,7 @@ class PendingShareFetch {
     else {
       const { groupId, memberId } = this.#session
       const asked = { ...this.#request, groupId, memberId, partitions: this.#partitions }
-      this.#reading = new ShareRead(this.#context, asked, (read) => {
+      this.#reading = new DelayedShareFetch(this.#context, asked, (read) => {
         this.#read = read
         this.#finish()
       })
@@ -178,24 +178,24 @@ class PendingShareFetch {
     const partitions = sent.map((one) => {
       const { topicId, partitionIndex, errorCode, records, acquiredRecords } = one
       const key = `${partitionIndex}:${topicId}`
-      const said = open.get(key)
+      const acknowledgement = open.get(key)
       open.delete(key)
       const partition = {
         partitionIndex,
         errorCode,
-        ...outcomeOf(said),
+        ...outcomeOf(acknowledgement),
         currentLeader: leaderOf(one),
         records,
         acquiredRecords,
       }
       return { topicId, partition }
     })
-    const others = Array.from(open.values(), (said) => {
-      const { topicId, partitionIndex } = said
+    const others = Array.from(open.values(), (acknowledgement) => {
+      const { topicId, partitionIndex } = acknowledgement
       const partition = {
         partitionIndex,
         errorCode: errors.NONE,
-        ...outcomeOf(said),
+        ...outcomeOf(acknowledgement),
         ...NO_RECORDS,
       }
       return { topicId, partition }
@@ -241,12 +241,12 @@ const NO_RECORDS = {
   acquiredRecords: [],
 }
 
-function outcomeOf(said: AcknowledgedPartition | undefined): {
+function outcomeOf(acknowledgement: AcknowledgedPartition | undefined): {
   acknowledgeErrorCode: number
   acknowledgeErrorMessage: string | null
 } {
   return {
-    acknowledgeErrorCode: said?.errorCode ?? errors.NONE,
-    acknowledgeErrorMessage: said?.errorMessage ?? null,
+    acknowledgeErrorCode: acknowledgement?.errorCode ?? errors.NONE,
+    acknowledgeErrorMessage: acknowledgement?.errorMessage ?? null,
   }
 }

@@ -94,7 +94,7 @@ function hasNegativePartition(
  * The result for a partition that does not exist or has no state. It has no offset, but is not an
  * error.
  */
-const NOWHERE = { startOffset: -1, leaderEpoch: 0, lag: -1, errorCode: errors.NONE }
+const NO_OFFSET = { startOffset: -1, leaderEpoch: 0, lag: -1, errorCode: errors.NONE }
 
 function describeTopic(
   { node }: Context,
@@ -103,7 +103,7 @@ function describeTopic(
 ): void {
   const topicId = node.metadata.image().topicsByName.get(topicName)?.id
   if (topicId === undefined) {
-    const nowhere = partitions.map((partitionIndex) => ({ partitionIndex, ...NOWHERE }))
+    const nowhere = partitions.map((partitionIndex) => ({ partitionIndex, ...NO_OFFSET }))
     return done({ topicName, topicId: ZERO_UUID, partitions: nowhere })
   }
   gather<Partition>(
@@ -112,7 +112,8 @@ function describeTopic(
       const request = { partition, leaderEpoch: 0 }
       node.sharePersister.call('summary', of, request, (state) => {
         const { startOffset, leaderEpoch, deliveryCompleteCount } = state
-        if (state.errorCode !== errors.NONE) return found({ partitionIndex: partition, ...NOWHERE })
+        if (state.errorCode !== errors.NONE)
+          return found({ partitionIndex: partition, ...NO_OFFSET })
         const here = { partitionIndex: partition, startOffset, leaderEpoch, errorCode: errors.NONE }
         if (startOffset === -1 || deliveryCompleteCount === -1) return found({ ...here, lag: -1 })
         latestOffset(node, topicName, partition, ({ errorCode, offset }) => {
@@ -129,7 +130,7 @@ function describeTopic(
 
 function hidden({ topicName, partitions }: Omit<AskedTopic, 'groupId'>): Topic {
   const why = {
-    ...NOWHERE,
+    ...NO_OFFSET,
     errorCode: errors.TOPIC_AUTHORIZATION_FAILED,
     errorMessage: 'Topic authorization failed.',
   }

@@ -6,7 +6,7 @@ import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.
 import { callerOf } from './group-caller.ts'
 import { handle, type RequestContext } from './handler.ts'
 import { may, splitTopics } from './rights.ts'
-import { isWell, makeStates, servesShareGroups } from './share-groups.ts'
+import { isSuccess, initializeStates, servesShareGroups } from './share-groups.ts'
 
 type Reply = ResponseDraft<typeof AlterShareGroupOffsets>
 type AskedTopic = RequestOf<typeof AlterShareGroupOffsets>['topics'][number]
@@ -29,10 +29,10 @@ export const alterShareGroupOffsets = handle(
       if (reply === null) return later.answer(refused(errorCode))
       const { response, toInitialize: toMake } = reply
       if (response.errorCode !== errors.NONE) return later.answer(response)
-      makeStates(node, { caller, groupId, toMake }, (results) => {
+      initializeStates(node, { caller, groupId, toMake }, (results) => {
         const failures = new Map(
           results
-            .filter((result) => !isWell(result))
+            .filter((result) => !isSuccess(result))
             .map((result) => [`${result.topicId}:${result.partition}`, result]),
         )
         const responses = response.responses.map((topic) => ({

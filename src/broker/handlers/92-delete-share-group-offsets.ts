@@ -7,7 +7,7 @@ import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { callerOf } from './group-caller.ts'
 import { handle, type RequestContext } from './handler.ts'
 import { may, splitTopics } from './rights.ts'
-import { deleteStates, isWell, servesShareGroups } from './share-groups.ts'
+import { deleteStates, isSuccess, servesShareGroups } from './share-groups.ts'
 
 type Reply = ResponseDraft<typeof DeleteShareGroupOffsets>
 
@@ -39,15 +39,15 @@ export const deleteShareGroupOffsets = handle(
       deleteStates(node, { groupId, toDelete }, (results) => {
         const { topicsById } = node.metadata.image()
         const deleted = toDelete.map(({ topicId }) => {
-          const failure = results.find((one) => one.topicId === topicId && !isWell(one))
-          const { errorCode: code, errorMessage } = failure ?? WELL
+          const failure = results.find((one) => one.topicId === topicId && !isSuccess(one))
+          const { errorCode: code, errorMessage } = failure ?? SUCCESS
           const topicName = topicsById.get(topicId)?.name ?? ''
           return { topicName, topicId, errorCode: code, errorMessage }
         })
         const responses = [...hidden, ...deleted, ...response.responses]
         const gone = deleted.filter((one) => one.errorCode === errors.NONE)
-        const told = { groupId, topicIds: gone.map(({ topicId }) => topicId) }
-        node.groups.submit('share-states-deleted', groupId, { caller, request: told }, () =>
+        const result = { groupId, topicIds: gone.map(({ topicId }) => topicId) }
+        node.groups.submit('share-states-deleted', groupId, { caller, request: result }, () =>
           later.answer({ ...response, responses }),
         )
       })
@@ -56,7 +56,7 @@ export const deleteShareGroupOffsets = handle(
   },
 )
 
-const WELL = { errorCode: errors.NONE, errorMessage: null }
+const SUCCESS = { errorCode: errors.NONE, errorMessage: null }
 
 function refused(errorCode: number): Reply {
   return { throttleTimeMs: 0, errorCode, responses: [] }

@@ -46,18 +46,18 @@ const ADMITTED: Admission = { of: () => undefined }
 export function admitWrites(
   node: Node,
   write: TxnWrite,
-  admitted: (admission: Admission) => void,
+  onAdmitted: (admission: Admission) => void,
 ): void {
   const adds = write.support === 'add'
   const verifies = effectiveValue(node.configLayers(), 'transaction.partition.verification.enable')
-  if (!adds && !verifies) return admitted(ADMITTED)
-  const places = unopened(node, write)
-  if (places.length === 0) admitted(ADMITTED)
-  else new PendingAdmission(node, write, admitted).start(places)
+  if (!adds && !verifies) return onAdmitted(ADMITTED)
+  const places = partitionsToVerify(node, write)
+  if (places.length === 0) onAdmitted(ADMITTED)
+  else new PendingAdmission(node, write, onAdmitted).start(places)
 }
 
 /** Transient coordinator errors, after which the producer should retry its write. */
-export const COORDINATOR_IS_BUSY: ReadonlySet<number> = new Set([
+export const TRANSIENT_COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
   errors.CONCURRENT_TRANSACTIONS,
   errors.NETWORK_EXCEPTION,
   errors.COORDINATOR_LOAD_IN_PROGRESS,
@@ -65,14 +65,14 @@ export const COORDINATOR_IS_BUSY: ReadonlySet<number> = new Set([
   errors.NOT_COORDINATOR,
 ])
 
-interface Place {
+interface UnverifiedPartition {
   readonly partition: Partition
   readonly baseSequence: number
 }
 
 /** Returns the partitions in which this write would open a transaction. */
-function unopened(node: Node, write: TxnWrite): Place[] {
-  const found: Place[] = []
+function partitionsToVerify(node: Node, write: TxnWrite): UnverifiedPartition[] {
+  const found: UnverifiedPartition[] = []
   for (const { topic, index, baseSequence } of write.places) {
     const partition = served(node, topic, index)
     if (partition === undefined || hasOpenTransaction(partition, write)) continue
@@ -105,7 +105,7 @@ class PendingAdmission implements WaitingWrite {
   readonly supportsEpochBump: boolean
   readonly #node: Node
   readonly #write: TxnWrite
-  readonly #admitted: (admission: Admission) => void
+  readonly #onAdmitted: (admission: Admission) => void
   /**
    * The verification of each partition, by partition name. The value is undefined if the write was
    * fenced before that verification began.
@@ -118,16 +118,16 @@ class PendingAdmission implements WaitingWrite {
   readonly #leaderships = new Map<string, Leadership | undefined>()
   #isOver = false
 
-  constructor(node: Node, write: TxnWrite, admitted: (admission: Admission) => void) {
+  constructor(node: Node, write: TxnWrite, onAdmitted: (admission: Admission) => void) {
     this.producerId = write.producerId
     this.epoch = write.producerEpoch
     this.supportsEpochBump = write.support === 'add'
     this.#node = node
     this.#write = write
-    this.#admitted = admitted
+    this.#onAdmitted = onAdmitted
   }
 
-  start(places: readonly Place[]): void {
+  start(places: readonly UnverifiedPartition[]): void {
     const { transactionalId, producerId, producerEpoch } = this.#write
     for (const { topic, index } of this.#write.places) {
       const partition = served(this.#node, topic, index)
@@ -158,7 +158,7 @@ class PendingAdmission implements WaitingWrite {
     this.#admit(() => errors.INVALID_PRODUCER_EPOCH)
   }
 
-  #answered(places: readonly Place[], outcome: MarkerOutcome): void {
+  #answered(places: readonly UnverifiedPartition[], outcome: MarkerOutcome): void {
     if (this.#isOver) return
     // If the previous transaction ended in the meantime, the response may refer to that
     // transaction. Transient coordinator errors are left to the producer, which backs off before it
@@ -166,12 +166,12 @@ class PendingAdmission implements WaitingWrite {
     const isOutdated = places.some(
       ({ partition: { name, topic, index } }) =>
         !this.#node.verifications.holds(this.#checks.get(name)!) &&
-        !COORDINATOR_IS_BUSY.has(outcome(topic, index)),
+        !TRANSIENT_COORDINATOR_ERRORS.has(outcome(topic, index)),
     )
     this.#release()
     // Verifying again is safe only if the epoch changes with every transaction. Otherwise the write
     // could be verified against the producer's next transaction, and be committed with it.
-    if (isOutdated && this.supportsEpochBump) admitWrites(this.#node, this.#write, this.#admitted)
+    if (isOutdated && this.supportsEpochBump) admitWrites(this.#node, this.#write, this.#onAdmitted)
     else this.#admit(outcome)
   }
 
@@ -183,12 +183,12 @@ class PendingAdmission implements WaitingWrite {
   }
 
   #admit(outcome: MarkerOutcome): void {
-    this.#admitted({
+    this.#onAdmitted({
       of: (topic, index) => {
         const name = `${topic}-${index}`
         if (!this.#leaderships.has(name)) return undefined
         const errorCode = this.#checks.has(name) ? outcome(topic, index) : errors.NONE
-        if (errorCode !== errors.NONE) return asProducersKnowIt(errorCode, this.#write.support)
+        if (errorCode !== errors.NONE) return toProducerError(errorCode, this.#write.support)
         return this.#errorAfterWaiting(topic, index) ?? this.#checks.get(name)
       },
     })
@@ -212,7 +212,7 @@ class PendingAdmission implements WaitingWrite {
   }
 }
 
-function asProducersKnowIt(errorCode: number, support: TxnWrite['support']): number {
+function toProducerError(errorCode: number, support: TxnWrite['support']): number {
   if (errorCode === errors.PRODUCER_FENCED) return errors.INVALID_PRODUCER_EPOCH
   const isUnknown = errorCode === errors.TRANSACTION_ABORTABLE && support === 'verify'
   return isUnknown ? errors.INVALID_TXN_STATE : errorCode

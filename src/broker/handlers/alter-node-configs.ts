@@ -11,7 +11,7 @@ import type { ReplyTo, RequestTo } from '../controller/calls.ts'
 import { RESOURCE_BROKER } from '../controller/image.ts'
 import { alterLoggers } from './alter-logger.ts'
 import { askController, isDecidedElsewhere } from './ask-controller.ts'
-import type { Later, RequestContext } from './handler.ts'
+import type { DeferredResponse, RequestContext } from './handler.ts'
 import { mayOnCluster } from './rights.ts'
 
 type Kind = 'alterConfigs' | 'incrementalAlterConfigs'
@@ -23,16 +23,16 @@ export function askToAlterConfigs<K extends Kind>(
   context: RequestContext<Reply>,
   kind: K,
   request: RequestTo<K>,
-): Reply | Later<Reply> {
+): Reply | DeferredResponse<Reply> {
   const { node, connection } = context
   // A controller listener accepts changes that a broker has already validated.
   const isChecked = node.isControllerListener(connection.listenerName)
   const faults = request.resources.map((resource) => certificateRefusal(context, kind, resource))
   // The error message may quote a file, and only the controller knows whether this client is
   // authorized to see it.
-  const isStranger = context.rights === null && isDecidedElsewhere(context)
-  if (isStranger && faults.length === 1 && faults[0] !== undefined) {
-    return tellIfEntitled(context, kind, faults[0])
+  const mayBeUnauthorized = context.rights === null && isDecidedElsewhere(context)
+  if (mayBeUnauthorized && faults.length === 1 && faults[0] !== undefined) {
+    return reportIfAuthorized(context, kind, faults[0])
   }
   // A logger belongs to the node that receives the request, so the controller is not asked.
   const loggerResults =
@@ -41,7 +41,8 @@ export function askToAlterConfigs<K extends Kind>(
       : []
   const ownResults = request.resources.map((resource, i) => {
     const fault = faults[i]
-    if (fault !== undefined) return isStranger ? { ...fault, errorMessage: REASON_WITHHELD } : fault
+    if (fault !== undefined)
+      return mayBeUnauthorized ? { ...fault, errorMessage: REASON_WITHHELD } : fault
     const ofLogger = loggerResults[i]
     if (ofLogger !== undefined) {
       const { resourceType, resourceName } = resource
@@ -73,7 +74,11 @@ const REASON_WITHHELD =
  * Returns the error only if the client is authorized, which the controller checks on a request that
  * changes nothing.
  */
-function tellIfEntitled(context: RequestContext<Reply>, kind: Kind, fault: Result): Later<Reply> {
+function reportIfAuthorized(
+  context: RequestContext<Reply>,
+  kind: Kind,
+  fault: Result,
+): DeferredResponse<Reply> {
   const { resourceType, resourceName } = fault
   const trial = { resources: [{ resourceType, resourceName, configs: [] }], validateOnly: true }
   return askController(context, kind, trial, (reply) =>

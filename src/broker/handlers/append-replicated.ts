@@ -10,7 +10,7 @@ import type { Node } from './node.ts'
 export type AppendNode = Pick<Node, 'turn' | 'clock' | 'deadlines' | 'config'>
 
 /** The newest Produce version, so that the broker may use any compression codec. */
-const NEWEST = 13
+const LATEST_PRODUCE_VERSION = 13
 
 /**
  * Calls the callback once with an error code, when the batch is on enough replicas or the append
@@ -27,13 +27,13 @@ export function appendReplicated(
   if (replicas !== undefined && lacksReplicas(replicas.assignment, settings)) {
     return written(errors.NOT_ENOUGH_REPLICAS)
   }
-  const { errorCode, lastOffset } = partition.append({ ...batch, version: NEWEST })
+  const { errorCode, lastOffset } = partition.append({ ...batch, version: LATEST_PRODUCE_VERSION })
   if (errorCode !== errors.NONE) return written(errorCode)
   node.turn.dirty(partition)
-  partition.awaitAppend(new Replicated(node, lastOffset + 1, written), true)
+  partition.awaitAppend(new ReplicationWaiter(node, lastOffset + 1, written), true)
 }
 
-class Replicated implements AppendWaiter {
+class ReplicationWaiter implements AppendWaiter {
   readonly requiredOffset: number
   #written: ((errorCode: number) => void) | undefined
   readonly #cancel: () => void
@@ -43,16 +43,16 @@ class Replicated implements AppendWaiter {
     this.#written = written
     const { clock, deadlines, config } = node
     const at = clock.monotonic() + config.get('request.timeout.ms')
-    const timeout = deadlines.set(at, () => this.#tell(errors.REQUEST_TIMED_OUT))
+    const timeout = deadlines.set(at, () => this.#complete(errors.REQUEST_TIMED_OUT))
     this.#cancel = () => deadlines.cancel(timeout)
   }
 
   settled(_: Partition, errorCode: number): void {
     this.#cancel()
-    this.#tell(errorCode)
+    this.#complete(errorCode)
   }
 
-  #tell(errorCode: number): void {
+  #complete(errorCode: number): void {
     const written = this.#written
     this.#written = undefined
     written?.(errorCode)

@@ -27,7 +27,7 @@ import {
 } from '../controller/request-errors.ts'
 import { ALL_PERMISSIONS, type Caller } from '../controller/active-controller.ts'
 import { HOST_PROGRAM } from '../../net/session.ts'
-import type { Later, RequestContext } from './handler.ts'
+import type { DeferredResponse, RequestContext } from './handler.ts'
 import { mayOnCluster } from './rights.ts'
 
 export function askController<Kind extends CallKind, Reply>(
@@ -35,7 +35,7 @@ export function askController<Kind extends CallKind, Reply>(
   kind: Kind,
   request: RequestTo<Kind>,
   finish = (reply: ReplyTo<Kind>): ReplyTo<Kind> => reply,
-): Later<Reply> {
+): DeferredResponse<Reply> {
   const later = context.later()
   const refuse = (why: RequestError): void => {
     const reply = CALLS[kind].refuse(request, why, context.version)

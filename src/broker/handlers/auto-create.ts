@@ -16,7 +16,7 @@ type NewTopic = CreateTopicsRequest['topics'][number]
 /** Non-retriable error codes by topic name. */
 export type Refusals = ReadonlyMap<string, number>
 
-const LASTING: ReadonlySet<number> = new Set([
+const NON_RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   errors.INVALID_TOPIC_EXCEPTION,
   errors.TOPIC_AUTHORIZATION_FAILED,
 ])
@@ -31,7 +31,7 @@ export function autoCreate(
   done: (refusals: Refusals) => void,
 ): void {
   const { node, clientId } = context
-  for (const name of names) node.notices.topicWanted(name, clientId)
+  for (const name of names) node.notices.warnIfRecreated(name, clientId)
   const topics = names.map((name) => newTopic(node, name))
   create(node, topics, done, creatorOf(context))
 }
@@ -48,7 +48,7 @@ function newTopic(node: Node, name: string): NewTopic {
   const { config } = node
   const internal = internalTopic(config, name)
   if (internal !== undefined) {
-    const replicationFactor = isAlone(node) ? 1 : internal.replicationFactor
+    const replicationFactor = isSingleDevelopmentNode(node) ? 1 : internal.replicationFactor
     return { ...internal, replicationFactor, assignments: [] }
   }
   const explicit = (key: 'num.partitions' | 'default.replication.factor'): number =>
@@ -66,7 +66,7 @@ function newTopic(node: Node, name: string): NewTopic {
  * Whether this is a single-node cluster with the development profile, in which internal topics get
  * one replica.
  */
-function isAlone({ config, metadata }: Node): boolean {
+function isSingleDevelopmentNode({ config, metadata }: Node): boolean {
   const isForOne = config.get('controller.quorum.voters').length <= 1
   const isDevelopment = config.get('samsa.profile') === 'development'
   return isForOne && isDevelopment && metadata.image().brokers.size === 1
@@ -86,7 +86,7 @@ function create(
     for (const { name, errorCode, errorMessage } of results) {
       // Another request may have created the topic first.
       if (errorCode === 0 || errorCode === errors.TOPIC_ALREADY_EXISTS) continue
-      if (LASTING.has(errorCode)) refusals.set(name, errorCode)
+      if (NON_RETRIABLE_ERRORS.has(errorCode)) refusals.set(name, errorCode)
       node.notices.once(
         `failed to create topic ${name} automatically: ${errorMessage ?? errorName(errorCode)}`,
       )

@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { type ApiOf, type CallKind, CALLS, type RequestTo } from '../controller/calls.ts'
 import { askController } from './ask-controller.ts'
-import { handle, type Handler, type Later, type RequestContext } from './handler.ts'
+import { handle, type Handler, type DeferredResponse, type RequestContext } from './handler.ts'
 import { isNode } from './rights.ts'
 
 type Draft<Kind extends CallKind> = ResponseDraft<ApiOf<Kind>>
@@ -18,7 +18,7 @@ export function handleCall<Kind extends CallKind>(
   serve: (
     context: RequestContext<Draft<Kind>>,
     request: RequestOf<ApiOf<Kind>>,
-  ) => Draft<Kind> | Later<Draft<Kind>>,
+  ) => Draft<Kind> | DeferredResponse<Draft<Kind>>,
 ): Handler {
   const row = CALLS[kind]
   if (row.from === 'clients') return handle<ApiOf<Kind>>(row.api, row.versions, serve)
@@ -52,7 +52,7 @@ export function askHere<Kind extends CallKind, Reply>(
   context: RequestContext<Reply>,
   kind: Kind,
   request: RequestTo<Kind>,
-): Later<Reply> {
+): DeferredResponse<Reply> {
   const later = context.later()
   context.node.metadata.callHere(kind, request, (reply) => {
     if (!('refused' in reply)) return later.answer(reply as Reply)

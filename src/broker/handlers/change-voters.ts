@@ -3,7 +3,7 @@
 import { errors } from '../../../protocol/errors.ts'
 import { QUORUM_CALLS, type RequestTo } from '../controller/calls.ts'
 import { askerOf, mayCall } from './ask-controller.ts'
-import { handle, type Handler, type Later, type RequestContext } from './handler.ts'
+import { handle, type Handler, type DeferredResponse, type RequestContext } from './handler.ts'
 import { CLUSTER_UNAUTHORIZED, TIMED_OUT, TOO_NEW } from '../controller/request-errors.ts'
 
 type Kind = 'addRaftVoter' | 'removeRaftVoter'
@@ -20,7 +20,7 @@ function changeVoters<Reply>(
   context: RequestContext<Reply>,
   kind: Kind,
   request: RequestTo<Kind>,
-): Later<Reply> {
+): DeferredResponse<Reply> {
   const later = context.later()
   const tell = (reply: { readonly errorCode: number; readonly errorMessage: string | null }) =>
     later.answer({ throttleTimeMs: 0, ...reply } as Reply)

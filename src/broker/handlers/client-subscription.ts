@@ -20,12 +20,12 @@ export interface Subscription {
 }
 
 const ALL = '*'
-const USUAL_INTERVAL_MS = 10_000
+const DEFAULT_INTERVAL_MS = 10_000
 /**
  * The upper bound for the push interval, and the interval for a client that matches no
  * subscription.
  */
-const LONGEST_INTERVAL_MS = 300_000
+const MAX_INTERVAL_MS = 300_000
 
 /** Returns the handlers to advertise. The telemetry APIs are left out until a subscription exists,
  * because librdkafka prints a line on standard error in every client that finds them. */
@@ -51,10 +51,10 @@ export function subscriptionOf(
   const metrics = names.length === 0 || wanted.has(ALL) ? [ALL] : [...wanted].toSorted()
   const intervalMs =
     names.length === 0
-      ? USUAL_INTERVAL_MS
+      ? DEFAULT_INTERVAL_MS
       : minOf(
           fitting.map((each) => each.intervalMs),
-          LONGEST_INTERVAL_MS,
+          MAX_INTERVAL_MS,
         )
   // The ID changes with the subscription, which is how a client notices that it must fetch the
   // subscription again.

@@ -3,7 +3,7 @@
 // describe all of its topics.
 import { gather } from '../../../base/gather.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { Later, RequestContext } from './handler.ts'
+import type { DeferredResponse, RequestContext } from './handler.ts'
 import { has, may, operationsOn } from './rights.ts'
 
 interface Description {
@@ -32,7 +32,7 @@ export function describeOwnGroups<Group extends Description>(
   context: RequestContext<Described<Group>>,
   request: { readonly groupIds: readonly string[]; readonly includeAuthorizedOperations: boolean },
   { isServed, ...protocol }: GroupProtocol<Group>,
-): Described<Group> | Later<Described<Group>> {
+): Described<Group> | DeferredResponse<Described<Group>> {
   const refuse = (
     groupId: string,
     errorCode: number,

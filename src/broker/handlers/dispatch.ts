@@ -14,7 +14,7 @@ import {
 import { Reader } from '../../../protocol/wire/reader.ts'
 import { Writer } from '../../../protocol/wire/writer.ts'
 import type { Permissions } from '../controller/authorizer.ts'
-import type { Asked } from '../../net/asked.ts'
+import type { RequestStats } from '../../net/request-stats.ts'
 import type { Client } from '../controller/envelope.ts'
 import type { Connection, Started } from '../../net/connection.ts'
 import { javaAddress } from '../../net/java-address.ts'
@@ -22,11 +22,15 @@ import type { ReplySlot } from '../../net/reply-slot.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import type { RequestMeter } from '../quotas/request-meter.ts'
 import { unsupportedVersion } from './18-api-versions.ts'
-import { MOST_REFUSED_BYTES, takeBareToken, withinLogin } from './login.ts'
-import type { Handler, Later, RequestContext } from './handler.ts'
+import {
+  MAX_REJECTED_REQUEST_BYTES,
+  handleRawSaslToken,
+  rejectDuringAuthentication,
+} from './login.ts'
+import type { Handler, DeferredResponse, RequestContext } from './handler.ts'
 import type { Interceptor, Intervention } from './interceptor.ts'
 import type { Node } from './node.ts'
-import { failureInPlaceOf } from './whole-refusal.ts'
+import { failureInPlaceOf } from './error-response.ts'
 
 export interface RequestTrace {
   /** Called for each request, because the log level can change while the node runs. */
@@ -65,7 +69,7 @@ interface Timing {
 const FETCH_KEY = 1
 const API_VERSIONS_KEY = 18
 
-export class Dispatch {
+export class RequestDispatcher {
   readonly #node: Node
   /** Handlers by listener name, then by API key. */
   readonly #tables = new Map<string, readonly (Handler | undefined)[]>()
@@ -101,7 +105,7 @@ export class Dispatch {
     const { connection } = slot
     const { session } = connection
     if (session !== null && session.takesBareTokens) {
-      return takeBareToken(this.#node, slot, frame.subarray(start, end))
+      return handleRawSaslToken(this.#node, slot, frame.subarray(start, end))
     }
     const input = this.#input.reset(frame, start, end)
     const header = this.#head
@@ -109,7 +113,10 @@ export class Dispatch {
     readRequestHeaderInto(header, input)
     connection.clientId = header.clientId
     const refusal = session === null ? undefined : session.refusal(header.apiKey)
-    if (refusal !== undefined && !(session!.isWithinLogin && end - start <= MOST_REFUSED_BYTES)) {
+    if (
+      refusal !== undefined &&
+      !(session!.isWithinLogin && end - start <= MAX_REJECTED_REQUEST_BYTES)
+    ) {
       return refuse(slot, refusal)
     }
     const handler = this.#tableOf(connection.listenerName)[header.apiKey]
@@ -118,8 +125,8 @@ export class Dispatch {
     }
     const { min, max } = handler
     if (header.apiVersion < min || header.apiVersion > max) {
-      const isTold = header.apiKey === API_VERSIONS_KEY && refusal === undefined
-      if (isTold) return this.#unsupported(slot, header, handler)
+      const getsErrorResponse = header.apiKey === API_VERSIONS_KEY && refusal === undefined
+      if (getsErrorResponse) return this.#unsupported(slot, header, handler)
       return refuse(
         slot,
         `unsupported ${handler.api.name} version ${header.apiVersion} (supported versions: ` +
@@ -130,7 +137,12 @@ export class Dispatch {
     // requests all topics (Metadata version 13).
     const request = reader(handler.api.request, header.apiVersion)(input)
     if (refusal !== undefined) {
-      return new PendingRequest(this.#node, slot, withinLogin(handler), header).serve(request)
+      return new PendingRequest(
+        this.#node,
+        slot,
+        rejectDuringAuthentication(handler),
+        header,
+      ).serve(request)
     }
     const pending = new PendingRequest(this.#node, slot, handler, header)
     if (this.#node.telemetry !== undefined) pending.count(this.#node.telemetry, request)
@@ -152,7 +164,7 @@ export class Dispatch {
 /**
  * Tracks one request until its response is sent. It is also the context that the handler receives.
  */
-class PendingRequest implements RequestContext<unknown>, Later<unknown> {
+class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknown> {
   readonly node: Node
   readonly version: number
   readonly clientId: string | null
@@ -165,7 +177,7 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
   #state: 'serving' | 'waiting' | 'held' | 'done' = 'serving'
   #traced: Traced | null = null
   /** The statistics for this connection and API, or null if telemetry is off. */
-  #asked: Asked | null = null
+  #stats: RequestStats | null = null
   /**
    * The request, kept for telemetry because an error response does not always name the affected
    * topic or group.
@@ -206,8 +218,8 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
 
   count(telemetry: Telemetry, request: unknown): void {
     const { api } = this.#handler
-    this.#asked = telemetry.asked(this.connection, api)
-    if (this.#asked.begin()) this.#timing = { startedAt: this.node.clock.monotonic(), workMs: -1 }
+    this.#stats = telemetry.asked(this.connection, api)
+    if (this.#stats.begin()) this.#timing = { startedAt: this.node.clock.monotonic(), workMs: -1 }
     // Do not keep Produce and Fetch requests. Their responses name every topic, and records would
     // hold on to memory.
     if (api.key > FETCH_KEY) this.#request = request
@@ -254,7 +266,7 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     return this.#state === 'done' ? 'answered' : 'pending'
   }
 
-  later(order?: 'effects to come'): Later<unknown> {
+  later(order?: 'effects to come'): DeferredResponse<unknown> {
     this.#state = 'waiting'
     if (order !== undefined) this.#isOrderFixed = false
     return this
@@ -310,10 +322,11 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
       this.node.turn.schedule()
       return
     }
-    if (this.#asked !== null) this.#answered(this.#asked, reply, out.errorCodes !== errors.NONE)
+    if (this.#stats !== null)
+      this.#recordResponse(this.#stats, reply, out.errorCodes !== errors.NONE)
     fill(this.#slot, this.#whenSent)
     this.meter?.written()
-    if (this.#traced !== null) this.#note(this.#traced, outcomeOf(reply))
+    if (this.#traced !== null) this.#writeTrace(this.#traced, outcomeOf(reply))
     this.node.turn.schedule()
   }
 
@@ -339,13 +352,13 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     return this.node.clock.monotonic() - startedAt
   }
 
-  #answered(asked: Asked, reply: unknown, isRefused: boolean): void {
+  #recordResponse(stats: RequestStats, reply: unknown, isRefused: boolean): void {
     if (this.#timing !== null) {
       const ms = this.#elapsed(this.#timing)
-      asked.took(ms, this.#timing.workMs === -1 ? ms : this.#timing.workMs)
+      stats.took(ms, this.#timing.workMs === -1 ? ms : this.#timing.workMs)
     }
     if (!isRefused) return
-    asked.refused++
+    stats.refused++
     const { version, clientId, connection, node } = this
     const { api } = this.#handler
     const topicName = (id: string): string | undefined =>
@@ -359,9 +372,9 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
    * that long.
    */
   #throttled(meter: RequestMeter, reply: unknown): unknown {
-    const told = meter.tell(reply) as { readonly throttleTimeMs?: number }
-    if ((told.throttleTimeMs ?? 0) > 0) this.connection.throttle(told.throttleTimeMs!)
-    return told
+    const response = meter.tell(reply) as { readonly throttleTimeMs?: number }
+    if ((response.throttleTimeMs ?? 0) > 0) this.connection.throttle(response.throttleTimeMs!)
+    return response
   }
 
   skip(): void {
@@ -370,7 +383,7 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     const throttleMs = this.meter?.throttleMs(false) ?? 0
     if (throttleMs > 0) this.connection.throttle(throttleMs)
     this.#slot.skip()
-    if (this.#traced !== null) this.#note(this.#traced, 'no response')
+    if (this.#traced !== null) this.#writeTrace(this.#traced, 'no response')
     this.node.turn.schedule()
   }
 
@@ -385,7 +398,7 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     this.#slot.onAbandoned(left)
   }
 
-  #note({ trace, request, startedAt }: Traced, outcome: string): void {
+  #writeTrace({ trace, request, startedAt }: Traced, outcome: string): void {
     trace.answered({
       api: this.#handler.api.name,
       version: this.version,
@@ -422,7 +435,7 @@ function refuse(slot: ReplySlot<Connection>, why: string): Started {
   return 'answered'
 }
 
-const MOST_NAMES = 3
+const MAX_LOGGED_NAMES = 3
 
 /**
  * Returns the topics or groups that a request names, for the request log. They are found by field
@@ -434,8 +447,8 @@ function subjectOf(request: unknown): string | undefined {
   const names = lists.flatMap((list) => (Array.isArray(list) ? list.map(nameIn) : []))
   if (typeof fields['groupId'] === 'string') names.unshift(fields['groupId'])
   if (names.length === 0) return undefined
-  const more = names.length > MOST_NAMES ? `,+${names.length - MOST_NAMES}` : ''
-  return names.slice(0, MOST_NAMES).join(',') + more
+  const more = names.length > MAX_LOGGED_NAMES ? `,+${names.length - MAX_LOGGED_NAMES}` : ''
+  return names.slice(0, MAX_LOGGED_NAMES).join(',') + more
 }
 
 function nameIn(element: unknown): string {

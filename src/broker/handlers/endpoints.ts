@@ -109,13 +109,13 @@ function ownAddress(
   const { connection, node } = context
   const altered = alteredAddress(node.configLayers(), connection.listenerName)
   if (altered !== undefined) return altered
-  if (!node.answersByConnection(connection.listenerName)) return registered
+  if (!node.advertisesConnectionAddress(connection.listenerName)) return registered
   const local = usedAddress(connection)
   const host = node.config.get('samsa.container.host')
   if (host !== null) {
     return isFromHost(connection, host) ? { host: 'localhost', port: local.port } : local
   }
-  if (local.host !== registered.host) node.notices.foreignAddress(connection, registered)
+  if (local.host !== registered.host) node.notices.warnOfAdvertisedAddress(connection, registered)
   return local
 }
 

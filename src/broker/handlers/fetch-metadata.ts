@@ -2,7 +2,7 @@
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { handle, type Later, type RequestContext } from './handler.ts'
+import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import { inVersion } from './quorum-reply.ts'
 import { isNode } from './rights.ts'
 
@@ -14,7 +14,7 @@ const WITH_ENDPOINTS = 16
 export const fetchMetadata = handle(
   Fetch,
   '12-18',
-  (context: RequestContext<Reply>, request: Request): Reply | Later<Reply> => {
+  (context: RequestContext<Reply>, request: Request): Reply | DeferredResponse<Reply> => {
     if (!isNode(context)) {
       return { throttleTimeMs: 0, errorCode: errors.CLUSTER_AUTHORIZATION_FAILED, responses: [] }
     }

@@ -31,16 +31,16 @@ export interface RequestContext<Reply> {
    * most once per request. With 'effects to come', the next request waits for this response even if
    * the handler has `orderIsFixed`.
    */
-  later(order?: 'effects to come'): Later<Reply>
+  later(order?: 'effects to come'): DeferredResponse<Reply>
   /** Runs `release` when the response's buffers have been sent or discarded. */
   whenSent(release: () => void): void
 }
 
 /** A mutable part of a response that a handler is still building. */
-export type Filling<Draft> = { -readonly [Name in keyof Draft]: Draft[Name] }
+export type Mutable<Draft> = { -readonly [Name in keyof Draft]: Draft[Name] }
 
 /** A response that is completed after the handler has returned. */
-export interface Later<Reply> {
+export interface DeferredResponse<Reply> {
   /** Sends the response. Further calls, and calls after the connection has closed, are ignored. */
   answer(reply: Reply): void
   /** Completes the request without a response (acks=0). */
@@ -73,7 +73,7 @@ export function handle<A extends Api>(
   serve: (
     context: RequestContext<ResponseDraft<A>>,
     request: RequestOf<A>,
-  ) => ResponseDraft<A> | Later<ResponseDraft<A>>,
+  ) => ResponseDraft<A> | DeferredResponse<ResponseDraft<A>>,
   options: { orderIsFixed?: boolean } = {},
 ): Handler {
   const [min, max = min] = versions.split('-').map(Number)

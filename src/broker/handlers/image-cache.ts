@@ -1,6 +1,6 @@
 // Caches values that handlers derive from a metadata image, until the next image is published.
 import type { MetadataImage } from '../controller/image.ts'
-import { KeptTopics } from './kept-topics.ts'
+import { EncodedTopicCache } from './encoded-topic-cache.ts'
 
 export interface ImageCache {
   /** The live broker IDs on one listener. Metadata needs them for every partition. */
@@ -10,12 +10,12 @@ export interface ImageCache {
     readonly ids: ReadonlySet<number>
   }
   /** All topics, encoded for Metadata responses. */
-  readonly topics: KeptTopics
+  readonly topics: EncodedTopicCache
 }
 
 export function imageCache(): ImageCache {
   return {
     liveIds: { image: null, listener: '', ids: new Set() },
-    topics: new KeptTopics(),
+    topics: new EncodedTopicCache(),
   }
 }

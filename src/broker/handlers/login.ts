@@ -3,26 +3,26 @@
 import { errors } from '../../../protocol/errors.ts'
 import type { Connection, Started } from '../../net/connection.ts'
 import type { ReplySlot } from '../../net/reply-slot.ts'
-import type { Handler, Later, RequestContext } from './handler.ts'
+import type { Handler, DeferredResponse, RequestContext } from './handler.ts'
 import type { Node } from './node.ts'
-import { wholeRefusal } from './whole-refusal.ts'
+import { errorResponseFor } from './error-response.ts'
 
 /**
  * A larger request that arrives during SASL authentication gets no response. The error response has
  * one element for each element of the request, so an unauthenticated client could otherwise block
  * the node for seconds.
  */
-export const MOST_REFUSED_BYTES = 8 * 1024
+export const MAX_REJECTED_REQUEST_BYTES = 8 * 1024
 
 /**
  * Sends an authentication error and then closes the connection. The response is delayed by
  * connection.failed.authentication.delay.ms to slow down password guessing.
  */
-export function stopLater<Reply>(
+export function failAuthentication<Reply>(
   { node, connection }: RequestContext<Reply>,
   reply: Reply,
-  later: Later<Reply>,
-): Later<Reply> {
+  later: DeferredResponse<Reply>,
+): DeferredResponse<Reply> {
   afterDelay(node, () => {
     later.answer(reply)
     connection.stop()
@@ -35,7 +35,7 @@ export function stopLater<Reply>(
  * mistake the challenge that rejects their token for success, and learn only from this response
  * that they are not authenticated.
  */
-export function withinLogin({ api, min, max }: Handler): Handler {
+export function rejectDuringAuthentication({ api, min, max }: Handler): Handler {
   const serve: Handler['serve'] = (context, request) => {
     const { node, connection, version } = context
     const reason = `the client sent a ${api.name} request before SASL authentication was complete`
@@ -47,7 +47,7 @@ export function withinLogin({ api, min, max }: Handler): Handler {
     }
     const errorMessage = `Unexpected ${api.name} request: the client has not completed SASL authentication.`
     const why = { errorCode: errors.ILLEGAL_SASL_STATE, errorMessage }
-    return stopLater(context, wholeRefusal(api, version, request, why), later)
+    return failAuthentication(context, errorResponseFor(api, version, request, why), later)
   }
   return { api, min, max, orderIsFixed: false, serve }
 }
@@ -56,7 +56,11 @@ export function withinLogin({ api, min, max }: Handler): Handler {
  * Handles one raw SASL token (SaslHandshake version 0). Responds with a raw token, or closes the
  * connection if authentication fails.
  */
-export function takeBareToken(node: Node, slot: ReplySlot<Connection>, token: Uint8Array): Started {
+export function handleRawSaslToken(
+  node: Node,
+  slot: ReplySlot<Connection>,
+  token: Uint8Array,
+): Started {
   const { connection } = slot
   let isAnswered = false
   connection.session!.authenticate(Uint8Array.from(token), (outcome) => {

@@ -46,7 +46,7 @@ import type { Handler } from './handler.ts'
 import type { Verifications } from './verifications.ts'
 
 /** A waiting request that must be completed when the node shuts down. */
-export interface Parked {
+export interface ParkedRequest {
   stop(): void
 }
 
@@ -67,7 +67,7 @@ export interface BrokerCalls {
 }
 
 /** Sends requests to share coordinators, on this broker or another. */
-export interface ShareStateQuestions {
+export interface ShareStateClient {
   /**
    * Calls the callback once, possibly before this method returns. Calls for the same share
    * partition arrive in order.
@@ -114,7 +114,7 @@ export interface Node {
   /** The states of share partitions that this broker coordinates. */
   readonly shareStates: ShareCoordinatorService
   /** Reads and writes share partition state through its coordinator, on any broker. */
-  readonly sharePersister: SharePersister & ShareStateQuestions
+  readonly sharePersister: SharePersister & ShareStateClient
   /** The delivery state of share groups for the partitions that this broker leads. */
   readonly shares: SharePartitionManager
   readonly shareSessions: ShareSessionCache
@@ -187,14 +187,14 @@ export interface Node {
   readonly certificates: Certificates | undefined
   /** Returns the current configuration of a group. */
   groupConfig(groupId: string): GroupConfig
-  readonly parked: Set<Parked>
+  readonly parked: Set<ParkedRequest>
   readonly limits: { readonly fetchMaxBytes: number }
   readonly imageCache: ImageCache
   /**
    * Whether the listener is bound to a wildcard address and not advertised, so that each client is
    * given the address that it connected to.
    */
-  answersByConnection(listener: string): boolean
+  advertisesConnectionAddress(listener: string): boolean
   /** The address that this node registers for one of its listeners. */
   ownEndpoint(listener: string): EndpointImage
   readonly logger: Pick<RootLogger, 'rootLevel' | 'setRootLevel'>

@@ -11,7 +11,7 @@ const MAX_REMEMBERED = 1000
 export class Notices {
   readonly #clock: Clock
   readonly #warn: (line: string) => void
-  readonly #said = new Set<string>()
+  readonly #logged = new Set<string>()
   /** The monotonic time of each topic's deletion, by topic name, oldest first. */
   readonly #deletedAt = new Map<string, number>()
 
@@ -22,17 +22,17 @@ export class Notices {
 
   /** Logs the line unless it has been logged before. */
   once(line: string): void {
-    if (this.#said.has(line) || this.#said.size >= MAX_REMEMBERED) return
-    this.#said.add(line)
+    if (this.#logged.has(line) || this.#logged.size >= MAX_REMEMBERED) return
+    this.#logged.add(line)
     this.#warn(line)
   }
 
   /**
    * Warns that a client from another network was given an address that it may be unable to reach.
    */
-  foreignAddress({ socket }: Connection, told: EndpointImage): void {
+  warnOfAdvertisedAddress({ socket }: Connection, advertised: EndpointImage): void {
     this.once(
-      `advertising ${socket.local.host}:${told.port} to client ${socket.remote.host}, ` +
+      `advertising ${socket.local.host}:${advertised.port} to client ${socket.remote.host}, ` +
         'because its connection arrived at that address. Set advertised.listeners if the ' +
         'client cannot reach it.',
     )
@@ -47,7 +47,7 @@ export class Notices {
   }
 
   /** Warns if a Metadata request recreates a topic that was just deleted, which surprises users. */
-  topicWanted(topic: string, clientId: string | null): void {
+  warnIfRecreated(topic: string, clientId: string | null): void {
     const at = this.#deletedAt.get(topic)
     this.#deletedAt.delete(topic)
     const since = at === undefined ? Infinity : this.#clock.monotonic() - at

@@ -49,18 +49,18 @@ export function acknowledgeRecords(
   const questions: AsyncOperation<AcknowledgedPartition>[] = []
   for (const { topicId, partitions } of request.topics) {
     for (const partition of partitions) {
-      const { partitionIndex, acknowledgementBatches: said } = partition
+      const { partitionIndex, acknowledgementBatches: batches } = partition
       const outcome = (error: PersisterError | null): AcknowledgedPartition => {
         return { topicId, partitionIndex, ...(error ?? ACCEPTED) }
       }
       const errorCode = refusal(context, request, { topicId, partition })
       if (errorCode !== errors.NONE) refused.push(outcome({ errorCode, errorMessage: null }))
-      else if (said.length === 0) silent.push(outcome(null))
+      else if (batches.length === 0) silent.push(outcome(null))
       else {
         questions.push((answered) => {
           const leader = context.node.shares.find(request.groupId!, topicId, partitionIndex)
           if (leader === undefined) answered(outcome(UNKNOWN))
-          else leader.acknowledge(request.memberId!, said, (error) => answered(outcome(error)))
+          else leader.acknowledge(request.memberId!, batches, (error) => answered(outcome(error)))
         })
       }
     }
@@ -81,8 +81,8 @@ function refusal(
 ): number {
   const topic = context.node.metadata.image().topicsById.get(topicId)
   if (topic === undefined) return errors.UNKNOWN_TOPIC_ID
-  const mostType = context.version >= 2 ? ACKNOWLEDGE.renew : ACKNOWLEDGE.reject
-  if (!isSound(partition.acknowledgementBatches, { mostType, isRenewAck })) {
+  const maxType = context.version >= 2 ? ACKNOWLEDGE.renew : ACKNOWLEDGE.reject
+  if (!areValidBatches(partition.acknowledgementBatches, { maxType, isRenewAck })) {
     return errors.INVALID_REQUEST
   }
   if (!may(context, 'READ', 'TOPIC', topic.name)) return errors.TOPIC_AUTHORIZATION_FAILED
@@ -96,15 +96,15 @@ function refusal(
  * Whether the offset ranges are in ascending order, and each has either one valid acknowledgement
  * type or one per offset.
  */
-function isSound(
-  said: readonly Acknowledgement[],
-  { mostType, isRenewAck }: { readonly mostType: number; readonly isRenewAck: boolean },
+function areValidBatches(
+  batches: readonly Acknowledgement[],
+  { maxType, isRenewAck }: { readonly maxType: number; readonly isRenewAck: boolean },
 ): boolean {
   let before = -1
-  for (const { firstOffset, lastOffset, acknowledgeTypes: types } of said) {
+  for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
     if (firstOffset > lastOffset || firstOffset < before || types.length === 0) return false
     if (types.length > 1 && types.length !== lastOffset - firstOffset + 1) return false
-    if (types.some((type) => type < 0 || type > mostType)) return false
+    if (types.some((type) => type < 0 || type > maxType)) return false
     if (types.includes(ACKNOWLEDGE.renew) && !isRenewAck) return false
     before = lastOffset
   }

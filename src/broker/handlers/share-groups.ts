@@ -13,10 +13,10 @@ export function servesShareGroups({ metadata }: Pick<Node, 'metadata'>): boolean
 }
 
 /** The maximum length of a member ID, which is the length of a UUID in text form. */
-const MOST_MEMBER_ID = 36
+const MAX_MEMBER_ID_LENGTH = 36
 
 export function isMemberId(text: string | null): boolean {
-  return text !== null && text !== '' && text.length <= MOST_MEMBER_ID
+  return text !== null && text !== '' && text.length <= MAX_MEMBER_ID_LENGTH
 }
 
 export interface StateResult {
@@ -30,7 +30,7 @@ export interface StateResult {
  * Initializes share partition states. Calls `done` after the results have been reported to the
  * group coordinator.
  */
-export function makeStates(
+export function initializeStates(
   node: Node,
   asked: { readonly caller: Caller; readonly groupId: string; readonly toMake: StatesToInitialize },
   done: (results: readonly StateResult[]) => void = () => undefined,
@@ -48,8 +48,8 @@ export function makeStates(
     (results) => {
       const request = {
         groupId,
-        made: byTopic(results.filter(isWell)),
-        failed: byTopic(results.filter((result) => !isWell(result))),
+        made: byTopic(results.filter(isSuccess)),
+        failed: byTopic(results.filter((result) => !isSuccess(result))),
       }
       node.groups.submit('share-states-made', groupId, { caller, request }, () => done(results))
     },
@@ -77,7 +77,7 @@ export function deleteStates(
   )
 }
 
-export function isWell({ errorCode }: StateResult): boolean {
+export function isSuccess({ errorCode }: StateResult): boolean {
   return errorCode === errors.NONE
 }
 

@@ -9,7 +9,7 @@ import type { AcquiredRecords } from '../share/acquisition.ts'
 import { batchesIn, partsBetween, type SentBatch } from '../share/log-batches.ts'
 import type { ShareLeader, ShareWaiter } from '../share/share-leader.ts'
 import type { SessionPartition } from '../share/share-sessions.ts'
-import type { Parked } from './node.ts'
+import type { ParkedRequest } from './node.ts'
 import type { RequestContext } from './handler.ts'
 import { may } from './rights.ts'
 
@@ -46,10 +46,10 @@ interface Found {
   readonly leader: ShareLeader
   readonly fetchOffset: number
   readonly records: LogSlice
-  readonly goesOn: boolean
+  readonly hasLaterSegments: boolean
 }
 
-interface Look {
+interface ReadAttempt {
   readonly refused: readonly SharedPartition[]
   readonly found: readonly Found[]
   /** Partitions from which records could be acquired, but which have none. */
@@ -58,11 +58,11 @@ interface Look {
   readonly isOpen: boolean
 }
 
-export class ShareRead implements ShareWaiter, Parked {
+export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
   readonly #context: RequestContext<never>
   readonly #request: ShareReadRequest
   readonly #done: (read: readonly SharedPartition[]) => void
-  readonly #mostBytes: number
+  readonly #maxBytes: number
   readonly #isolation: Isolation
   /**
    * The share partitions are kept for the whole request, so that it can report why one of them
@@ -70,7 +70,7 @@ export class ShareRead implements ShareWaiter, Parked {
    */
   readonly #leaders = new Map<SessionPartition, ShareLeader>()
   #isOver = false
-  #lookScheduled = false
+  #isCheckScheduled = false
   #cancelTimeout: () => void = () => undefined
 
   /** `done` is called once, possibly by `start`. */
@@ -83,7 +83,7 @@ export class ShareRead implements ShareWaiter, Parked {
     this.#request = request
     this.#done = done
     const { node, meter } = context
-    this.#mostBytes = Math.min(
+    this.#maxBytes = Math.min(
       request.maxBytes,
       node.limits.fetchMaxBytes,
       meter?.maxFetchBytes() ?? Infinity,
@@ -94,9 +94,9 @@ export class ShareRead implements ShareWaiter, Parked {
 
   start(): void {
     const { maxWaitMs, maxRecords } = this.#request
-    const isEmpty = this.#request.partitions.length === 0 || maxRecords <= 0 || this.#mostBytes <= 0
+    const isEmpty = this.#request.partitions.length === 0 || maxRecords <= 0 || this.#maxBytes <= 0
     if (isEmpty) return this.#end([])
-    this.#look(maxWaitMs <= 0)
+    this.#tryComplete(maxWaitMs <= 0)
     if (this.#isOver) return
     const { clock, deadlines, parked } = this.#context.node
     const timeout = deadlines.set(clock.monotonic() + maxWaitMs, () => this.stop())
@@ -111,17 +111,17 @@ export class ShareRead implements ShareWaiter, Parked {
 
   /** Schedules one more read after all writes of this tick. */
   readable(): void {
-    if (this.#lookScheduled || this.#isOver) return
-    this.#lookScheduled = true
+    if (this.#isCheckScheduled || this.#isOver) return
+    this.#isCheckScheduled = true
     this.#context.node.turn.afterWrites(() => {
-      this.#lookScheduled = false
-      if (!this.#isOver) this.#look(false)
+      this.#isCheckScheduled = false
+      if (!this.#isOver) this.#tryComplete(false)
     })
   }
 
   /** Responds with whatever is available. Called when maxWaitMs expires or the node shuts down. */
   stop(): void {
-    if (!this.#isOver) this.#look(true)
+    if (!this.#isOver) this.#tryComplete(true)
   }
 
   #end(read: readonly SharedPartition[]): void {
@@ -133,16 +133,16 @@ export class ShareRead implements ShareWaiter, Parked {
     this.#done(read)
   }
 
-  #look(isLast: boolean): void {
+  #tryComplete(isLast: boolean): void {
     try {
-      this.#lookAll(isLast)
+      this.#attemptRead(isLast)
     } catch (error) {
       this.#context.node.unexpected(error)
       this.#end([])
     }
   }
 
-  #lookAll(isLast: boolean): void {
+  #attemptRead(isLast: boolean): void {
     const look = this.#find()
     const { refused, found, idle } = look
     const isRefused = refused.length === this.#request.partitions.length
@@ -158,9 +158,9 @@ export class ShareRead implements ShareWaiter, Parked {
     this.#end([...taken, ...idle, ...refused])
   }
 
-  #find(): Look {
+  #find(): ReadAttempt {
     const refused: SharedPartition[] = []
-    const open: Omit<Found, 'records' | 'goesOn'>[] = []
+    const open: Omit<Found, 'records' | 'hasLaterSegments'>[] = []
     for (const session of this.#request.partitions) {
       const led = this.#leaderOf(session)
       if (typeof led === 'number') {
@@ -176,7 +176,7 @@ export class ShareRead implements ShareWaiter, Parked {
     const found: Found[] = []
     const idle: SharedPartition[] = []
     // Divide the bytes equally, so that a full partition does not starve the others.
-    const maxBytes = Math.max(1, Math.floor(this.#mostBytes / Math.max(1, open.length)))
+    const maxBytes = Math.max(1, Math.floor(this.#maxBytes / Math.max(1, open.length)))
     for (const one of open) {
       const read = this.#readOne(one, maxBytes, found.length === 0)
       if (typeof read === 'number') refused.push(withoutRecords(one.session, read))
@@ -217,7 +217,7 @@ export class ShareRead implements ShareWaiter, Parked {
 
   /** Returns the records, an error code, or undefined if there are no records. */
   #readOne(
-    one: Omit<Found, 'records' | 'goesOn'>,
+    one: Omit<Found, 'records' | 'hasLaterSegments'>,
     maxBytes: number,
     minOneMessage: boolean,
   ): Found | number | undefined {
@@ -238,14 +238,14 @@ export class ShareRead implements ShareWaiter, Parked {
       records?.release()
       return undefined
     }
-    const goesOn = partition.continuesInLaterSegment(fetchOffset, isolation)
-    return { ...one, fetchOffset, records, goesOn }
+    const hasLaterSegments = partition.continuesInLaterSegment(fetchOffset, isolation)
+    return { ...one, fetchOffset, records, hasLaterSegments }
   }
 
-  #isEnough({ found, isOpen }: Look): boolean {
-    if (found.some(({ goesOn }) => goesOn)) return true
+  #isEnough({ found, isOpen }: ReadAttempt): boolean {
+    if (found.some(({ hasLaterSegments }) => hasLaterSegments)) return true
     const bytes = found.reduce((sum, { records }) => sum + records.byteLength, 0)
-    return isOpen && bytes >= Math.min(this.#request.minBytes, this.#mostBytes)
+    return isOpen && bytes >= Math.min(this.#request.minBytes, this.#maxBytes)
   }
 
   #take(found: readonly Found[]): SharedPartition[] {

@@ -35,7 +35,7 @@ interface Leader {
 
 const NO_LEADER: Leader = { leaderId: 0, leaderEpoch: 0 }
 
-const SENT_AWAY: ReadonlySet<number> = new Set([
+const LEADER_CHANGE_ERRORS: ReadonlySet<number> = new Set([
   errors.NOT_LEADER_OR_FOLLOWER,
   errors.FENCED_LEADER_EPOCH,
 ])
@@ -52,13 +52,13 @@ export function leadersOf(
   readonly nodeEndpoints: readonly BrokerEndpoint[]
 } {
   const leaderOf = ({ topicId, partitionIndex, errorCode }: Outcome): Leader => {
-    if (!SENT_AWAY.has(errorCode)) return NO_LEADER
+    if (!LEADER_CHANGE_ERRORS.has(errorCode)) return NO_LEADER
     const topic = context.node.metadata.image().topicsById.get(topicId)
     const partition = topic?.partitions[partitionIndex]
     if (partition === undefined) return NO_LEADER
     return { leaderId: partition.leader, leaderEpoch: partition.leaderEpoch }
   }
-  const sentAway = outcomes.filter(({ errorCode }) => SENT_AWAY.has(errorCode))
-  const ids = new Set(sentAway.map((outcome) => leaderOf(outcome).leaderId))
+  const redirected = outcomes.filter(({ errorCode }) => LEADER_CHANGE_ERRORS.has(errorCode))
+  const ids = new Set(redirected.map((outcome) => leaderOf(outcome).leaderId))
   return { leaderOf, nodeEndpoints: [...ids].flatMap((id) => nodeEndpoint(context, id) ?? []) }
 }

@@ -3,7 +3,7 @@
 // This matters because the broker may read the request before it notices that another session's
 // connection has closed.
 import type { Deadline } from '../../../base/deadlines.ts'
-import type { Later } from './handler.ts'
+import type { DeferredResponse } from './handler.ts'
 import type { Node } from './node.ts'
 
 /**
@@ -19,7 +19,11 @@ export interface SessionWait {
   giveUp(): void
 }
 
-export function waitForSession(node: Node, later: Later<never>, wait: SessionWait): void {
+export function waitForSession(
+  node: Node,
+  later: DeferredResponse<never>,
+  wait: SessionWait,
+): void {
   const { clock, deadlines, parked, shareSessions } = node
   const startedAt = clock.monotonic()
   let nextAttempt: Deadline | undefined

@@ -8,7 +8,7 @@ import {
   type ShareCallKind,
   type ShareExchange,
 } from '../coordinator/share/messages.ts'
-import type { Later, RequestContext } from './handler.ts'
+import type { DeferredResponse, RequestContext } from './handler.ts'
 import { isNode } from './rights.ts'
 
 interface Asked<Kind extends ShareCallKind> {
@@ -37,7 +37,7 @@ export function askShareStates<Kind extends ShareCallKind>(kind: Kind) {
   return (
     context: RequestContext<Reply<Kind>>,
     { groupId, topics }: Asked<Kind>,
-  ): Reply<Kind> | Later<Reply<Kind>> => {
+  ): Reply<Kind> | DeferredResponse<Reply<Kind>> => {
     if (!isNode(context)) {
       const results = topics.map(({ topicId, partitions }) => ({
         topicId,

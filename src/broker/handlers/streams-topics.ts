@@ -24,28 +24,28 @@ export function servesStreamsGroups({ config, metadata }: Node): boolean {
 export function createStreamsTopics(
   context: RequestContext<never>,
   topics: readonly NewTopic[],
-  { status: told, heartbeatIntervalMs = 0 }: Partial<StreamsHeartbeatResponse>,
+  { status: statuses, heartbeatIntervalMs = 0 }: Partial<StreamsHeartbeatResponse>,
 ): readonly GroupStatus[] {
-  if (topics.length === 0) return told ?? []
+  if (topics.length === 0) return statuses ?? []
   const { node } = context
   const refused = hasOnCluster(context, 'CREATE')
     ? []
     : splitTopics(context, 'CREATE', topics, ({ name }) => name).refused
   if (refused.length > 0) {
     const names = refused.map(({ name }) => name).join(', ')
-    return withDetail(told, `not authorized to create ${names}`)
+    return withDetail(statuses, `not authorized to create ${names}`)
   }
   const creation = creationOf(node)
   creation.start(topics, 2 * heartbeatIntervalMs, creatorOf(context))
   const failures = creation.failures(topics)
-  return failures.length === 0 ? (told ?? []) : withDetail(told, failures.join('; '))
+  return failures.length === 0 ? (statuses ?? []) : withDetail(statuses, failures.join('; '))
 }
 
 function withDetail(
-  told: readonly GroupStatus[] | null | undefined,
+  statuses: readonly GroupStatus[] | null | undefined,
   detail: string,
 ): readonly GroupStatus[] {
-  return (told ?? []).map((one) =>
+  return (statuses ?? []).map((one) =>
     one.statusCode === STATUS.MISSING_INTERNAL_TOPICS
       ? status(one.statusCode, `${one.statusDetail}; ${detail}.`)
       : one,
@@ -71,7 +71,7 @@ class TopicCreation {
   readonly #node: Node
   readonly #running = new Set<string>()
   /** Recent failures by topic name, oldest first. */
-  readonly #failures = new Map<string, { readonly sentence: string; readonly until: number }>()
+  readonly #failures = new Map<string, { readonly message: string; readonly until: number }>()
 
   constructor(node: Node) {
     this.#node = node
@@ -93,7 +93,7 @@ class TopicCreation {
     const request = { topics: wanted, timeoutMs, validateOnly: false }
     const answered: ControllerCallback<ReplyTo<'createTopics'>> = (reply) => {
       const until = clock.monotonic() + pauseMs
-      const failed = (name: string, sentence: string): void => this.#failed(name, sentence, until)
+      const failed = (name: string, message: string): void => this.#failed(name, message, until)
       if ('refused' in reply) {
         for (const { name } of wanted)
           failed(name, `the controller rejected the request with error code ${reply.refused}`)
@@ -115,13 +115,13 @@ class TopicCreation {
       .flatMap(({ name }) => {
         const failure = this.#failures.get(name)
         const isRecent = failure !== undefined && failure.until > now
-        return isRecent ? [`topic ${name} was not created: ${failure.sentence}`] : []
+        return isRecent ? [`topic ${name} was not created: ${failure.message}`] : []
       })
       .slice(0, 3)
   }
 
-  #failed(name: string, sentence: string, until: number): void {
-    this.#failures.set(name, { sentence, until })
+  #failed(name: string, message: string, until: number): void {
+    this.#failures.set(name, { message, until })
     if (this.#failures.size <= MAX_FAILURES) return
     const [oldest] = this.#failures.keys()
     this.#failures.delete(oldest!)

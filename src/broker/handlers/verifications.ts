@@ -17,14 +17,14 @@ export interface WaitingWrite {
 export interface Check extends Verification {
   readonly producerId: number
   readonly epoch: number
-  readonly guard: Guard
+  readonly guard: VerificationGuard
 }
 
 /**
  * Groups all verifications of one producer in one partition, until the producer or a marker writes
  * to it.
  */
-interface Guard {
+interface VerificationGuard {
   readonly key: string
   readonly partition: Partition
   readonly waiting: Set<WaitingWrite>
@@ -36,10 +36,10 @@ interface Guard {
  * The maximum number of failed verifications to keep. They are kept so that a later batch cannot
  * overtake the one that is being retried.
  */
-const MOST_FAILED = 10_000
+const MAX_FAILED = 10_000
 
 export class Verifications {
-  readonly #guards = new Map<string, Guard>()
+  readonly #guards = new Map<string, VerificationGuard>()
   /** The keys of the guards that have no waiting write, oldest first. */
   readonly #failed = new Set<string>()
 
@@ -76,7 +76,7 @@ export class Verifications {
     waiting.delete(write)
     if (waiting.size > 0 || !this.holds(check)) return
     this.#failed.add(key)
-    if (this.#failed.size > MOST_FAILED) this.#forget(this.#failed.values().next().value!)
+    if (this.#failed.size > MAX_FAILED) this.#forget(this.#failed.values().next().value!)
   }
 
   /** Ends the guard after the producer has written or its transaction has ended. */
@@ -84,7 +84,7 @@ export class Verifications {
     if (this.#guards.size > 0) this.#forget(keyOf(partition, producerId))
   }
 
-  #guardOf(partition: Partition, producerId: number): Guard {
+  #guardOf(partition: Partition, producerId: number): VerificationGuard {
     const key = keyOf(partition, producerId)
     const known = this.#guards.get(key)
     if (known?.partition === partition) return known

@@ -60,10 +60,10 @@ function endOffsets(
   partition: number,
   written: (errorCode: number) => void,
 ): void {
-  const question = { caller: OURSELVES, request: marker }
+  const question = { caller: INTERNAL_CALLER, request: marker }
   groups.submitToShard('end-transaction', partition, question, ({ errorCode }) =>
     written(errorCode === errors.NONE ? errorCode : errors.NOT_LEADER_OR_FOLLOWER),
   )
 }
 
-const OURSELVES = { apiVersion: 0, clientId: '', clientHost: '', connection: -1 }
+const INTERNAL_CALLER = { apiVersion: 0, clientId: '', clientHost: '', connection: -1 }

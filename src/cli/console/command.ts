@@ -8,7 +8,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { usageFailure } from '../../config/start-failure.ts'
 import { httpServer } from '../../net/http-server.ts'
-import { ASKS_FOR_TOKEN, bringsToken } from '../../net/token.ts'
+import { BASIC_CHALLENGE, hasToken } from '../../net/token.ts'
 import {
   type ConsoleOptions,
   ConsoleServer,
@@ -101,10 +101,10 @@ export async function runConsole(
   const console = new ConsoleServer(shown, path.join(builtFiles(), 'pages/console'))
   const token = isHanded ? context.environment[PAGE_TOKEN] : undefined
   const server = httpServer(context, (request, response) => {
-    if (token === undefined || bringsToken(request, token)) void console.serve(request, response)
+    if (token === undefined || hasToken(request, token)) void console.serve(request, response)
     else
       response
-        .writeHead(401, ASKS_FOR_TOKEN)
+        .writeHead(401, BASIC_CHALLENGE)
         .end('A password is required. The broker printed it at startup.')
   })
   if (isHanded) await serveHanded(server)

@@ -5,7 +5,7 @@ import type { Socket } from '../../net/network.ts'
 import type { Cluster, Clusters } from '../../testing/clusters.ts'
 import type { TestKafka, TopicDeclaration } from '../../testing/kafka.ts'
 import type { StartKafkaOptions } from '../../testing/start-kafka.ts'
-import type { Accept, Porter } from '../../net/shared-port.ts'
+import type { Accept, ConnectionRouter } from '../../net/shared-port.ts'
 import type { Connection, Program, Programs } from './programs.ts'
 
 /** Patterns that match the command lines of the worker processes of common test runners. */
@@ -57,7 +57,7 @@ export interface WorkersOptions {
  * nothing changes if there is only one worker. Later workers share that broker if it already held
  * records, or if another process is connected to it, such as a server under test.
  */
-export class Workers implements Porter {
+export class Workers implements ConnectionRouter {
   readonly #options: WorkersOptions
   /**
    * The cluster of each worker, keyed by its pid and start time. undefined stands for the first

@@ -8,7 +8,7 @@ import type { Address, Network, Socket } from '../../net/network.ts'
 import { PeerLog } from '../../net/peer-log.ts'
 import type { TlsListening } from '../../net/tls-server.ts'
 import type { Logger } from '../../../base/logger.ts'
-import { type Accept, type Porter, sharedPorts } from '../../net/shared-port.ts'
+import { type Accept, type ConnectionRouter, sharedPorts } from '../../net/shared-port.ts'
 import type { CommandContext } from '../context.ts'
 import { guardingListener } from './entrance.ts'
 import { mqttGuard } from './mqtt-guard.ts'
@@ -125,7 +125,7 @@ function waitingRoom(
   served: Promise<Accept>,
   config: BrokerConfig,
   { fs }: CommandContext,
-): Porter {
+): ConnectionRouter {
   const { connections } = descriptorShares(fs.descriptorLimit(), config.get('samsa.open.files.max'))
   const waiting = new Set<Socket>()
   return {

@@ -172,7 +172,7 @@ async function keepSecrets(
     }
     // Reissue the certificate when the machine's addresses change, as they do on a laptop.
     if (kept('names') !== hosts.join('\n') || kept('broker.pem') === '' || kept('ca.pem') === '') {
-      const { ownCertificates } = await import('../../security/own-authority.ts')
+      const { ownCertificates } = await import('../../security/local-ca.ts')
       const { authority, broker } = ownCertificates(hosts, clock.now())
       machine.keepSecret(at('broker.pem'), broker)
       machine.keepSecret(at('ca.pem'), authority)

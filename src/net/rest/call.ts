@@ -18,7 +18,7 @@ export interface RestCall {
   readonly timeoutMs: number
 }
 
-const MOST_REPLY_BYTES = 64 * 1024 * 1024
+const MAX_RESPONSE_BYTES = 64 * 1024 * 1024
 
 /**
  * Resolves with the response, whatever its status. Rejects if no complete response arrives in time.
@@ -54,7 +54,7 @@ function exchange(stream: SocketStream, call: RestCall): Promise<Required<RestRe
       const chunks: Buffer[] = []
       response.on('data', (chunk: Buffer) => {
         chunks.push(chunk)
-        if (stream.bytesRead > MOST_REPLY_BYTES) reject(new Error('the response exceeds 64 MB'))
+        if (stream.bytesRead > MAX_RESPONSE_BYTES) reject(new Error('the response exceeds 64 MB'))
       })
       response.once('error', reject).once('end', () => {
         resolve({

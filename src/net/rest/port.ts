@@ -7,9 +7,9 @@ import type { Clock } from '../../../base/clock.ts'
 import { endResponse, goneSignal, readBody, sendContinue } from '../http-messages.ts'
 import { httpServer } from '../http-server.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from '../network.ts'
-import { isOfBrowser, strangerIn } from '../stranger.ts'
+import { isFromBrowser, crossOriginError } from '../cross-origin.ts'
 import type { TlsListening } from '../tls-server.ts'
-import { ASKS_FOR_TOKEN } from '../token.ts'
+import { BASIC_CHALLENGE } from '../token.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { RestError, type RestHandler, type RestUser, type ServedReply } from './exchange.ts'
 import { SocketStream } from './socket-stream.ts'
@@ -42,7 +42,7 @@ export interface RestPortOptions<User = RestUser> {
    */
   readonly ownName?: string | undefined
   readonly mediaType: string
-  readonly mostBodyBytes: number
+  readonly maxBodyBytes: number
   /**
    * Identifies streaming requests, which are handled while their body arrives and have no time
    * limit.
@@ -51,16 +51,16 @@ export interface RestPortOptions<User = RestUser> {
 }
 
 /** The maximum total size of all request bodies that are being received or processed. */
-const MOST_HELD_BYTES = 64 * 1024 * 1024
+const MAX_HELD_BYTES = 64 * 1024 * 1024
 /** The maximum number of requests in progress, including those whose connection has closed. */
-const MOST_UNANSWERED = 4096
+const MAX_PENDING = 4096
 /** The maximum number of pipelined requests that are waiting for earlier responses. */
-const MOST_QUEUED = 4096
+const MAX_QUEUED = 4096
 /**
  * How long an authentication result is cached per connection, because verifying a SCRAM password
  * takes milliseconds.
  */
-const LOGIN_MS = 5000
+const AUTH_CACHE_MS = 5000
 const EVERYBODY: RestUser = { mayWrite: () => true }
 const LOOPBACK = /^(localhost|::1|127\.[\d.]+)$/
 
@@ -132,12 +132,12 @@ export class RestPort<User = RestUser> {
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     // Wait for the earlier requests on the connection, because a response that is built early would
     // have to wait in memory.
-    if (response.socket === null && !(await this.#hasTurn(request, response))) return
-    if (this.#unanswered >= MOST_UNANSWERED) return void request.socket.destroy()
+    if (response.socket === null && !(await this.#awaitEarlierResponses(request, response))) return
+    if (this.#unanswered >= MAX_PENDING) return void request.socket.destroy()
     this.#unanswered++
     const held = { bytes: 0 }
     try {
-      this.#refuseStranger(request)
+      this.#rejectCrossOrigin(request)
       const handler = await this.#handler
       const user = await this.#userOf(request)
       const isStream = this.#options.isStream?.(request) === true
@@ -153,7 +153,7 @@ export class RestPort<User = RestUser> {
       if (request.socket.destroyed) return
       const { status, errorCode, message } = this.#asRestError(error)
       if (response.headersSent) return void response.destroy()
-      if (status === 401) response.setHeaders(new Map(Object.entries(ASKS_FOR_TOKEN)))
+      if (status === 401) response.setHeaders(new Map(Object.entries(BASIC_CHALLENGE)))
       this.#send(request, response, {
         status,
         body: JSON.stringify({ error_code: errorCode, message }),
@@ -170,8 +170,11 @@ export class RestPort<User = RestUser> {
    * Resolves when the connection's earlier responses have been sent. Resolves to false if the
    * connection has closed.
    */
-  async #hasTurn(request: IncomingMessage, response: ServerResponse): Promise<boolean> {
-    if (this.#queued >= MOST_QUEUED) request.socket.destroy()
+  async #awaitEarlierResponses(
+    request: IncomingMessage,
+    response: ServerResponse,
+  ): Promise<boolean> {
+    if (this.#queued >= MAX_QUEUED) request.socket.destroy()
     if (request.socket.destroyed) return false
     this.#queued++
     await new Promise((resolve) => {
@@ -195,10 +198,10 @@ export class RestPort<User = RestUser> {
    * browsers are checked, because remote applications may use host names that this machine does not
    * know.
    */
-  #refuseStranger(request: IncomingMessage): void {
+  #rejectCrossOrigin(request: IncomingMessage): void {
     const { address, ownName } = this.#options
-    if (!LOOPBACK.test(address.host) && !isOfBrowser(request)) return
-    const why = strangerIn(request, ownName)
+    if (!LOOPBACK.test(address.host) && !isFromBrowser(request)) return
+    const why = crossOriginError(request, ownName)
     if (why !== undefined) throw new RestError(403, why)
   }
 
@@ -214,7 +217,7 @@ export class RestPort<User = RestUser> {
       const { peerCertificate, remote } = socket
       const caller = { ...basicLogin(authorization), peerCertificate, host: remote.host }
       const user = Promise.resolve(guard.identify(caller))
-      login = { authorization, until: now + LOGIN_MS, user }
+      login = { authorization, until: now + AUTH_CACHE_MS, user }
       this.#logins.set(stream, login)
     }
     const user = await login.user
@@ -232,9 +235,9 @@ export class RestPort<User = RestUser> {
     response: ServerResponse,
     held: { bytes: number },
   ): Promise<Buffer> {
-    const { mostBodyBytes } = this.#options
-    const body = await readBody(request, response, mostBodyBytes, (bytes) => {
-      if (this.#heldBytes + bytes > MOST_HELD_BYTES) {
+    const { maxBodyBytes } = this.#options
+    const body = await readBody(request, response, maxBodyBytes, (bytes) => {
+      if (this.#heldBytes + bytes > MAX_HELD_BYTES) {
         return new RestError(503, 'Too many large requests are in progress. Try again later.')
       }
       held.bytes += bytes
@@ -242,7 +245,7 @@ export class RestPort<User = RestUser> {
       return undefined
     })
     if (body === undefined)
-      throw new RestError(413, `The request body exceeds the limit of ${mostBodyBytes} bytes.`)
+      throw new RestError(413, `The request body exceeds the limit of ${maxBodyBytes} bytes.`)
     return body
   }
 

@@ -22,7 +22,7 @@ function told(remote: string, containerHost: string | null): unknown {
     },
     node: {
       id: 1,
-      answersByConnection: () => true,
+      advertisesConnectionAddress: () => true,
       configLayers: () => ({ brokerOverrides: new Map() }),
       config: { get: () => containerHost },
       metadata: { image: () => ({ brokers: new Map([[1, broker]]) }) },

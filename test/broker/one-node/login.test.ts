@@ -164,7 +164,7 @@ test.each([
     expect((await bench.settled(client.metadata([]))).brokers).toHaveLength(1)
   } else {
     const why =
-      mechanism === 'PLAIN' ? 'Invalid username or password' : 'it has PLAIN, SCRAM-SHA-256'
+      mechanism === 'PLAIN' ? 'Invalid username or password' : 'mechanisms: PLAIN, SCRAM-SHA-256'
     await expect(connecting).rejects.toMatchObject({
       code: 'LOGIN_REFUSED',
       message: expect.stringContaining(why),

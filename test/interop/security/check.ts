@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { systemClock } from '../../../base/clock.ts'
-import { ownCertificates } from '../../../src/security/own-authority.ts'
+import { ownCertificates } from '../../../src/security/local-ca.ts'
 import { unsecuredToken } from '../../../src/security/jwt.ts'
 import { hostPort, startApache } from '../../apache/apache.ts'
 import type { Cluster } from '../../apache/cluster.ts'

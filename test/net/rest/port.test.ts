@@ -33,7 +33,7 @@ async function opened(options = {}) {
     log: { ...silentLogger, error: (message) => errors.push(message) },
     address: { host: '127.0.0.1', port: 0 },
     mediaType: 'application/vnd.things+json',
-    mostBodyBytes: 200_000,
+    maxBodyBytes: 200_000,
     ...options,
   })
   const served = []

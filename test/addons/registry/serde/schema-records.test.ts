@@ -46,7 +46,7 @@ async function opened(url = 'http://localhost:%') {
     log: silentLogger,
     address,
     mediaType: 'application/json',
-    mostBodyBytes: 1000,
+    maxBodyBytes: 1000,
   })
   const asked: { target: string; login: unknown }[] = []
   port.serve(({ target, headers }) => {

@@ -8,10 +8,10 @@ import type { HostLimits, HostNames } from './host-names.ts'
  * Extra file descriptors for connections between nodes, because clients may have used up the
  * regular ones.
  */
-const DESCRIPTORS_OF_NODES = 16
+const RESERVED_NODE_DESCRIPTORS = 16
 
 /** A connection that counts toward the limits. */
-export interface Occupant {
+export interface CountedConnection {
   /** The monotonic time of the connection's last activity. */
   readonly lastActiveMs: number
   isServing(): boolean
@@ -37,27 +37,27 @@ export interface ConnectionLimits {
 export interface Denial {
   readonly reason: string
   /** True if the client may wait for another connection to close. False if it is rejected. */
-  readonly isPassing: boolean
+  readonly isTemporary: boolean
 }
 
 /** An accepted client that is waiting for a connection slot. */
-export interface Waiting {
+export interface WaitingClient {
   readonly host: string
   readonly listener: string
   /** Called with undefined when the client gets a slot, or with the reason why it is rejected. */
   called(refusal: string | undefined): void
 }
 
-export class ConnectionCount {
+export class ConnectionLimiter {
   readonly #limits: () => ConnectionLimits
   readonly #descriptors: number
   readonly #names: HostNames | undefined
   readonly #byHost = new Map<string, number>()
   readonly #byListener = new Map<string, number>()
   /** Each listener's set of connections, by listener name. The listeners own the sets. */
-  readonly #connections = new Map<string, ReadonlySet<Occupant>>()
+  readonly #connections = new Map<string, ReadonlySet<CountedConnection>>()
   /** The waiting clients in order of arrival. */
-  readonly #waiting = new Set<Waiting>()
+  readonly #waiting = new Set<WaitingClient>()
   #total = 0
 
   /**
@@ -71,7 +71,7 @@ export class ConnectionCount {
   }
 
   /** Registers a listener's live set of connections. */
-  watch(listener: string, connections: ReadonlySet<Occupant>): void {
+  watch(listener: string, connections: ReadonlySet<CountedConnection>): void {
     this.#connections.set(listener, connections)
   }
 
@@ -94,14 +94,14 @@ export class ConnectionCount {
   }
 
   /** Adds a client to the wait queue. Returns false if the queue is full. */
-  wait(client: Waiting): boolean {
+  wait(client: WaitingClient): boolean {
     if (this.#waiting.size >= (this.#limits().maxWaiting ?? 0)) return false
     this.#waiting.add(client)
     return true
   }
 
   /** Removes a client from the wait queue. */
-  forget(client: Waiting): void {
+  forget(client: WaitingClient): void {
     this.#waiting.delete(client)
   }
 
@@ -111,17 +111,17 @@ export class ConnectionCount {
     else this.#byHost.delete(host)
     this.#byListener.set(listener, this.#byListener.get(listener)! - 1)
     this.#total--
-    this.callWaiting()
+    this.admitWaiting()
   }
 
   /** Admits waiting clients after a connection has closed or the limits have changed. */
-  callWaiting(): void {
+  admitWaiting(): void {
     if (this.#waiting.size === 0) return
     const waiting = [...this.#waiting]
     this.#waiting.clear()
     for (const client of waiting) {
       const denial = this.enter(client.host, client.listener)
-      if (denial?.isPassing === true) this.#waiting.add(client)
+      if (denial?.isTemporary === true) this.#waiting.add(client)
       else client.called(denial?.reason)
     }
   }
@@ -136,25 +136,25 @@ export class ConnectionCount {
 
   #denial(host: string, listener: string, limits: ConnectionLimits): Denial | undefined {
     const { total, perListener, internalListeners, defaultPerHost, exceptions } = limits
-    const reserve = internalListeners?.has(listener) === true ? DESCRIPTORS_OF_NODES : 0
+    const reserve = internalListeners?.has(listener) === true ? RESERVED_NODE_DESCRIPTORS : 0
     if (this.#total + this.#waiting.size >= this.#descriptors + reserve) {
       const left = `allows only ${this.#descriptors} connections`
-      return forGood(`the open file limit of the process (ulimit -n) ${left}`)
+      return permanentDenial(`the open file limit of the process (ulimit -n) ${left}`)
     }
-    const most = perListener?.get(listener) ?? Infinity
-    if ((this.#byListener.get(listener) ?? 0) >= most) {
+    const limit = perListener?.get(listener) ?? Infinity
+    if ((this.#byListener.get(listener) ?? 0) >= limit) {
       const key = `listener.name.${listener.toLowerCase()}.max.connections`
-      return { reason: `the limit of ${most} connections (${key}) is reached`, isPassing: true }
+      return { reason: `the limit of ${limit} connections (${key}) is reached`, isTemporary: true }
     }
     if (this.#total >= total && internalListeners?.has(listener) !== true) {
       return {
         reason: `the limit of ${total} connections (max.connections) is reached`,
-        isPassing: true,
+        isTemporary: true,
       }
     }
     const allowed = this.#names?.limitOf(host, exceptions) ?? defaultPerHost
     if ((this.#byHost.get(host) ?? 0) < allowed) return undefined
-    return forGood(
+    return permanentDenial(
       `the limit of ${allowed} connections from ${host} (max.connections.per.ip) is reached`,
     )
   }
@@ -164,7 +164,7 @@ export class ConnectionCount {
    * slots are taken, or when the limit is lowered.
    */
   #closeExcess({ total, internalListeners }: ConnectionLimits): void {
-    const clients: Occupant[] = []
+    const clients: CountedConnection[] = []
     let leaving = 0
     for (const [listener, connections] of this.#connections) {
       for (const connection of connections) {
@@ -183,6 +183,6 @@ export class ConnectionCount {
   }
 }
 
-function forGood(reason: string): Denial {
-  return { reason, isPassing: false }
+function permanentDenial(reason: string): Denial {
+  return { reason, isTemporary: false }
 }

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { ownCertificates } from '../../src/security/own-authority.ts'
+import { ownCertificates } from '../../src/security/local-ca.ts'
 
 const NAMES = ['localhost', 'my-laptop', '127.0.0.1', '::1', '2001:db8::7:0:1']
 

@@ -44,7 +44,7 @@ const LISTED: ReadonlyMap<string, (request: Fields) => readonly unknown[]> = new
 /** Matches numeric fields that are set to -1, because 0 would look like a valid value. */
 const UNKNOWN = /(offset|watermark|epoch|producerId|nodeId|generationId|port)$/i
 
-export function wholeRefusal(
+export function errorResponseFor(
   api: Api,
   version: number,
   request: unknown,
@@ -67,15 +67,17 @@ function refusalOf(api: Api, version: number, subject: unknown, why: RequestErro
     // A list of plain names or numbers gets one response element for each.
     const named = isStruct(asked) ? undefined : members.find(({ name }) => NAMING.has(name))
     const fields = isStruct(asked) ? asked : { [named?.name ?? '']: asked }
-    const isTold = !repeats && members.some(({ name }) => name === 'errorCode')
-    const values = members.map((member) => [member.name, valueOf(member, fields, isTold)] as const)
+    const hasOwnErrorCode = !repeats && members.some(({ name }) => name === 'errorCode')
+    const values = members.map(
+      (member) => [member.name, valueOf(member, fields, hasOwnErrorCode)] as const,
+    )
     return Object.fromEntries(values)
   }
-  const valueOf = (member: Member, asked: Fields, isTold: boolean): unknown => {
+  const valueOf = (member: Member, asked: Fields, hasOwnErrorCode: boolean): unknown => {
     const { name, kind } = member
     if (ERROR_CODES.has(name)) return name === 'acknowledgeErrorCode' ? 0 : why.errorCode
     if (name === 'errorMessage') return why.errorMessage
-    if (!isTold && Array.isArray(kind.zero()) && hasErrors(kind, version)) {
+    if (!hasOwnErrorCode && Array.isArray(kind.zero()) && hasErrors(kind, version)) {
       return listIn(asked, name).map((element) => answer(kind, element))
     }
     const given = NAMING.get(name)?.map((one) => asked[one])

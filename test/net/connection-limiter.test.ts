@@ -1,6 +1,6 @@
 // max.connections: who waits for a place, who gets it, and who has to go.
 import { expect, test } from 'vitest'
-import { ConnectionCount } from '../../src/net/connection-count.ts'
+import { ConnectionLimiter } from '../../src/net/connection-limiter.ts'
 import { reply, request, World } from './kit.ts'
 
 async function start(places) {
@@ -70,7 +70,7 @@ test('a listener that closes lets those go that wait', async () => {
 
 test('nodes have 16 descriptors beyond those that clients have used up', () => {
   const limits = { total: Infinity, defaultPerHost: Infinity, exceptions: new Map() }
-  const count = new ConnectionCount(() => ({ ...limits, internalListeners: new Set(['NODES']) }), 3)
+  const count = new ConnectionLimiter(() => ({ ...limits, internalListeners: new Set(['NODES']) }), 3)
   const entered = (listener) =>
     Array.from({ length: 30 }, () => count.enter('host', listener)).filter((denial) => !denial)
   expect([entered('CLIENTS').length, entered('NODES').length]).toEqual([3, 16])

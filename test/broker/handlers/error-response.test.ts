@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { decode, encode } from '../../../protocol/schema/codec.ts'
 import { handlersWithMetrics } from '../../../src/broker/handlers/index.ts'
-import { wholeRefusal } from '../../../src/broker/handlers/whole-refusal.ts'
+import { errorResponseFor } from '../../../src/broker/handlers/error-response.ts'
 import { goldenCases } from '../../protocol/golden.ts'
 
 const WHY = { errorCode: 34, errorMessage: 'no' }
@@ -14,7 +14,7 @@ test.each(handlersWithMetrics.map((handler) => [handler.api.name, handler] as co
     })
     expect(cases).not.toEqual([])
     for (const { version, bytes, case: kind } of cases) {
-      const refusal = wholeRefusal(api, version, decode(api.request, version, bytes), WHY)
+      const refusal = errorResponseFor(api, version, decode(api.request, version, bytes), WHY)
       const reply = decode(api.response, version, encode(api.response, version, refusal as never))
       if (kind === 'typical') expect(JSON.stringify(reply)).toMatch(/rrorCode":34\b/)
     }
@@ -24,7 +24,7 @@ test.each(handlersWithMetrics.map((handler) => [handler.api.name, handler] as co
 test('lists of names and numbers are answered one by one', () => {
   const refused = (name, version, request) => {
     const { api } = handlersWithMetrics.find((handler) => handler.api.name === name)!
-    return wholeRefusal(api, version, request, WHY)
+    return errorResponseFor(api, version, request, WHY)
   }
   const topics = [{ name: 't', partitionIndexes: [3] }]
   expect(refused('OffsetFetch', 1, { groupId: 'g', topics })).toMatchObject({

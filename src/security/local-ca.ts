@@ -2,7 +2,18 @@
 // without any setup. The keys use P-256, which takes a millisecond to generate. The certificates
 // follow RFC 5280.
 import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto'
-import { bits, bytes, explicit, inner, oid, sequence, text, time, truth, whole } from './der.ts'
+import {
+  bits,
+  bytes,
+  explicit,
+  tagged,
+  oid,
+  sequence,
+  text,
+  time,
+  booleanValue,
+  unsignedInteger,
+} from './der.ts'
 
 export interface OwnCertificates {
   /** The CA certificate, which clients must trust. */
@@ -44,7 +55,7 @@ export function ownCertificates(names: readonly string[], now: number): OwnCerti
   const signed = { issuer, signer: authority.privateKey, now }
   return {
     authority: certificate(authority.publicKey, issuer, signed, [
-      extension(BASIC_CONSTRAINTS, sequence(truth(true)), true),
+      extension(BASIC_CONSTRAINTS, sequence(booleanValue(true)), true),
       extension(KEY_USAGE, bits(Buffer.of(KEY_CERT_SIGN), 2), true),
       extension(SUBJECT_KEY, bytes(keyId)),
     ]),
@@ -55,7 +66,7 @@ export function ownCertificates(names: readonly string[], now: number): OwnCerti
         extension(KEY_USAGE, bits(Buffer.of(DIGITAL_SIGNATURE), 7), true),
         extension(EXTENDED_KEY_USAGE, sequence(oid(SERVER_AUTH), oid(CLIENT_AUTH))),
         extension(ALTERNATIVE_NAMES, sequence(...names.map(alternative))),
-        extension(AUTHORITY_KEY, sequence(inner(0x80, keyId))),
+        extension(AUTHORITY_KEY, sequence(tagged(0x80, keyId))),
       ]),
   }
 }
@@ -77,8 +88,8 @@ function certificate(
   const [from, until] = [now - DAY_MS, now + DAYS * DAY_MS]
   const content = sequence(
     // Version 3.
-    explicit(0, whole(Buffer.of(2))),
-    whole(randomBytes(SERIAL_BYTES)),
+    explicit(0, unsignedInteger(Buffer.of(2))),
+    unsignedInteger(randomBytes(SERIAL_BYTES)),
     algorithm,
     issuer,
     sequence(time(from), time(until)),
@@ -93,11 +104,11 @@ function certificate(
 }
 
 function nameOf(commonName: string): Buffer {
-  return sequence(inner(0x31, sequence(oid(COMMON_NAME), text(commonName))))
+  return sequence(tagged(0x31, sequence(oid(COMMON_NAME), text(commonName))))
 }
 
 function extension(id: string, value: Buffer, isCritical = false): Buffer {
-  return sequence(oid(id), ...(isCritical ? [truth(true)] : []), bytes(value))
+  return sequence(oid(id), ...(isCritical ? [booleanValue(true)] : []), bytes(value))
 }
 
 const DNS_NAME = 0x82
@@ -105,7 +116,7 @@ const IP_ADDRESS = 0x87
 
 function alternative(name: string): Buffer {
   const address = addressBytes(name)
-  return address === undefined ? inner(DNS_NAME, Buffer.from(name)) : inner(IP_ADDRESS, address)
+  return address === undefined ? tagged(DNS_NAME, Buffer.from(name)) : tagged(IP_ADDRESS, address)
 }
 
 /** Returns the 4 or 16 bytes of an IP address, or undefined for a host name. */

@@ -4,7 +4,10 @@ import { MetadataTopic } from '../../../protocol/api/03-metadata.ts'
 import { encode } from '../../../protocol/schema/codec.ts'
 import { EncodedItems } from '../../../protocol/wire/part.ts'
 import type { MetadataImage, TopicImage } from '../../../src/broker/controller/image.ts'
-import { KeptTopics, type TopicDraft } from '../../../src/broker/handlers/kept-topics.ts'
+import {
+  EncodedTopicCache,
+  type TopicDraft,
+} from '../../../src/broker/handlers/encoded-topic-cache.ts'
 
 const VERSION = 9
 
@@ -26,8 +29,8 @@ function draftOf(suffix: string) {
   })
 }
 
-function asked(image: MetadataImage, describe = draftOf(''), surroundings = 'one') {
-  return { image, version: VERSION, surroundings, describe }
+function asked(image: MetadataImage, describe = draftOf(''), cacheKey = 'one') {
+  return { image, version: VERSION, cacheKey, describe }
 }
 
 function bytesOf(items: EncodedItems): Buffer {
@@ -40,7 +43,7 @@ function expected(topics: readonly TopicImage[], describe = draftOf('')): Buffer
 }
 
 test('an image that was asked for before gives the same items', () => {
-  const kept = new KeptTopics()
+  const kept = new EncodedTopicCache()
   const image = imageOf([topic('a'), topic('b')])
   const first = kept.of(asked(image))
   expect(first.count).toBe(2)
@@ -49,7 +52,7 @@ test('an image that was asked for before gives the same items', () => {
 })
 
 test('a new image costs the description of what changed', () => {
-  const kept = new KeptTopics()
+  const kept = new EncodedTopicCache()
   const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((name) => topic(name))
   kept.of(asked(imageOf([a!, b!, c!])))
   const describe = vi.fn(draftOf(''))
@@ -59,8 +62,8 @@ test('a new image costs the description of what changed', () => {
   expect(bytesOf(items)).toEqual(expected([a!, changed, d!]))
 })
 
-test('surroundings that changed make everything anew', () => {
-  const kept = new KeptTopics()
+test('cacheKey that changed make everything anew', () => {
+  const kept = new EncodedTopicCache()
   const image = imageOf([topic('a')])
   kept.of(asked(image))
   const other = draftOf(' elsewhere')
@@ -69,7 +72,7 @@ test('surroundings that changed make everything anew', () => {
 })
 
 test('of many ways to ask only the last four are kept', () => {
-  const kept = new KeptTopics()
+  const kept = new EncodedTopicCache()
   const image = imageOf([topic('a')])
   const first = kept.of(asked(image))
   for (const way of ['b', 'c', 'd']) kept.of(asked(image, draftOf(''), way))
@@ -80,7 +83,7 @@ test('of many ways to ask only the last four are kept', () => {
 
 test('whatever comes, goes, changes or moves, the bytes are those of each topic by itself', () => {
   const random = seededRandom(20_261_121)
-  const kept = new KeptTopics()
+  const kept = new EncodedTopicCache()
   let topics: TopicImage[] = []
   for (let step = 0; step < 2000; step++) {
     const at = below(random, topics.length + 1)
@@ -96,7 +99,7 @@ test('whatever comes, goes, changes or moves, the bytes are those of each topic 
 })
 
 test('hidden topics are left out, and all others are the same bytes', () => {
-  const kept = new KeptTopics()
+  const kept = new EncodedTopicCache()
   const all = ['a', 'b', 'c', 'd', 'e'].map((name) => topic(name))
   const image = imageOf(all)
   const whole = kept.of(asked(image))

@@ -8,7 +8,7 @@ import type { IncomingMessage } from 'node:http'
  * cross-origin request has a foreign Origin header, and a DNS rebinding attack has a foreign Host
  * header. `ownName` is an additional allowed host name.
  */
-export function strangerIn(
+export function crossOriginError(
   { headers }: Pick<IncomingMessage, 'headers'>,
   ownName?: string,
 ): string | undefined {
@@ -34,14 +34,16 @@ export function strangerIn(
  */
 export function mayBeJson({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
   if (/^application\/json\b/.test(headers['content-type'] ?? '')) return true
-  return !isOfBrowser({ headers }) && !Object.keys(headers).some((name) => name.startsWith('sec-'))
+  return (
+    !isFromBrowser({ headers }) && !Object.keys(headers).some((name) => name.startsWith('sec-'))
+  )
 }
 
 /**
  * Whether the request comes from a browser. Node's fetch sends Sec-Fetch-Mode too, but none of
  * these headers.
  */
-export function isOfBrowser({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
+export function isFromBrowser({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
   return (
     headers.origin !== undefined ||
     headers.referer !== undefined ||

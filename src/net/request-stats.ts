@@ -6,15 +6,15 @@ import type { Api } from '../../protocol/schema/message.ts'
  * Only one request in this many is timed, because reading the clock costs more than all the other
  * counting.
  */
-const TIMED_OF = 16
+const TIMING_SAMPLE_INTERVAL = 16
 
 /**
  * Receives the total time until the response and the broker's processing time, both in
  * milliseconds.
  */
-type Took = (ms: number, workMs: number) => void
+type OnTimed = (ms: number, workMs: number) => void
 
-export class Asked {
+export class RequestStats {
   readonly api: Api
   count = 0
   /** The number of responses that contained an error code. */
@@ -22,16 +22,16 @@ export class Asked {
   /** The number of timed responses, and their total time in milliseconds. */
   timed = 0
   timedMs = 0
-  readonly #took: Took
+  readonly #took: OnTimed
 
-  constructor(api: Api, took: Took) {
+  constructor(api: Api, took: OnTimed) {
     this.api = api
     this.#took = took
   }
 
   /** Counts a request and returns true if it should be timed. */
   begin(): boolean {
-    return this.count++ % TIMED_OF === 0
+    return this.count++ % TIMING_SAMPLE_INTERVAL === 0
   }
 
   took(ms: number, workMs: number): void {

@@ -5,11 +5,11 @@ import type { Clock } from '../../base/clock.ts'
 
 /** About a third of a millisecond, most of it the kernel's. With four times as much, the slowest
  * small requests beside readers of old records wait a third longer (bench/README.md). */
-export const FILE_BYTES_PER_TURN = 1024 * 1024
+export const FILE_BYTES_PER_TICK = 1024 * 1024
 
-export class TurnBudget {
+export class FileSendBudget {
   readonly #clock: Pick<Clock, 'endOfTurn'>
-  #left = FILE_BYTES_PER_TURN
+  #left = FILE_BYTES_PER_TICK
   #waiting: (() => void)[] = []
   /** The next turn has been asked for. */
   #isRenewed = false
@@ -27,7 +27,7 @@ export class TurnBudget {
     this.#left = Math.max(0, this.#left - bytes)
     if (this.#isRenewed) return
     this.#isRenewed = true
-    this.#clock.endOfTurn(() => this.#renewBehindReplies())
+    this.#clock.endOfTurn(() => this.#renewAfterResponses())
   }
 
   /** Calls `run` once, when there is a budget again. Only for who met the end of this one. */
@@ -37,14 +37,14 @@ export class TurnBudget {
 
   /** Requests that came while the files left are answered at the end of this turn, behind this
    * call. Waiting files take the turn after it, so that no request waits for two budgets. */
-  #renewBehindReplies(): void {
+  #renewAfterResponses(): void {
     if (this.#waiting.length === 0) this.#renew()
     else this.#clock.endOfTurn(() => this.#renew())
   }
 
   #renew(): void {
     this.#isRenewed = false
-    this.#left = FILE_BYTES_PER_TURN
+    this.#left = FILE_BYTES_PER_TICK
     const waiting = this.#waiting
     this.#waiting = []
     let next = 0

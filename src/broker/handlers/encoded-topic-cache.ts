@@ -10,15 +10,15 @@ import type { MetadataImage, TopicImage } from '../controller/image.ts'
 
 export type TopicDraft = Draft<typeof MetadataTopic>
 
-export interface TopicsAsked {
+export interface TopicsQuery {
   readonly image: MetadataImage
   readonly version: number
   /** A cache key for every input of `describe` other than the topic and the version. */
-  readonly surroundings: string
+  readonly cacheKey: string
   readonly describe: (topic: TopicImage) => TopicDraft
 }
 
-interface Kept {
+interface CacheEntry {
   readonly image: MetadataImage
   readonly topics: readonly TopicImage[]
   /** The end position of each topic in `bytes`. */
@@ -31,19 +31,19 @@ interface Kept {
  * Clients use few combinations of version and listener, and with thousands of topics each entry
  * takes megabytes.
  */
-const MOST_KEPT = 4
+const MAX_ENTRIES = 4
 
-export class KeptTopics {
+export class EncodedTopicCache {
   /** Entries by version and cache key, least recently used first. */
-  readonly #kept = new Map<string, Kept>()
+  readonly #entries = new Map<string, CacheEntry>()
 
-  of(asked: TopicsAsked): EncodedItems {
-    return this.#keep(asked).items
+  of(asked: TopicsQuery): EncodedItems {
+    return this.#entryFor(asked).items
   }
 
   /** Returns the encoded topics without those that are hidden from the client. */
-  visible(asked: TopicsAsked, isVisible: (topic: TopicImage) => boolean): EncodedItems {
-    const { topics, ends, bytes, items } = this.#keep(asked)
+  visible(asked: TopicsQuery, isVisible: (topic: TopicImage) => boolean): EncodedItems {
+    const { topics, ends, bytes, items } = this.#entryFor(asked)
     const runs: Run[] = []
     let count = 0
     let length = 0
@@ -59,14 +59,14 @@ export class KeptTopics {
       : new EncodedItems(count, join(runs, bytes, bytes, length))
   }
 
-  #keep(asked: TopicsAsked): Kept {
-    const key = `${asked.version} ${asked.surroundings}`
-    const before = this.#kept.get(key)
+  #entryFor(asked: TopicsQuery): CacheEntry {
+    const key = `${asked.version} ${asked.cacheKey}`
+    const before = this.#entries.get(key)
     if (before?.image === asked.image) return before
     const now = encode(asked, before ?? NOTHING)
-    this.#kept.delete(key)
-    this.#kept.set(key, now)
-    if (this.#kept.size > MOST_KEPT) this.#kept.delete(this.#kept.keys().next().value!)
+    this.#entries.delete(key)
+    this.#entries.set(key, now)
+    if (this.#entries.size > MAX_ENTRIES) this.#entries.delete(this.#entries.keys().next().value!)
     return now
   }
 }
@@ -81,9 +81,9 @@ interface Run {
 }
 
 function encode(
-  { image, version, describe }: TopicsAsked,
-  before: Pick<Kept, 'topics' | 'ends' | 'bytes'>,
-): Kept {
+  { image, version, describe }: TopicsQuery,
+  before: Pick<CacheEntry, 'topics' | 'ends' | 'bytes'>,
+): CacheEntry {
   const topics = Array.from(image.topicsByName.values())
   const write = writer(MetadataTopic, version)
   const fresh = new Writer(4096)
@@ -129,11 +129,11 @@ class Search {
    * The remaining budget for skipped entries, which limits all searches together to twice the
    * length of the list.
    */
-  #patience: number
+  #skipBudget: number
 
   constructor(topics: readonly TopicImage[]) {
     this.#topics = topics
-    this.#patience = topics.length
+    this.#skipBudget = topics.length
   }
 
   /** Returns the index of this exact topic object, or -1. */
@@ -145,7 +145,11 @@ class Search {
       this.#next++
       return -1
     }
-    for (let i = this.#next + 1; i < topics.length && this.#patience > 0; i++, this.#patience--) {
+    for (
+      let i = this.#next + 1;
+      i < topics.length && this.#skipBudget > 0;
+      i++, this.#skipBudget--
+    ) {
       if (topics[i] !== topic) continue
       this.#next = i + 1
       return i
