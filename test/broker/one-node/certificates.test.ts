@@ -92,16 +92,46 @@ describe('a broker without an authorizer, whose controller has one,', () => {
 describe('AlterConfigs', () => {
   const hosts = ['localhost']
   test.each([
-    ['is not there', '', { [KEY_STORE]: '/none.pem' }, '/none.pem (ssl.keystore.location) does not exist'],
+    [
+      'is not there',
+      '',
+      { [KEY_STORE]: '/none.pem' },
+      '/none.pem (ssl.keystore.location) does not exist',
+    ],
     ['is a directory', '', { [KEY_STORE]: '/data' }, '/data: the path is not a regular file'],
     ['is no store', 'hello', NEW_KEY, 'unrecognized store format'],
     ['has no key', OWN.certificate, NEW_KEY, 'does not contain a private key'],
-    ['is damaged', RENEWED.store.replace(/(CERTIFICATE-+\n)..../, '$1'), NEW_KEY, 'cannot be parsed'],
-    ['has the key of another', keyOf(OWN) + RENEWED.chain, NEW_KEY, 'does not match its private key'],
+    [
+      'is damaged',
+      RENEWED.store.replace(/(CERTIFICATE-+\n)..../, '$1'),
+      NEW_KEY,
+      'cannot be parsed',
+    ],
+    [
+      'has the key of another',
+      keyOf(OWN) + RENEWED.chain,
+      NEW_KEY,
+      'does not match its private key',
+    ],
     ['has another name', ours({}, 'other').store, NEW_KEY, /'CN=other'.*allow\.dn\.changes/],
-    ['loses a host', ours({ hosts }).store, NEW_KEY, /lacks .* names IP Address:127.0.0.1.*allow\.san/],
-    ['is of a strange authority', ours({ by: OTHER }).store, NEW_KEY, 'does not contain the CA certificate'],
-    ['is signed by no authority', ours({ by: OWN }).store, NEW_KEY, 'does not contain the CA certificate'],
+    [
+      'loses a host',
+      ours({ hosts }).store,
+      NEW_KEY,
+      /lacks .* names IP Address:127.0.0.1.*allow\.san/,
+    ],
+    [
+      'is of a strange authority',
+      ours({ by: OTHER }).store,
+      NEW_KEY,
+      'does not contain the CA certificate',
+    ],
+    [
+      'is signed by no authority',
+      ours({ by: OWN }).store,
+      NEW_KEY,
+      'does not contain the CA certificate',
+    ],
     ['has expired', ours({ untilMs: Date.UTC(2021, 0) }).store, NEW_KEY, 'to Jan  1 00:00:00 2021'],
     [
       'is for servers only',
@@ -109,7 +139,12 @@ describe('AlterConfigs', () => {
       NEW_KEY,
       'does not allow TLS client',
     ],
-    ['distrusts the broker', OTHER.certificate, { [TRUST_STORE]: '/new.pem' }, 'does not contain the CA certificate'],
+    [
+      'distrusts the broker',
+      OTHER.certificate,
+      { [TRUST_STORE]: '/new.pem' },
+      'does not contain the CA certificate',
+    ],
     [
       'changes the authority in one step',
       ours({ by: OTHER }).store,
@@ -122,7 +157,12 @@ describe('AlterConfigs', () => {
       { 'listener.name.plaintext.ssl.truststore.certificates': AUTHORITY.certificate },
       'cannot both be set',
     ],
-    ['has no cipher', '', { 'listener.name.plaintext.ssl.cipher.suites': 'NONE' }, 'no supported cipher suite'],
+    [
+      'has no cipher',
+      '',
+      { 'listener.name.plaintext.ssl.cipher.suites': 'NONE' },
+      'no supported cipher suite',
+    ],
   ])('refuses a store that %s', async (_, text, values, sentence) => {
     const bench = await start()
     bench.put(1, { '/new.pem': text, '/other.pem': OTHER.certificate })
