@@ -70,7 +70,10 @@ test('a listener that closes lets those go that wait', async () => {
 
 test('nodes have 16 descriptors beyond those that clients have used up', () => {
   const limits = { total: Infinity, defaultPerHost: Infinity, exceptions: new Map() }
-  const count = new ConnectionLimiter(() => ({ ...limits, internalListeners: new Set(['NODES']) }), 3)
+  const count = new ConnectionLimiter(
+    () => ({ ...limits, internalListeners: new Set(['NODES']) }),
+    3,
+  )
   const entered = (listener) =>
     Array.from({ length: 30 }, () => count.enter('host', listener)).filter((denial) => !denial)
   expect([entered('CLIENTS').length, entered('NODES').length]).toEqual([3, 16])

@@ -42,7 +42,11 @@ describe.each(['scratch', 'data'] as const)('a served port, reading by %s', (rea
       name: 'PLAINTEXT',
       address: LOOPBACK,
       network: tcpNetwork({ reading }),
-      count: new ConnectionLimiter(() => ({ total: 10, defaultPerHost: 10, exceptions: new Map() })),
+      count: new ConnectionLimiter(() => ({
+        total: 10,
+        defaultPerHost: 10,
+        exceptions: new Map(),
+      })),
       context: {
         clock,
         deadlines,

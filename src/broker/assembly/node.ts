@@ -114,7 +114,10 @@ export function nodeOf(
 
 function ofListeners(
   listeners: ClaimedNode['listeners'],
-): Pick<Node, 'advertisesConnectionAddress' | 'gateOptions' | 'hostNames' | 'isControllerListener'> {
+): Pick<
+  Node,
+  'advertisesConnectionAddress' | 'gateOptions' | 'hostNames' | 'isControllerListener'
+> {
   return {
     gateOptions: (name) => listeners.gateOptions(name),
     hostNames: listeners.names,
