@@ -27,7 +27,7 @@ const MAX_BACKOFF_MS = 60_000
 export interface ShardElectionDeps {
   readonly shards: {
     elect(partition: number, log: ShardLog): void
-    goOn(partition: number): void
+    onNewLeaderEpoch(partition: number): void
     resign(partition: number): void
   }
   readonly turn: TickScheduler
@@ -57,7 +57,7 @@ export class ShardElections {
         this.#elect({ partition, leaderEpoch, stops: 0, electedAt: 0 })
       } else if (led.leaderEpoch !== leaderEpoch) {
         led.leaderEpoch = leaderEpoch
-        this.#deps.shards.goOn(index)
+        this.#deps.shards.onNewLeaderEpoch(index)
       }
     }
     for (const index of gone) {

@@ -53,8 +53,8 @@ export class GroupCoordinatorService {
     this.#shards.elect(partition, log)
   }
 
-  goOn(partition: number): void {
-    this.#shards.goOn(partition)
+  onNewLeaderEpoch(partition: number): void {
+    this.#shards.onNewLeaderEpoch(partition)
   }
 
   resign(partition: number): void {

@@ -81,7 +81,7 @@ export class CoordinatorShards<T extends ShardTypes> {
   }
 
   /** Called when this broker remains the partition's leader in a new leader epoch. */
-  goOn(partition: number): void {
+  onNewLeaderEpoch(partition: number): void {
     this.#shards.get(partition)?.host.goOn()
   }
 

@@ -46,8 +46,8 @@ export class ShareCoordinatorService {
     this.#shards.elect(partition, log)
   }
 
-  goOn(partition: number): void {
-    this.#shards.goOn(partition)
+  onNewLeaderEpoch(partition: number): void {
+    this.#shards.onNewLeaderEpoch(partition)
   }
 
   resign(partition: number): void {

@@ -67,8 +67,8 @@ export class TransactionCoordinator {
     this.#shards.elect(partition, log)
   }
 
-  goOn(partition: number): void {
-    this.#shards.goOn(partition)
+  onNewLeaderEpoch(partition: number): void {
+    this.#shards.onNewLeaderEpoch(partition)
   }
 
   resign(partition: number): void {
@@ -154,8 +154,8 @@ export class TransactionCoordinator {
 
   #withProducerId(
     ...[kind, request, onReply, freshProducerId]:
-      | [kind: 'init', request: InitRequest, answered: (reply: ProducerReply) => void, id?: number]
-      | [kind: 'end', request: EndRequest, answered: (reply: ProducerReply) => void, id?: number]
+      | [kind: 'init', request: InitRequest, onReply: (reply: ProducerReply) => void, id?: number]
+      | [kind: 'end', request: EndRequest, onReply: (reply: ProducerReply) => void, id?: number]
   ): void {
     const settle = ({ errorCode, reply }: Outcome<OrProducerId<ProducerReply>>): void => {
       if (reply === null) return onReply(errorReply(errorCode))

@@ -51,7 +51,9 @@ export function initializeStates(
         made: byTopic(results.filter(isSuccess)),
         failed: byTopic(results.filter((result) => !isSuccess(result))),
       }
-      node.groups.submit('share-states-made', groupId, { caller, request }, () => done(results))
+      node.groups.submit('share-states-initialized', groupId, { caller, request }, () =>
+        done(results),
+      )
     },
   )
 }

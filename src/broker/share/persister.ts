@@ -62,5 +62,5 @@ export interface PersisterError {
  */
 export interface SharePersister {
   read(request: ReadShareState, done: (result: ShareState | PersisterError) => void): void
-  write(request: WriteShareState, done: (refused: PersisterError | null) => void): void
+  write(request: WriteShareState, done: (error: PersisterError | null) => void): void
 }

@@ -171,8 +171,8 @@ export class SharePartition {
   ): StateChange | PersisterError | null {
     let minOffset = this.startOffset
     for (const acknowledgement of acknowledgements) {
-      const refusal = this.#validate(memberId, acknowledgement, minOffset)
-      if (refusal !== undefined) return refusal
+      const error = this.#validate(memberId, acknowledgement, minOffset)
+      if (error !== undefined) return error
       minOffset = Math.max(minOffset, acknowledgement.lastOffset + 1)
     }
     const change = this.#begin(false)

@@ -81,8 +81,8 @@ export class ShareSessionCache {
       if (known !== undefined) this.#remove(known)
       return this.#create(request, connection)
     }
-    const refusal = this.#advance(known, request.epoch)
-    if (known === undefined || refusal !== errors.NONE) return refusal
+    const errorCode = this.#advance(known, request.epoch)
+    if (known === undefined || errorCode !== errors.NONE) return errorCode
     for (const { topicId, index } of request.partitions) {
       const key = partitionKey(topicId, index)
       if (known.partitions.has(key)) continue

@@ -129,8 +129,8 @@ export async function alterQuotas(
   })
   const deletions = gone.map((key) => ({ name: name!, mechanism: MECHANISMS[key] }))
   const { results } = await client.send(AlterUserScramCredentials, { deletions, upsertions })
-  const refused = results.find(({ errorCode }) => errorCode !== errors.NONE)
-  if (refused) throw new BrokerError(refused.errorCode, refused.errorMessage)
+  const failed = results.find(({ errorCode }) => errorCode !== errors.NONE)
+  if (failed) throw new BrokerError(failed.errorCode, failed.errorMessage)
 }
 
 async function alterRates(

@@ -66,11 +66,11 @@ export async function deleteOffsets(
   const found = reply.topics.flatMap(({ name: topic, partitions }) =>
     partitions.map(({ partitionIndex: partition, errorCode }) => ({ topic, partition, errorCode })),
   )
-  const refused = Array.from(asked, ([topic, partitions]) =>
+  const rejected = Array.from(asked, ([topic, partitions]) =>
     Array.from(partitions, (partition) => ({ topic, partition, errorCode: reply.errorCode })),
   ).flat()
   const whole = reply.errorCode !== errors.NONE
-  const own = whole ? refused : found
+  const own = whole ? rejected : found
   pushAll(outcomes, own)
   print(headline(groupId, own.find(({ errorCode }) => errorCode !== errors.NONE)?.errorCode))
   print(outcomesText(outcomes))

@@ -17,9 +17,9 @@ export async function deleteStreamsGroups(
   const failed: string[] = []
   const topics = new Map<string, readonly string[]>()
   for (const id of inHashMapOrder(ids, stringHash)) {
-    const refusal = await deletePrecheckError(client, id)
-    if (refusal !== undefined) {
-      failed.push(`* Group '${id}' could not be deleted due to: ${refusal}`)
+    const precheckError = await deletePrecheckError(client, id)
+    if (precheckError !== undefined) {
+      failed.push(`* Group '${id}' could not be deleted due to: ${precheckError}`)
       continue
     }
     const { names: internal, warning } = withTopics

@@ -61,7 +61,7 @@ export class JavaFailure extends Error {
 
 /** An error response from a broker. Each tool catches it and adds its own prefix to the message. */
 export class BrokerError extends JavaFailure {
-  override readonly name = 'BrokerRefusal'
+  override readonly name = 'BrokerError'
   readonly errorCode: number
   /** The error message without the name of the Java exception. */
   readonly reason: string

@@ -62,7 +62,7 @@ export class ToolFailure extends Error {
  * command could not be carried out. The tool exits with code 1.
  */
 export class ToolError extends Error {
-  override readonly name = 'ToolRefusal'
+  override readonly name = 'ToolError'
 }
 
 /** Builds a command line error in the format of the tools that have subcommands. */

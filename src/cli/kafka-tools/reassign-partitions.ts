@@ -269,15 +269,15 @@ async function alter(
   if (reply.errorCode !== errors.NONE) {
     throw new ToolError(`Error: ${javaError(reply.errorCode, reply.errorMessage)}`)
   }
-  const refused = reply.responses.flatMap(({ name, partitions }) =>
+  const failed = reply.responses.flatMap(({ name, partitions }) =>
     partitions
       .filter(({ errorCode }) => errorCode !== errors.NONE)
       .map(({ partitionIndex, errorCode, errorMessage }) => {
         return `${name}-${partitionIndex}: ${errorMessage ?? javaError(errorCode, null)}`
       }),
   )
-  if (refused.length > 0) {
-    throw new ToolError(`Error: Error reassigning partition(s):\n${refused.join('\n')}`)
+  if (failed.length > 0) {
+    throw new ToolError(`Error: Error reassigning partition(s):\n${failed.join('\n')}`)
   }
 }
 
@@ -416,9 +416,9 @@ async function alterConfigs(
   const to = resourceType === BROKER ? Number(resourceName) : 'any'
   const request = { resources, validateOnly: false }
   const { responses } = await client.send(IncrementalAlterConfigs, request, { to })
-  const refused = responses.find(({ errorCode }) => errorCode !== errors.NONE)
-  if (refused === undefined) return
-  throw new ToolError(`Error: ${javaError(refused.errorCode, refused.errorMessage)}`)
+  const failed = responses.find(({ errorCode }) => errorCode !== errors.NONE)
+  if (failed === undefined) return
+  throw new ToolError(`Error: ${javaError(failed.errorCode, failed.errorMessage)}`)
 }
 
 async function clearThrottles(call: Call, moves: readonly Move[]): Promise<void> {

@@ -167,8 +167,8 @@ export async function runKafkaTool(
       context.error(toolHelp(declaration))
       return 1
     }
-    // In kafka-topics, --config sets a topic configuration. These options only name a properties
-    // file in tools that declare them under `ignored`.
+    // In kafka-topics, --config sets a topic configuration. So apart from --command-config, these
+    // options name a properties file only in tools that declare them under `ignored`.
     const config = CONFIG_OPTIONS.filter(
       (option) => option === 'command-config' || option in (declaration.ignored ?? {}),
     )

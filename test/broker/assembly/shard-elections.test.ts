@@ -20,7 +20,7 @@ test('a shard goes on in a new epoch, and is elected again for a new partition, 
   const said: string[] = []
   const shards = {
     elect: (index: number) => void said.push(`elect ${index}`),
-    goOn: (index: number) => void said.push(`go on ${index}`),
+    onNewLeaderEpoch: (index: number) => void said.push(`go on ${index}`),
     resign: (index: number) => void said.push(`resign ${index}`),
   }
   const clock = new VirtualClock()
@@ -51,7 +51,7 @@ test('a shard that stopped is elected again, later each time it stops, while it 
   const said: string[] = []
   const shards = {
     elect: (index: number) => void said.push(`elect ${index}`),
-    goOn: (index: number) => void said.push(`go on ${index}`),
+    onNewLeaderEpoch: (index: number) => void said.push(`go on ${index}`),
     resign: (index: number) => void said.push(`resign ${index}`),
   }
   const clock = new VirtualClock()

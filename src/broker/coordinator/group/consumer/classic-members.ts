@@ -65,8 +65,8 @@ function join(
   const draft = draftOf(context, consumerGroupOf(context.state, groupId)!)
   const isNew = request.memberId === ''
   const memberId = isNew ? randomUuid(context.environment.random) : request.memberId
-  const refusal = checkSize(draft, memberId, instanceId) ?? checkProtocols(draft, request)
-  if (refusal !== undefined) return refusal
+  const error = checkSize(draft, memberId, instanceId) ?? checkProtocols(draft, request)
+  if (error !== undefined) return error
   if (isNew && instanceId === null && caller.apiVersion >= 4) {
     return joinFailure(errors.MEMBER_ID_REQUIRED, memberId)
   }

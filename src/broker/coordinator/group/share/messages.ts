@@ -32,7 +32,7 @@ export interface ShareGroupExchange {
   }
   'share-describe': { request: { readonly groupId: string }; reply: DescribedShareGroup }
   /** Reports which partitions were initialized and which failed. */
-  'share-states-made': {
+  'share-states-initialized': {
     request: {
       readonly groupId: string
       readonly made: readonly PartitionsOfTopic[]

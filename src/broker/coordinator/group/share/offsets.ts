@@ -35,7 +35,7 @@ export function alterOffsets(
 ): Reply<'share-offsets-alter'> {
   const { groupId } = request
   const result = attempt(context, () => {
-    const draft = emptyGroup(context, groupId, 'made')
+    const draft = emptyGroup(context, groupId, 'create')
     return isGroupError(draft)
       ? draft
       : (negativePartition(context, request) ?? alter(draft, request))
@@ -117,7 +117,7 @@ export function deleteOffsets(
 ): Reply<'share-offsets-delete'> {
   const { topicsByName } = context.environment.image.cluster
   const result = attempt(context, () => {
-    const draft = emptyGroup(context, groupId, 'refused')
+    const draft = emptyGroup(context, groupId, 'reject')
     if (isGroupError(draft)) return draft
     const ids = topics.flatMap(({ topicName }) => topicsByName.get(topicName)?.id ?? [])
     return { toDelete: startDeletion(draft, new Set(ids)) }
@@ -160,13 +160,13 @@ export function partitionsWithState(
 function emptyGroup(
   context: GroupContext,
   groupId: string,
-  missing: 'made' | 'refused',
+  ifMissing: 'create' | 'reject',
 ): Draft | GroupError {
   const group = shareGroupOf(context.state, groupId)
   if (group !== undefined) return group.members.size > 0 ? NOT_EMPTY : draftOf(context, group)
   if (hasGroup(context, groupId)) {
     return groupError(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`)
   }
-  if (missing === 'made') return newDraft(context, groupId)
+  if (ifMissing === 'create') return newDraft(context, groupId)
   return groupError(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`)
 }

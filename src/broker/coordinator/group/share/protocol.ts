@@ -59,7 +59,7 @@ export function handleShareRequest(context: GroupContext, input: ShareGroupReque
       return shareHeartbeat(context, input.caller, input.request)
     case 'share-describe':
       return describe(context, input.request.groupId)
-    case 'share-states-made':
+    case 'share-states-initialized':
       onStatesInitialized(context, input.request)
       return null
     case 'share-partitions':

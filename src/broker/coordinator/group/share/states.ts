@@ -86,7 +86,7 @@ function initializeTimerOf(groupId: string, topicId: Uuid): TimerName {
 
 export function onStatesInitialized(
   context: GroupContext,
-  { groupId, made, failed }: RequestOfKind<'share-states-made'>,
+  { groupId, made, failed }: RequestOfKind<'share-states-initialized'>,
 ): void {
   const group = shareGroupOf(context.state, groupId)
   for (const { topicId } of [...made, ...failed])

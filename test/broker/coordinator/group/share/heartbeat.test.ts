@@ -23,7 +23,7 @@ function make(toMake: StatesToInitialize): void {
   const made = toMake.map(({ topicId: id, partitions }) => {
     return { topicId: id, partitions: partitions.map(({ partition }) => partition) }
   })
-  bench.now('share-states-made', { groupId: 'g', made, failed: [] })
+  bench.now('share-states-initialized', { groupId: 'g', made, failed: [] })
 }
 
 function describe() {
@@ -58,7 +58,7 @@ test('partitions are assigned when they have a state', () => {
 test('states that were not made are made again: at once after an error, else after a while', () => {
   const { toInitialize: toMake } = beat('a', 0)
   const failed = [{ topicId: ORDERS, partitions: [0, 1, 2, 3] }]
-  bench.now('share-states-made', { groupId: 'g', made: [], failed })
+  bench.now('share-states-initialized', { groupId: 'g', made: [], failed })
   expect(beat('a', 2).toInitialize).toEqual(toMake)
   expect(beat('a', 2).toInitialize).toEqual([])
   bench.clock.advance(31_000)
