@@ -149,11 +149,11 @@ export function helpOf(declaration: CommandDeclaration): string {
 /** The help is wrapped to this width. */
 const TERMINAL_COLUMNS = 80
 /** A name that is longer than this is printed on a line of its own. */
-const MOST_NAME_COLUMNS = 30
+const MAX_NAME_COLUMNS = 30
 
 /** Formats rows of name and description as two aligned, wrapped columns. */
 export function columns(rows: readonly (readonly [string, string])[], indent = 2): string {
-  const fitting = rows.map(([name]) => name.length).filter((width) => width <= MOST_NAME_COLUMNS)
+  const fitting = rows.map(([name]) => name.length).filter((width) => width <= MAX_NAME_COLUMNS)
   const width = Math.max(0, ...fitting)
   const margin = ' '.repeat(indent + width + 2)
   return rows

@@ -2,7 +2,7 @@
 // `start` does not pay for loading the others.
 import { columns, type CommandDeclaration, helpOf } from './arguments.ts'
 import type { CommandContext } from './context.ts'
-import { asTyped } from './shared/hints.ts'
+import { withProgramName } from './shared/hints.ts'
 import { nearest } from '../config/nearest.ts'
 import { StartFailure, usageFailure } from '../config/start-failure.ts'
 import { RUN_SERVERS, withRunDefaults } from './run/enclosing-run.ts'
@@ -155,7 +155,7 @@ export async function runCommand(
     return await dispatch(context, words)
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
-    context.error(`samsa: ${asTyped(error.message, context.program)}\n`)
+    context.error(`samsa: ${withProgramName(error.message, context.program)}\n`)
     return error.exitCode
   }
 }
@@ -199,7 +199,7 @@ async function help(context: CommandContext, name: string): Promise<number> {
       'of a tool.\n'
   const examples = text.indexOf('\nExamples:')
   const end = examples < 0 ? text.length : examples
-  context.out(text.slice(0, end) + asTyped(text.slice(end), context.program))
+  context.out(text.slice(0, end) + withProgramName(text.slice(end), context.program))
   return 0
 }
 

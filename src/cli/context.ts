@@ -6,7 +6,7 @@ import type { FileSystem } from '../../storage/fs/fs.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import type { Network } from '../net/network.ts'
-import type { ConsoleDoor, DoorOptions } from './console/door.ts'
+import type { ConsolePort, ConsolePortOptions } from './console/door.ts'
 import type { Environment } from '../config/environment.ts'
 import { textOf } from '../config/file-text.ts'
 import type { Question } from '../telemetry/report.ts'
@@ -50,7 +50,7 @@ export interface CommandContext {
   readonly screen?: () => { readonly rows: number; readonly columns: number }
   readonly machine?: Machine
   /** Opens the port of the web console. Rejects with StartFailure. */
-  readonly openConsole?: (options: DoorOptions) => Promise<ConsoleDoor>
+  readonly openConsole?: (options: ConsolePortOptions) => Promise<ConsolePort>
   /**
    * Runs a program on this terminal, forwards signals to it, and resolves with its exit code.
    * Rejects with StartFailure if the program does not exist.

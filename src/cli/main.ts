@@ -11,10 +11,10 @@ import { programName } from './platform/shell.ts'
 import { launcherSignal } from './platform/signals.ts'
 import {
   logLine,
-  OF_CLUSTER,
+  CLUSTER_NODE_VARIABLE,
   outliveTerminal,
   stopSignal,
-  tellLauncher,
+  notifyLauncher,
   watchOutput,
 } from './process/process-life.ts'
 
@@ -52,19 +52,19 @@ function contextOfProcess(): CommandContext {
     // Avoid process.stdin here, because it would open a stream that most commands never read.
     isInteractive: tty.isatty(0) && tty.isatty(1),
     input: () => process.stdin,
-    ready: tellLauncher,
+    ready: notifyLauncher,
     screen: () => ({
       rows: process.stdout.rows ?? Infinity,
       columns: process.stdout.columns ?? Infinity,
     }),
     machine: thisMachine(),
     openConsole: async (options) => {
-      return (await import('./console/door.ts')).openConsoleDoor(options)
+      return (await import('./console/door.ts')).openConsolePort(options)
     },
     run: async (words, environment) =>
       (await import('./process/child.ts')).runProgram(words, environment),
     programs: async () => (await import('./run/programs.ts')).programsHere(),
-    stopSignal: process.env[OF_CLUSTER] === undefined ? stopSignal : stopSignalOfNode,
+    stopSignal: process.env[CLUSTER_NODE_VARIABLE] === undefined ? stopSignal : stopSignalOfNode,
   }
 }
 

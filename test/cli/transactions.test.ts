@@ -54,7 +54,7 @@ test('an open transaction is listed with what it waits for, and can be aborted',
   )
   expect(producer.end(true)).toBe('PRODUCER_FENCED')
   expect(await run(transactions, 'abort', 'payments')).toBe(
-    "'payments' has no open transaction: Empty.",
+    "Cannot abort: 'payments' has no open transaction (its state is Empty).",
   )
 })
 

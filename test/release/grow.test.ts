@@ -7,7 +7,7 @@ import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
-import { areWhole, widening } from '../../src/cli/cluster/widen.ts'
+import { areFullyReplicated, replicationIncreases } from '../../src/cli/cluster/widen.ts'
 import { ClusterBench } from '../support/cluster-bench.ts'
 import { offsetAt } from '../support/requests.ts'
 import { type Contents, copyInto, readFrom } from './contents.ts'
@@ -33,13 +33,13 @@ test.each(['clean', 'killed'])('the directory of the %s node', async (name) => {
   const linkTo = (nodeId: number) => bench.link(1 + VOTERS.indexOf(nodeId))
   for (const id of [1, 2, 3]) expect(bench.node(id)!.broker!.clusterId).toBe(contents.clusterId)
   const topicsAt = (id: number) => bench.link(id).ask(Metadata, 12, { topics: null }).topics
-  const topics = widening(topicsAt(2), VOTERS)
+  const topics = replicationIncreases(topicsAt(2), VOTERS)
   expect(topics.map((topic) => topic.name)).toContain('__consumer_offsets')
   const moved = bench.link(2).send(AlterPartitionReassignments, 1, { topics })
   await bench.until(() => moved.reply !== undefined)
   const codes = moved.reply!.responses.flatMap(({ partitions }) => partitions)
   expect(codes.filter(({ errorCode }) => errorCode !== 0)).toEqual([])
-  await bench.until(() => areWhole(topicsAt(2), 3))
+  await bench.until(() => areFullyReplicated(topicsAt(2), 3))
 
   await bench.kill(1)
   const isLed = (): boolean =>

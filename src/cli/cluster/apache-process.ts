@@ -17,7 +17,7 @@ import {
 } from './process-table.ts'
 import { textFrom } from './process.ts'
 
-const LOOK_MS = 100
+const POLL_INTERVAL_MS = 100
 const STARTED = 'Kafka Server started'
 
 export function startApache(directory: string, id: number, events: ProcessEvents): NodeProcess {
@@ -41,7 +41,7 @@ export function startApache(directory: string, id: number, events: ProcessEvents
     if (!isReady) return
     clearInterval(looks)
     events.ready()
-  }, LOOK_MS)
+  }, POLL_INTERVAL_MS)
   const ended = (how: string, why: string): void => {
     clearInterval(looks)
     events.ended(how, why)
@@ -74,7 +74,7 @@ export function findApache(
       'Apache Kafka',
       isByHand ? 'it was started manually, so its log is not available.' : reasonSince(log, start),
     )
-  }, LOOK_MS)
+  }, POLL_INTERVAL_MS)
   const apache = { isByHand, wasPaused, release: () => clearInterval(looks) }
   return nodeProcess(pid, (name) => signalTo(pid, name), apache)
 }

@@ -7,10 +7,10 @@ import { withCommandConfig } from '../shared/command-config.ts'
 import { portNumber } from '../shared/configuration.ts'
 import { CONNECTION_OPTIONS } from '../shared/connection.ts'
 import type { CommandContext } from '../context.ts'
-import { asTyped } from '../shared/hints.ts'
+import { withProgramName } from '../shared/hints.ts'
 import type { Command } from './control.ts'
-import { type LauncherStatus, launch, obeyed } from './launcher.ts'
-import { DEFAULT_DIRECTORY, hostIn, MOST_VOTERS, placeOf, withPlace } from './plan.ts'
+import { type LauncherStatus, launch, executeCommand } from './launcher.ts'
+import { DEFAULT_DIRECTORY, hostIn, MAX_VOTERS, dataDirOption, withDataDirOption } from './plan.ts'
 import { withPrivateFiles } from './private-files.ts'
 import { pager } from '../platform/shell.ts'
 import { CONSOLE_OPTIONS } from '../start/console.ts'
@@ -121,13 +121,13 @@ export async function cluster(
     if (action === 'start') return await start(context, directory, options)
     if (action === 'hand-over') {
       const { handOver } = await import('./hand-over/command.ts')
-      const launching = { ...wishesOf(options), voters: undefined, directory }
+      const launching = { ...launchOptionsOf(options), voters: undefined, directory }
       return await handOver(context, options, launching, nodes.map(Number))
     }
     return await command(context, directory, { name: action as Command['name'], nodes, options })
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
-    throw new StartFailure(withPlace(error.message, directory), error.exitCode, error.cause)
+    throw new StartFailure(withDataDirOption(error.message, directory), error.exitCode, error.cause)
   }
 }
 
@@ -140,14 +140,14 @@ function checkWords(action: string, nodes: readonly string[], options: Options):
       near === undefined ? `Expected one of: ${all.join(', ')}.` : `Did you mean ${near}?`
     throw usageFailure(`Unknown action '${action}' for samsa cluster. ${hint}`)
   }
-  const stranger = nodes.find((node) => ON_ALL.includes(action) || !/^\d{1,9}$/.test(node))
-  if (ON_NODES.includes(action) && (nodes.length === 0 || stranger !== undefined)) {
+  const invalid = nodes.find((node) => ON_ALL.includes(action) || !/^\d{1,9}$/.test(node))
+  if (ON_NODES.includes(action) && (nodes.length === 0 || invalid !== undefined)) {
     throw usageFailure(`The ${action} action requires a node ID, such as 2.`)
   }
-  if (stranger !== undefined) {
+  if (invalid !== undefined) {
     const some = ON_ALL.includes(action) ? '' : ' or to the nodes whose IDs you pass'
     throw usageFailure(
-      `Unexpected argument '${stranger}'. The ${action} action applies to the whole ` +
+      `Unexpected argument '${invalid}'. The ${action} action applies to the whole ` +
         `cluster${some}. Use --data-dir to select a cluster.`,
     )
   }
@@ -159,7 +159,7 @@ function checkWords(action: string, nodes: readonly string[], options: Options):
 
 function start(context: CommandContext, directory: string, options: Options): Promise<number> {
   const host = options.host === undefined ? undefined : hostIn('--host', options.host)
-  return launch(context, { ...wishesOf(options), host, directory })
+  return launch(context, { ...launchOptionsOf(options), host, directory })
 }
 
 /** Sends the command to the launcher, once for each node, and prints the replies. */
@@ -174,20 +174,22 @@ async function command(
       : [{ name, ...(options.voter && { voter: true }) }]
   // Nodes are handled one at a time, so that restarting all of them never loses the quorum.
   for (const each of commands) {
-    const reply = (await obeyed(context, directory, each)) as { readonly text: string } | undefined
+    const reply = (await executeCommand(context, directory, each)) as
+      | { readonly text: string }
+      | undefined
     if (reply === undefined) throw noCluster(directory)
-    const text = asTyped(withPlace(reply.text, directory), context.program)
+    const text = withProgramName(withDataDirOption(reply.text, directory), context.program)
     context.out(`${options.json ? JSON.stringify(reply) : text}\n`)
   }
   return 0
 }
 
-function wishesOf(options: Options) {
+function launchOptionsOf(options: Options) {
   const voters = options.nodes === undefined ? undefined : Number(options.nodes)
-  if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MOST_VOTERS)) {
+  if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MAX_VOTERS)) {
     throw usageFailure(
       `Invalid value '${options.nodes}' for --nodes: expected an integer from 1 to ` +
-        `${MOST_VOTERS}. Use 'samsa cluster add' to add more brokers later.`,
+        `${MAX_VOTERS}. Use 'samsa cluster add' to add more brokers later.`,
     )
   }
   const port = options.port === undefined ? undefined : portNumber('--port', options.port)
@@ -201,18 +203,18 @@ function noCluster(directory: string): StartFailure {
   )
 }
 
-const LOOK_MS = 300
+const POLL_INTERVAL_MS = 300
 /** The number of recent changes that stay on the screen. */
-const MOST_NEWS = 10
+const MAX_RECENT_CHANGES = 10
 /** An upper limit for the height that a terminal reports. */
-const MOST_ROWS = 1000
+const MAX_ROWS = 1000
 
 async function status(
   context: CommandContext,
   directory: string,
   { watch, json }: Options,
 ): Promise<number> {
-  const { changesOf, drawn, Observer } = await import('./view.ts')
+  const { changesOf, renderView, Observer } = await import('./view.ts')
   const observer = new Observer(context)
   const isScreen = watch && !json && context.isInteractive === true
   const stopped = watch ? context.stopSignal() : Promise.resolve('once')
@@ -220,10 +222,10 @@ async function status(
   const news: string[] = []
   let before: ClusterView | undefined
   // Scroll the current screen content into the scrollback, so that it is not overwritten.
-  if (isScreen) context.out('\n'.repeat(Math.min(size().rows, MOST_ROWS) - 1))
+  if (isScreen) context.out('\n'.repeat(Math.min(size().rows, MAX_ROWS) - 1))
   try {
     for (;;) {
-      const found = await obeyed(context, directory, { name: 'status' })
+      const found = await executeCommand(context, directory, { name: 'status' })
       if (found === undefined) {
         if (before === undefined) throw noCluster(directory)
         if (!json) context.out('The cluster has stopped.\n')
@@ -239,21 +241,21 @@ async function status(
         if (before === undefined || changes.length > 0) context.out(`${JSON.stringify(view)}\n`)
       } else if (isScreen) {
         news.push(...told)
-        news.splice(0, news.length - MOST_NEWS)
+        news.splice(0, news.length - MAX_RECENT_CHANGES)
         const { rows, columns } = size()
         // Truncate long lines, because a wrapped line would shift all lines below it.
-        const lines = drawn(view, { news, height: rows - 1 })
+        const lines = renderView(view, { news, height: rows - 1 })
           .slice(0, rows - 1)
           .map((line) => line.slice(0, columns))
         context.out(`\x1b[H${lines.map((line) => `${line}\x1b[K\n`).join('')}\x1b[J`)
       } else if (before === undefined) {
         const height = context.isInteractive === true ? size().rows - 1 : Infinity
-        const longer = `samsa cluster status${placeOf(directory)} | ${pager(process.platform)}`
-        const lines = drawn(view, { height, longer })
-        context.out(asTyped(`${lines.join('\n')}\n`, context.program))
+        const longer = `samsa cluster status${dataDirOption(directory)} | ${pager(process.platform)}`
+        const lines = renderView(view, { height, longer })
+        context.out(withProgramName(`${lines.join('\n')}\n`, context.program))
       } else context.out(told.map((line) => `${line}\n`).join(''))
       before = view
-      const signal = await Promise.race([stopped, context.pause(LOOK_MS)])
+      const signal = await Promise.race([stopped, context.pause(POLL_INTERVAL_MS)])
       if (signal !== undefined) return 0
     }
   } finally {

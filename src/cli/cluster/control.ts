@@ -42,7 +42,7 @@ const SOCKET = 'control.sock'
 /** The maximum size of a request. A response has a few hundred bytes per node. */
 const MAX_BYTES = 64 * 1024
 /** The idle timeout for a connection that has not sent a complete command yet. */
-const SILENCE_MS = 30_000
+const IDLE_TIMEOUT_MS = 30_000
 
 /**
  * Listens for commands on the control socket. Rejects with StartFailure if the socket cannot be
@@ -55,7 +55,7 @@ export async function serveCommands(
   const server = createServer((socket) => {
     let text = ''
     socket.on('error', () => undefined)
-    socket.setTimeout(SILENCE_MS, () => socket.destroy())
+    socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy())
     socket.setEncoding('utf8')
     socket.on('data', (chunk: string) => {
       text += chunk

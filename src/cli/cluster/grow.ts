@@ -27,7 +27,7 @@ export async function moveIntoNode(
     begin()
     const target = dataDirectory(directory, plan.first)
     fs.mkdir(target)
-    const names = fs.readdir(directory).filter((name) => !STAYING.test(name))
+    const names = fs.readdir(directory).filter((name) => !FILES_TO_KEEP.test(name))
     const isFirst = (name: string): number => (name === META_PROPERTIES ? 0 : 1)
     for (const name of names.toSorted((a, b) => isFirst(a) - isFirst(b))) {
       fs.rename(join(directory, name), join(target, name))
@@ -44,7 +44,7 @@ export async function moveIntoNode(
  * The files that are not moved: those of the cluster itself, and the lock that is held during the
  * move.
  */
-const STAYING = new RegExp(
+const FILES_TO_KEEP = new RegExp(
   `^(node\\d+(\\.(log|pid|properties)(\\.tmp)?)?|${CLUSTER_FILE}(\\.tmp)?|control\\.sock|\\.gitignore|` +
     '\\.lock|\\.samsa-lock.*|lost\\+found)$',
 )

@@ -6,11 +6,11 @@ import { isError } from '../../../base/built-in-types.ts'
 import { removeFile } from '../../../storage/fs/whole-file.ts'
 import { directoryFailure } from '../../config/data-directory.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
-import type { ConsoleDoor } from '../console/door.ts'
+import type { ConsolePort } from '../console/door.ts'
 import type { CommandContext } from '../context.ts'
 import type { Address } from '../../net/network.ts'
-import { asTyped, LEVEL_LINE, produceHello, shellWord } from '../shared/hints.ts'
-import { type ConsoleWishes, openConsole } from '../start/console.ts'
+import { withProgramName, LEVEL_LINE, produceHello, shellWord } from '../shared/hints.ts'
+import { type ConsoleFlags, openConsole } from '../start/console.ts'
 import { nameAndVersion } from '../version.ts'
 import { addOnCommands } from './add-ons.ts'
 import { findApache, runningApache, startApache } from './apache-process.ts'
@@ -27,16 +27,16 @@ import {
   hasOtherSettings,
   hostOf,
   isHandedOver,
-  minimumOf,
-  MOST_NODES,
-  MOST_VOTERS,
-  namesMinimum,
+  minIsrOf,
+  MAX_NODES,
+  MAX_VOTERS,
+  setsMinIsr,
   nodeIds,
   openWarning,
-  withPlace,
+  withDataDirOption,
   planFor,
   planOfNode,
-  type PlanWishes,
+  type PlanOptions,
   programName,
   readPlan,
   SAMSA,
@@ -47,10 +47,10 @@ import { endLeftovers, startProcess } from './process.ts'
 import { rejectIfRetired } from './retirement.ts'
 import { swap, written } from './swap.ts'
 
-export interface LaunchOptions extends PlanWishes {
+export interface LaunchOptions extends PlanOptions {
   readonly directory: string
   readonly json: boolean
-  readonly console: ConsoleWishes
+  readonly console: ConsoleFlags
   /**
    * Called once all nodes are running, to do the work of the command that started this launcher.
    */
@@ -102,7 +102,7 @@ export async function launch(context: CommandContext, options: LaunchOptions): P
  * Like sendCommand, but if no launcher is running and Apache Kafka runs some nodes, this process
  * acts as the launcher for the duration of the command.
  */
-export async function obeyed(
+export async function executeCommand(
   context: CommandContext,
   directory: string,
   command: Command,
@@ -119,7 +119,7 @@ export async function obeyed(
   if (!isRunning && name !== 'restart') return undefined
   const options = { directory, json: false, voters: undefined, port: undefined, set: [] }
   const quiet = { ...context, log: () => undefined }
-  return new Launcher(quiet, { ...options, console: NO_CONSOLE }, plan).obeyOnce(command)
+  return new Launcher(quiet, { ...options, console: NO_CONSOLE }, plan).executeOnce(command)
 }
 
 const NO_CONSOLE = { 'console-port': undefined, 'no-console': true }
@@ -155,7 +155,7 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
     warnings.push(...checkChangedStart(context, directory, before, plan))
   }
   for (const warning of warnings) {
-    context.error(`samsa: ${asTyped(warning, program)}\n`)
+    context.error(`samsa: ${withProgramName(warning, program)}\n`)
   }
   for (const id of nodeIds(plan).filter((each) => hasOtherSettings(fs, directory, plan, each))) {
     const found = runningApache(directory, id)
@@ -214,7 +214,7 @@ export class Launcher {
    * for it.
    */
   #isUnwritten = false
-  #console: ConsoleDoor | undefined
+  #console: ConsolePort | undefined
 
   constructor(
     context: CommandContext,
@@ -247,7 +247,7 @@ export class Launcher {
     const socket = controlSocket(directory)
     // Remove the socket file that a killed launcher may have left behind.
     if (socket.isFile) removeFile(this.#context.fs, socket.address)
-    const server = await serveCommands(directory, (command) => this.obey(command))
+    const server = await serveCommands(directory, (command) => this.execute(command))
     let exitCode = 0
     const ids = nodeIds(this.#plan)
     const wereRunning = ids.filter((id) => this.#nodes.adopt(id))
@@ -260,8 +260,8 @@ export class Launcher {
       started.catch(() => undefined)
     } catch (error) {
       if (!(error instanceof StartFailure)) throw error
-      const sentence = withPlace(error.message, directory)
-      this.#context.error(`samsa: ${asTyped(sentence, this.#context.program)}\n`)
+      const message = withDataDirOption(error.message, directory)
+      this.#context.error(`samsa: ${withProgramName(message, this.#context.program)}\n`)
       exitCode = error.exitCode
     } finally {
       this.#console?.close()
@@ -297,18 +297,18 @@ export class Launcher {
    * Executes a single command without opening the control socket. It starts no other nodes, and
    * leaves all nodes running afterwards.
    */
-  async obeyOnce(command: Command): Promise<unknown> {
+  async executeOnce(command: Command): Promise<unknown> {
     try {
       // A restart that has to wait for a quorum replies early, and the old process must have exited
       // by then.
-      if (command.name === 'restart') await this.obey({ ...command, name: 'stop' })
-      return await this.obey(command)
+      if (command.name === 'restart') await this.execute({ ...command, name: 'stop' })
+      return await this.execute(command)
     } finally {
       this.#nodes.releaseAll()
     }
   }
 
-  async obey(command: Command): Promise<unknown> {
+  async execute(command: Command): Promise<unknown> {
     const { name, node = -1, voter = false } = command
     for (const id of nodeIds(this.#plan)) this.#nodes.adopt(id)
     this.#writeAgain()
@@ -366,7 +366,7 @@ export class Launcher {
     return this.#did({ event: 'node stopped', node }, `Node ${node} has stopped.`)
   }
 
-  async #swap(node: number, wish: Command): Promise<unknown> {
+  async #swap(node: number, target: Command): Promise<unknown> {
     const { fs, clock } = this.#context
     const { directory, whenReady } = this.#options
     const usePlan = (plan: ClusterPlan): void => {
@@ -385,7 +385,7 @@ export class Launcher {
         { fs, clock, directory, nodes: this.#nodes, usePlan, unwritten },
         this.#plan,
         node,
-        wish,
+        target,
       )
     } catch (error) {
       if (wasHandedOver) this.#atEnd = 'leaves'
@@ -393,7 +393,7 @@ export class Launcher {
     } finally {
       this.#swapping = undefined
     }
-    if (wish.host !== undefined && this.#plan.hosts === undefined) await this.#reopenConsole()
+    if (target.host !== undefined && this.#plan.hosts === undefined) await this.#reopenConsole()
     const { program, address } = this.#status().nodes.find(({ id }) => id === node)!
     const event = { event: 'swapped', node, program, address }
     const text = `Node ${node} is now running on ${program} at ${address}.`
@@ -441,13 +441,13 @@ export class Launcher {
    */
   async #setMinimum(): Promise<void> {
     const { set, directory } = this.#options
-    if (this.#plan.growing === undefined && !namesMinimum(set)) return
+    if (this.#plan.growing === undefined && !setsMinIsr(set)) return
     const { clock, network } = this.#context
-    const minimum = minimumOf(this.#plan, directory)
+    const minimum = minIsrOf(this.#plan, directory)
     try {
-      const { alterMinimum } = await import('./minimum.ts')
-      const seams = { network: await network(), clock }
-      const before = await alterMinimum(seams, this.#addresses(), minimum)
+      const { alterMinIsr } = await import('./minimum.ts')
+      const environment = { network: await network(), clock }
+      const before = await alterMinIsr(environment, this.#addresses(), minimum)
       if (before === undefined) return
       const text = `Changed min.insync.replicas in the cluster metadata to ${minimum} (before: ${before}).`
       this.#tell({ event: 'altered', 'min.insync.replicas': minimum, before }, text)
@@ -480,9 +480,9 @@ export class Launcher {
     const { first } = this.#plan
     const nodes = this.#copies()
     try {
-      const { widen } = await import('./widen.ts')
-      const seams = { network: await network(), clock, pause }
-      const count = await widen(seams, this.#addresses(), nodes)
+      const { increaseReplication } = await import('./widen.ts')
+      const environment = { network: await network(), clock, pause }
+      const count = await increaseReplication(environment, this.#addresses(), nodes)
       const { growing: _growing, ...plan } = this.#plan
       this.#plan = plan
       writePlan(fs, this.#options.directory, plan)
@@ -501,8 +501,8 @@ export class Launcher {
 
   async #add(): Promise<unknown> {
     const { nodes, first } = this.#plan
-    if (nodes >= MOST_NODES)
-      throw usageFailure(`Cannot add a node: a local cluster is limited to ${MOST_NODES} nodes.`)
+    if (nodes >= MAX_NODES)
+      throw usageFailure(`Cannot add a node: a local cluster is limited to ${MAX_NODES} nodes.`)
     const id = first + nodes
     this.#plan = { ...this.#plan, nodes: nodes + 1 }
     writePlan(this.#context.fs, this.#options.directory, this.#plan)
@@ -520,18 +520,18 @@ export class Launcher {
   async #addVoter(): Promise<unknown> {
     const { nodes, first, joined = [] } = this.#plan
     const voting = nodeIds(this.#plan).filter((id) => votes(this.#plan, id))
-    if (nodes >= MOST_NODES)
-      throw usageFailure(`Cannot add a node: a local cluster is limited to ${MOST_NODES} nodes.`)
-    if (voting.length >= MOST_VOTERS) {
+    if (nodes >= MAX_NODES)
+      throw usageFailure(`Cannot add a node: a local cluster is limited to ${MAX_NODES} nodes.`)
+    if (voting.length >= MAX_VOTERS) {
       throw usageFailure(
-        `A local cluster is limited to ${MOST_VOTERS} voters. Add the node without --voter.`,
+        `A local cluster is limited to ${MAX_VOTERS} voters. Add the node without --voter.`,
       )
     }
     const { clock, pause, network } = this.#context
     const bootstrap = voting.map((id) => clientAddress(this.#plan, id))
     const asking = { network: await network(), clock, pause, bootstrap }
-    const { awaitVote, nameVoters } = await import('./vote.ts')
-    await nameVoters(asking)
+    const { awaitVote, enableDynamicQuorum } = await import('./vote.ts')
+    await enableDynamicQuorum(asking)
     const id = first + nodes
     this.#plan = { ...this.#plan, nodes: nodes + 1, joined: [...joined, id] }
     writePlan(this.#context.fs, this.#options.directory, this.#plan)
@@ -567,18 +567,20 @@ export class Launcher {
   #tell(event: object, text: string): void {
     const { json, directory } = this.#options
     const { log, program } = this.#context
-    log(`${json ? JSON.stringify(event) : asTyped(withPlace(text, directory), program)}\n`)
+    log(
+      `${json ? JSON.stringify(event) : withProgramName(withDataDirOption(text, directory), program)}\n`,
+    )
   }
 
   /**
    * Opens one web console for all nodes. It runs in the launcher, so it survives the loss of any
    * node.
    */
-  #openConsole(wishes = this.#options.console): Promise<ConsoleDoor | undefined> {
+  #openConsole(requested = this.#options.console): Promise<ConsolePort | undefined> {
     const ids = nodeIds(this.#plan)
-    const isWanted = wishes['console-port'] !== undefined || !isAsApache(this.#plan)
+    const isWanted = requested['console-port'] !== undefined || !isAsApache(this.#plan)
     if (!isWanted) return Promise.resolve(undefined)
-    return openConsole(this.#context, wishes, {
+    return openConsole(this.#context, requested, {
       addresses: ids.map((id) => clientAddress(this.#plan, id)),
       askNodes: (question) => {
         if (question.about !== 'programs') return this.#nodes.ask(question)

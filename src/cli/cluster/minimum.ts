@@ -18,12 +18,12 @@ const SET = 0
  * Sets min.insync.replicas and returns the previous value if it changed. Does nothing if eligible
  * leader replicas are disabled.
  */
-export async function alterMinimum(
-  seams: { readonly network: Network; readonly clock: Clock },
+export async function alterMinIsr(
+  environment: { readonly network: Network; readonly clock: Clock },
   bootstrap: readonly Address[],
   minimum: string,
 ): Promise<string | undefined> {
-  const client = await connectClient({ ...seams, bootstrap, clientId: 'samsa-cluster' })
+  const client = await connectClient({ ...environment, bootstrap, clientId: 'samsa-cluster' })
   try {
     const { finalizedFeatures } = await client.send(ApiVersions, CLIENT_SOFTWARE)
     const elr = finalizedFeatures.find(({ name }) => name === ELR_VERSION)

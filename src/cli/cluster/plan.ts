@@ -25,15 +25,15 @@ import { isDataAtUnescapedPath } from './unescaped-paths.ts'
 export const DEFAULT_DIRECTORY = './samsa-cluster'
 
 /** Returns the --data-dir option that selects `directory`, or '' for the default directory. */
-export function placeOf(directory: string): string {
+export function dataDirOption(directory: string): string {
   return directory === DEFAULT_DIRECTORY ? '' : ` --data-dir ${shellWord(directory)}`
 }
 
 /**
  * Adds --data-dir to every `samsa cluster` command in a message, unless `directory` is the default.
  */
-export function withPlace(text: string, directory: string): string {
-  return text.replace(ABOUT_CLUSTER, (command) => command + placeOf(directory))
+export function withDataDirOption(text: string, directory: string): string {
+  return text.replace(ABOUT_CLUSTER, (command) => command + dataDirOption(directory))
 }
 
 const ABOUT_CLUSTER =
@@ -45,8 +45,8 @@ export const CONTROLLER_PORTS = 100
 export const SECURE_LISTENER = 'SECURE'
 /** The SECURE listener of every node but the first is this far above its client port. */
 const SECURE_PORT_OFFSET = 200
-export const MOST_NODES = 50
-export const MOST_VOTERS = 9
+export const MAX_NODES = 50
+export const MAX_VOTERS = 9
 
 export interface ClusterPlan {
   readonly clusterId: string
@@ -170,7 +170,7 @@ export function planOfNode(
   return { clusterId: found.clusterId, first: found.nodeId, growing: 'files' }
 }
 
-export interface PlanWishes {
+export interface PlanOptions {
   /** The number of voters. Defaults to the previous value, or 3. */
   readonly voters: number | undefined
   /** The first node's port. Defaults to the previous value, or 9092. */
@@ -186,22 +186,22 @@ export interface PlanWishes {
  */
 export function planFor(
   before: ClusterPlan | undefined,
-  wishes: PlanWishes,
+  requested: PlanOptions,
   random: Random,
 ): ClusterPlan {
-  const { voters = before?.voters ?? 3, port = before?.port ?? 9092 } = wishes
+  const { voters = before?.voters ?? 3, port = before?.port ?? 9092 } = requested
   if (before !== undefined && voters !== before.voters) {
     throw usageFailure(
       `This cluster was created with --nodes ${before.voters}, which cannot be changed. ` +
         "Start it without --nodes, then use 'samsa cluster add' to add nodes.",
     )
   }
-  if (before !== undefined) refuseOtherAddress(before, port, wishes.host)
+  if (before !== undefined) rejectAddressChange(before, port, requested.host)
   const nodes = before?.nodes ?? voters
-  if (port < 1 || port + CONTROLLER_PORTS + MOST_NODES > 65_536) {
+  if (port < 1 || port + CONTROLLER_PORTS + MAX_NODES > 65_536) {
     throw usageFailure(
       `Invalid value '${port}' for --port: expected a number from 1 to ` +
-        `${65_536 - CONTROLLER_PORTS - MOST_NODES}, because the other nodes and the ` +
+        `${65_536 - CONTROLLER_PORTS - MAX_NODES}, because the other nodes and the ` +
         'controllers use higher ports.',
     )
   }
@@ -212,8 +212,8 @@ export function planFor(
     port,
     voters,
     nodes,
-    set: wishes.set.length > 0 ? wishes.set : (before?.set ?? []),
-    ...(before === undefined && wishes.host !== undefined && { host: wishes.host }),
+    set: requested.set.length > 0 ? requested.set : (before?.set ?? []),
+    ...(before === undefined && requested.host !== undefined && { host: requested.host }),
   }
 }
 
@@ -221,7 +221,7 @@ export function planFor(
  * Rejects a change of address, because the old one is stored in Apache Kafka's properties files
  * and, with a dynamic quorum, in the metadata log.
  */
-function refuseOtherAddress(before: ClusterPlan, port: number, host: string | undefined): void {
+function rejectAddressChange(before: ClusterPlan, port: number, host: string | undefined): void {
   if (host !== undefined && nodeIds(before).some((id) => hostOf(before, id) !== host)) {
     throw usageFailure(
       `This cluster listens on ${hostOf(before, before.first)}. Start it without --host, ` +
@@ -268,12 +268,12 @@ export function configOf(plan: ClusterPlan, directory: string, id: number): Brok
 }
 
 /** Returns min.insync.replicas from the nodes' settings. */
-export function minimumOf(plan: ClusterPlan, directory: string): string {
+export function minIsrOf(plan: ClusterPlan, directory: string): string {
   return configOf(plan, directory, plan.first).text('min.insync.replicas') ?? '1'
 }
 
 /** Whether the --set options include min.insync.replicas. */
-export function namesMinimum(set: readonly string[]): boolean {
+export function setsMinIsr(set: readonly string[]): boolean {
   return set.some((setting) => /^\s*min\.insync\.replicas\s*=/.test(setting))
 }
 

@@ -9,7 +9,7 @@ export function withPrivateFiles(context: CommandContext): CommandContext {
   const { fs, machine } = context
   if (machine === undefined) return context
   const open: FileSystem['open'] = (path, mode) => {
-    if (mode === 'create' && path.endsWith('.tmp')) machine.keepSecret(path, '')
+    if (mode === 'create' && path.endsWith('.tmp')) machine.writePrivateFile(path, '')
     return fs.open(path, mode)
   }
   // A proxy, because a spread would lose the methods of a class instance.

@@ -82,12 +82,12 @@ function procFile(pid: number, name: string): string {
 }
 
 /** The output limit is generous, because Java class paths are long. */
-const MOST_PS_BYTES = 64 * 1024 * 1024
+const MAX_PS_BYTES = 64 * 1024 * 1024
 
 function fromPs(which: readonly string[]): ListedProcess[] {
   if (!hasPosixTools(process.platform)) return []
   const words = [...which, '-ww', '-o', 'pid=', '-o', 'stat=', '-o', 'args=']
-  const printed = spawnSync('ps', words, { encoding: 'utf8', maxBuffer: MOST_PS_BYTES }).stdout
+  const printed = spawnSync('ps', words, { encoding: 'utf8', maxBuffer: MAX_PS_BYTES }).stdout
   return (printed ?? '').split('\n').flatMap((line) => {
     const [pid, state, ...rest] = line.trim().split(/ +/)
     if (state === undefined || state.startsWith('Z')) return []

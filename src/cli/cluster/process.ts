@@ -7,8 +7,8 @@ import path from 'node:path'
 import { readFile, removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { CommandContext } from '../context.ts'
-import { OF_CLUSTER, READY } from '../process/process-life.ts'
-import { Asker } from '../process/asking.ts'
+import { CLUSTER_NODE_VARIABLE, READY } from '../process/process-life.ts'
+import { IpcClient } from '../process/asking.ts'
 import { hasSignals, isAlive, nodeInput, nodeSignaller, signalTo } from '../platform/signals.ts'
 import { IN_BACKGROUND } from '../platform/spawn.ts'
 import type { NodeProcess, ProcessEvents } from './nodes.ts'
@@ -35,7 +35,7 @@ export function startProcess(
       // Only the launcher receives Ctrl-C, and it then stops the nodes.
       ...IN_BACKGROUND,
       stdio: [nodeInput(process.platform), output, output, 'ipc'],
-      env: { ...Object.fromEntries(others), [OF_CLUSTER]: path.basename(directory) },
+      env: { ...Object.fromEntries(others), [CLUSTER_NODE_VARIABLE]: path.basename(directory) },
     },
   )
   closeSync(output)
@@ -46,12 +46,12 @@ export function startProcess(
     // A node must start even on a full disk. The pid file is only needed to clean up a paused node.
     if (shortageOf(error) !== 'space') throw error
   }
-  const asker = new Asker((message) => {
+  const asker = new IpcClient((message) => {
     if (child.connected) child.send(message)
   })
   child.on('message', (message) => {
     if (message === READY) events.ready()
-    else asker.heard(message)
+    else asker.onMessage(message)
   })
   child.on('error', (error) => events.ended('no process', error.message))
   child.on('exit', (code, killedBy) => {
@@ -88,19 +88,19 @@ const PORT_IN_USE = /^Port \d+ is (?:taken|already in use)/
 /** Extracts the reason for an exit from `text`, the output that the process wrote to `log`. */
 export function reasonIn(text: string, log: string): string {
   const lines = text.trimEnd().split('\n')
-  const sentence = lines.findLast((line) => line.startsWith('samsa: '))?.slice('samsa: '.length)
+  const message = lines.findLast((line) => line.startsWith('samsa: '))?.slice('samsa: '.length)
   // Replace the node's own advice, which suggests changing only its own port.
-  const taken = sentence === undefined ? undefined : PORT_IN_USE.exec(sentence)?.[0]
+  const taken = message === undefined ? undefined : PORT_IN_USE.exec(message)?.[0]
   if (taken !== undefined) {
     return `${taken}. Stop the process that is using it, or start the cluster with another --port.`
   }
   const failure = lines.findLast((line) => /^\w*Error\b|^\S+ ERROR /.test(line))
-  return sentence ?? `${failure === undefined ? '' : `${failure}; `}see ${log}.`
+  return message ?? `${failure === undefined ? '' : `${failure}; `}see ${log}.`
 }
 
-const LOOK_MS = 50
+const POLL_INTERVAL_MS = 50
 /** A node stops within 5 s. */
-const LONGEST_MS = 5000
+const STOP_TIMEOUT_MS = 5000
 
 /**
  * Stops nodes left behind by a previous launcher. Nodes exit with their launcher unless they are
@@ -125,7 +125,8 @@ export async function endLeftovers(
       // Without signals a paused node resumes when its launcher exits. The pid may belong to
       // another program by now, so it is only waited for.
       if (hasSignals(platform)) signalTo(pid, 'SIGCONT')
-      for (let waited = 0; waited < LONGEST_MS && isLeft(); waited += LOOK_MS) await pause(LOOK_MS)
+      for (let waited = 0; waited < STOP_TIMEOUT_MS && isLeft(); waited += POLL_INTERVAL_MS)
+        await pause(POLL_INTERVAL_MS)
       if (hasSignals(platform) && isLeft()) signalTo(pid, 'SIGKILL')
     }
     removeFile(fs, file)

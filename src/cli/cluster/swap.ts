@@ -19,7 +19,7 @@ import {
   writePlan,
 } from './plan.ts'
 
-export interface Swapping {
+export interface SwapContext {
   readonly fs: FileSystem
   readonly clock: Clock
   readonly directory: string
@@ -35,7 +35,7 @@ const START_MS = 300_000
 
 /** Swaps the node. Rejects with a StartFailure that says how the node is running now. */
 export async function swap(
-  on: Swapping,
+  on: SwapContext,
   before: ClusterPlan,
   id: number,
   { apache, host }: Pick<Command, 'apache' | 'host'>,
@@ -66,7 +66,7 @@ export async function swap(
 
 /** Writes the plan. Returns an error message if that fails, and undefined otherwise. */
 export function written(
-  { fs, directory }: Pick<Swapping, 'fs' | 'directory'>,
+  { fs, directory }: Pick<SwapContext, 'fs' | 'directory'>,
   plan: ClusterPlan,
 ): string | undefined {
   try {
@@ -81,7 +81,7 @@ export function written(
 
 /** Starts the node. Returns an error message if that fails, and undefined otherwise. */
 async function started(
-  { clock, directory, nodes, usePlan }: Swapping,
+  { clock, directory, nodes, usePlan }: SwapContext,
   plan: ClusterPlan,
   id: number,
 ): Promise<string | undefined> {
@@ -96,9 +96,9 @@ async function started(
     await nodes.start(id)
     return undefined
   } catch (error) {
-    const sentence = error instanceof StartFailure ? error.message : `${String(error)}.`
+    const message = error instanceof StartFailure ? error.message : `${String(error)}.`
     return (
-      lateness ?? sentence.replace(`Node ${id} did not start: `, '').replace(`Node ${id} `, 'it ')
+      lateness ?? message.replace(`Node ${id} did not start: `, '').replace(`Node ${id} `, 'it ')
     )
   } finally {
     late.cancel()

@@ -41,7 +41,7 @@ export interface ControllerView {
 }
 
 /** The request timeout is short, because a paused node accepts connections but never responds. */
-const PATIENCE_MS = 1000
+const TIMEOUT_MS = 1000
 
 /** Queries the running nodes. It keeps its connections open until it is closed. */
 export class Observer {
@@ -106,7 +106,7 @@ export class Observer {
         if (led.length === 0) return
         try {
           const client = await this.#clientOf(address)
-          const draft = { replicaId: -1, isolationLevel: 0, topics: led, timeoutMs: PATIENCE_MS }
+          const draft = { replicaId: -1, isolationLevel: 0, topics: led, timeoutMs: TIMEOUT_MS }
           const reply = await client.send(ListOffsets, draft)
           for (const { name, partitions } of reply.topics) {
             for (const { partitionIndex, errorCode, offset } of partitions) {
@@ -129,7 +129,7 @@ export class Observer {
       clock: this.#context.clock,
       bootstrap: [parseAddress(address)],
       clientId: 'samsa-cluster',
-      requestTimeoutMs: PATIENCE_MS,
+      requestTimeoutMs: TIMEOUT_MS,
     })
     this.#clients.set(address, client)
     return client
@@ -156,7 +156,7 @@ async function controllerOf(client: Client, { nodes }: LauncherStatus): Promise<
 }
 
 /** If more partitions of a topic than this have changed, they are summarized in one line. */
-const MOST_CHANGES = 4
+const MAX_LISTED_CHANGES = 4
 
 /** Returns one line for each difference between two views. */
 export function changesOf(before: ClusterView, after: ClusterView): string[] {
@@ -198,7 +198,7 @@ interface Change {
 }
 
 function changesOfTopic(topic: string, all: readonly Change[]): string[] {
-  const most = all[0]!.now.isInternal ? 0 : MOST_CHANGES
+  const most = all[0]!.now.isInternal ? 0 : MAX_LISTED_CHANGES
   const led = all.filter(({ was, now }) => was.leader !== now.leader)
   const lines =
     led.length > most
@@ -258,11 +258,14 @@ export interface DrawOptions {
 }
 
 /** Renders the view as lines. There are at most `height` lines unless `longer` is set. */
-export function drawn(view: ClusterView, { news = [], height, longer }: DrawOptions): string[] {
+export function renderView(
+  view: ClusterView,
+  { news = [], height, longer }: DrawOptions,
+): string[] {
   const { status, partitions } = view
   // The cluster ID and directory come last, because they never change and long lines are truncated.
   const head = [`${leaderText(view)}; cluster ${status.clusterId} in ${status.directory}`]
-  const lack = lackText(view)
+  const lack = quorumWarning(view)
   if (lack !== undefined) head.push(lack)
   const isKnown = view.controller !== null || partitions.length > 0
   const isMixed = status.nodes.some(({ program = SAMSA }) => program !== SAMSA)
@@ -305,7 +308,7 @@ function leaderText({ controller, partitions }: ClusterView): string {
 }
 
 /** Returns a warning if too few controllers are running for a quorum. */
-function lackText({ status, controller }: ClusterView): string | undefined {
+function quorumWarning({ status, controller }: ClusterView): string | undefined {
   if (controller?.hasOtherVoters === true) return undefined
   const voters = status.nodes.filter(({ votes }) => votes)
   const count = voters.filter(({ state }) => state === 'running').length

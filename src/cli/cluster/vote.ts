@@ -8,22 +8,22 @@ import { type Client, connectClient } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import type { Address, Network } from '../../net/network.ts'
 
-export interface Asking {
+export interface QuorumAccess {
   readonly network: Network
   readonly clock: Clock
   readonly bootstrap: readonly Address[]
   pause(ms: number): Promise<void>
 }
 
-const LOOK_MS = 200
-const PATIENCE_MS = 60_000
+const POLL_INTERVAL_MS = 200
+const TIMEOUT_MS = 60_000
 const UPGRADE = 1
 
 /** Upgrades the cluster to a dynamic quorum. Rejects with StartFailure if the upgrade fails. */
-export async function nameVoters(asking: Asking): Promise<void> {
+export async function enableDynamicQuorum(asking: QuorumAccess): Promise<void> {
   const feature = { feature: 'kraft.version', maxVersionLevel: 1, upgradeType: UPGRADE }
   const reply = await withClient(asking, (client) =>
-    client.send(UpdateFeatures, { timeoutMs: PATIENCE_MS, featureUpdates: [feature] }),
+    client.send(UpdateFeatures, { timeoutMs: TIMEOUT_MS, featureUpdates: [feature] }),
   )
   if (reply.errorCode === errors.NONE) return
   const why = reply.errorMessage ?? errorName(reply.errorCode)
@@ -35,15 +35,15 @@ export async function nameVoters(asking: Asking): Promise<void> {
 }
 
 /** Resolves when the node has become a voter. Rejects with StartFailure on timeout. */
-export async function awaitVote(asking: Asking, node: number): Promise<void> {
+export async function awaitVote(asking: QuorumAccess, node: number): Promise<void> {
   const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
   await withClient(asking, async (client) => {
-    const until = asking.clock.monotonic() + PATIENCE_MS
+    const until = asking.clock.monotonic() + TIMEOUT_MS
     while (asking.clock.monotonic() < until) {
       const reply = await client.send(DescribeQuorum, { topics })
       const voters = reply.topics[0]?.partitions[0]?.currentVoters ?? []
       if (voters.some(({ replicaId }) => replicaId === node)) return
-      await asking.pause(LOOK_MS)
+      await asking.pause(POLL_INTERVAL_MS)
     }
     throw new StartFailure(
       `Node ${node} is running, but has not joined the controller quorum yet.`,
@@ -53,7 +53,7 @@ export async function awaitVote(asking: Asking, node: number): Promise<void> {
 }
 
 async function withClient<Value>(
-  asking: Asking,
+  asking: QuorumAccess,
   use: (client: Client) => Promise<Value>,
 ): Promise<Value> {
   const client = await connectClient({ ...asking, clientId: 'samsa-cluster' })

@@ -13,7 +13,7 @@ type Topics = ClusterMetadata['topics']
  * Returns the reassignments that give each partition `nodes` as its replicas, with the leaders
  * spread evenly.
  */
-export function widening(topics: Topics, nodes: readonly number[]) {
+export function replicationIncreases(topics: Topics, nodes: readonly number[]) {
   return topics
     .map(({ name, partitions }) => ({
       name: name!,
@@ -28,34 +28,39 @@ export function widening(topics: Topics, nodes: readonly number[]) {
 }
 
 /** Whether every partition has at least `copies` in-sync replicas. */
-export function areWhole(topics: Topics, copies: number): boolean {
+export function areFullyReplicated(topics: Topics, copies: number): boolean {
   return topics.every(({ partitions }) =>
     partitions.every(({ isrNodes }) => isrNodes.length >= copies),
   )
 }
 
-const LOOK_MS = 500
+const POLL_INTERVAL_MS = 500
 
 /**
  * Reassigns the partitions and waits until all replicas are in sync. Resolves with the number of
  * reassigned partitions.
  */
-export async function widen(
-  seams: { readonly network: Network; readonly clock: Clock; pause(ms: number): Promise<void> },
+export async function increaseReplication(
+  environment: {
+    readonly network: Network
+    readonly clock: Clock
+    pause(ms: number): Promise<void>
+  },
   bootstrap: readonly Address[],
   nodes: readonly number[],
 ): Promise<number> {
-  const client = await connectClient({ ...seams, bootstrap, clientId: 'samsa-cluster' })
+  const client = await connectClient({ ...environment, bootstrap, clientId: 'samsa-cluster' })
   try {
     const { topics: before } = await client.metadata(null)
-    const topics = widening(before, nodes)
+    const topics = replicationIncreases(before, nodes)
     const reply = await client.send(AlterPartitionReassignments, { topics })
     const refused = reply.responses
       .flatMap(({ partitions }) => partitions)
       .find(({ errorCode }) => errorCode !== errors.NONE)
     const errorCode = refused?.errorCode ?? reply.errorCode
     if (errorCode !== errors.NONE) throw new Error(errorName(errorCode))
-    while (!areWhole((await client.metadata(null)).topics, nodes.length)) await seams.pause(LOOK_MS)
+    while (!areFullyReplicated((await client.metadata(null)).topics, nodes.length))
+      await environment.pause(POLL_INTERVAL_MS)
     return topics.reduce((count, { partitions }) => count + partitions.length, 0)
   } finally {
     await client.close()

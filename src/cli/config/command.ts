@@ -6,7 +6,7 @@ import type { BrokerConfig } from '../../config/load.ts'
 import { type CommandDeclaration, parseArguments } from '../arguments.ts'
 import { CONFIGURATION_OPTIONS, loadConfiguration } from '../shared/configuration.ts'
 import type { CommandContext } from '../context.ts'
-import { asTyped } from '../shared/hints.ts'
+import { withProgramName } from '../shared/hints.ts'
 
 export const configDeclaration = {
   name: 'config',
@@ -32,7 +32,7 @@ export function config(context: CommandContext, words: readonly string[]): numbe
   const { options, operands } = parseArguments(configDeclaration, words)
   const loaded = loadConfiguration(context, operands[0], options)
   for (const warning of loaded.warnings)
-    context.error(`samsa: ${asTyped(warning, context.program)}\n`)
+    context.error(`samsa: ${withProgramName(warning, context.program)}\n`)
   const rows = brokerKeyNames().map((name) => rowOf(loaded, name))
   if (options.json) {
     const listed = options.unused ? rows.filter((row) => !row.used) : rows

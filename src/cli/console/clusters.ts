@@ -6,7 +6,7 @@ import { usageFailure } from '../../config/start-failure.ts'
 import type { RegistryOptions } from '../../addons/registry/serde/index.ts'
 import { type CommandContext, readText } from '../context.ts'
 
-export interface ClusterWishes {
+export interface ClusterOptions {
   readonly 'bootstrap-server': string | undefined
   readonly 'command-config': string | undefined
   readonly cluster: readonly string[]
@@ -39,8 +39,8 @@ const OF_REGISTRY = 'schema.registry.'
 const USER = 'basic.auth.user.info'
 
 /** Returns the clusters that the options name. Throws StartFailure. */
-export function clustersOf(context: CommandContext, wishes: ClusterWishes): NamedCluster[] {
-  const { 'bootstrap-server': servers, 'command-config': file, cluster, logs } = wishes
+export function clustersOf(context: CommandContext, options: ClusterOptions): NamedCluster[] {
+  const { 'bootstrap-server': servers, 'command-config': file, cluster, logs } = options
   const named = cluster.map((word) => namedBy(context, word))
   const hasOwn = named.length === 0 || servers !== undefined
   if (!hasOwn && (file !== undefined || logs.length > 0)) {
@@ -57,11 +57,11 @@ export function clustersOf(context: CommandContext, wishes: ClusterWishes): Name
     throw usageFailure(
       `The cluster name ${twice.name} is used twice. Give each cluster its own name.`,
     )
-  const registries = registriesOf(wishes['schema-registry'], all)
+  const registries = registriesOf(options['schema-registry'], all)
   return all.map((one) => ({
     ...one,
     registry: registries.get(one.name) ?? one.registry,
-    isReadOnly: one.isReadOnly || wishes['read-only'],
+    isReadOnly: one.isReadOnly || options['read-only'],
   }))
 }
 

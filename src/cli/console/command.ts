@@ -17,7 +17,7 @@ import {
   searchInThread,
 } from '../../addons/console/index.ts'
 import { type CommandDeclaration, parseArguments } from '../arguments.ts'
-import { Asker, type AskNodes } from '../process/asking.ts'
+import { IpcClient, type AskNodes } from '../process/asking.ts'
 import { builtFiles } from '../shared/built-files.ts'
 import { portNumber } from '../shared/configuration.ts'
 import { bootstrapOf, CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
@@ -29,7 +29,7 @@ import {
   PAGE_TOKEN,
 } from './process.ts'
 import { clustersOf, type NamedCluster, registryOf } from './clusters.ts'
-import { listenNear } from './port.ts'
+import { listenOnFreePort } from './port.ts'
 import type { CommandContext } from '../context.ts'
 import { bracketed, DEFAULT_ADDRESS, produceHello, shellWord } from '../shared/hints.ts'
 import type { Address } from '../../net/network.ts'
@@ -109,7 +109,7 @@ export async function runConsole(
   })
   if (isHanded) await serveHanded(server)
   else {
-    const address = await listenNear(server, '127.0.0.1', port)
+    const address = await listenOnFreePort(server, '127.0.0.1', port)
     context.out(`console  http://localhost:${address}\n`)
     await context.stopSignal()
   }
@@ -166,8 +166,8 @@ function firstRecord(program: string, bootstrap: readonly Address[], login?: str
  * Returns a function that queries the parent process, which is a broker or the cluster launcher.
  */
 function askParent(): AskNodes {
-  const asker = new Asker((message) => process.send?.(message))
-  process.on('message', (message) => asker.heard(message))
+  const asker = new IpcClient((message) => process.send?.(message))
+  process.on('message', (message) => asker.onMessage(message))
   return async (question) => ((await asker.ask(question)) as Awaited<ReturnType<AskNodes>>) ?? []
 }
 

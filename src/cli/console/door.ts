@@ -4,14 +4,14 @@
 import { createServer } from 'node:net'
 import type { AskNodes } from '../process/asking.ts'
 import type { ConsoleProcess } from './process.ts'
-import { listenNear } from './port.ts'
+import { listenOnFreePort } from './port.ts'
 
-export interface ConsoleDoor {
+export interface ConsolePort {
   readonly port: number
   close(): void
 }
 
-export interface DoorOptions {
+export interface ConsolePortOptions {
   readonly host: string
   /** The port to listen on. By default, the first free port from 8092 on is used. */
   readonly port: number | undefined
@@ -29,16 +29,16 @@ export interface DoorOptions {
  * The limit on connections that the console process has not taken over yet. Each holds one of the
  * broker's file descriptors.
  */
-const MOST_WAITING = 256
+const MAX_PENDING_CONNECTIONS = 256
 
 /**
  * Opens the console's port. `start` spawns the process that serves the connections. Rejects with
  * StartFailure.
  */
-export async function openConsoleDoor(
-  options: DoorOptions,
+export async function openConsolePort(
+  options: ConsolePortOptions,
   start = startProcess,
-): Promise<ConsoleDoor> {
+): Promise<ConsolePort> {
   let serving: Promise<ConsoleProcess> | undefined
   const server = createServer({ pauseOnConnect: true }, (socket) => {
     socket.on('error', () => undefined)
@@ -50,8 +50,8 @@ export async function openConsoleDoor(
     }
     void serving.then((child) => child.take(socket))
   })
-  server.maxConnections = MOST_WAITING
-  const port = await listenNear(server, options.host, options.port)
+  server.maxConnections = MAX_PENDING_CONNECTIONS
+  const port = await listenOnFreePort(server, options.host, options.port)
   // Any later error is a failed accept, such as too many open files, and must not crash the broker.
   server.on('error', () => undefined)
   // The console's port must not keep the broker process alive.
@@ -65,6 +65,9 @@ export async function openConsoleDoor(
   }
 }
 
-async function startProcess(options: DoorOptions, ended: () => void): Promise<ConsoleProcess> {
+async function startProcess(
+  options: ConsolePortOptions,
+  ended: () => void,
+): Promise<ConsoleProcess> {
   return (await import('./process.ts')).startConsole(options, ended)
 }

@@ -4,13 +4,13 @@ import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 
 /** The default port, chosen to resemble Kafka's 9092. */
 export const CONSOLE_PORT = 8092
-const MOST_TRIES = 100
+const MAX_PORT_ATTEMPTS = 100
 
 /**
  * Listens on `port`, or on the first free port if it is undefined, and returns the port. Rejects
  * with StartFailure.
  */
-export async function listenNear(
+export async function listenOnFreePort(
   server: Server,
   host: string,
   port: number | undefined,
@@ -21,7 +21,7 @@ export async function listenNear(
       return await listen(server, host, wanted)
     } catch (error) {
       const { code } = error as { readonly code?: string }
-      if (port === undefined && code === 'EADDRINUSE' && tries < MOST_TRIES) continue
+      if (port === undefined && code === 'EADDRINUSE' && tries < MAX_PORT_ATTEMPTS) continue
       const why = code === 'EADDRINUSE' ? 'it is already in use' : String(code ?? error)
       throw new StartFailure(`Cannot open the console on port ${wanted}: ${why}.`, EXIT_FAILURE)
     }

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import process from 'node:process'
 import { answerTo } from '../process/asking.ts'
-import type { DoorOptions } from './door.ts'
+import type { ConsolePortOptions } from './door.ts'
 
 /** The environment variable that tells a console to receive its connections from its parent. */
 export const HANDED_SOCKETS = 'CONSOLE_GETS_SOCKETS'
@@ -30,7 +30,7 @@ export interface ConsoleProcess {
 }
 
 /** Spawns the console process. `ended` is called when it no longer accepts connections. */
-export function startConsole(options: DoorOptions, ended: () => void): ConsoleProcess {
+export function startConsole(options: ConsolePortOptions, ended: () => void): ConsoleProcess {
   const { bootstrap, askNodes, token, registry } = options
   const words = ['console', '-b', bootstrap]
   if (registry !== undefined) words.push('--schema-registry', registry)

@@ -4,7 +4,7 @@ import { ownValue } from '../../../base/own-value.ts'
 import { nameAndVersion } from '../version.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import type { CommandContext } from '../context.ts'
-import { asTyped, moreBrokers } from '../shared/hints.ts'
+import { withProgramName, replicationFactorHint } from '../shared/hints.ts'
 import {
   parseToolOptions,
   type ToolDeclaration,
@@ -185,8 +185,8 @@ export async function runKafkaTool(
     if (error.isOutput) context.out(`${error.message}\n`)
     else context.error(`${error.message}\nRun ${declaration.name}.sh --help to list the options.\n`)
     if (error.message.startsWith('zookeeper ')) context.error(INSTEAD_OF_ZOOKEEPER)
-    const hint = moreBrokers(error.message)
-    if (hint !== undefined) context.error(`${asTyped(hint, context.program)}\n`)
+    const hint = replicationFactorHint(error.message)
+    if (hint !== undefined) context.error(`${withProgramName(hint, context.program)}\n`)
     return 1
   }
 }

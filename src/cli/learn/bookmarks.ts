@@ -9,7 +9,7 @@ import { NO_BOOKMARKS, readBookmarks } from '../../addons/lab/bookmarks.ts'
 import { endResponse, readBody } from '../../net/http-messages.ts'
 import type { CommandContext } from '../context.ts'
 
-const MOST_BOOKMARK_BYTES = 64 * 1024
+const MAX_BOOKMARK_BYTES = 64 * 1024
 /**
  * The allowed Host headers. This guards against DNS rebinding, where another site points its name
  * at this machine.
@@ -62,5 +62,5 @@ export function serveBookmarks(
       response.writeHead(204).end()
     })
   }
-  void readBody(request, response, MOST_BOOKMARK_BYTES).then(save, () => response.destroy())
+  void readBody(request, response, MAX_BOOKMARK_BYTES).then(save, () => response.destroy())
 }

@@ -12,10 +12,10 @@ import { httpServer } from '../../net/http-server.ts'
 import { type CommandDeclaration, parseArguments } from '../arguments.ts'
 import { builtFiles } from '../shared/built-files.ts'
 import { portNumber } from '../shared/configuration.ts'
-import { listenNear } from '../console/port.ts'
+import { listenOnFreePort } from '../console/port.ts'
 import { type CommandContext, readText } from '../context.ts'
 import { browserOpener } from '../platform/spawn.ts'
-import { asTyped } from '../shared/hints.ts'
+import { withProgramName } from '../shared/hints.ts'
 import { bookmarksFile, serveBookmarks } from './bookmarks.ts'
 import { withOwnFiles } from './library.ts'
 
@@ -60,7 +60,7 @@ export async function learn(context: CommandContext, words: readonly string[]): 
   const bookmarks = bookmarksFile(context)
   // Rewrite the commands in the lessons to match how this program was invoked.
   const files = library.files.map(({ name, text }) => {
-    return { name, text: asTyped(text, context.program) }
+    return { name, text: withProgramName(text, context.program) }
   })
   const served = { ...library, files, keepsBookmarks: bookmarks !== undefined }
   const server = httpServer(context, (request, response) => {
@@ -73,7 +73,7 @@ export async function learn(context: CommandContext, words: readonly string[]): 
     if (type === undefined || content === undefined) response.writeHead(404).end()
     else response.writeHead(200, { 'content-type': type, 'cache-control': 'no-cache' }).end(content)
   })
-  const address = `http://localhost:${await listenNear(server, '127.0.0.1', port)}`
+  const address = `http://localhost:${await listenOnFreePort(server, '127.0.0.1', port)}`
   context.out(`lab  ${address}\n`)
   if (!options['no-open'] && context.isInteractive === true) openBrowser(address)
   await context.stopSignal()

@@ -31,7 +31,7 @@ export function withOwnFiles(
   const books = named.filter(({ text }) => text.startsWith('language: '))
   const lessons = named.filter((file) => !books.includes(file))
   const beside = lessons
-    .flatMap((file) => filesBeside(context, file))
+    .flatMap((file) => translationFiles(context, file))
     .filter((file) => named.every((one) => one.path !== file))
     .map(read)
     .filter((file) => isTranslation(file, lessons))
@@ -54,7 +54,7 @@ export function withOwnFiles(
 }
 
 /** Returns the translations next to a lesson, such as mine.de.md and mine.fr.md for mine.md. */
-function filesBeside({ fs }: CommandContext, file: OwnFile): string[] {
+function translationFiles({ fs }: CommandContext, file: OwnFile): string[] {
   const folder = path.dirname(file.path)
   try {
     return fs

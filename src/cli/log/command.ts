@@ -6,7 +6,7 @@ import { type Arguments, type CommandDeclaration, parseArguments } from '../argu
 import type { CommandContext } from '../context.ts'
 import { dump } from './dump.ts'
 import { printIndex } from './indexes.ts'
-import { type Place, placeOf } from './place.ts'
+import { type LogPath, resolveLogPath } from './place.ts'
 import { repair } from './repair.ts'
 import { verify } from './verify.ts'
 import { usageFailure } from '../../config/start-failure.ts'
@@ -59,7 +59,7 @@ export type LogOptions = Arguments<typeof logDeclaration>['options']
 
 export interface LogRequest {
   readonly context: CommandContext
-  readonly place: Place
+  readonly place: LogPath
   readonly options: LogOptions
   /** Whether a running broker has the directory open. */
   readonly isLive: boolean
@@ -89,7 +89,7 @@ export async function log(context: CommandContext, words: readonly string[]): Pr
   const partition = numberOf('--partition', options.partition)
   if (options.cut && action !== 'repair')
     throw usageFailure("Option --cut applies only to 'samsa log repair'.")
-  const place = placeOf(context.fs, path, { topic: options.topic, partition })
+  const place = resolveLogPath(context.fs, path, { topic: options.topic, partition })
   const isLive = await isHeld(context, place.dataDirectory)
   if (isLive) {
     context.error(

@@ -26,7 +26,7 @@ import { int16At, int32At } from '../../../protocol/records/int.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
 
 /** A decoded record and the name of its type. */
-export interface Said {
+export interface DecodedContent {
   readonly name: string
   /** The schema version, if the type has one. */
   readonly version?: number
@@ -47,7 +47,10 @@ export const METADATA_TOPIC = '__cluster_metadata'
  * Decodes a record of an internal topic. Returns undefined for other topics, and the type
  * 'unreadable' for malformed bytes.
  */
-export function said(topic: string | undefined, record: DecodedRecord): Said | undefined {
+export function decodeContent(
+  topic: string | undefined,
+  record: DecodedRecord,
+): DecodedContent | undefined {
   if (topic === undefined) return undefined
   const table = ownValue(TABLES, topic)
   if (table === undefined && topic !== METADATA_TOPIC) return undefined
@@ -60,7 +63,7 @@ export function said(topic: string | undefined, record: DecodedRecord): Said | u
 }
 
 /** Decodes the record of a control batch. */
-export function saidByControl({ key, value }: DecodedRecord): Said {
+export function decodeControlRecord({ key, value }: DecodedRecord): DecodedContent {
   const type = key === null || key.length < 4 ? -1 : int16At(key, 2)
   const bytes = value ?? new Uint8Array(0)
   if (type === CONTROL_TYPES.abort || type === CONTROL_TYPES.commit) {
@@ -86,12 +89,12 @@ const CONTROL_MESSAGES: ReadonlyMap<number, Message> = new Map<number, Message>(
   [CONTROL_TYPES.kraftVoters, control.VotersRecord],
 ])
 
-function metadata({ value }: DecodedRecord): Said {
+function metadata({ value }: DecodedRecord): DecodedContent {
   if (value === null) return { name: 'no value', value: null }
   return decodeMetadata(metadataRecords, value)
 }
 
-function coordinator(table: CoordinatorRecords, { key, value }: DecodedRecord): Said {
+function coordinator(table: CoordinatorRecords, { key, value }: DecodedRecord): DecodedContent {
   if (key === null) return { name: 'no key', value }
   const decoded = decodeRecord(table, key, value)
   if (!('key' in decoded)) return { name: `unknown type ${decoded.type}`, value }

@@ -7,7 +7,7 @@ import { join, nameOf, parentOf } from '../../../storage/fs/path.ts'
 import { BatchWalk } from '../../../storage/inspect/batch-walk.ts'
 import { partitionFiles } from '../../../storage/inspect/partition-files.ts'
 import * as names from '../../../storage/segment/segment-file.ts'
-import { METADATA_TOPIC, said, saidByControl } from './decoded-record.ts'
+import { METADATA_TOPIC, decodeContent, decodeControlRecord } from './decoded-record.ts'
 import type { LogRequest } from './command.ts'
 import { dumpOther } from './others.ts'
 import { overview } from './overview.ts'
@@ -15,7 +15,7 @@ import { directoriesOf, topicOf } from './place.ts'
 import { LinePrinter, json, jsonBytes, rangeOf, right, shownBytes, size } from './print.ts'
 import { timeOf } from './time.ts'
 
-const MOST_DECOMPRESSED_BYTES = 256 * 1024 * 1024
+const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
 export async function dump(request: LogRequest): Promise<number> {
   const { place, context, max } = request
@@ -100,7 +100,8 @@ class BatchDump {
 
   #batch(batch: BatchView, position: number): void {
     const records = this.#recordsOf(batch)
-    const marker = batch.isControl && records.length > 0 ? saidByControl(records[0]!) : undefined
+    const marker =
+      batch.isControl && records.length > 0 ? decodeControlRecord(records[0]!) : undefined
     const { path } = this.#file
     if (!this.#options.json) this.#printer.line(batchLine(batch, position, marker?.name))
     else this.#printer.line(json(batchObject(batch, { file: path, position })))
@@ -120,7 +121,7 @@ class BatchDump {
   #recordsOf(batch: BatchView): readonly DecodedRecord[] {
     if (!this.#options.records && !batch.isControl) return []
     const bytes = batch.buffer.subarray(batch.start, batch.end)
-    const records = decodeRecords(bytes, this.#codecs, MOST_DECOMPRESSED_BYTES)
+    const records = decodeRecords(bytes, this.#codecs, MAX_DECOMPRESSED_BYTES)
     if (Array.isArray(records)) return records
     this.#hasDamage = true
     this.#printer.plain(`  DAMAGE in the batch at offset ${batch.baseOffset}: ${records.reason}`)
@@ -130,7 +131,9 @@ class BatchDump {
   #recordLine(batch: BatchView, record: DecodedRecord): string {
     const { offset, timestamp, key, value, headers } = record
     const place = `      | ${right(offset, 8)}  ${timeOf(timestamp)}`
-    const meaning = batch.isControl ? saidByControl(record) : said(this.#file.topic, record)
+    const meaning = batch.isControl
+      ? decodeControlRecord(record)
+      : decodeContent(this.#file.topic, record)
     if (meaning !== undefined) {
       const version = (meaning.version ?? -1) < 0 ? '' : ` v${meaning.version}`
       const of = meaning.key === undefined ? '' : ` ${json(meaning.key)} =`
@@ -142,7 +145,9 @@ class BatchDump {
 
   #recordJson(batch: BatchView, record: DecodedRecord): string {
     const { offset, timestamp, sequence, key, value, headers } = record
-    const decoded = batch.isControl ? saidByControl(record) : said(this.#file.topic, record)
+    const decoded = batch.isControl
+      ? decodeControlRecord(record)
+      : decodeContent(this.#file.topic, record)
     return json({
       kind: 'record',
       offset,

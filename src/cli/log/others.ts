@@ -15,7 +15,7 @@ import { type LinePrinter, json, right } from './print.ts'
 import { timeOf } from './time.ts'
 
 /** The files handled here are small. A larger file does not belong in a log directory. */
-const MOST_TEXT_BYTES = 16 * 1024 * 1024
+const MAX_TEXT_BYTES = 16 * 1024 * 1024
 
 export async function dumpOther(
   request: LogRequest,
@@ -34,7 +34,7 @@ export async function dumpOther(
 }
 
 function contentOf(fs: FileSystem, path: string): Buffer {
-  if ((fs.stat(path)?.size ?? 0) > MOST_TEXT_BYTES) {
+  if ((fs.stat(path)?.size ?? 0) > MAX_TEXT_BYTES) {
     throw usageFailure(`Cannot dump ${path}: it is too large to be a snapshot or checkpoint file.`)
   }
   const bytes = readFile(fs, path)

@@ -9,7 +9,7 @@ import { isSystemErrorCode } from '../../../storage/inspect/finding.ts'
 import { isDataDirectory } from '../../../storage/inspect/verify.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 
-export interface Place {
+export interface LogPath {
   readonly kind: 'data directory' | 'partition' | 'file'
   readonly path: string
   /** The data directory, inferred from the path. */
@@ -29,13 +29,13 @@ export interface Choice {
  * Determines what the path refers to. Throws StartFailure if it is missing, unreadable or holds no
  * logs.
  */
-export function placeOf(fs: FileSystem, given: string, choice: Choice): Place {
+export function resolveLogPath(fs: FileSystem, given: string, choice: Choice): LogPath {
   const path = withoutTrailingSeparators(given)
   const isChosen = choice.topic !== undefined || choice.partition !== undefined
   try {
     const found = fs.stat(path)
     if (found === undefined) throw usageFailure(`${path} does not exist.`)
-    if (found.kind === 'directory') refuseWithoutLogs(fs, path)
+    if (found.kind === 'directory') rejectIfNoLogs(fs, path)
     const isData = found.kind === 'directory' && isDataDirectory(fs, path)
     if (isChosen && !isData) {
       throw usageFailure(
@@ -59,7 +59,7 @@ export function placeOf(fs: FileSystem, given: string, choice: Choice): Place {
  * Rejects a directory without logs, which would otherwise pass verification. Its name is not enough
  * to decide, because `disk-1` also looks like a partition.
  */
-function refuseWithoutLogs(fs: FileSystem, path: string): void {
+function rejectIfNoLogs(fs: FileSystem, path: string): void {
   const names = fs.readdir(path)
   if (names.includes(META_PROPERTIES)) return
   const inside = names
@@ -90,7 +90,7 @@ function hasMetaProperties(fs: FileSystem, path: string): boolean {
 }
 
 /** Returns the directories of the selected partitions, or an empty list if the path is a file. */
-export function directoriesOf({ kind, path, partitions }: Place): string[] {
+export function directoriesOf({ kind, path, partitions }: LogPath): string[] {
   return kind === 'partition' ? [path] : partitions.map((name) => join(path, name))
 }
 
@@ -101,7 +101,7 @@ export function topicOf(directory: string): string | undefined {
   return parsePartitionDirectory(nameOf(directory))?.topic
 }
 
-function partOf(path: string, kind: 'partition' | 'file'): Place {
+function partOf(path: string, kind: 'partition' | 'file'): LogPath {
   const parent = parentOf(path)
   const isInPartition = kind === 'file' && topicOf(parent) !== undefined
   const dataDirectory = isInPartition ? parentOf(parent) : parent

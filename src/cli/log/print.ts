@@ -4,7 +4,7 @@ import { isBytes } from '../../../base/built-in-types.ts'
 import type { CommandContext } from '../context.ts'
 
 const CHUNK_CHARACTERS = 64 * 1024
-const LONGEST_TEXT = 200
+const MAX_TEXT_LENGTH = 200
 
 export class LinePrinter {
   readonly #context: CommandContext
@@ -60,8 +60,8 @@ export function shownBytes(bytes: Uint8Array | null): string {
   const text = buffer.toString('utf8')
   const isText = Buffer.from(text).equals(buffer)
   const shown = isText ? JSON.stringify(text) : `0x${buffer.toString('hex')}`
-  if (shown.length <= LONGEST_TEXT) return shown
-  return `${shown.slice(0, LONGEST_TEXT)}... (${bytes.length} bytes)`
+  if (shown.length <= MAX_TEXT_LENGTH) return shown
+  return `${shown.slice(0, MAX_TEXT_LENGTH)}... (${bytes.length} bytes)`
 }
 
 /** Returns the bytes as text if they are valid UTF-8, and as { base64 } otherwise. */

@@ -44,7 +44,9 @@ export async function repair(request: LogRequest): Promise<number> {
       damaged++
       if (options.cut) cut(request, directory)
       const row = { partition: nameOf(directory), ...loss, cut: options.cut }
-      printer.line(options.json ? json(row) : `${nameOf(directory)}: ${inWords(loss, options.cut)}`)
+      printer.line(
+        options.json ? json(row) : `${nameOf(directory)}: ${describeLoss(loss, options.cut)}`,
+      )
       await printer.flush()
     }
     if (!options.json) printer.plain(conclusion(request, damaged))
@@ -63,7 +65,7 @@ async function locked({ context, place }: LogRequest): Promise<DirectoryLock> {
   )
 }
 
-function inWords(loss: Loss, isCut: boolean): string {
+function describeLoss(loss: Loss, isCut: boolean): string {
   const { file, position, why, endOffset, lostBytes, lostEnd, readableRecords } = loss
   const [is, goes] = isCut ? ['was', 'were'] : ['would be', 'would be']
   const first = lostEnd > endOffset ? `offset ${endOffset}` : 'offsets unknown'

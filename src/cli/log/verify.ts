@@ -14,7 +14,7 @@ import { usageFailure } from '../../config/start-failure.ts'
 import type { LogRequest } from './command.ts'
 import { LinePrinter, grouped, json, plural, size } from './print.ts'
 
-const MOST_DECOMPRESSED_BYTES = 256 * 1024 * 1024
+const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
 export async function verify(request: LogRequest): Promise<number> {
   const { context, options } = request
@@ -26,7 +26,7 @@ export async function verify(request: LogRequest): Promise<number> {
   }
   const began = context.clock.monotonic()
   const printer = new LinePrinter(context)
-  const sum = new Sum()
+  const sum = new VerifySummary()
   for (const part of partsOf(request)) {
     if (part.verdict !== undefined) sum.partition(part.verdict)
     for (const finding of part.findings) {
@@ -51,7 +51,7 @@ interface Found {
 
 function* partsOf(request: LogRequest): Generator<Found> {
   const { context, place, options, isLive } = request
-  const deep = { codecs: new Codecs(), maxDecompressedBytes: MOST_DECOMPRESSED_BYTES }
+  const deep = { codecs: new Codecs(), maxDecompressedBytes: MAX_DECOMPRESSED_BYTES }
   const checks: PartitionOptions = { isLive, ...(options.deep ? { deep } : {}) }
   if (place.kind === 'partition') {
     const isClean = context.fs.stat(join(place.dataDirectory, CLEAN_SHUTDOWN)) !== undefined
@@ -79,7 +79,7 @@ function printFinding(printer: LinePrinter, { place }: LogRequest, finding: Find
 }
 
 /** Accumulates the totals and the advice for the summary. */
-class Sum {
+class VerifySummary {
   readonly #counts = { error: 0, warning: 0, note: 0 }
   readonly #remedies = new Set<Remedy>()
   readonly #totals = { partitions: 0, segments: 0, batches: 0, records: 0, bytes: 0 }

@@ -14,11 +14,11 @@ import { createLogger, type Logger } from '../../../base/logger.ts'
 import { parseArguments } from '../arguments.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { loadConfiguration } from '../shared/configuration.ts'
-import { asSentence, bootstrapOf } from '../shared/connection.ts'
-import type { ConsoleDoor } from '../console/door.ts'
+import { toStartFailure, bootstrapOf } from '../shared/connection.ts'
+import type { ConsolePort } from '../console/door.ts'
 import type { CommandContext } from '../context.ts'
 import { localAddress, shellWord } from '../shared/hints.ts'
-import { type MirrorArguments, mirrorDeclaration, wishesOf } from './options.ts'
+import { type MirrorArguments, mirrorDeclaration, mirrorSettingsOf } from './options.ts'
 import { ProgressLines } from './progress.ts'
 import { type OwnBroker, ownBroker } from '../start/own-broker.ts'
 import { portToken } from '../shared/port-token.ts'
@@ -57,7 +57,7 @@ export async function mirror(
     )
   }
   const bootstrap = bootstrapOf(options.from, '--from')
-  const wishes = wishesOf(options)
+  const wishes = mirrorSettingsOf(options)
   const config = configurationOf(context, options)
   const memory = new MirrorMemory(context.fs, options.memory ? undefined : config.metadataDirectory)
   const { clock } = context
@@ -73,7 +73,7 @@ export async function mirror(
   } catch (error) {
     if (error instanceof LogFailure)
       throw new StartFailure(`${error.message}.`, EXIT_FAILURE, error)
-    throw asSentence(error, bootstrap, 'Check the address in --from')
+    throw toStartFailure(error, bootstrap, 'Check the address in --from')
   } finally {
     clearInterval(awake)
     await source?.close()
@@ -124,7 +124,7 @@ async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string)
   })
   const target = made!
   let local: Client | undefined
-  let console: ConsoleDoor | undefined
+  let console: ConsolePort | undefined
   try {
     await claim(run, target, clusterId)
     const bootstrap = [forClients(config, broker)]

@@ -99,7 +99,7 @@ const SIZE = { units: new Map(Object.entries(BYTES_OF)), examples: '500KB, 100MB
 /**
  * Validates the options and returns the mirror's settings. Throws StartFailure with exit code 2.
  */
-export function wishesOf(options: MirrorArguments): MirrorWishes {
+export function mirrorSettingsOf(options: MirrorArguments): MirrorWishes {
   if (options['no-groups'] && options.group.length > 0) {
     throw usageFailure('--group and --no-groups cannot be used together.')
   }

@@ -27,7 +27,7 @@ export class ProgressLines {
   progressed(progress: Progress): void {
     const { records, bytes, lag, hasArrived } = progress
     const now = this.#clock.monotonic()
-    this.#tellOfWaiting(progress, now)
+    this.#reportStall(progress, now)
     const last = this.#last
     const isDue = now - last.at >= (hasArrived ? FOLLOWING_MS : COPYING_MS) && bytes > last.bytes
     if (hasArrived && !last.hasArrived) this.sum('Caught up', progress)
@@ -47,7 +47,7 @@ export class ProgressLines {
     this.#say(event, [...counts, plural(groups, 'group')].join(', '), progress)
   }
 
-  #tellOfWaiting({ waitsFor }: Progress, now: number): void {
+  #reportStall({ waitsFor }: Progress, now: number): void {
     if (waitsFor === undefined) {
       if (this.#waiting?.isTold === true) this.#log.info('Mirroring resumed')
       this.#waiting = undefined

@@ -2,12 +2,12 @@
 // queries the broker that started it, and the cluster launcher queries its nodes.
 import type { Question, Reports } from '../../telemetry/report.ts'
 
-interface Asking {
+interface IpcRequest {
   readonly ask: number
   readonly question: Question
 }
 
-interface Answering {
+interface IpcResponse {
   readonly answered: number
   readonly answer: unknown
 }
@@ -18,9 +18,9 @@ export type Report = Reports[keyof Reports]
 export type AskNodes = (question: Question) => Promise<readonly Report[]>
 
 /** A timeout is needed, because a paused node never responds. */
-const PATIENCE_MS = 3000
+const TIMEOUT_MS = 3000
 
-export class Asker {
+export class IpcClient {
   readonly #send: (message: object) => void
   readonly #waiting = new Map<number, (answer: unknown) => void>()
   #next = 0
@@ -33,22 +33,22 @@ export class Asker {
   ask(question: Question): Promise<unknown> {
     const ask = this.#next++
     return new Promise((resolve) => {
-      const late = setTimeout(() => settle(undefined), PATIENCE_MS)
+      const late = setTimeout(() => settle(undefined), TIMEOUT_MS)
       const settle = (answer: unknown): void => {
         clearTimeout(late)
         this.#waiting.delete(ask)
         resolve(answer)
       }
       this.#waiting.set(ask, settle)
-      const message: Asking = { ask, question }
+      const message: IpcRequest = { ask, question }
       this.#send(message)
     })
   }
 
   /** Call this for every incoming message. Messages that are not responses are ignored. */
-  heard(message: unknown): void {
+  onMessage(message: unknown): void {
     if (typeof message !== 'object' || message === null || !('answered' in message)) return
-    const { answered, answer } = message as Answering
+    const { answered, answer } = message as IpcResponse
     this.#waiting.get(answered)?.(answer)
   }
 }
@@ -60,9 +60,9 @@ export async function answerTo(
   send: (message: object) => void,
 ): Promise<void> {
   if (typeof message !== 'object' || message === null || !('ask' in message)) return
-  const { ask, question } = message as Asking
+  const { ask, question } = message as IpcRequest
   // A failed query must not crash the broker.
   const answer = await answers(question).catch(() => undefined)
-  const reply: Answering = { answered: ask, answer }
+  const reply: IpcResponse = { answered: ask, answer }
   send(reply)
 }

@@ -10,7 +10,7 @@ export interface Machine {
   /** Resolves a path against the working directory. */
   absolute(path: string): string
   /** Writes a file that only its owner can read. */
-  keepSecret(path: string, text: string): void
+  writePrivateFile(path: string, text: string): void
   /** Creates a temporary directory that only its owner can access. */
   temporary(): { readonly path: string; remove(): void }
 }
@@ -26,7 +26,7 @@ export function thisMachine(): Machine {
       return [...new Set(['localhost', hostname(), ...addresses.sort()])]
     },
     absolute: (name) => path.resolve(name),
-    keepSecret(name, text) {
+    writePrivateFile(name, text) {
       const temporary = `${name}.tmp`
       writeFileSync(temporary, text, { mode: 0o600 })
       renameSync(temporary, name)

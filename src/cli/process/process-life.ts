@@ -38,10 +38,10 @@ export function outliveTerminal(): void {
 }
 
 /** The environment variable that marks a node of `samsa cluster`, which exits with its launcher. */
-export const OF_CLUSTER = 'NODE_OF_CLUSTER'
+export const CLUSTER_NODE_VARIABLE = 'NODE_OF_CLUSTER'
 
 /** The value of stopSignal() when the whole cluster is stopping. */
-export const WITH_CLUSTER = 'cluster shutdown'
+export const CLUSTER_SHUTDOWN = 'cluster shutdown'
 
 /** The IPC message with which a node tells the launcher that it is ready. */
 export const READY = 'ready'
@@ -50,8 +50,8 @@ export const READY = 'ready'
  * Notifies the launcher, if there is one, that this node is ready. `answers` handles the launcher's
  * queries.
  */
-export function tellLauncher(answers?: (question: Question) => Promise<unknown>): void {
-  if (process.env[OF_CLUSTER] === undefined) return
+export function notifyLauncher(answers?: (question: Question) => Promise<unknown>): void {
+  if (process.env[CLUSTER_NODE_VARIABLE] === undefined) return
   if (answers !== undefined) {
     process.on('message', (message) => {
       void answerTo(message, answers, (answer) => process.send?.(answer))
@@ -70,11 +70,11 @@ export function stopSignal(): Promise<string> {
     for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => resolve(signal))
     if (isOfTerminal()) process.on('SIGHUP', () => resolve('SIGHUP'))
     if (isChildOfNpm()) whenParentIsGone(() => resolve('npm exited'))
-    if (process.env[OF_CLUSTER] !== undefined) {
-      process.once('disconnect', () => resolve(WITH_CLUSTER))
+    if (process.env[CLUSTER_NODE_VARIABLE] !== undefined) {
+      process.once('disconnect', () => resolve(CLUSTER_SHUTDOWN))
       // The IPC channel must not keep the process alive after a failed start.
       process.channel?.unref()
-      if (!process.connected) resolve(WITH_CLUSTER)
+      if (!process.connected) resolve(CLUSTER_SHUTDOWN)
     }
   })
 }

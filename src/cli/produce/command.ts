@@ -95,8 +95,8 @@ export async function produce(context: CommandContext, words: readonly string[])
  * How long to retry while a broker is unavailable. This is the default of Kafka's
  * delivery.timeout.ms.
  */
-const PATIENCE_MS = 120_000
-const MOST_NAMED_LINES = 10
+const DELIVERY_TIMEOUT_MS = 120_000
+const MAX_REPORTED_LINES = 10
 
 class Sender {
   /** The number of lines that the broker rejected or that do not match their schema. */
@@ -107,7 +107,7 @@ class Sender {
   readonly #producer: Producer
   #sent = 0
   #line = 0
-  #patience: Alarm | undefined
+  #deliveryTimer: Alarm | undefined
   /** The fatal error, and the first line that was not sent because of it. */
   #failure: Error | undefined
   #lostFrom = Infinity
@@ -121,7 +121,7 @@ class Sender {
     this.#context = context
     this.#client = client
     this.#topic = topic
-    const trouble = (error: Error | null): void => this.#troubled(error)
+    const trouble = (error: Error | null): void => this.#onRetriableError(error)
     this.#producer = new Producer({ client, ...sending, trouble })
   }
 
@@ -138,7 +138,7 @@ class Sender {
           continue
         }
         this.#producer.send(this.#topic, record, (error) => {
-          this.#told(line, error)
+          this.#onResult(line, error)
           if (--left === 0) resolve()
         })
       }
@@ -147,17 +147,19 @@ class Sender {
   }
 
   finish(): void {
-    this.#patience?.cancel()
+    this.#deliveryTimer?.cancel()
     this.#producer.close()
     const { refused } = this
     const more =
-      refused > MOST_NAMED_LINES ? `${refused - MOST_NAMED_LINES} more lines were rejected; ` : ''
+      refused > MAX_REPORTED_LINES
+        ? `${refused - MAX_REPORTED_LINES} more lines were rejected; `
+        : ''
     const records = this.#sent === 1 ? 'record' : 'records'
     const lost = this.#failure && `; line ${this.#lostFrom} is the first that was not sent`
     this.#context.error(`${more}${this.#sent} ${records} sent to ${this.#topic}${lost ?? ''}\n`)
   }
 
-  #told(line: number, error: Error | null): void {
+  #onResult(line: number, error: Error | null): void {
     if (error === null) this.#sent++
     else if (!isOfOneRecord(error)) {
       this.#failure ??= error
@@ -166,19 +168,19 @@ class Sender {
   }
 
   #refuse(line: number, error: Error): void {
-    if (++this.refused > MOST_NAMED_LINES) return
+    if (++this.refused > MAX_REPORTED_LINES) return
     this.#context.error(`samsa: line ${line} was not sent: ${error.message}\n`)
   }
 
-  #troubled(error: Error | null): void {
+  #onRetriableError(error: Error | null): void {
     if (error === null) {
-      this.#patience?.cancel()
-      this.#patience = undefined
+      this.#deliveryTimer?.cancel()
+      this.#deliveryTimer = undefined
       return
     }
     if (hasCode(error, errors.THROTTLING_QUOTA_EXCEEDED)) {
       // The broker has announced the throttle time, so this wait does not count toward the timeout.
-      this.#troubled(null)
+      this.#onRetriableError(null)
       this.#context.error(`samsa: ${error.message}; waiting\n`)
       return
     }
@@ -186,10 +188,12 @@ class Sender {
     // misconfigured, so keep retrying.
     const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
     if (isUnreachable && !this.#client.hasReachedAdvertised) this.#giveUp(error)
-    if (this.#patience !== undefined || this.#failure !== undefined) return
+    if (this.#deliveryTimer !== undefined || this.#failure !== undefined) return
     this.#context.error(`samsa: ${error.message}; retrying\n`)
     const { clock } = this.#context
-    this.#patience = clock.at(clock.monotonic() + PATIENCE_MS, () => this.#giveUp(error))
+    this.#deliveryTimer = clock.at(clock.monotonic() + DELIVERY_TIMEOUT_MS, () =>
+      this.#giveUp(error),
+    )
   }
 
   #giveUp(error: Error): void {

@@ -16,7 +16,12 @@ import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
 import type { CommandContext } from '../context.ts'
 import { localUrl, sessionKeys, taken } from '../servers/rest-ports.ts'
 import { type ProxySettings, proxySettings } from './settings.ts'
-import { listeningTls, loginCluster, reached, secondsToWait } from '../servers/server-start.ts'
+import {
+  listeningTls,
+  loginCluster,
+  waitForCluster,
+  secondsToWait,
+} from '../servers/server-start.ts'
 import { storesOf, WAIT_OPTION } from '../servers/server-start.ts'
 
 export const restProxyDeclaration = {
@@ -64,7 +69,7 @@ export async function restProxy(
   const network = await context.network()
   const identify = await usersOf(context, { settings, file, network, own: await secured.network() })
   const stopSignal = context.stopSignal()
-  if (!(await reached(secured, settings.servers, { seconds, stopSignal, log }))) return 0
+  if (!(await waitForCluster(secured, settings.servers, { seconds, stopSignal, log }))) return 0
   const proxy = new RestProxy({ ...settings, clock, random, log })
   const ports: RestPort<ProxyUser>[] = []
   try {

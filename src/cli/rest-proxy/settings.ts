@@ -7,7 +7,7 @@ import {
   keysOf,
   listenersOf,
   type ServerSettings,
-  type ServerWords,
+  type ServerArguments,
 } from '../servers/server-settings.ts'
 
 export interface ProxySettings extends ServerSettings {
@@ -34,7 +34,7 @@ const NO_SETTING = /^((.+\.)?opts|jmx\..*|cub\..*|log4j\..*|service\..*|port\.\d
 /** Returns the proxy's settings. Throws StartFailure if one is invalid. */
 export function proxySettings(
   context: CommandContext,
-  words: ServerWords & { readonly registry: string | undefined },
+  words: ServerArguments & { readonly registry: string | undefined },
 ): ProxySettings {
   const keys = keysOf(context, 'KAFKA_REST_', words)
   const { take, section, choice } = keys

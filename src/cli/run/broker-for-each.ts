@@ -11,7 +11,7 @@ import { topicsOf } from '../../testing/topics-of.ts'
 import type { Programs } from './programs.ts'
 import { Workers } from './workers.ts'
 
-interface Surroundings {
+interface WorkerEnvironment {
   readonly programs: Programs
   readonly network: Network
   /** Prints a message for the user. */
@@ -20,7 +20,7 @@ interface Surroundings {
 
 export function brokerForEach(
   options: StartKafkaOptions,
-  { programs, network, say }: Surroundings,
+  { programs, network, say }: WorkerEnvironment,
 ): ControlTarget {
   let started: Started | undefined
   const kafka = createKafkaOn(async (checked) => {

@@ -8,7 +8,7 @@ import { createKafka, type StartKafkaOptions } from '../../testing/start-kafka.t
 import { type CommandDeclaration, parseArguments } from '../arguments.ts'
 import { CONFIGURATION_OPTIONS } from '../shared/configuration.ts'
 import type { CommandContext } from '../context.ts'
-import { asTyped } from '../shared/hints.ts'
+import { withProgramName } from '../shared/hints.ts'
 import { brokerForEach } from './broker-for-each.ts'
 import { RUN_COMMAND_CONFIG, RUN_SERVERS } from './enclosing-run.ts'
 import { loginVariables, type LoginVariables } from './login-variables.ts'
@@ -85,7 +85,8 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
       : brokerForEach(kafkaOptions, {
           programs,
           network: await context.network(),
-          say: (sentence) => context.error(`samsa: ${asTyped(sentence, context.program)}\n`),
+          say: (sentence) =>
+            context.error(`samsa: ${withProgramName(sentence, context.program)}\n`),
         })
   const kafka = target.clusters.first
   await kafka.start()

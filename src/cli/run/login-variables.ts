@@ -33,12 +33,12 @@ export function loginVariables(
   const properties = `${folder.path}/client.properties`
   // Escape the values, because a line break would end them.
   const lines = Object.entries(java).map(([key, value]) => `${key}=${escaped(value)}\n`)
-  machine.keepSecret(properties, lines.join(''))
+  machine.writePrivateFile(properties, lines.join(''))
   const variables = { ...Object.fromEntries(found), KAFKA_CLIENT_PROPERTIES: properties }
   const authority = librdkafka['ssl.ca.pem']
   if (authority === undefined) return { variables, forget }
   const file = `${folder.path}/ca.pem`
-  machine.keepSecret(file, authority)
+  machine.writePrivateFile(file, authority)
   return { variables: { ...variables, KAFKA_SSL_CA_LOCATION: file }, forget }
 }
 

@@ -30,7 +30,7 @@ export function workerAmong(programs: readonly Program[]): Program | undefined {
 }
 
 /** The state of the first broker before the first worker connected. */
-export interface Before {
+export interface InitialState {
   readonly topics: Readonly<Record<string, TopicDeclaration>>
   /** Whether records were produced, which tests may rely on. */
   readonly hasRecords: boolean
@@ -42,7 +42,7 @@ export interface WorkersOptions {
   /** Extra options for the brokers of additional workers. */
   readonly own: StartKafkaOptions
   /** Called once, before the first worker is served. */
-  before(): Promise<Before>
+  before(): Promise<InitialState>
   /**
    * Returns the port of the first broker's schema registry. Connections to it are also routed per
    * worker.
@@ -70,7 +70,7 @@ export class Workers implements ConnectionRouter {
   readonly #connections = new Map<Socket, Promise<readonly Program[]>>()
   /** The pids of the workers and their relatives in the process chain. */
   readonly #runners = new Set<number>()
-  #before: Promise<Before> | undefined
+  #before: Promise<InitialState> | undefined
   #mustShare = false
   #hasWarned = false
 

@@ -12,7 +12,12 @@ import type { CommandContext } from '../context.ts'
 import { startRegistry, takePort } from './parts.ts'
 import { registrySettings } from './settings.ts'
 import { localUrl } from '../servers/rest-ports.ts'
-import { listeningTls, loginCluster, reached, secondsToWait } from '../servers/server-start.ts'
+import {
+  listeningTls,
+  loginCluster,
+  waitForCluster,
+  secondsToWait,
+} from '../servers/server-start.ts'
 import { storesOf, WAIT_OPTION } from '../servers/server-start.ts'
 
 export const schemaRegistryDeclaration = {
@@ -57,7 +62,7 @@ export async function schemaRegistry(
   const cluster = await loginCluster(context, { settings, file, network }, 'registry')
   const identify = cluster ? clusterLogins(context, cluster) : () => ({ mayWrite: () => true })
   const stopSignal = context.stopSignal()
-  if (!(await reached(secured, settings.servers, { seconds, stopSignal, log }))) return 0
+  if (!(await waitForCluster(secured, settings.servers, { seconds, stopSignal, log }))) return 0
   const ports: RestPort[] = []
   let started: ReturnType<typeof startRegistry> | undefined
   try {

@@ -17,7 +17,7 @@ import { taken } from '../servers/rest-ports.ts'
 import { version } from '../version.ts'
 
 /** The defaults of Confluent Schema Registry. */
-export const USUAL = {
+export const REGISTRY_DEFAULTS = {
   topic: '_schemas',
   groupId: 'schema-registry',
   level: 'BACKWARD',

@@ -5,12 +5,12 @@ import { usageFailure } from '../../config/start-failure.ts'
 import type { Level } from '../../addons/registry/config.ts'
 import { LEVELS } from '../../addons/registry/index.ts'
 import type { CommandContext } from '../context.ts'
-import { USUAL } from './parts.ts'
+import { REGISTRY_DEFAULTS } from './parts.ts'
 import {
   keysOf,
   listenersOf,
   type ServerSettings,
-  type ServerWords,
+  type ServerArguments,
 } from '../servers/server-settings.ts'
 
 export interface RegistrySettings extends ServerSettings {
@@ -32,7 +32,10 @@ const NO_SETTING =
 const DEFAULT_PORT = 8081
 
 /** Returns the registry's settings. Throws StartFailure if one is invalid. */
-export function registrySettings(context: CommandContext, words: ServerWords): RegistrySettings {
+export function registrySettings(
+  context: CommandContext,
+  words: ServerArguments,
+): RegistrySettings {
   const keys = keysOf(context, PREFIX, words)
   const { take, section, choice } = keys
   const stored = take('kafkastore.bootstrap.servers')?.replaceAll(/\w+:\/\//g, '')
@@ -43,7 +46,8 @@ export function registrySettings(context: CommandContext, words: ServerWords): R
         'kafkastore.bootstrap.servers instead.',
     )
   }
-  const copies = take('kafkastore.topic.replication.factor') ?? `${USUAL.replicationFactor}`
+  const copies =
+    take('kafkastore.topic.replication.factor') ?? `${REGISTRY_DEFAULTS.replicationFactor}`
   if (!/^[1-9]\d{0,3}$/.test(copies)) {
     throw usageFailure(
       `Invalid value '${copies}' for kafkastore.topic.replication.factor: expected a positive ` +
@@ -57,9 +61,11 @@ export function registrySettings(context: CommandContext, words: ServerWords): R
     listeners: listenersOf(context, keys, words.port, DEFAULT_PORT),
     tls: section(/^(ssl\..*)$/),
     hostName: take('host.name'),
-    topic: take('kafkastore.topic') ?? USUAL.topic,
-    groupId: take('schema.registry.group.id') ?? USUAL.groupId,
-    level: choice(LEVELS, 'schema.compatibility.level', 'avro.compatibility.level') ?? USUAL.level,
+    topic: take('kafkastore.topic') ?? REGISTRY_DEFAULTS.topic,
+    groupId: take('schema.registry.group.id') ?? REGISTRY_DEFAULTS.groupId,
+    level:
+      choice(LEVELS, 'schema.compatibility.level', 'avro.compatibility.level') ??
+      REGISTRY_DEFAULTS.level,
     replicationFactor: Number(copies),
     isEligible: choice(['true', 'false'], 'leader.eligibility', 'master.eligibility') !== 'false',
     asksForLogin: method && method === 'BASIC',

@@ -20,8 +20,8 @@ export interface LoginCluster {
 }
 
 /** How long a successful authentication is cached. An old password stays valid for this long. */
-const KNOWN_MS = 30_000
-const MOST_KNOWN = 1000
+const CREDENTIAL_CACHE_MS = 30_000
+const MAX_CACHED_USERS = 1000
 const REQUEST_TIMEOUT_MS = 10_000
 /** The bit for WRITE in a topic's authorized operations. */
 const MAY_WRITE = 1 << 4
@@ -63,13 +63,13 @@ export function clusterLogins(
     const name = createHmac('sha256', key).update(`${user}:${password}`).digest('base64')
     const now = clock.monotonic()
     for (const [oldest, { until }] of known) {
-      if (until > now && known.size < MOST_KNOWN) break
+      if (until > now && known.size < MAX_CACHED_USERS) break
       known.delete(oldest)
     }
     const found = known.get(name)?.user
     if (found !== undefined) return found
     const asked = userOf({ mechanism: security.login.mechanism, user, password, isToken: false })
-    known.set(name, { until: now + KNOWN_MS, user: asked })
+    known.set(name, { until: now + CREDENTIAL_CACHE_MS, user: asked })
     const forget = (): void => void known.delete(name)
     asked.then((result) => result ?? forget(), forget)
     return asked

@@ -26,7 +26,7 @@ export interface ServerSettings {
   readonly idle: readonly string[]
 }
 
-export interface ServerWords {
+export interface ServerArguments {
   readonly file: string | undefined
   readonly servers: string | undefined
   readonly port: string | undefined
@@ -50,7 +50,7 @@ export interface Keys {
 }
 
 /** Collects the settings from all sources. Throws StartFailure. */
-export function keysOf(context: CommandContext, prefix: string, typed: ServerWords): Keys {
+export function keysOf(context: CommandContext, prefix: string, typed: ServerArguments): Keys {
   const given = entriesOf(context, prefix, typed)
   const take = (...names: string[]): string | undefined => {
     const values = names.map((name) => given.get(name)?.trim())
@@ -78,7 +78,7 @@ export function keysOf(context: CommandContext, prefix: string, typed: ServerWor
 function entriesOf(
   context: CommandContext,
   prefix: string,
-  { file, set }: ServerWords,
+  { file, set }: ServerArguments,
 ): Map<string, string> {
   const properties = file === undefined ? [] : parseProperties(readText(context, file))
   const given = new Map(properties.map(({ name, value }) => [name, value]))

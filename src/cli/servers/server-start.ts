@@ -37,7 +37,7 @@ export function secondsToWait(wait = '0'): number {
  * Waits until the cluster has a live broker. Returns false if a stop signal arrives first, and
  * rejects with StartFailure on timeout.
  */
-export async function reached(
+export async function waitForCluster(
   context: CommandContext,
   servers: string | undefined,
   wait: { readonly seconds: number; readonly stopSignal: Promise<string>; readonly log: Logger },

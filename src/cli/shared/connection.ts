@@ -50,7 +50,7 @@ export async function withClient<Result>(
     await (wait === undefined ? client.bootstrap() : waitForBroker(client, wait))
     return await use(client)
   } catch (error) {
-    throw asSentence(error, bootstrap)
+    throw toStartFailure(error, bootstrap)
   } finally {
     clearInterval(awake)
     await client.close()
@@ -76,20 +76,20 @@ function addressOf(text: string, option: string): Address {
 }
 
 /**
- * Converts a client error into a StartFailure, and returns other errors unchanged. `ifNobody` is
+ * Converts a client error into a StartFailure, and returns other errors unchanged. `adviceIfDown` is
  * the advice to give if nothing is listening.
  */
-export function asSentence(
+export function toStartFailure(
   error: unknown,
   bootstrap: readonly Address[],
-  ifNobody = `Run 'samsa start${portOption(bootstrap)}' to start one, or pass another address with ` +
+  adviceIfDown = `Run 'samsa start${portOption(bootstrap)}' to start one, or pass another address with ` +
     '--bootstrap-server',
 ): unknown {
   if (error instanceof ClientError && error.code === 'NO_BROKER') {
     const tried = bootstrap.map(({ host, port }) => `${host}:${port}`).join(', ')
     const advice =
       error.cause === undefined
-        ? ifNobody
+        ? adviceIfDown
         : 'The connection was accepted and then closed. If a broker is running there, check ' +
           'its log, and check that the TLS settings and certificate in --command-config match ' +
           'its listener'

@@ -9,7 +9,7 @@ import { echoInto, quoted } from '../platform/shell.ts'
  * Replaces `samsa` in the commands in `text` with the way the program was invoked, such as `npx
  * samsa` or `bin/samsa`.
  */
-export function asTyped(text: string, program: string): string {
+export function withProgramName(text: string, program: string): string {
   return text.replace(COMMAND, () => program)
 }
 
@@ -18,7 +18,7 @@ const COMMANDS =
 const COMMAND = new RegExp(`(?<![\\w/.-])samsa(?= (?:${COMMANDS})\\b)`, 'g')
 
 /** Returns a hint if the error says that the replication factor exceeds the number of brokers. */
-export function moreBrokers(refusal: string): string | undefined {
+export function replicationFactorHint(refusal: string): string | undefined {
   const isShort = /replication factor of \d+ cannot be reached/.test(refusal)
   return isShort ? "Run 'samsa cluster start' for a cluster with three brokers." : undefined
 }

@@ -97,7 +97,7 @@ export interface RecordReader {
   finish(): number
 }
 
-const MOST_NAMED_RECORDS = 10
+const MAX_REPORTED_RECORDS = 10
 const ID = /^\d{1,9}$/
 
 /**
@@ -146,7 +146,7 @@ export async function recordReader(
       const what = `the ${part} at offset ${record.offset} of partition ${record.partition}`
       const hint =
         records === undefined && schemaKeyOf(bytes) !== undefined ? ' Try --schema-registry.' : ''
-      if (++failures <= MOST_NAMED_RECORDS)
+      if (++failures <= MAX_REPORTED_RECORDS)
         context.error(
           `samsa: Cannot decode ${what}, so it is printed unchanged. ${error.message}${hint}\n`,
         )
@@ -166,9 +166,9 @@ export async function recordReader(
       return shown
     },
     finish() {
-      if (failures > MOST_NAMED_RECORDS)
+      if (failures > MAX_REPORTED_RECORDS)
         context.error(
-          `samsa: ${failures - MOST_NAMED_RECORDS} more keys or values could not be decoded.\n`,
+          `samsa: ${failures - MAX_REPORTED_RECORDS} more keys or values could not be decoded.\n`,
         )
       return exitCode
     },

@@ -13,21 +13,27 @@ import type { Telemetry } from '../../telemetry/telemetry.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
 import { CONFIGURATION_OPTIONS, CONTROLLED, loadConfiguration } from '../shared/configuration.ts'
 import type { Address } from '../../net/network.ts'
-import type { ConsoleDoor } from '../console/door.ts'
+import type { ConsolePort } from '../console/door.ts'
 import type { CommandContext } from '../context.ts'
-import { asTyped, bootstrapOption, bracketed, LEVEL_LINE, produceHello } from '../shared/hints.ts'
+import {
+  withProgramName,
+  bootstrapOption,
+  bracketed,
+  LEVEL_LINE,
+  produceHello,
+} from '../shared/hints.ts'
 import { writeClientFiles } from './image-clients.ts'
-import { OtherPorts, type PortSurroundings } from './other-ports.ts'
+import { OtherPorts, type PortEnvironment } from './other-ports.ts'
 import { type PortToken, portToken } from '../shared/port-token.ts'
-import { WITH_CLUSTER } from '../process/process-life.ts'
+import { CLUSTER_SHUTDOWN } from '../process/process-life.ts'
 import {
   CONSOLE_OPTIONS,
-  type ConsoleWishes,
+  type ConsoleFlags,
   hasConsole,
   openConsole,
   telemetryOf,
 } from './console.ts'
-import { secureSetup, type SecureWishes } from './secure.ts'
+import { secureSetup, type SecureOverrides } from './secure.ts'
 import { ROUTE_OPTIONS } from '../mqtt/options.ts'
 
 export interface RunningBroker {
@@ -129,7 +135,7 @@ export async function start(
   startBroker: StartBroker,
 ): Promise<number> {
   const parsed = parseArguments(startDeclaration, words)
-  const load = (wishes?: SecureWishes): BrokerConfig => configurationOf(context, parsed, wishes)
+  const load = (wishes?: SecureOverrides): BrokerConfig => configurationOf(context, parsed, wishes)
   const secure = parsed.options.secure
     ? await secureSetup(context, parsed.options, load)
     : undefined
@@ -165,7 +171,7 @@ export async function start(
     log.info('Stopped before the broker was ready', { signal: given })
     return 0
   }
-  let console: ConsoleDoor | undefined
+  let console: ConsolePort | undefined
   try {
     await ports.serve(forClients(config, broker))
     console = await consoleOf({ context, config, token }, parsed.options, broker, ports.registry)
@@ -182,7 +188,7 @@ export async function start(
   log.info('Stopping', { signal })
   console?.close()
   await ports.stop()
-  await broker.stop({ withAll: signal === WITH_CLUSTER })
+  await broker.stop({ withAll: signal === CLUSTER_SHUTDOWN })
   log.info(`[KafkaServer id=${broker.nodeId}] shut down completed`)
   // A broker that cannot write its metadata exits with an error, so that a supervisor restarts it.
   return signal === 'failure' ? EXIT_FAILURE : 0
@@ -217,11 +223,11 @@ async function reportOf(
  * console is loaded on the first visit.
  */
 export function consoleOf(
-  { context, config, token }: Omit<PortSurroundings, 'log'>,
-  options: ConsoleWishes,
+  { context, config, token }: Omit<PortEnvironment, 'log'>,
+  options: ConsoleFlags,
   broker: RunningBroker,
   registry: string | undefined,
-): Promise<ConsoleDoor | undefined> | undefined {
+): Promise<ConsolePort | undefined> | undefined {
   if (!hasConsole(context, config, options)) return undefined
   const { listeners } = broker
   const open = config.listeners.filter(({ protocol, isController }) => {
@@ -251,7 +257,7 @@ export function logOf(context: CommandContext, config: BrokerConfig): Logger {
     clock: context.clock,
     write: context.log,
   })
-  for (const warning of config.warnings) log.warn(asTyped(warning, context.program))
+  for (const warning of config.warnings) log.warn(withProgramName(warning, context.program))
   return log
 }
 
@@ -265,7 +271,7 @@ export function forClients(config: BrokerConfig, { listeners }: RunningBroker): 
 function configurationOf(
   context: CommandContext,
   { options, operands }: Arguments<typeof startDeclaration>,
-  secure?: SecureWishes,
+  secure?: SecureOverrides,
 ): BrokerConfig {
   const set = [...(secure?.set ?? []), ...options.set]
   if (options['control-port'] !== undefined) set.unshift(...CONTROLLED)

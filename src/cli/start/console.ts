@@ -5,10 +5,10 @@ import type { Address } from '../../net/network.ts'
 import { Telemetry } from '../../telemetry/telemetry.ts'
 import { portNumber } from '../shared/configuration.ts'
 import type { AskNodes } from '../process/asking.ts'
-import type { ConsoleDoor } from '../console/door.ts'
+import type { ConsolePort } from '../console/door.ts'
 import type { CommandContext } from '../context.ts'
 import { bracketed } from '../shared/hints.ts'
-import { OF_CLUSTER } from '../process/process-life.ts'
+import { CLUSTER_NODE_VARIABLE } from '../process/process-life.ts'
 
 export const CONSOLE_OPTIONS = {
   'console-port': {
@@ -19,12 +19,12 @@ export const CONSOLE_OPTIONS = {
   'no-console': { type: 'boolean', doc: 'Disable the web console' },
 } as const
 
-export interface ConsoleWishes {
+export interface ConsoleFlags {
   readonly 'console-port': string | undefined
   readonly 'no-console': boolean
 }
 
-export interface Looked {
+export interface ConsoleTarget {
   /** The addresses of the brokers' client listeners. */
   readonly addresses: readonly Address[]
   readonly askNodes: AskNodes
@@ -45,9 +45,9 @@ export interface Looked {
  */
 export async function openConsole(
   context: CommandContext,
-  wishes: ConsoleWishes,
-  { addresses, ...looked }: Looked,
-): Promise<ConsoleDoor | undefined> {
+  wishes: ConsoleFlags,
+  { addresses, ...looked }: ConsoleTarget,
+): Promise<ConsolePort | undefined> {
   const text = wishes['console-port']
   if (wishes['no-console']) {
     if (text === undefined) return undefined
@@ -75,9 +75,9 @@ export async function openConsole(
 export function telemetryOf(
   context: CommandContext,
   config: BrokerConfig,
-  wishes: ConsoleWishes,
+  wishes: ConsoleFlags,
 ): Telemetry | undefined {
-  const isOfCluster = context.environment[OF_CLUSTER] !== undefined
+  const isOfCluster = context.environment[CLUSTER_NODE_VARIABLE] !== undefined
   const isSeen = isOfCluster
     ? config.get('samsa.profile') !== 'kafka'
     : !wishes['no-console'] && hasConsole(context, config, wishes)
@@ -92,10 +92,10 @@ export function telemetryOf(
 export function hasConsole(
   { environment }: CommandContext,
   config: BrokerConfig,
-  wishes: ConsoleWishes,
+  wishes: ConsoleFlags,
 ): boolean {
   if (wishes['console-port'] !== undefined || wishes['no-console']) return true
   const isBroker = config.get('process.roles')?.includes('broker') !== false
-  const isAlone = environment[OF_CLUSTER] === undefined
+  const isAlone = environment[CLUSTER_NODE_VARIABLE] === undefined
   return isBroker && isAlone && config.get('samsa.profile') !== 'kafka'
 }

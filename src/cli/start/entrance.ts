@@ -20,7 +20,7 @@ import { StoreError } from '../../security/stores.ts'
 import type { CommandContext } from '../context.ts'
 import { storedTls } from '../shared/stored-tls.ts'
 
-export interface GuardSurroundings {
+export interface GuardEnvironment {
   readonly context: CommandContext
   readonly config: BrokerConfig
   readonly refused: TlsListening['refused']
@@ -41,13 +41,13 @@ export function guardingListener(config: BrokerConfig): Listener | undefined {
  * Returns the TLS settings and the authentication for a port. `option` and `who` name the port and
  * its clients in messages. Throws StartFailure.
  */
-export function entrance(
+export function listenerAuthentication(
   { name, protocol }: Listener,
-  around: GuardSurroundings,
+  environment: GuardEnvironment,
   { option, who }: { readonly option: string; readonly who: string },
 ): Pick<Guard, 'tls' | 'identify' | 'knows'> {
   if (protocol === 'PLAINTEXT') return { tls: undefined, identify: () => ANONYMOUS }
-  const { context, config, refused } = around
+  const { context, config, refused } = environment
   const value = listenerValues(staticLayers(config), name)
   const read = (path: string): Buffer | undefined => readFile(context.fs, path)
   try {
@@ -72,7 +72,7 @@ export function entrance(
     const find = scram.map((mechanism) => {
       return [
         mechanism as ScramMechanism,
-        credentials(mechanism as ScramMechanism, around),
+        credentials(mechanism as ScramMechanism, environment),
       ] as const
     })
     const login = new PasswordLogin({ plain, scram: new Map(find) }, context.random)
@@ -106,7 +106,7 @@ function certified(
   }
 }
 
-function credentials(mechanism: ScramMechanism, { parts }: GuardSurroundings): FindCredential {
+function credentials(mechanism: ScramMechanism, { parts }: GuardEnvironment): FindCredential {
   return (name) =>
     parts()?.metadata.image().scramCredentials.get(scramKey(name, SCRAM_TYPES[mechanism]))
 }

@@ -16,7 +16,7 @@ import type { Client } from '../../broker/controller/envelope.ts'
 import { askerOf } from '../../broker/handlers/ask-controller.ts'
 import { javaAddress } from '../../net/java-address.ts'
 import { SCRAM_TYPES } from '../../security/scram.ts'
-import { entrance, type GuardSurroundings } from './entrance.ts'
+import { listenerAuthentication, type GuardEnvironment } from './entrance.ts'
 
 /** The listener name in the log and in keys such as listener.name.mqtt.max.connections. */
 const LISTENER_NAME = 'MQTT'
@@ -25,18 +25,20 @@ const LISTENER_NAME = 'MQTT'
  * Returns the guard for the MQTT port. Throws StartFailure if the listener's settings cannot be
  * used.
  */
-export function mqttGuard(listener: Listener, around: GuardSurroundings): Guard {
+export function mqttGuard(listener: Listener, environment: GuardEnvironment): Guard {
   // The port calls these functions only after the broker has started.
-  const broker = (): BrokerInternals => around.parts()!
+  const broker = (): BrokerInternals => environment.parts()!
   return {
-    ...entrance(listener, around, { option: '--mqtt-port', who: 'devices' }),
-    ...loginTime(listener, around.config),
-    rightsOf: rightsBy(around),
+    ...listenerAuthentication(listener, environment, { option: '--mqtt-port', who: 'devices' }),
+    ...loginTime(listener, environment.config),
+    rightsOf: rightsBy(environment),
     creatorOf: (principal, host, clientId) => (topic) =>
       controllerLetsCreate(broker(), { principal, host: javaAddress(host), clientId }, topic),
     meterOf: ({ name }, clientId) => broker().quotas.meterMessages({ user: name, clientId }),
     partitionsToCreate: (topic) =>
-      broker().metadata.image().topicsByName.has(topic) ? 0 : around.config.get('num.partitions'),
+      broker().metadata.image().topicsByName.has(topic)
+        ? 0
+        : environment.config.get('num.partitions'),
     gate: () => broker().gateOptions(LISTENER_NAME),
   }
 }
@@ -56,7 +58,7 @@ function loginTime({ name, protocol }: Listener, config: BrokerConfig): Pick<Gua
 }
 
 /** Derives a device's permissions from the broker's ACLs. */
-function rightsBy({ parts }: GuardSurroundings): Guard['rightsOf'] {
+function rightsBy({ parts }: GuardEnvironment): Guard['rightsOf'] {
   return (principal, host) => {
     const rights = parts()?.authorizer?.permissionsOf(principal, javaAddress(host))
     if (rights === undefined) return ALL_RIGHTS
@@ -77,7 +79,7 @@ const PERMITTED: ReadonlySet<number> = new Set([
   // The device's own quota meter throttles it.
   errors.THROTTLING_QUOTA_EXCEEDED,
 ])
-const CONTROLLER_PATIENCE_MS = 30_000
+const CONTROLLER_TIMEOUT_MS = 30_000
 
 /**
  * Asks the controller whether the device may create the topic. The port creates topics with the
@@ -92,7 +94,7 @@ async function controllerLetsCreate(
   const rights = authorizer?.permissionsOf(client.principal, client.host) ?? null
   const by = askerOf({ client, rights, version: CreateTopics.versions.max })
   const topic = { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
-  const request = { topics: [topic], timeoutMs: CONTROLLER_PATIENCE_MS, validateOnly: true }
+  const request = { topics: [topic], timeoutMs: CONTROLLER_TIMEOUT_MS, validateOnly: true }
   const errorCode = await new Promise<number>((resolve) => {
     const answer: ControllerCallback<ReplyTo<'createTopics'>> = (reply) =>
       resolve('refused' in reply ? errors.REQUEST_TIMED_OUT : reply.topics[0]!.errorCode)

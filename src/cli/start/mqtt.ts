@@ -16,7 +16,7 @@ import { deadLetterTopicOf, type RouteOptions, routesOf } from '../mqtt/routes.t
 import { type OwnBroker, toOwnCluster } from './own-broker.ts'
 import { nameAndVersion } from '../version.ts'
 
-export interface MqttDoor {
+export interface MqttEndpoint {
   readonly address: Address
   /**
    * Starts serving devices, including those that are already waiting. `listener` is the broker's
@@ -26,7 +26,7 @@ export interface MqttDoor {
   stop(): Promise<void>
 }
 
-export interface MqttSurroundings {
+export interface MqttEnvironment {
   readonly context: CommandContext
   readonly config: BrokerConfig
   readonly log: Logger
@@ -38,10 +38,10 @@ export interface MqttSurroundings {
  * StartFailure.
  */
 export async function takeMqttPort(
-  { context, config, log, own }: MqttSurroundings,
+  { context, config, log, own }: MqttEnvironment,
   port: number,
   options: RouteOptions & { readonly 'mqtt-origin'?: readonly string[] },
-): Promise<MqttDoor> {
+): Promise<MqttEndpoint> {
   const routes = routesOf(context, options)
   const deadLetterTopic = deadLetterTopicOf(options)
   const origins = (options['mqtt-origin'] ?? []).map(originOf)

@@ -11,9 +11,9 @@ import type { Controlled } from './control-port.ts'
 import type { RouteOptions } from '../mqtt/routes.ts'
 import type { OwnBroker } from './own-broker.ts'
 import type { PortToken } from '../shared/port-token.ts'
-import type { MqttDoor } from './mqtt.ts'
-import type { RegistryDoor } from './schema-registry.ts'
-import type { ProxyDoor } from './rest-proxy.ts'
+import type { MqttEndpoint } from './mqtt.ts'
+import type { RegistryEndpoint } from './schema-registry.ts'
+import type { ProxyEndpoint } from './rest-proxy.ts'
 
 export interface PortOptions extends RouteOptions {
   readonly 'mqtt-port': string | undefined
@@ -24,7 +24,7 @@ export interface PortOptions extends RouteOptions {
   readonly 'control-port': string | undefined
 }
 
-export interface PortSurroundings {
+export interface PortEnvironment {
   readonly context: CommandContext
   readonly config: BrokerConfig
   readonly log: Logger
@@ -33,10 +33,10 @@ export interface PortSurroundings {
 }
 
 export class OtherPorts {
-  readonly #mqtt: MqttDoor | undefined
+  readonly #mqtt: MqttEndpoint | undefined
   readonly #control: Controlled | undefined
-  readonly #registry: RegistryDoor | undefined
-  readonly #proxy: ProxyDoor | undefined
+  readonly #registry: RegistryEndpoint | undefined
+  readonly #proxy: ProxyEndpoint | undefined
   readonly #own: OwnBroker | undefined
 
   private constructor({ mqtt, control, registry, proxy, own }: Taken) {
@@ -50,19 +50,19 @@ export class OtherPorts {
   /**
    * Opens the requested ports, loading only the add-ons that they need. Rejects with StartFailure.
    */
-  static async take(around: PortSurroundings, options: PortOptions): Promise<OtherPorts> {
-    const control = await takeControl(around, options['control-port'])
-    let registry: RegistryDoor | undefined
-    let proxy: ProxyDoor | undefined
+  static async take(environment: PortEnvironment, options: PortOptions): Promise<OtherPorts> {
+    const control = await takeControl(environment, options['control-port'])
+    let registry: RegistryEndpoint | undefined
+    let proxy: ProxyEndpoint | undefined
     try {
       const ports = [options['mqtt-port'], options['schema-registry-port'], options['rest-port']]
       const hasClients = ports.some((port) => port !== undefined)
       const own = hasClients
         ? (control ?? (await import('./own-broker.ts')).ownBroker())
         : undefined
-      registry = await takeRegistry(around, options['schema-registry-port'], own)
-      proxy = await takeProxy(around, options, own)
-      const mqtt = await takeMqtt(around, options, own)
+      registry = await takeRegistry(environment, options['schema-registry-port'], own)
+      proxy = await takeProxy(environment, options, own)
+      const mqtt = await takeMqtt(environment, options, own)
       return new OtherPorts({ mqtt, control, registry, proxy, own })
     } catch (error) {
       await proxy?.stop()
@@ -115,40 +115,44 @@ export class OtherPorts {
 }
 
 interface Taken {
-  readonly mqtt: MqttDoor | undefined
+  readonly mqtt: MqttEndpoint | undefined
   readonly control: Controlled | undefined
-  readonly registry: RegistryDoor | undefined
-  readonly proxy: ProxyDoor | undefined
+  readonly registry: RegistryEndpoint | undefined
+  readonly proxy: ProxyEndpoint | undefined
   readonly own: OwnBroker | undefined
 }
 
 async function takeRegistry(
-  around: PortSurroundings,
+  environment: PortEnvironment,
   port: string | undefined,
   own: OwnBroker | undefined,
-): Promise<RegistryDoor | undefined> {
+): Promise<RegistryEndpoint | undefined> {
   if (port === undefined || own === undefined) return undefined
   const number = portNumber('--schema-registry-port', port)
-  return (await import('./schema-registry.ts')).takeRegistryPort({ ...around, own }, number)
+  return (await import('./schema-registry.ts')).takeRegistryPort({ ...environment, own }, number)
 }
 
 async function takeProxy(
-  around: PortSurroundings,
+  environment: PortEnvironment,
   { 'rest-port': port, 'rest-protobuf-json': protobufJson }: PortOptions,
   own: OwnBroker | undefined,
-): Promise<ProxyDoor | undefined> {
+): Promise<ProxyEndpoint | undefined> {
   if (port === undefined && protobufJson !== undefined)
     throw usageFailure('--rest-protobuf-json requires --rest-port.')
   if (port === undefined || own === undefined) return undefined
   const number = portNumber('--rest-port', port)
-  return (await import('./rest-proxy.ts')).takeProxyPort({ ...around, own }, number, protobufJson)
+  return (await import('./rest-proxy.ts')).takeProxyPort(
+    { ...environment, own },
+    number,
+    protobufJson,
+  )
 }
 
 async function takeMqtt(
-  { context, config, log }: PortSurroundings,
+  { context, config, log }: PortEnvironment,
   options: PortOptions,
   own: OwnBroker | undefined,
-): Promise<MqttDoor | undefined> {
+): Promise<MqttEndpoint | undefined> {
   const port = options['mqtt-port']
   if (port === undefined || own === undefined) {
     const idleRoutes = options.route.length > 0 ? '--route' : options.routes && '--routes'
@@ -162,7 +166,7 @@ async function takeMqtt(
 }
 
 async function takeControl(
-  { config, token }: PortSurroundings,
+  { config, token }: PortEnvironment,
   port: string | undefined,
 ): Promise<Controlled | undefined> {
   if (port === undefined) return undefined

@@ -17,23 +17,23 @@ import type { Caller } from '../../net/rest/port.ts'
 import { SCRAM_TYPES } from '../../security/scram.ts'
 import { securedNetwork } from '../../security/secured-network.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
-import { entrance, guardingListener } from './entrance.ts'
-import type { PortSurroundings } from './other-ports.ts'
+import { listenerAuthentication, guardingListener } from './entrance.ts'
+import type { PortEnvironment } from './other-ports.ts'
 import { otherBroker, type OwnBroker } from './own-broker.ts'
 import { localUrl, sessionKeys, taken } from '../servers/rest-ports.ts'
 import { storedTls } from '../shared/stored-tls.ts'
 
-export interface ProxyDoor {
+export interface ProxyEndpoint {
   readonly url: string
   /** Starts serving requests, including queued ones. `listener` is the broker's client listener. */
   serve(listener: Address, registry: StartedRegistry | undefined): void
   stop(): Promise<void>
 }
 
-type Surroundings = PortSurroundings & { readonly own: OwnBroker }
+type AddOnEnvironment = PortEnvironment & { readonly own: OwnBroker }
 
 /** The dependencies that are available once the broker has started. */
-interface Running extends Surroundings {
+interface Running extends AddOnEnvironment {
   readonly network: Network
   readonly listener: Listener
   readonly forClients: Address
@@ -47,16 +47,16 @@ const OPTION = '--rest-port'
  * StartFailure.
  */
 export async function takeProxyPort(
-  around: Surroundings,
+  environment: AddOnEnvironment,
   number: number,
   protobufJson = 'declared',
-): Promise<ProxyDoor> {
+): Promise<ProxyEndpoint> {
   if (protobufJson !== 'declared' && protobufJson !== 'standard') {
     throw usageFailure(
       `Invalid value '${protobufJson}' for --rest-protobuf-json: expected declared or standard.`,
     )
   }
-  const { context, config, log, own } = around
+  const { context, config, log, own } = environment
   const { clock, random } = context
   const listener = guardingListener(config)
   if (listener === undefined)
@@ -66,7 +66,7 @@ export async function takeProxyPort(
   const refused = (host: string, why: string): void =>
     peers.line('warn', host, `Rejected a REST proxy client at ${host}: ${why}`)
   const guarding = { context, config, refused, parts: () => own.parts() }
-  const door = entrance(listener, guarding, { option: OPTION, who: 'clients' })
+  const door = listenerAuthentication(listener, guarding, { option: OPTION, who: 'clients' })
   const keyOf = sessionKeys(context)
   let running: Running
   const identify = (caller: Caller): ProxyUser | undefined => {
@@ -90,7 +90,7 @@ export async function takeProxyPort(
     url: localUrl(scheme, { ...address, port: port.listening.address.port }),
     serve(forClients, registry) {
       own.parts()!.certificates?.watch(listener.name, (tls) => port.listening.renew?.(tls))
-      running = { ...around, network, listener, forClients, registry }
+      running = { ...environment, network, listener, forClients, registry }
       const started = (proxy = new RestProxy({ clock, random, log, protobufJson }))
       port.serve((request) => started.serve(request, scheme))
     },

@@ -9,21 +9,21 @@ import { PeerLog } from '../../net/peer-log.ts'
 import type { Registry } from '../../addons/registry/registry.ts'
 import type { RestGuard } from '../../net/rest/port.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
-import { entrance, guardingListener } from './entrance.ts'
-import type { PortSurroundings } from './other-ports.ts'
+import { listenerAuthentication, guardingListener } from './entrance.ts'
+import type { PortEnvironment } from './other-ports.ts'
 import { type OwnBroker, toOwnCluster } from './own-broker.ts'
-import { startRegistry, takePort, USUAL } from '../schema-registry/parts.ts'
+import { startRegistry, takePort, REGISTRY_DEFAULTS } from '../schema-registry/parts.ts'
 import { isWildcard, localUrl } from '../servers/rest-ports.ts'
 import { storedTls } from '../shared/stored-tls.ts'
 
-export interface RegistryDoor {
+export interface RegistryEndpoint {
   readonly url: string
   /** Starts serving requests, including queued ones. `listener` is the broker's client listener. */
   serve(listener: Address): StartedRegistry
   stop(): Promise<void>
 }
 
-type Surroundings = PortSurroundings & { readonly own: OwnBroker }
+type AddOnEnvironment = PortEnvironment & { readonly own: OwnBroker }
 
 const OPTION = '--schema-registry-port'
 
@@ -32,15 +32,15 @@ const OPTION = '--schema-registry-port'
  * StartFailure.
  */
 export async function takeRegistryPort(
-  around: Surroundings,
+  environment: AddOnEnvironment,
   number: number,
-): Promise<RegistryDoor> {
-  const { context, config, log, own } = around
+): Promise<RegistryEndpoint> {
+  const { context, config, log, own } = environment
   const listener = guardingListener(config)
   if (listener === undefined)
     throw usageFailure(`${OPTION} requires a broker, but this node is only a controller.`)
   const network = await context.network()
-  const guard = guardOf(listener, around)
+  const guard = guardOf(listener, environment)
   const scheme = guard.tls === undefined ? 'http' : 'https'
   const address = { host: listener.host, port: number }
   const ownName = network.hostName
@@ -67,7 +67,7 @@ export async function takeRegistryPort(
         context,
         { network: toCluster, bootstrap: [here], prefersBootstrap: true },
         {
-          ...USUAL,
+          ...REGISTRY_DEFAULTS,
           log,
           network,
           identity: { scheme, host, port: bound.port, isEligible: true },
@@ -91,12 +91,12 @@ export async function takeRegistryPort(
  * Returns the guard for the registry's port. Throws StartFailure if the listener's settings cannot
  * be used.
  */
-function guardOf(listener: Listener, { context, config, log, own }: Surroundings): RestGuard {
+function guardOf(listener: Listener, { context, config, log, own }: AddOnEnvironment): RestGuard {
   const peers = new PeerLog(context.clock, (level, line) => log[level](line))
   const refused = (host: string, why: string): void =>
     peers.line('warn', host, `Rejected a schema registry client at ${host}: ${why}`)
-  const around = { context, config, refused, parts: () => own.parts() }
-  const door = entrance(listener, around, { option: OPTION, who: 'clients' })
+  const environment = { context, config, refused, parts: () => own.parts() }
+  const door = listenerAuthentication(listener, environment, { option: OPTION, who: 'clients' })
   return {
     tls: door.tls,
     identify(caller) {

@@ -21,7 +21,7 @@ const OTHER_PORTS = ['mqtt-port', 'control-port', 'console-port'] as const
 type PortOptions = Readonly<Record<'port' | (typeof OTHER_PORTS)[number], string | undefined>>
 
 /** The changes that --secure makes when the configuration is loaded. */
-export interface SecureWishes {
+export interface SecureOverrides {
   readonly defaultListeners: string | undefined
   /** key=value settings, which --set can override. */
   readonly set: readonly string[]
@@ -44,7 +44,7 @@ export interface SecureSetup {
 export async function secureSetup(
   context: CommandContext,
   options: PortOptions,
-  load: (wishes: SecureWishes) => BrokerConfig,
+  load: (wishes: SecureOverrides) => BrokerConfig,
 ): Promise<SecureSetup> {
   const port = securePort(options)
   const defaultListeners = `PLAINTEXT://localhost:${PLAIN_PORT},${LISTENER}://:${port}`
@@ -75,11 +75,11 @@ export async function secureSetup(
     explained(error) {
       const taken = `Port ${port} is taken, so listener ${LISTENER} `
       if (!(error instanceof StartFailure) || !error.message.startsWith(taken)) return error
-      const sentence =
+      const message =
         `Port ${port}, which --secure needs in addition to the plaintext port, is already ` +
         'in use. Stop the process that is using it, or move both ports with --port. Use ' +
         '--port 0 to pick free ports.'
-      return new StartFailure(sentence, error.exitCode, error.cause)
+      return new StartFailure(message, error.exitCode, error.cause)
     },
   }
 }
@@ -101,7 +101,10 @@ function securePort(options: PortOptions): number {
 }
 
 /** Loads the configuration, and rejects it if it overrides the listeners of --secure. */
-function loadOwn(load: (wishes: SecureWishes) => BrokerConfig, wishes: SecureWishes): BrokerConfig {
+function loadOwn(
+  load: (wishes: SecureOverrides) => BrokerConfig,
+  wishes: SecureOverrides,
+): BrokerConfig {
   const without = orFailure(() => load({ defaultListeners: undefined, set: [], port: undefined }))
   // Settings that refer to the secure listener are only valid once it is added.
   const first = without instanceof StartFailure ? load(wishes) : without
@@ -168,15 +171,15 @@ async function keepSecrets(
     let password = kept('password')
     if (password === '') {
       password = Buffer.from(random.bytes(PASSWORD_BYTES)).toString('base64url')
-      machine.keepSecret(at('password'), `${password}\n`)
+      machine.writePrivateFile(at('password'), `${password}\n`)
     }
     // Reissue the certificate when the machine's addresses change, as they do on a laptop.
     if (kept('names') !== hosts.join('\n') || kept('broker.pem') === '' || kept('ca.pem') === '') {
       const { ownCertificates } = await import('../../security/local-ca.ts')
       const { authority, broker } = ownCertificates(hosts, clock.now())
-      machine.keepSecret(at('broker.pem'), broker)
-      machine.keepSecret(at('ca.pem'), authority)
-      machine.keepSecret(at('names'), hosts.join('\n'))
+      machine.writePrivateFile(at('broker.pem'), broker)
+      machine.writePrivateFile(at('ca.pem'), authority)
+      machine.writePrivateFile(at('names'), hosts.join('\n'))
     }
     const properties = [
       'security.protocol=SASL_SSL',
@@ -185,15 +188,15 @@ async function keepSecrets(
       'ssl.truststore.type=PEM',
       `ssl.truststore.location=${propertyValue(at('ca.pem'))}`,
     ]
-    machine.keepSecret(at('client.properties'), `${properties.join('\n')}\n`)
+    machine.writePrivateFile(at('client.properties'), `${properties.join('\n')}\n`)
     return password
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === undefined) throw error
-    const sentence =
+    const message =
       `Cannot store the certificate and password for --secure in ${directory} (${code}). ` +
       'Make that directory writable, or choose another --data-dir.'
-    throw new StartFailure(sentence, EXIT_FAILURE, error)
+    throw new StartFailure(message, EXIT_FAILURE, error)
   }
 }
 

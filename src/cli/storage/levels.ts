@@ -17,7 +17,7 @@ import {
 } from '../../broker/controller/releases.ts'
 import { levelOf, unknownRelease } from './feature-levels.ts'
 
-interface Wanted {
+interface RequestedLevels {
   readonly release: string | undefined
   /** The --feature options, as NAME=LEVEL. */
   readonly features: readonly string[]
@@ -31,7 +31,7 @@ interface Wanted {
 /**
  * Returns the initial feature levels, by default those of Apache Kafka 4.4. Throws StartFailure.
  */
-export function firstFeatures({ release, features, voters }: Wanted): Map<string, number> {
+export function firstFeatures({ release, features, voters }: RequestedLevels): Map<string, number> {
   const own = new Map(features.map(featureAndLevel))
   if (release !== undefined && own.has(METADATA_VERSION)) {
     throw usageFailure(
@@ -49,10 +49,10 @@ export function firstFeatures({ release, features, voters }: Wanted): Map<string
       const known = [...FEATURE_LEVELS.keys()].sort().join(', ')
       throw usageFailure(`Unsupported feature: ${feature}. Supported features are: ${known}`)
     }
-    if (feature === KRAFT_VERSION) refuseKraftVersion(level, voters)
+    if (feature === KRAFT_VERSION) validateKraftVersion(level, voters)
     levels.set(feature, level)
   }
-  for (const [feature, level] of levels) refuseLevel(feature, level, { own, metadataVersion })
+  for (const [feature, level] of levels) validateLevel(feature, level, { own, metadataVersion })
   return levels
 }
 
@@ -71,7 +71,7 @@ export function featureAndLevel(text: string): [string, number] {
 }
 
 /** Throws StartFailure if kraft.version conflicts with the quorum options. */
-function refuseKraftVersion(level: number, voters: Wanted['voters']): void {
+function validateKraftVersion(level: number, voters: RequestedLevels['voters']): void {
   if (voters === 'first' && level === 0) {
     throw usageFailure(
       `Cannot set ${KRAFT_VERSION} to 0 with --standalone or --initial-controllers, because ` +
@@ -86,12 +86,16 @@ function refuseKraftVersion(level: number, voters: Wanted['voters']): void {
   }
 }
 
-interface Around {
+interface LevelContext {
   readonly own: ReadonlyMap<string, number>
   readonly metadataVersion: number
 }
 
-function refuseLevel(feature: string, level: number, { own, metadataVersion }: Around): void {
+function validateLevel(
+  feature: string,
+  level: number,
+  { own, metadataVersion }: LevelContext,
+): void {
   const reason = reasonAgainst(feature, level, metadataVersion)
   if (reason !== undefined) throw usageFailure(`${reason}.`)
   if (isFeatureSupported(feature, level)) return

@@ -10,7 +10,7 @@ import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../context.ts'
-import { moreBrokers } from '../shared/hints.ts'
+import { replicationFactorHint } from '../shared/hints.ts'
 
 export const topicsDeclaration = {
   name: 'topics',
@@ -63,12 +63,12 @@ export async function topics(context: CommandContext, words: readonly string[]):
   if (names.length === 0 && action !== 'list' && action !== 'describe') {
     throw usageFailure(`The ${action} action requires a topic name.`)
   }
-  const wishes = wishesOf(options)
+  const settings = topicOptionsOf(options)
   return withClient(
     withCommandConfig(context, options['command-config']),
     options['bootstrap-server'],
     async (client) => {
-      const { done, failed } = await act(client, names, wishes)
+      const { done, failed } = await act(client, names, settings)
       context.out(lines(done))
       if (failed.length > 0) throw new StartFailure(failed.join(' '))
       return 0
@@ -77,7 +77,7 @@ export async function topics(context: CommandContext, words: readonly string[]):
 }
 
 /** The parsed options. They are validated before connecting to a broker. */
-interface Wishes {
+interface TopicOptions {
   readonly numPartitions: number
   readonly replicationFactor: number
   readonly configs: readonly { readonly name: string; readonly value: string }[]
@@ -85,7 +85,7 @@ interface Wishes {
   readonly withInternal: boolean
 }
 
-function wishesOf(options: Options): Wishes {
+function topicOptionsOf(options: Options): TopicOptions {
   return {
     numPartitions: countOf('--partitions', options.partitions),
     replicationFactor: countOf('--replication-factor', options['replication-factor']),
@@ -101,22 +101,30 @@ interface Outcome {
   readonly failed: readonly string[]
 }
 
-type Action = (client: Client, names: readonly string[], wishes: Wishes) => Promise<Outcome>
+type Action = (client: Client, names: readonly string[], settings: TopicOptions) => Promise<Outcome>
 
 const ACTIONS: Readonly<Record<string, Action>> = { list, create, describe, delete: remove }
 
-async function list(client: Client, names: readonly string[], wishes: Wishes): Promise<Outcome> {
+async function list(
+  client: Client,
+  names: readonly string[],
+  settings: TopicOptions,
+): Promise<Outcome> {
   if (names.length > 0)
     throw usageFailure(
       "The list action takes no topic name. Use 'samsa topics describe' to see one topic.",
     )
   const reply = await client.metadata(null)
-  const shown = reply.topics.filter((topic) => wishes.withInternal || !topic.isInternal)
+  const shown = reply.topics.filter((topic) => settings.withInternal || !topic.isInternal)
   return { done: shown.map((topic) => topic.name ?? '').sort(), failed: [] }
 }
 
-async function create(client: Client, names: readonly string[], wishes: Wishes): Promise<Outcome> {
-  const { numPartitions, replicationFactor, configs, mayExist } = wishes
+async function create(
+  client: Client,
+  names: readonly string[],
+  settings: TopicOptions,
+): Promise<Outcome> {
+  const { numPartitions, replicationFactor, configs, mayExist } = settings
   const wanted = names.map((name) => ({ name, numPartitions, replicationFactor, configs }))
   const outcomes = await createTopics(client, wanted)
   const done: string[] = []
@@ -125,7 +133,7 @@ async function create(client: Client, names: readonly string[], wishes: Wishes):
     if (errorCode === errors.NONE) done.push(`created ${name} with ${plural(count, 'partition')}`)
     else if (errorCode === errors.TOPIC_ALREADY_EXISTS && mayExist) {
       done.push(`${name} already exists`)
-    } else failed.push(refusal(`Topic ${name} was not created`, errorCode, errorMessage))
+    } else failed.push(describeFailure(`Topic ${name} was not created`, errorCode, errorMessage))
   }
   return { done, failed }
 }
@@ -135,7 +143,7 @@ async function remove(client: Client, names: readonly string[]): Promise<Outcome
   const failed: string[] = []
   for (const { name, errorCode, errorMessage } of await deleteTopics(client, names)) {
     if (errorCode === errors.NONE) done.push(`deleted ${name}`)
-    else failed.push(refusal(`Topic ${name} was not deleted`, errorCode, errorMessage))
+    else failed.push(describeFailure(`Topic ${name} was not deleted`, errorCode, errorMessage))
   }
   return { done, failed }
 }
@@ -210,9 +218,9 @@ function countOf(option: string, text: string | undefined): number {
   return count
 }
 
-function refusal(what: string, errorCode: number, message: string | null): string {
+function describeFailure(what: string, errorCode: number, message: string | null): string {
   const reason = message === null ? '.' : `, ${message.replace(/\.?$/, '.')}`
-  const hint = moreBrokers(reason)
+  const hint = replicationFactorHint(reason)
   return `${what}: ${errorName(errorCode)}${reason}${hint === undefined ? '' : ` ${hint}`}`
 }
 

@@ -35,13 +35,13 @@ export const transactionsDeclaration = {
   ],
 } as const satisfies CommandDeclaration
 
-interface Wishes {
+interface OutputOptions {
   readonly all: boolean
   readonly json: boolean
   readonly now: number
 }
 
-type Action = (client: Client, ids: readonly string[], wishes: Wishes) => Promise<string[]>
+type Action = (client: Client, ids: readonly string[], output: OutputOptions) => Promise<string[]>
 
 const ACTIONS: Readonly<Record<string, Action>> = { list, describe, abort }
 
@@ -65,38 +65,46 @@ export async function transactions(
   if (action !== 'list' && ids.length === 0) {
     throw usageFailure(`The ${action} action requires a transactional ID.`)
   }
-  const wishes = { all: options.all, json: options.json, now: context.clock.now() }
+  const output = { all: options.all, json: options.json, now: context.clock.now() }
   return withClient(
     withCommandConfig(context, options['command-config']),
     options['bootstrap-server'],
     async (client) => {
-      const lines = await act(client, ids, wishes)
+      const lines = await act(client, ids, output)
       context.out(lines.map((line) => `${line}\n`).join(''))
       return 0
     },
   )
 }
 
-async function list(client: Client, _: readonly string[], wishes: Wishes): Promise<string[]> {
-  const found = await listTransactions(client, wishes.all ? 'all' : 'open')
+async function list(
+  client: Client,
+  _: readonly string[],
+  output: OutputOptions,
+): Promise<string[]> {
+  const found = await listTransactions(client, output.all ? 'all' : 'open')
   found.sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
-  return found.map((one) => (wishes.json ? jsonOf(one) : sentenceOf(one, wishes.now)))
+  return found.map((one) => (output.json ? jsonOf(one) : describeState(one, output.now)))
 }
 
-async function describe(client: Client, ids: readonly string[], wishes: Wishes): Promise<string[]> {
+async function describe(
+  client: Client,
+  ids: readonly string[],
+  output: OutputOptions,
+): Promise<string[]> {
   const lines: string[] = []
   for (const id of ids) {
     const found = await describeOne(client, id)
-    if (wishes.json) {
+    if (output.json) {
       lines.push(jsonOf(found))
       continue
     }
     const { producerId, producerEpoch, transactionTimeoutMs } = found
     lines.push(
-      sentenceOf(found, wishes.now),
+      describeState(found, output.now),
       `  producer ${producerId}  epoch ${producerEpoch}  timeout ${seconds(transactionTimeoutMs)}`,
     )
-    if (found.topics.length > 0) lines.push(`  partitions ${placesOf(found).join(' ')}`)
+    if (found.topics.length > 0) lines.push(`  partitions ${partitionNamesOf(found).join(' ')}`)
   }
   return lines
 }
@@ -130,9 +138,9 @@ async function describeOne(client: Client, transactionalId: string): Promise<Des
   )
 }
 
-function sentenceOf(found: DescribedTransaction, now: number): string {
+function describeState(found: DescribedTransaction, now: number): string {
   const { transactionalId: id, transactionTimeoutMs, transactionStartTimeMs } = found
-  const places = placesOf(found)
+  const places = partitionNamesOf(found)
   const age = now - transactionStartTimeMs
   switch (found.transactionState) {
     case 'Ongoing': {
@@ -160,7 +168,7 @@ function sentenceOf(found: DescribedTransaction, now: number): string {
   }
 }
 
-function placesOf({ topics }: DescribedTransaction): string[] {
+function partitionNamesOf({ topics }: DescribedTransaction): string[] {
   return topics.flatMap(({ topic, partitions }) => partitions.map((one) => `${topic}-${one}`))
 }
 

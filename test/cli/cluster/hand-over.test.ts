@@ -11,10 +11,10 @@ import {
 } from '../../../src/cli/cluster/hand-over/interruption.ts'
 import { reassignmentSteps } from '../../../src/cli/cluster/hand-over/reassignments.ts'
 import { clusterFindings, roll } from '../../../src/cli/cluster/hand-over/rolling.ts'
-import { standingOf, surveyOf } from '../../../src/cli/cluster/hand-over/survey.ts'
+import { checkHealth, surveyOf } from '../../../src/cli/cluster/hand-over/survey.ts'
 import { Launcher, type LauncherStatus } from '../../../src/cli/cluster/launcher.ts'
 import { planFor, readPlan, writePlan } from '../../../src/cli/cluster/plan.ts'
-import { drawn } from '../../../src/cli/cluster/view.ts'
+import { renderView } from '../../../src/cli/cluster/view.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -104,13 +104,13 @@ async function scene() {
     directory: '/c',
     network: bench.wires.shared,
     pause: (ms) => new Promise<void>((resolve) => after(ms, resolve)),
-    send: (command) => launcher.obey(command),
+    send: (command) => launcher.execute(command),
     tell: (_event, text) => state.told.push(text),
   }
   context.addFile('/kafka/libs/kafka_2.13-4.4.0.jar', '')
   const tools = { run: async () => undefined, freeMemory: () => Infinity }
   const goal = toApache(on, tools, installationIn(fs, '/kafka', {}), '--to /kafka')
-  const status = () => launcher.obey({ name: 'status' }) as Promise<LauncherStatus>
+  const status = () => launcher.execute({ name: 'status' }) as Promise<LauncherStatus>
   const programs = async () => (await status()).nodes.map((node) => `${node.program} ${node.state}`)
   return { state, on, goal, status, programs, text: (name) => readFile(fs, name)?.toString() }
 }
@@ -153,7 +153,10 @@ test('both programs live together: status, kill and restart know who has a node'
     await done(on.send({ name: 'restart', node }))
   }
   expect(state.starts).toEqual(['apache 2', 'apache 2', 'samsa 3'])
-  const lines = drawn({ status: await status(), controller: null, partitions: [] }, { height: 24 })
+  const lines = renderView(
+    { status: await status(), controller: null, partitions: [] },
+    { height: 24 },
+  )
   expect(lines.slice(2).map((line) => line.split(/ {2,}/).at(-1))).toEqual([
     'program',
     'Samsa',
@@ -255,7 +258,7 @@ test('a voter has arrived at localhost when the others know it at 127.0.0.1', as
     const nodes = found.nodes.map((node) =>
       node.id === 3 ? { ...node, address: `${host}:9003` } : node,
     )
-    return done(standingOf(on, { ...found, nodes }, host))
+    return done(checkHealth(on, { ...found, nodes }, host))
   }
   await bench.pass(1000)
   expect(await at('localhost')).toHaveProperty('controller')

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
-import { alterMinimum } from '../../../src/cli/cluster/minimum.ts'
-import { minimumOf, namesMinimum, planFor } from '../../../src/cli/cluster/plan.ts'
+import { alterMinIsr } from '../../../src/cli/cluster/minimum.ts'
+import { minIsrOf, setsMinIsr, planFor } from '../../../src/cli/cluster/plan.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
 import { clientOf, passing } from '../../support/broker-client.ts'
@@ -9,11 +9,11 @@ import { clientOf, passing } from '../../support/broker-client.ts'
 test('the minimum of a start is what its settings say', () => {
   const wishes = { voters: undefined, port: undefined, set: [] }
   const minimum = (set: string[]) =>
-    minimumOf(planFor(undefined, { ...wishes, set }, seededRandom(1)), '/c')
+    minIsrOf(planFor(undefined, { ...wishes, set }, seededRandom(1)), '/c')
   expect(minimum([])).toBe('2')
   expect(minimum(['min.insync.replicas = 3'])).toBe('3')
-  expect(namesMinimum(['num.partitions=3', 'min.insync.replicas = 3'])).toBe(true)
-  expect(namesMinimum(['transaction.state.log.min.isr=2'])).toBe(false)
+  expect(setsMinIsr(['num.partitions=3', 'min.insync.replicas = 3'])).toBe(true)
+  expect(setsMinIsr(['transaction.state.log.min.isr=2'])).toBe(false)
 })
 
 test('the minimum is altered in the metadata only where it lies there', async () => {
@@ -23,7 +23,7 @@ test('the minimum is altered in the metadata only where it lies there', async ()
   const { network, clock } = bench
   const bootstrap = [{ host: 'localhost', port: 9092 }]
   const alter = (minimum: string) =>
-    passing(bench, alterMinimum({ network, clock }, bootstrap, minimum))
+    passing(bench, alterMinIsr({ network, clock }, bootstrap, minimum))
   expect(await alter('2')).toBeUndefined()
   const client = await clientOf(bench)
   const featureUpdates = [

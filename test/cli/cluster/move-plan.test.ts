@@ -12,7 +12,7 @@ import {
   writeMove,
 } from '../../../src/cli/cluster/hand-over/move-plan.ts'
 import {
-  MOST_STEP_BYTES,
+  MAX_STEP_BYTES,
   reassignmentSteps,
 } from '../../../src/cli/cluster/hand-over/reassignments.ts'
 import { nodeIds, planFor } from '../../../src/cli/cluster/plan.ts'
@@ -64,7 +64,7 @@ function scene({
 test('steps are small, leaders spread, and coordinators move last', () => {
   const all = [
     ...partitionsOf('__consumer_offsets', 50),
-    ...partitionsOf('large', 2, { bytes: MOST_STEP_BYTES + 1 }),
+    ...partitionsOf('large', 2, { bytes: MAX_STEP_BYTES + 1 }),
     ...partitionsOf('moved', 4, { replicas: [7, 8, 9] }),
     ...partitionsOf('orders', 8, { replicas: [1, 2] }),
   ]

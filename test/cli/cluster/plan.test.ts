@@ -11,7 +11,7 @@ import {
   readPlan,
   settingsFile,
   settingsOf,
-  withPlace,
+  withDataDirOption,
   writePlan,
 } from '../../../src/cli/cluster/plan.ts'
 import { loadConfig } from '../../../src/config/load.ts'
@@ -85,8 +85,8 @@ test('a setting that no node starts with is refused before it is written, and a 
 
 test('a sentence names the directory of its cluster, as a shell takes it', () => {
   const text = 'Node 2 does not run: samsa cluster restart 2 starts it.'
-  expect(withPlace(text, './samsa-cluster')).toBe(text)
-  expect(withPlace(text, "it's/ü 1")).toBe(
+  expect(withDataDirOption(text, './samsa-cluster')).toBe(text)
+  expect(withDataDirOption(text, "it's/ü 1")).toBe(
     "Node 2 does not run: samsa cluster restart 2 --data-dir 'it'\\''s/ü 1' starts it.",
   )
 })

@@ -48,7 +48,7 @@ async function secureBroker() {
       ...thisMachine(),
       names: () => ['localhost'],
       absolute: (name) => name,
-      keepSecret: (name, text) => writeFile(bench.memory, name, Buffer.from(text)),
+      writePrivateFile: (name, text) => writeFile(bench.memory, name, Buffer.from(text)),
     },
   })
   const options = {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   changesOf,
   type ClusterView,
-  drawn,
+  renderView,
   type PartitionView,
 } from '../../../src/cli/cluster/view.ts'
 
@@ -60,7 +60,7 @@ test('a failover is told line by line, an internal topic in one', () => {
 
 test('nodes and partitions are drawn as tables', () => {
   expect(
-    `\n${drawn(AFTER, { news: ['12:00:00.000  node 1 is killed'], height: Infinity }).join('\n')}\n`,
+    `\n${renderView(AFTER, { news: ['12:00:00.000  node 1 is killed'], height: Infinity }).join('\n')}\n`,
   ).toBe(`
 Active controller: node 2, epoch 4; cluster c in ./samsa-cluster
 
@@ -79,7 +79,7 @@ __consumer_offsets (1)  1 online         0 full
 
 test('many partitions do not push the news off the screen', () => {
   const partitions = Array.from({ length: 100 }, (_, i) => ({ name: `t${i}-0` }))
-  const lines = drawn(view({ partitions }), { news: ['news'], height: 24 })
+  const lines = renderView(view({ partitions }), { news: ['news'], height: 24 })
   expect(lines.length).toBeLessThanOrEqual(24)
   expect(lines.at(-1)).toBe('news')
   expect(lines.find((line) => line.startsWith('and '))).toMatch(/^and \d+ more$/)
@@ -87,7 +87,7 @@ test('many partitions do not push the news off the screen', () => {
 
 test('without an answer of any node the processes are still shown', () => {
   const silent = view({ states: ['killed', 'killed', 'running'], controller: null })
-  expect(drawn(silent, { height: Infinity }).join('\n')).toMatch(
+  expect(renderView(silent, { height: Infinity }).join('\n')).toMatch(
     /No node is responding; .*\nNo quorum \(1 of 3 controllers running\): .*\n\n.*\n1 .* killed /,
   )
 })
@@ -99,15 +99,15 @@ function many(topic: string, count: number, change: Partial<PartitionView> = {})
 
 test('a topic whose partitions do not fit gets one line, smaller ones keep theirs', () => {
   const partitions = [...many('orders', 2), ...many('pay', 60)]
-  const lines = drawn(view({ partitions }), { height: 20 })
+  const lines = renderView(view({ partitions }), { height: 20 })
   expect(lines.slice(-3).map((line) => line.replace(/ {2,}/g, ' '))).toEqual([
     'orders-0 1 0 1,2,3 1,2,3 500',
     'orders-1 1 0 1,2,3 1,2,3 500',
     'pay (60) 60 online 60 full 30000 total',
   ])
-  const shortened = drawn(view({ partitions }), { height: 20, longer: 'x | less' })
+  const shortened = renderView(view({ partitions }), { height: 20, longer: 'x | less' })
   expect(shortened.at(-1)).toBe('To see every partition, run: x | less')
-  expect(drawn(view({ partitions }), { height: Infinity, longer: 'x' })).toHaveLength(70)
+  expect(renderView(view({ partitions }), { height: Infinity, longer: 'x' })).toHaveLength(70)
 })
 
 test('a change of many partitions is told in one line for each topic and node', () => {

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { openConsoleDoor } from '../../../src/cli/console/door.ts'
+import { openConsolePort } from '../../../src/cli/console/door.ts'
 
 test('256 connections wait for a console that takes none, and the next one is closed', async () => {
   const held = []
@@ -11,7 +11,7 @@ test('256 connections wait for a console that takes none, and the next one is cl
     arrived('held')
   }
   const options = { host: '127.0.0.1', port: 0, bootstrap: '', askNodes: async () => [] }
-  const door = await openConsoleDoor(options as never, async () => ({ take, end() {} }))
+  const door = await openConsolePort(options as never, async () => ({ take, end() {} }))
   const clients = []
   onTestFinished(() => {
     door.close()

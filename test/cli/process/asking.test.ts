@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest'
-import { answerTo, Asker } from '../../../src/cli/process/asking.ts'
+import { answerTo, IpcClient } from '../../../src/cli/process/asking.ts'
 
 test('questions are answered each by its own, in any order, and others are not heard', async () => {
   const sent: object[] = []
-  const asker = new Asker((message) => sent.push(message))
+  const asker = new IpcClient((message) => sent.push(message))
   const answers = [asker.ask({ about: 'clients' }), asker.ask({ about: 'metrics' })]
   const told = async ({ about }) => `told of ${about}`
   for (const message of sent.toReversed()) {
-    await answerTo(message, told, (answer) => asker.heard(answer))
+    await answerTo(message, told, (answer) => asker.onMessage(answer))
   }
-  asker.heard('ready')
-  asker.heard({ taken: 1 })
+  asker.onMessage('ready')
+  asker.onMessage({ taken: 1 })
   expect(await Promise.all(answers)).toEqual(['told of clients', 'told of metrics'])
 })
 

@@ -52,7 +52,7 @@ test('a command that has to log in finds how, and nothing of it stays', async ()
   const machine = {
     names: () => ['localhost'],
     absolute: (path) => path,
-    keepSecret: (path, text) => void files.set(path, text),
+    writePrivateFile: (path, text) => void files.set(path, text),
     temporary: () => ({ path: '/tmp/samsa-1', remove: () => removed.push('/tmp/samsa-1') }),
   }
   let own
@@ -87,7 +87,7 @@ test("Samsa's commands inside samsa run use its broker, user and CA", async () =
   const machine = {
     names: () => ['localhost'],
     absolute: (path) => path,
-    keepSecret: inner.addFile,
+    writePrivateFile: inner.addFile,
     temporary: () => ({ path: '/secrets', remove: () => undefined }),
   }
   const outer = fakeContext({

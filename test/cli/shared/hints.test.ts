@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { asTyped, bootstrapOption } from '../../../src/cli/shared/hints.ts'
+import { withProgramName, bootstrapOption } from '../../../src/cli/shared/hints.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 
 /** The option for a broker on which port 0 became 41111. */
@@ -35,5 +35,5 @@ test.each([
     '/opt/samsa start, ./samsa-data, samsa is ready',
   ],
 ])('%j can be typed where npx started it', (text, typed) => {
-  expect(asTyped(text, 'npx samsa')).toBe(typed)
+  expect(withProgramName(text, 'npx samsa')).toBe(typed)
 })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { DoorOptions } from '../../../src/cli/console/door.ts'
-import { OF_CLUSTER } from '../../../src/cli/process/process-life.ts'
+import type { ConsolePortOptions } from '../../../src/cli/console/door.ts'
+import { CLUSTER_NODE_VARIABLE } from '../../../src/cli/process/process-life.ts'
 import { start, type StartBroker } from '../../../src/cli/start/command.ts'
 import { StartFailure } from '../../../src/config/start-failure.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -16,7 +16,7 @@ const startBroker: StartBroker = async ({ config }) => ({
 
 /** Starts with these words and stops. `taken`: another program has every port. */
 async function started(words: readonly string[], { taken = false, environment = {} } = {}) {
-  const doors: DoorOptions[] = []
+  const doors: ConsolePortOptions[] = []
   const closed: number[] = []
   const context = fakeContext({
     environment,
@@ -50,7 +50,7 @@ test('a broker offers the console of its own data, and says where', async () => 
 test.each([
   [['--no-console'], {}],
   [['--set', 'samsa.profile=kafka'], {}],
-  [[], { environment: { [OF_CLUSTER]: 'x' } }],
+  [[], { environment: { [CLUSTER_NODE_VARIABLE]: 'x' } }],
   [[], { taken: true }],
 ])('with %j %j there is none, and the broker runs', async (words, options) => {
   const { doors, out } = await started(words, options)

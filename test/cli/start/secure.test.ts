@@ -11,7 +11,7 @@ function machineContext() {
     machine: {
       names: () => ['localhost'],
       absolute: (name) => path.posix.resolve('/home', name),
-      keepSecret: (name, text) => writeFile(context.fs, name, Buffer.from(text)),
+      writePrivateFile: (name, text) => writeFile(context.fs, name, Buffer.from(text)),
       temporary: () => ({ path: '/tmp', remove: () => undefined }),
     },
   })

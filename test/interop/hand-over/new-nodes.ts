@@ -139,7 +139,7 @@ async function writeWayBack(scene: Scene, from: Side, to: Side): Promise<void> {
       partitions,
       to.nodes.map(({ id }) => id),
     ),
-    hasNamedVoters: true,
+    hasDynamicQuorum: true,
     canCordon: scene.release !== '4.0.1',
     clientFile: scene.adminFile,
     retirementMarker: path.join(from.folder, 'RETIRED'),

@@ -10,7 +10,7 @@ import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import { DescribeClientQuotas } from '../../../protocol/api/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { standingOf } from '../../../src/cli/cluster/hand-over/survey.ts'
+import { checkHealth } from '../../../src/cli/cluster/hand-over/survey.ts'
 import type { LauncherStatus } from '../../../src/cli/cluster/launcher.ts'
 import { apacheProcesses, settingsArgument } from '../../../src/cli/cluster/process-table.ts'
 import { signalTo } from '../../../src/cli/platform/signals.ts'
@@ -187,7 +187,7 @@ export class Scene {
     const reach = { network: await networkOf(this.adminFile), clock: systemClock() }
     const status = await this.status()
     for (const began = performance.now(); ; await sleep(500)) {
-      const standing = await standingOf(reach, status)
+      const standing = await checkHealth(reach, status)
       if ('controller' in standing) return standing.controller
       if (performance.now() - began > PATIENCE_MS) throw new Error(standing.lack)
     }

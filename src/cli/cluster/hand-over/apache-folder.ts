@@ -19,11 +19,11 @@ export interface Tools {
    * Runs a program and waits for it to exit. `input` is written to a private file, whose path is
    * passed as the last argument. Returns undefined if the program does not exist.
    */
-  run(words: readonly string[], input?: string): Promise<Ran | undefined>
+  run(words: readonly string[], input?: string): Promise<ProgramResult | undefined>
   freeMemory(): number
 }
 
-export interface Ran {
+export interface ProgramResult {
   readonly isOk: boolean
   /** Standard output followed by standard error. */
   readonly printed: string

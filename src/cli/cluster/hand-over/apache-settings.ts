@@ -29,7 +29,7 @@ const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthor
  * Samsa keys whose loss is not reported, because they only matter at the first start or are
  * translated here.
  */
-const SPENT = /^samsa\.(cluster\.id|release\.version|profile|scram\.users|jaas\.file)$/
+const OBSOLETE_KEYS = /^samsa\.(cluster\.id|release\.version|profile|scram\.users|jaas\.file)$/
 
 /**
  * Translates `text`, the node's properties file. Throws StartFailure if Samsa would not start with
@@ -40,7 +40,9 @@ export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
   const written = settingsIn(text)
   const settings = new Map([...written].filter(([name]) => !name.startsWith('samsa.')))
   const findings: Finding[] = []
-  const own = [...written.keys()].filter((name) => name.startsWith('samsa.') && !SPENT.test(name))
+  const own = [...written.keys()].filter(
+    (name) => name.startsWith('samsa.') && !OBSOLETE_KEYS.test(name),
+  )
   if (own.length > 0) findings.push(note(`Apache Kafka has no equivalent of ${listed(own)}.`))
   const idle = [...settings.keys()].filter((name) => {
     return brokerKey(withoutListenerPrefix(name))?.used === false && !name.endsWith('store.type')

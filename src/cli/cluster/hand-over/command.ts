@@ -7,12 +7,12 @@ import { directoryFailure } from '../../../config/data-directory.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../config/start-failure.ts'
 import { wrapped } from '../../arguments.ts'
 import type { CommandContext } from '../../context.ts'
-import { asTyped, shellWord } from '../../shared/hints.ts'
+import { withProgramName, shellWord } from '../../shared/hints.ts'
 import { addOnCommands } from '../add-ons.ts'
 import { runningApache } from '../apache-process.ts'
 import { type Command, sendCommand } from '../control.ts'
 import { formerFindings, formerRetentionFindings } from '../former-settings.ts'
-import { launch, type LauncherStatus, type LaunchOptions, obeyed } from '../launcher.ts'
+import { launch, type LauncherStatus, type LaunchOptions, executeCommand } from '../launcher.ts'
 import { retentionChangeFindings, startFindings } from '../new-settings.ts'
 import {
   apacheScript,
@@ -24,7 +24,7 @@ import {
   planFor,
   planOfNode,
   readPlan,
-  withPlace,
+  withDataDirOption,
   withProgram,
   writePlan,
 } from '../plan.ts'
@@ -37,7 +37,7 @@ import { type Goal, settingsForApache, toApache, toHost, toSamsa } from './goals
 import { reportNodesLeft, untilInterrupted } from './interruption.ts'
 import { serversOf, stepsText } from './move-files.ts'
 import { machinesIn, moveFindings, moveOf, newNodesOn, writeMove } from './move-plan.ts'
-import { clusterFindings, nodesLeft, roll, type Rolling, statusOf } from './rolling.ts'
+import { clusterFindings, nodesLeft, roll, type HandOverContext, statusOf } from './rolling.ts'
 import { nodesNamed, surveyOf } from './survey.ts'
 import { localTools } from './tools.ts'
 
@@ -57,7 +57,7 @@ interface Run {
   readonly options: HandOverOptions
   /** The options to use if this process has to become the launcher. */
   readonly launching: LaunchOptions
-  readonly on: Rolling
+  readonly on: HandOverContext
   /** The IDs of the nodes to move. An empty list means all nodes. */
   readonly chosen: readonly number[]
 }
@@ -90,7 +90,7 @@ export async function handOver(
 async function rollingOf(
   context: CommandContext,
   { directory, json }: LaunchOptions,
-): Promise<Rolling> {
+): Promise<HandOverContext> {
   const { fs, clock, pause, program } = context
   return {
     fs,
@@ -101,7 +101,7 @@ async function rollingOf(
     async send(command: Command) {
       const isLook = command.name === 'status'
       const reply = await (isLook
-        ? obeyed(context, directory, command)
+        ? executeCommand(context, directory, command)
         : sendCommand(directory, command))
       if (reply !== undefined) return reply
       throw new StartFailure(
@@ -110,7 +110,7 @@ async function rollingOf(
     },
     tell(event, text) {
       context.log(
-        `${json ? JSON.stringify(event) : asTyped(withPlace(text, directory), program)}\n`,
+        `${json ? JSON.stringify(event) : withProgramName(withDataDirOption(text, directory), program)}\n`,
       )
     },
   }
@@ -119,11 +119,11 @@ async function rollingOf(
 async function inPlace(run: Run, goal: Goal): Promise<number> {
   const { context, options, launching, on, chosen } = run
   const hasLauncher = (await sendCommand(on.directory, { name: 'status' })) !== undefined
-  const { plan, isAlone } = planOf(run, hasLauncher)
-  const stranger = chosen.find((id) => !nodeIds(plan).includes(id))
-  if (stranger !== undefined) {
+  const { plan, isAlone: isSingleBroker } = planOf(run, hasLauncher)
+  const invalid = chosen.find((id) => !nodeIds(plan).includes(id))
+  if (invalid !== undefined) {
     throw usageFailure(
-      `Node ${stranger} does not exist. The node IDs are ${nodeIds(plan).join(', ')}.`,
+      `Node ${invalid} does not exist. The node IDs are ${nodeIds(plan).join(', ')}.`,
     )
   }
   const moving = nodesLeft(plan, goal, chosen)
@@ -138,22 +138,23 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
   )
   const isUp = hasLauncher || nodeIds(plan).every((id) => runningApache(on.directory, id))
   // Validate the settings first, because the other checks depend on them.
-  if (isAlone || launching.set.length > 0) judge(run, startFindings(context, on.directory, plan))
+  if (isSingleBroker || launching.set.length > 0)
+    reportFindings(run, startFindings(context, on.directory, plan))
   const findings = await goal.check(plan, moving)
   if (isUp) findings.push(...(await clusterFindings(on, goal, moving)))
-  else if (isAlone) findings.push(...goal.checkLevels(levelsOnDisk(on)))
-  findings.push(...settingsFindings(run, plan, isAlone))
-  judge(run, findings)
+  else if (isSingleBroker) findings.push(...goal.checkLevels(levelsOnDisk(on)))
+  findings.push(...settingsFindings(run, plan, isSingleBroker))
+  reportFindings(run, findings)
   if (options['dry-run']) {
     const rest =
-      isUp || isAlone
+      isUp || isSingleBroker
         ? ''
         : ' Feature levels and topics can only be checked while the cluster is running.'
     on.tell({ event: 'checked' }, `All checks passed.${rest}`)
     return 0
   }
-  const work = async (through: Rolling): Promise<void> => {
-    if (!isUp && !isAlone) judge(run, await clusterFindings(through, goal, moving))
+  const work = async (through: HandOverContext): Promise<void> => {
+    if (!isUp && !isSingleBroker) reportFindings(run, await clusterFindings(through, goal, moving))
     await roll(through, goal, chosen)
     await finish(run, hasLauncher)
   }
@@ -163,11 +164,11 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
     reportNodesLeft(on, resumption)
     return EXIT_FAILURE
   }
-  if (isAlone) {
+  if (isSingleBroker) {
     await untilStopped(run)
     // The metadata log of a running broker may have been unreadable, and may have grown since.
     const latest = settingsFindings(run, planOf(run, false).plan, true)
-    judge(
+    reportFindings(
       run,
       latest.filter(({ text }) => !findings.some((told) => told.text === text)),
     )
@@ -178,7 +179,11 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
     working = options.back ? work(on).catch((error: unknown) => keepNodes(run, error)) : work(on)
     return working
   }
-  const exitCode = await launch(context, { ...launching, ...(isAlone && { voters: 1 }), whenReady })
+  const exitCode = await launch(context, {
+    ...launching,
+    ...(isSingleBroker && { voters: 1 }),
+    whenReady,
+  })
   // A swap that was interrupted by Ctrl-C may still be rolling its node back.
   await working?.catch(() => undefined)
   return exitCode === 0 && reportNodesLeft(on, resumption) ? EXIT_FAILURE : exitCode
@@ -188,14 +193,14 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
 function settingsFindings(
   { context, on, options }: Run,
   plan: ClusterPlan,
-  isAlone: boolean,
+  isSingleBroker: boolean,
 ): Finding[] {
   // Apache Kafka always computes the age of a record from its timestamp.
   const isByArrival = configOf(plan, on.directory, plan.first).get('samsa.record.age') === 'arrival'
   const set = [...plan.set, 'samsa.record.age=timestamp']
   const goesToApache = options.to !== undefined || options.plan !== undefined
   const next = goesToApache && isByArrival ? { ...plan, set } : plan
-  if (!isAlone) {
+  if (!isSingleBroker) {
     return retentionChangeFindings(context, on.directory, readPlan(on.fs, on.directory)!, next)
   }
   const findings = [
@@ -250,7 +255,7 @@ function planOf({ context, launching }: Run, hasLauncher: boolean) {
  * Reads the feature levels from the data directory of a single broker, before any of its files are
  * moved.
  */
-function levelsOnDisk({ fs, directory }: Rolling): Map<string, number> {
+function levelsOnDisk({ fs, directory }: HandOverContext): Map<string, number> {
   const levels = new Map<string, number>()
   for (const { record } of inspectDirectory(fs, directory, undefined).records()) {
     if (record.name === 'FeatureLevelRecord')
@@ -259,7 +264,7 @@ function levelsOnDisk({ fs, directory }: Rolling): Map<string, number> {
   return levels
 }
 
-const LOOK_MS = 100
+const POLL_INTERVAL_MS = 100
 
 /**
  * Waits for the user to stop the broker. This command does not stop it, because it belongs to
@@ -274,7 +279,7 @@ async function untilStopped({ on, context }: Run): Promise<void> {
     { event: 'waiting', lack: 'the broker is still running.' },
     `${text}. Waiting for it to stop ...`,
   )
-  while (await on.fs.isHeld(on.directory)) await on.pause(LOOK_MS)
+  while (await on.fs.isHeld(on.directory)) await on.pause(POLL_INTERVAL_MS)
 }
 
 /**
@@ -306,7 +311,9 @@ async function keepNodes({ context, on }: Run, error: unknown): Promise<void> {
   // The hand-over was interrupted by Ctrl-C.
   if (found === undefined || found.nodes.some(({ state }) => state === 'stopping')) throw error
   const text = `${error.message}\nThe cluster keeps running in this terminal. Press Ctrl-C to stop it.`
-  context.error(`samsa: ${asTyped(withPlace(text, on.directory), context.program)}\n`)
+  context.error(
+    `samsa: ${withProgramName(withDataDirOption(text, on.directory), context.program)}\n`,
+  )
 }
 
 async function finish({ on }: Run, hasLauncher: boolean): Promise<void> {
@@ -335,10 +342,13 @@ async function finish({ on }: Run, hasLauncher: boolean): Promise<void> {
 const MARGIN = 'obstacle  '.length
 
 /** Prints the findings. Throws StartFailure if there is an obstacle, or a risk without --force. */
-function judge({ context, on, options, launching }: Run, findings: readonly Finding[]): void {
+function reportFindings(
+  { context, on, options, launching }: Run,
+  findings: readonly Finding[],
+): void {
   const width = Math.max(40, (context.screen?.().columns ?? Infinity) - MARGIN)
   for (const { kind, text } of findings) {
-    const typed = asTyped(withPlace(text, on.directory), context.program)
+    const typed = withProgramName(withDataDirOption(text, on.directory), context.program)
     const lines = wrapped(typed, width).join(`\n${' '.repeat(MARGIN)}`)
     const line = JSON.stringify({ event: 'finding', kind, text: typed })
     context.log(`${launching.json ? line : kind.padEnd(MARGIN) + lines}\n`)
@@ -356,8 +366,8 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
   const addresses = machinesIn(machines)
   const plan = readPlan(on.fs, on.directory)
   if (plan === undefined) {
-    const isAlone = planOfNode(on.fs, on.directory) !== undefined
-    const advice = isAlone
+    const isSingleBroker = planOfNode(on.fs, on.directory) !== undefined
+    const advice = isSingleBroker
       ? "It holds a single broker. Stop the broker, then run 'samsa cluster start --nodes 1' " +
         'to convert it into a cluster'
       : 'Select another directory with --data-dir'
@@ -366,7 +376,7 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
   const survey = await surveyOf(on, await statusOf(on))
   const newNodes = newNodesOn(plan, addresses)
   const { findings, settings } = settingsForApache(on, plan, plan.first)
-  judge(run, [
+  reportFindings(run, [
     ...moveFindings(plan, survey, newNodes),
     ...findings,
     ...unverifiedClaimFindings(settings, risk),

@@ -152,12 +152,12 @@ export function hiddenFindings({ hidden }: Survey): Finding[] {
 
 const MEBIBYTE = 1024 * 1024
 /** The memory that an Apache Kafka JVM uses in addition to its heap. */
-const BESIDE_HEAP_BYTES = 256 * MEBIBYTE
+const NON_HEAP_BYTES = 256 * MEBIBYTE
 /** The disk space needed for the process log, checkpoints and a metadata snapshot. */
-const LEAST_DISK_BYTES = 32 * MEBIBYTE
+const MIN_DISK_BYTES = 32 * MEBIBYTE
 
 export function memoryFindings(heapBytes: number, count: number, freeBytes: number): Finding[] {
-  const needed = count * (heapBytes + BESIDE_HEAP_BYTES)
+  const needed = count * (heapBytes + NON_HEAP_BYTES)
   if (needed <= freeBytes) return []
   return [
     risk(
@@ -170,11 +170,11 @@ export function memoryFindings(heapBytes: number, count: number, freeBytes: numb
 
 /** Checks the free disk space. Unlike Samsa, Apache Kafka exits when a write fails. */
 export function diskFindings(directory: string, usableBytes: number): Finding[] {
-  if (usableBytes >= LEAST_DISK_BYTES) return []
+  if (usableBytes >= MIN_DISK_BYTES) return []
   return [
     obstacle(
       `The disk that holds ${directory} has only ${size(usableBytes)} free, and Apache ` +
-        `Kafka exits when its disk is full. At least ${size(LEAST_DISK_BYTES)} must be free.`,
+        `Kafka exits when its disk is full. At least ${size(MIN_DISK_BYTES)} must be free.`,
     ),
   ]
 }
@@ -183,9 +183,9 @@ function topicsOf(partitions: readonly PartitionFacts[]): string {
   return listed([...new Set(partitions.map(({ topic }) => topic))].toSorted())
 }
 
-const MOST_NAMES = 5
+const MAX_NAMES = 5
 
-export function listed(names: readonly string[], max = MOST_NAMES): string {
+export function listed(names: readonly string[], max = MAX_NAMES): string {
   const more = names.length > max ? ` and ${names.length - max} more` : ''
   return names.slice(0, max).join(', ') + more
 }

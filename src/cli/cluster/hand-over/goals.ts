@@ -21,7 +21,7 @@ import {
   SAMSA,
   settingsOf,
 } from '../plan.ts'
-import { type Asking, nameVoters } from '../vote.ts'
+import { type QuorumAccess, enableDynamicQuorum } from '../vote.ts'
 import {
   heapBytes,
   type Installation,
@@ -71,20 +71,25 @@ export interface Goal {
   prepare(plan: ClusterPlan, id: number): Promise<Pick<Command, 'apache' | 'host'>>
 }
 
-export interface Place {
+export interface ClusterDirectory {
   readonly fs: FileSystem
   readonly directory: string
 }
 
 export function settingsForApache(
-  { fs, directory }: Place,
+  { fs, directory }: ClusterDirectory,
   plan: ClusterPlan,
   id: number,
 ): ApacheSettings {
   return apacheSettings(settingsOf(plan, directory, id), (file) => readFile(fs, file))
 }
 
-export function toApache(place: Place, tools: Tools, apache: Installation, words: string): Goal {
+export function toApache(
+  place: ClusterDirectory,
+  tools: Tools,
+  apache: Installation,
+  words: string,
+): Goal {
   const { folder, release } = apache
   const requiresExpectedClaims = (levelOfRelease(release) ?? Infinity) >= levelOfRelease('4.4')!
   return {
@@ -131,7 +136,7 @@ function isDocumented(name: string): boolean {
   return key !== undefined && key.internal !== true && !isOfAuthorizer
 }
 
-export function toSamsa(place: Place): Goal {
+export function toSamsa(place: ClusterDirectory): Goal {
   return {
     name: SAMSA,
     words: '--back',
@@ -161,7 +166,11 @@ const IDENTITY_KEYS = ['log.dirs', 'log.dir', 'metadata.log.dir', 'node.id', 'pr
  * Reports edits to Apache Kafka's properties files. They would be lost, because Samsa uses its own
  * files.
  */
-function editFindings(place: Place, plan: ClusterPlan, moving: readonly number[]): Finding[] {
+function editFindings(
+  place: ClusterDirectory,
+  plan: ClusterPlan,
+  moving: readonly number[],
+): Finding[] {
   const edits = moving.flatMap((id) => {
     const file = apacheSettingsFile(place.directory, id)
     const bytes = readFile(place.fs, file)
@@ -191,7 +200,11 @@ function editFindings(place: Place, plan: ClusterPlan, moving: readonly number[]
   ]
 }
 
-export function toHost(place: Place, asking: Omit<Asking, 'bootstrap'>, host: string): Goal {
+export function toHost(
+  place: ClusterDirectory,
+  asking: Omit<QuorumAccess, 'bootstrap'>,
+  host: string,
+): Goal {
   return {
     name: host,
     host,
@@ -223,7 +236,10 @@ export function toHost(place: Place, asking: Omit<Asking, 'bootstrap'>, host: st
           ],
     async prepare(plan) {
       // The voters of a static quorum would keep looking for each other at their old addresses.
-      await nameVoters({ ...asking, bootstrap: nodeIds(plan).map((id) => clientAddress(plan, id)) })
+      await enableDynamicQuorum({
+        ...asking,
+        bootstrap: nodeIds(plan).map((id) => clientAddress(plan, id)),
+      })
       return { host }
     },
   }

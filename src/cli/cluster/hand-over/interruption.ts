@@ -3,7 +3,7 @@
 import { StartFailure } from '../../../config/start-failure.ts'
 import { nodeIds, programName, readPlan } from '../plan.ts'
 import type { Goal } from './goals.ts'
-import { nodesLeft, type Rolling } from './rolling.ts'
+import { nodesLeft, type HandOverContext } from './rolling.ts'
 import { nodesNamed } from './survey.ts'
 
 export interface Resumption {
@@ -16,10 +16,10 @@ export interface Resumption {
 /** Runs `work` against a launcher in another terminal. After `stopSignal`, the node that is being
  * swapped finishes its step and no other begins. Returns false if the work was interrupted. */
 export async function untilInterrupted(
-  on: Rolling,
+  on: HandOverContext,
   stopSignal: Promise<unknown>,
   { command }: Resumption,
-  work: (on: Rolling) => Promise<void>,
+  work: (on: HandOverContext) => Promise<void>,
 ): Promise<boolean> {
   const state = { isInterrupted: false, isOver: false }
   void stopSignal.then(() => {
@@ -29,7 +29,7 @@ export async function untilInterrupted(
     const text = `Stopping after the current step. To resume, run: ${command}`
     on.tell({ event: 'interrupting', resume: command }, text)
   })
-  const send: Rolling['send'] = (each) =>
+  const send: HandOverContext['send'] = (each) =>
     state.isInterrupted ? Promise.reject(new StartFailure('Interrupted.')) : on.send(each)
   try {
     await work({ ...on, send })
@@ -44,7 +44,10 @@ export async function untilInterrupted(
 }
 
 /** Prints the state and how to resume. Returns false, and prints nothing, if no node is left. */
-export function reportNodesLeft(on: Rolling, { goal, chosen, command }: Resumption): boolean {
+export function reportNodesLeft(
+  on: HandOverContext,
+  { goal, chosen, command }: Resumption,
+): boolean {
   const plan = readPlan(on.fs, on.directory)
   const left = plan === undefined ? [] : nodesLeft(plan, goal, chosen)
   if (plan === undefined || left.length === 0) return false

@@ -36,7 +36,7 @@ export interface Move {
   readonly settings: ApacheSettings
   readonly steps: readonly ReassignmentStep[]
   /** The cluster already has a dynamic quorum (kraft.version 1). */
-  readonly hasNamedVoters: boolean
+  readonly hasDynamicQuorum: boolean
   /** The cluster's metadata.version supports cordoning, which keeps new partitions off a broker. */
   readonly canCordon: boolean
   /** The absolute path of the client properties with which the tools authenticate. */
@@ -217,8 +217,8 @@ function script(about: string, servers: string, body: string): string {
   return `#!/bin/sh\n# ${about}\nset -eu\ncd "$(dirname "$0")"\n. ./tools.sh\nSERVERS=${servers}\n\n${body}`
 }
 
-function prepareScript({ hasNamedVoters }: Move): string {
-  const body = hasNamedVoters
+function prepareScript({ hasDynamicQuorum }: Move): string {
+  const body = hasDynamicQuorum
     ? 'echo "This cluster already has a dynamic controller quorum."\n'
     : 'tool features upgrade --feature kraft.version=1\n'
   return script(

@@ -24,7 +24,7 @@ import {
   hostIn,
   hostOf,
   isLoopback,
-  MOST_NODES,
+  MAX_NODES,
   nodeIds,
   SECURE_LISTENER,
   votes,
@@ -32,7 +32,7 @@ import {
 import { retirementMarker } from '../retirement.ts'
 import { settingsIn } from './apache-settings.ts'
 import { type Finding, hiddenFindings, note, obstacle, releaseOf, risk } from './findings.ts'
-import { type Place, settingsForApache } from './goals.ts'
+import { type ClusterDirectory, settingsForApache } from './goals.ts'
 import { type Move, MOVE_FILE, moveFiles, type MovingNode, type OldNode } from './move-files.ts'
 import { reassignmentSteps } from './reassignments.ts'
 import type { Survey } from './survey.ts'
@@ -65,7 +65,7 @@ function controllerOn({ host, port }: Address): Address {
  * the same each time the plan is written.
  */
 export function newNodesOn({ first }: ClusterPlan, machines: readonly Address[]): MovingNode[] {
-  const firstId = Math.ceil((first + MOST_NODES) / 100) * 100 + 1
+  const firstId = Math.ceil((first + MAX_NODES) / 100) * 100 + 1
   const voters = [5, 3, 1].find((count) => count <= machines.length)!
   return machines.map((address, i) => {
     return { id: firstId + i, address, controller: i < voters ? controllerOn(address) : undefined }
@@ -143,7 +143,7 @@ export function moveFindings(
   return findings
 }
 
-export interface MoveWishes {
+export interface MoveOptions {
   readonly newNodes: readonly MovingNode[]
   /** The command that runs Samsa from any working directory. */
   readonly program: string
@@ -151,8 +151,13 @@ export interface MoveWishes {
 }
 
 /** Collects everything that the generated files need. Throws StartFailure. */
-export function moveOf(place: Place, plan: ClusterPlan, survey: Survey, wishes: MoveWishes): Move {
-  const { newNodes, program, clientFile } = wishes
+export function moveOf(
+  place: ClusterDirectory,
+  plan: ClusterPlan,
+  survey: Survey,
+  requested: MoveOptions,
+): Move {
+  const { newNodes, program, clientFile } = requested
   const level = survey.levels.get(METADATA_VERSION) ?? 0
   const cluster = (words: string): string =>
     `${program} cluster ${words} --data-dir ${posixWord(path.resolve(place.directory))}`
@@ -181,7 +186,7 @@ export function moveOf(place: Place, plan: ClusterPlan, survey: Survey, wishes: 
       survey.partitions,
       newNodes.map(({ id }) => id),
     ),
-    hasNamedVoters: (survey.levels.get(KRAFT_VERSION) ?? 0) > 0,
+    hasDynamicQuorum: (survey.levels.get(KRAFT_VERSION) ?? 0) > 0,
     canCordon: cordonsDirectories(level),
     clientFile: clientFile === undefined ? undefined : path.resolve(clientFile),
     retirementMarker: path.resolve(retirementMarker(place.directory)),
@@ -189,7 +194,7 @@ export function moveOf(place: Place, plan: ClusterPlan, survey: Survey, wishes: 
   }
 }
 
-function directoryIdOf({ fs, directory }: Place, id: number): string {
+function directoryIdOf({ fs, directory }: ClusterDirectory, id: number): string {
   const found = readMetaProperties(fs, dataDirectory(directory, id))
   if (typeof found === 'object' && found.directoryId !== undefined) return found.directoryId
   throw new StartFailure(
@@ -201,7 +206,7 @@ function directoryIdOf({ fs, directory }: Place, id: number): string {
  * Writes the files and returns their folder. An existing properties file with the same addresses is
  * kept, because the user may have edited it and a node may be running with it.
  */
-export function writeMove({ fs, directory }: Place, move: Move): string {
+export function writeMove({ fs, directory }: ClusterDirectory, move: Move): string {
   const folder = join(directory, 'hand-over')
   makeDirectory(fs, folder)
   const files = moveFiles(move)

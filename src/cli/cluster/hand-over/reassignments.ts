@@ -12,9 +12,9 @@ export interface ReassignmentStep {
   }[]
 }
 
-export const MOST_STEP_PARTITIONS = 50
+export const MAX_STEP_PARTITIONS = 50
 /** A partition that is larger than this gets a step of its own. */
-export const MOST_STEP_BYTES = 1024 * 1024 * 1024
+export const MAX_STEP_BYTES = 1024 * 1024 * 1024
 
 /**
  * Returns the steps. Each partition keeps its replication factor, which must not exceed the number
@@ -43,8 +43,8 @@ export function reassignmentSteps(
     const last = steps.at(-1)
     const hasRoom =
       last !== undefined &&
-      last.partitions.length < MOST_STEP_PARTITIONS &&
-      last.bytes + bytes <= MOST_STEP_BYTES
+      last.partitions.length < MAX_STEP_PARTITIONS &&
+      last.bytes + bytes <= MAX_STEP_BYTES
     const step = hasRoom ? last : { bytes: 0, partitions: [] }
     if (!hasRoom) steps.push(step)
     step.bytes += bytes

@@ -7,10 +7,16 @@ import type { Command } from '../control.ts'
 import type { LauncherStatus } from '../launcher.ts'
 import { type ClusterPlan, nodeIds, readPlan } from '../plan.ts'
 import { absenceFindings, type Finding, obstacle } from './findings.ts'
-import type { Goal, Place } from './goals.ts'
-import { downIn, nodesNamed, type Reach, standingOf, surveyOf } from './survey.ts'
+import type { Goal, ClusterDirectory } from './goals.ts'
+import {
+  describeStoppedNode,
+  nodesNamed,
+  type NetworkAccess,
+  checkHealth,
+  surveyOf,
+} from './survey.ts'
 
-export interface Rolling extends Place, Reach {
+export interface HandOverContext extends ClusterDirectory, NetworkAccess {
   readonly pause: (ms: number) => Promise<void>
   /**
    * Sends a command to the launcher. Rejects with StartFailure if it fails or the launcher has
@@ -32,7 +38,7 @@ export function nodesLeft(plan: ClusterPlan, goal: Goal, chosen: readonly number
  * because the hand-over waits for them.
  */
 export async function clusterFindings(
-  on: Rolling,
+  on: HandOverContext,
   goal: Goal,
   moving: readonly number[],
 ): Promise<Finding[]> {
@@ -47,7 +53,10 @@ export async function clusterFindings(
     ]
   }
   const ended = endedOf(status, goal, moving)
-  const down = downIn({ ...status, nodes: status.nodes.filter(({ id }) => !ended.includes(id)) })
+  const down = describeStoppedNode({
+    ...status,
+    nodes: status.nodes.filter(({ id }) => !ended.includes(id)),
+  })
   if (down !== undefined) return [obstacle(`N${down.slice(1)}`)]
   // While these nodes are down, the cluster may have no controller to query.
   if (ended.length > 0) return []
@@ -59,7 +68,11 @@ export async function clusterFindings(
 }
 
 /** Moves the nodes one at a time. Rejects with a StartFailure that says which nodes are left. */
-export async function roll(on: Rolling, goal: Goal, chosen: readonly number[]): Promise<void> {
+export async function roll(
+  on: HandOverContext,
+  goal: Goal,
+  chosen: readonly number[],
+): Promise<void> {
   const left = (): number[] => nodesLeft(readPlan(on.fs, on.directory)!, goal, chosen)
   const count = left().length
   try {
@@ -71,8 +84,8 @@ export async function roll(on: Rolling, goal: Goal, chosen: readonly number[]): 
         { event: 'moving', node, to: goal.name, step, of: count },
         `Moving node ${node} to ${goal.name} (${step} of ${count}) ...`,
       )
-      const wish = await prepared(on, goal, node)
-      await on.send({ name: 'swap', node, ...wish })
+      const target = await prepared(on, goal, node)
+      await on.send({ name: 'swap', node, ...target })
       next = await nextNode(on, goal, left)
       const took = Math.round(on.clock.monotonic() - began)
       on.tell({ event: 'moved', node, took }, `  done after ${(took / 1000).toFixed(1)} s`)
@@ -88,7 +101,7 @@ export async function roll(on: Rolling, goal: Goal, chosen: readonly number[]): 
   }
 }
 
-async function prepared(on: Rolling, goal: Goal, id: number): Promise<Partial<Command>> {
+async function prepared(on: HandOverContext, goal: Goal, id: number): Promise<Partial<Command>> {
   try {
     return await goal.prepare(readPlan(on.fs, on.directory)!, id)
   } catch (error) {
@@ -101,18 +114,18 @@ async function prepared(on: Rolling, goal: Goal, id: number): Promise<Partial<Co
   }
 }
 
-const LOOK_MS = 500
+const POLL_INTERVAL_MS = 500
 /** Waits shorter than this are not reported. */
-const TELL_MS = 3000
+const REPORT_AFTER_MS = 3000
 /** How long to wait while the reason for waiting stays the same. */
-const PATIENCE_MS = 600_000
+const TIMEOUT_MS = 600_000
 
 /**
  * Waits until the cluster is healthy, then returns the next node to move, or undefined if none is
  * left.
  */
 async function nextNode(
-  on: Rolling,
+  on: HandOverContext,
   goal: Goal,
   left: () => number[],
 ): Promise<number | undefined> {
@@ -123,23 +136,23 @@ async function nextNode(
     const status = await statusOf(on)
     const [ended] = endedOf(status, goal, left())
     if (ended !== undefined) return ended
-    const standing = await standingOf(on, status, goal.host)
+    const standing = await checkHealth(on, status, goal.host)
     // Move the active controller last, so that only one election is needed.
     if ('controller' in standing)
       return left().find((id) => id !== standing.controller) ?? left()[0]
     const { lack } = standing
     const now = clock.monotonic()
     if (lack !== last.lack) last = { lack, since: now }
-    if (now - last.since >= PATIENCE_MS) {
+    if (now - last.since >= TIMEOUT_MS) {
       throw new StartFailure(
-        `The hand-over made no progress for ${PATIENCE_MS / 60_000} minutes: ${lack}`,
+        `The hand-over made no progress for ${TIMEOUT_MS / 60_000} minutes: ${lack}`,
       )
     }
-    if (lack !== told.lack && now - told.at >= TELL_MS) {
+    if (lack !== told.lack && now - told.at >= REPORT_AFTER_MS) {
       told = { lack, at: now }
       on.tell({ event: 'waiting', lack }, `  waiting: ${lack}`)
     }
-    await on.pause(LOOK_MS)
+    await on.pause(POLL_INTERVAL_MS)
   }
 }
 
@@ -150,7 +163,7 @@ function endedOf({ nodes }: LauncherStatus, goal: Goal, moving: readonly number[
   return ended.map(({ id }) => id)
 }
 
-export async function statusOf({ send }: Pick<Rolling, 'send'>): Promise<LauncherStatus> {
+export async function statusOf({ send }: Pick<HandOverContext, 'send'>): Promise<LauncherStatus> {
   const status = (await send({ name: 'status' })) as LauncherStatus
   if (status.nodes.every(({ program }) => program !== undefined)) return status
   throw new StartFailure(

@@ -19,7 +19,7 @@ import { PeerError } from '../../../net/peer.ts'
 import { parseAddress } from '../../shared/connection.ts'
 import type { LauncherStatus } from '../launcher.ts'
 
-export interface Reach {
+export interface NetworkAccess {
   readonly network: Network
   readonly clock: Clock
 }
@@ -28,9 +28,9 @@ export interface Reach {
  * The active controller if the cluster is healthy. Otherwise `lack` is the reason, printed after
  * "waiting: ".
  */
-export type Standing = { readonly controller: number } | { readonly lack: string }
+export type ClusterHealth = { readonly controller: number } | { readonly lack: string }
 
-const PATIENCE_MS = 10_000
+const TIMEOUT_MS = 10_000
 
 /**
  * Checks that the cluster is healthy: every node is running and reports all replicas in sync, and
@@ -38,20 +38,20 @@ const PATIENCE_MS = 10_000
  * that another has left. With `newHost`, the quorum must also know the new address of each node
  * that has moved.
  */
-export async function standingOf(
-  reach: Reach,
+export async function checkHealth(
+  reach: NetworkAccess,
   status: LauncherStatus,
   newHost?: string,
-): Promise<Standing> {
-  const down = downIn(status)
+): Promise<ClusterHealth> {
+  const down = describeStoppedNode(status)
   if (down !== undefined) return { lack: down }
   try {
     return await asking(reach, status, async (client) => {
       for (const { id } of status.nodes) {
-        const lack = await replicaLack(client, status, id)
+        const lack = await checkReplicas(client, status, id)
         if (lack !== undefined) return { lack }
       }
-      return quorumStanding(client, status, newHost)
+      return checkQuorumHealth(client, status, newHost)
     })
   } catch (error) {
     if (!isOfCluster(error)) throw error
@@ -63,7 +63,7 @@ export async function standingOf(
  * Describes the first node that is not running and how to start it. Returns undefined if all are
  * running.
  */
-export function downIn({ nodes }: LauncherStatus): string | undefined {
+export function describeStoppedNode({ nodes }: LauncherStatus): string | undefined {
   const node = nodes.find(({ state }) => state !== 'running')
   if (node === undefined) return undefined
   const { id, state } = node
@@ -73,7 +73,7 @@ export function downIn({ nodes }: LauncherStatus): string | undefined {
   return `node ${id} is not running. Run 'samsa cluster restart ${id}' to start it.`
 }
 
-async function replicaLack(
+async function checkReplicas(
   client: Client,
   { nodes }: LauncherStatus,
   to: number,
@@ -91,11 +91,11 @@ async function replicaLack(
   return `${nodesNamed(ids)} ${ids.length === 1 ? 'is' : 'are'} not in sync in ${partitions}.`
 }
 
-async function quorumStanding(
+async function checkQuorumHealth(
   client: Client,
   { nodes }: LauncherStatus,
   newHost: string | undefined,
-): Promise<Standing> {
+): Promise<ClusterHealth> {
   const { quorum, listeners } = await quorumOf(client)
   const behind = quorum.currentVoters.find(
     ({ logEndOffset }) => logEndOffset < quorum.highWatermark,
@@ -106,7 +106,9 @@ async function quorumStanding(
   const unheard = nodes.find(({ id, address }) => {
     if (newHost === undefined || parseAddress(address).host !== newHost) return false
     const known = listeners.find(({ nodeId }) => nodeId === id)?.listeners ?? []
-    return known.length > 0 && !known.some(({ host }) => spelled(host) === spelled(newHost))
+    return (
+      known.length > 0 && !known.some(({ host }) => normalizeHost(host) === normalizeHost(newHost))
+    )
   })
   if (unheard === undefined) return { controller: quorum.leaderId }
   return { lack: `the other voters do not know the address of node ${unheard.id} yet.` }
@@ -116,7 +118,7 @@ async function quorumStanding(
  * Normalizes a host. The quorum treats localhost and 127.0.0.1 as the same address and records no
  * change between them.
  */
-function spelled(host: string): string {
+function normalizeHost(host: string): string {
   return host === 'localhost' ? '127.0.0.1' : host
 }
 
@@ -160,7 +162,7 @@ export interface Survey {
 }
 
 /** Collects the feature levels, voters and partitions of the cluster. Rejects with StartFailure. */
-export async function surveyOf(reach: Reach, status: LauncherStatus): Promise<Survey> {
+export async function surveyOf(reach: NetworkAccess, status: LauncherStatus): Promise<Survey> {
   try {
     return await asking(reach, status, async (client) => {
       const { finalizedFeatures } = await client.send(ApiVersions, CLIENT_SOFTWARE)
@@ -205,7 +207,7 @@ export async function surveyOf(reach: Reach, status: LauncherStatus): Promise<Su
  * from new replicas.
  */
 async function reassignmentsOf(client: Client) {
-  const draft = { timeoutMs: PATIENCE_MS, topics: null }
+  const draft = { timeoutMs: TIMEOUT_MS, topics: null }
   const { errorCode, topics } = await client.send(ListPartitionReassignments, draft)
   if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'ListPartitionReassignments')
   return new Map(
@@ -245,13 +247,13 @@ async function minimumsOf(client: Client, topics: readonly string[]): Promise<Ma
 
 /** Runs `ask` with a new client, because addresses change during a hand-over. */
 async function asking<Value>(
-  reach: Reach,
+  reach: NetworkAccess,
   { nodes }: LauncherStatus,
   ask: (client: Client) => Promise<Value>,
 ): Promise<Value> {
   const running = nodes.filter(({ state }) => state === 'running')
   const bootstrap = running.map(({ address }) => parseAddress(address))
-  const options = { bootstrap, clientId: 'samsa-cluster', requestTimeoutMs: PATIENCE_MS }
+  const options = { bootstrap, clientId: 'samsa-cluster', requestTimeoutMs: TIMEOUT_MS }
   const client = await connectClient({ ...reach, ...options })
   try {
     return await ask(client)

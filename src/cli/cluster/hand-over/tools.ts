@@ -3,11 +3,11 @@ import { execFile } from 'node:child_process'
 import { freemem, totalmem } from 'node:os'
 import path from 'node:path'
 import { thisMachine } from '../../process/machine.ts'
-import type { Ran, Tools } from './apache-folder.ts'
+import type { ProgramResult, Tools } from './apache-folder.ts'
 
-const PATIENCE_MS = 300_000
+const TIMEOUT_MS = 300_000
 /** The largest expected output, the documentation of all keys, is 0.3 MB. */
-const MOST_PRINTED_BYTES = 16 * 1024 * 1024
+const MAX_OUTPUT_BYTES = 16 * 1024 * 1024
 
 export function localTools(): Tools {
   return {
@@ -17,7 +17,7 @@ export function localTools(): Tools {
       const folder = machine.temporary()
       try {
         const file = path.join(folder.path, 'server.properties')
-        machine.keepSecret(file, input)
+        machine.writePrivateFile(file, input)
         return await ran([...words, file])
       } finally {
         folder.remove()
@@ -28,8 +28,8 @@ export function localTools(): Tools {
   }
 }
 
-function ran([program, ...words]: readonly string[]): Promise<Ran | undefined> {
-  const limits = { timeout: PATIENCE_MS, maxBuffer: MOST_PRINTED_BYTES }
+function ran([program, ...words]: readonly string[]): Promise<ProgramResult | undefined> {
+  const limits = { timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES }
   return new Promise((resolve) => {
     execFile(program!, words, limits, (error, out, errors) => {
       const isMissing = error?.code === 'ENOENT' || error?.code === 'EACCES'
