@@ -105,7 +105,7 @@ class Story {
     for (let i = 0; i < 3; i++) commits.push(await errorOfCommit(broker))
     trial.expect('a commit is refused there', commits.includes(NOT_COORDINATOR), commits)
     const line = readFileSync(broker.logFile, 'utf8').match(/the disk of .*/)?.[0] ?? ''
-    const saysAll = line.includes(this.#disk.path('data')) && /\d+ bytes are left: free/.test(line)
+    const saysAll = line.includes(this.#disk.path('data')) && /\d+ bytes left\)\. Free/.test(line)
     trial.expect('one line names the directory, what is left and what to do', saysAll, line)
     this.#disk.free()
     await this.#goesOn('a file is removed')

@@ -214,7 +214,7 @@ test('the log says once that the disk is full, where and what to do, and once th
   expect(told).toHaveLength(1)
   expect(told[0]).toMatch(/^ERROR.*\/data is full \(\d+ bytes left\)\. Free some space, delete/)
   expect(linesWith('is fenced')).toHaveLength(2)
-  expect(linesWith('checkpoints were not written').length).toBeLessThanOrEqual(1)
+  expect(linesWith('failed to write the offset checkpoints').length).toBeLessThanOrEqual(1)
   makeRoom()
   bench.advance(6000)
   expect(linesWith('resumed writing to')).toEqual([
