@@ -288,7 +288,7 @@ test('a file that is half written changes nothing, and holds up no other change'
 
 test.each([
   [{ digest: 'sha1' }, 'the certificate of CN=node is signed with SHA-1'],
-  [{ bits: 1024 }, 'the certificate of CN=node has a key of 1024 bits'],
+  [{ bits: 1024 }, 'the certificate of CN=node has a key of only 1024 bits'],
 ])('a certificate with %j is served, with a warning', async (wishes, sentence) => {
   const bench = await start({ own: ours(wishes).store })
   expect(bench.lines.filter((line) => line.includes(`PLAINTEXT: ${sentence}`))).toHaveLength(1)
