@@ -8,7 +8,6 @@ import { startBrowser, startWithConsole, Visitor } from './visitor.ts'
 
 const PICTURES: readonly (readonly [name: string, path: string, colorScheme?: 'dark'])[] = [
   ['topics', '/topics'],
-  ['records', '/topics/orders?live=off&record=1:240'],
   ['search', "/topics/orders?q=value.amount > 450 %26%26 value.status == 'OPEN'", 'dark'],
   ['log', '/topics/clicks/log'],
   ['group', '/groups?group=billing'],
@@ -56,7 +55,7 @@ for (let lot = 0; lot < 40; lot++) {
       orderId: `A-${10_000 + n}`,
       customer: CUSTOMERS[n % CUSTOMERS.length],
       amount: Math.round(Math.abs(Math.sin(n)) * 50_000) / 100,
-      status: STATES[n % STATES.length],
+      status: STATES[(n + 2) % STATES.length],
       items: [{ sku: `SKU-${n % 90}`, quantity: 1 + (n % 3) }],
     }
     const key = `customer-${n % CUSTOMERS.length}`
@@ -75,6 +74,11 @@ const offsets = [310, 395, 250].map((offset, partition) => ({ partition, offset:
 await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: offsets })
 await admin.setOffsets({ groupId: 'clicks-per-hour', topic: 'clicks', partitions: offsets })
 await admin.setOffsets({ groupId: 'archive', topic: 'clicks', partitions: offsets.slice(0, 2) })
+
+mkdirSync('docs/console', { recursive: true })
+const browser = await startBrowser()
+// The README shows this picture, so take it before the navigation has a badge for client errors.
+await takePicture('records', '/topics/orders?record=1:398')
 
 // What somebody comes to the page of clients for.
 const audit = clientOf('audit')
@@ -121,20 +125,20 @@ const acls = [
 ].flatMap((form) => aclsOf({ ...NEW_ACL, ...form }))
 await call(running, 'createAcls', { acls })
 
-mkdirSync('docs/console', { recursive: true })
-const browser = await startBrowser()
-for (const [name, path, colorScheme = 'light'] of PICTURES) {
-  const viewport = { width: 1160, height: 560 }
-  const visitor = await Visitor.arrive(browser, running.url, { viewport, colorScheme })
-  await visitor.page.evaluate(`localStorage['decoders  reviews'] = '{"key":{"as":"long"}}'`)
-  await visitor.open(path)
-  await visitor.page.locator('.row, td, .standing, .setting').first().waitFor()
-  // Figures and charts need two answers.
-  await visitor.page.waitForTimeout(4000)
-  await visitor.page.screenshot({ path: `docs/console/${name}.png` })
-  await visitor.leave()
-}
+for (const [name, path, colorScheme] of PICTURES) await takePicture(name, path, colorScheme)
 await browser.close()
 await Promise.all([producer, admin, refused, reader].map((each) => each.disconnect()))
 await running.stop()
 process.exit(0)
+
+async function takePicture(name: string, path: string, colorScheme = 'light'): Promise<void> {
+  const viewport = { width: name === 'records' ? 1400 : 1160, height: 560 }
+  const visitor = await Visitor.arrive(browser, running.url, { viewport, colorScheme })
+  await visitor.page.evaluate(`localStorage['decoders  reviews'] = '{"key":{"as":"long"}}'`)
+  await visitor.open(path)
+  await visitor.page.locator('.row, td, .standing, .setting').first().waitFor()
+  // Rates and charts need two samples.
+  await visitor.page.waitForTimeout(4000)
+  await visitor.page.screenshot({ path: `docs/console/${name}.png` })
+  await visitor.leave()
+}
