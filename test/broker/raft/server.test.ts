@@ -18,7 +18,7 @@ function idleLeader() {
   const quorum = { epoch: 1, leaderId: 1, highWatermark: 5, role: { name: 'leader' } }
   const waiting = new Set<() => void>()
   const driver = {
-    copy,
+    log: copy,
     quorum,
     rules: { nodeId: 1, voters: [1, 2, 3] },
     step: () => true,
