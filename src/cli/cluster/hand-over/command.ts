@@ -116,6 +116,9 @@ async function rollingOf(
   }
 }
 
+const UNCHECKED_NOTE =
+  ' Feature levels and topics can only be checked while the cluster is running.'
+
 async function inPlace(run: Run, goal: Goal): Promise<number> {
   const { context, options, launching, on, chosen } = run
   const hasLauncher = (await sendCommand(on.directory, { name: 'status' })) !== undefined
@@ -146,10 +149,7 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
   findings.push(...settingsFindings(run, plan, isSingleBroker))
   reportFindings(run, findings)
   if (options['dry-run']) {
-    const rest =
-      isUp || isSingleBroker
-        ? ''
-        : ' Feature levels and topics can only be checked while the cluster is running.'
+    const rest = isUp || isSingleBroker ? '' : UNCHECKED_NOTE
     on.tell({ event: 'checked' }, `All checks passed.${rest}`)
     return 0
   }

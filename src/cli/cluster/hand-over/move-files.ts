@@ -247,7 +247,7 @@ if ! has_joined; then
   "$KAFKA/bin/kafka-storage.sh" format --ignore-formatted --config ${file} \\
     --cluster-id=${posixWord(clusterId)}${controller === undefined ? '' : ' --no-initial-controllers'}
   ${login}LOG_DIR=$PWD/node${id}-logs "$KAFKA/bin/kafka-server-start.sh" -daemon "$PWD/${file}"
-  patiently has_joined || { echo "Node ${id} has not joined the cluster. See node${id}-logs." >&2; exit 1; }
+  patiently has_joined || { echo "Node ${id} has not joined. See node${id}-logs." >&2; exit 1; }
 fi
 echo Node ${id} is running at ${own}.
 `
@@ -328,7 +328,7 @@ if echo "$topics" | grep -E 'Replicas: ([0-9]+,)*(${idsOf(oldNodes).join('|')})(
 fi
 patiently find_voters
 for id in ${newVoters.join(' ')}; do
-  votes "$id" || { echo "Node $id is not a voter yet. Run 2-node$id.sh on its machine." >&2; exit 1; }
+  votes "$id" || { echo "Node $id is not a voter yet. Run 2-node$id.sh on its host." >&2; exit 1; }
 done
 
 # samsa cluster does not start nodes in a directory with this file.
