@@ -55,10 +55,10 @@ test('a node with another disk answers for no voter that it was', () => {
   const quorum = { epoch: 3, leaderId: -1, votedId: -1, logEnd, role: { name: 'unattached' } }
   const directories = new Map([[2, 'old disk']])
   const own = { nodeId: 2, directoryId: 'new disk', voters: [2], directories }
-  const driver = { quorum, rules: own, step, heard: vi.fn(), learn: vi.fn() }
+  const driver = { quorum, rules: own, step, observeLeader: vi.fn(), learn: vi.fn() }
   const clock = new VirtualClock()
   const server = new RaftServer({
-    driver,
+    raft: driver,
     clusterId: 'c',
     clock,
     endpointOf: () => undefined,
