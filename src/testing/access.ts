@@ -1,5 +1,5 @@
-// Who comes in at the brokers of a test: the settings of their listener for clients, and the same
-// in the words of the libraries that log in there.
+// TLS and SASL for the brokers of a test: the configuration of their client listener, and the
+// matching settings for kafkajs, librdkafka and Java clients.
 import { systemRandom } from '../../base/random.ts'
 import { AlterUserScramCredentials } from '../../protocol/api/51-alter-user-scram-credentials.ts'
 import { errors } from '../../protocol/errors.ts'
@@ -10,7 +10,7 @@ import { type KafkaJsSasl, kafkaJsSasl } from '../security/kafkajs-sasl.ts'
 import type { OwnCertificates } from '../security/local-ca.ts'
 import { checkFields, refuseValue } from './arguments.ts'
 
-/** Passwords by user name. */
+/** Maps user names to passwords. */
 export type Users = Readonly<Record<string, string>>
 
 export interface AccessOptions {
@@ -21,25 +21,25 @@ export interface AccessOptions {
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
 type LoginMechanism = (typeof MECHANISMS)[number]
 
-/** As whom a client logs in. */
+/** Selects the SASL user and mechanism for `clientSettings`. */
 export interface LoginChoice {
-  /** Default: the first of `users`. */
+  /** The user to authenticate as. Default: the first entry of the `users` option. */
   readonly user?: string
-  /** Default: 'PLAIN'. */
+  /** The SASL mechanism. Default: 'PLAIN'. */
   readonly mechanism?: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
 }
 
-/** How a client comes in, for three families of libraries. */
+/** The settings that a client needs to connect, for three families of client libraries. */
 export interface ClientSettings {
-  /** `new Kafka({ ...settings.kafkajs, clientId: 'billing' })` */
+  /** Options for kafkajs, as in `new Kafka({ ...settings.kafkajs, clientId: 'billing' })`. */
   readonly kafkajs: {
     readonly brokers: string[]
     readonly ssl?: { readonly ca: string[] }
     readonly sasl?: KafkaJsSasl
   }
-  /** Properties of librdkafka and what is built on it. */
+  /** Properties for librdkafka and the clients that are built on it. */
   readonly librdkafka: Readonly<Record<string, string>>
-  /** Properties of Java's clients. */
+  /** Properties for Apache Kafka's Java clients. */
   readonly java: Readonly<Record<string, string>>
 }
 
@@ -48,14 +48,16 @@ const MODULES = 'org.apache.kafka.common.security.'
 const ITERATIONS = 4096
 const SALT_BYTES = 16
 
-/** Names of this machine, also for containers. */
+/**
+ * The host names in the brokers' certificate, including the one that containers use for the host.
+ */
 const NAMES = ['localhost', '127.0.0.1', '::1', 'host.docker.internal']
-/** Making them takes some milliseconds: all brokers of the process show the same. */
+/** Generating certificates takes some milliseconds, so all brokers of the process share them. */
 let certificates: Promise<OwnCertificates> | undefined
 
 export class Access {
   readonly #users: Users
-  /** undefined: not encrypted. */
+  /** The certificates, or undefined without TLS. */
   readonly #tls: OwnCertificates | undefined
 
   private constructor(users: Users, tls: OwnCertificates | undefined) {
@@ -63,7 +65,10 @@ export class Access {
     this.#tls = tls
   }
 
-  /** undefined: everybody comes in. `now` is wall time in milliseconds. */
+  /**
+   * Returns undefined if neither TLS nor SASL is requested. `now` is the wall-clock time in
+   * milliseconds.
+   */
   static async of({ users = {}, tls = false }: AccessOptions, now: number) {
     if (!tls) return Object.keys(users).length === 0 ? undefined : new Access(users, undefined)
     certificates ??= import('../security/local-ca.ts').then(({ ownCertificates }) =>
@@ -77,12 +82,12 @@ export class Access {
     return this.#tls === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL'
   }
 
-  /** The key with its certificates, in PEM. undefined: not encrypted. */
+  /** The broker's private key and certificate chain in PEM format, or undefined without TLS. */
   get keyStore(): string | undefined {
     return this.#tls?.broker
   }
 
-  /** key=value, for the listener CLIENTS. */
+  /** Returns the broker settings for the CLIENTS listener, as `key=value` strings. */
   settings(): string[] {
     const set = this.#tls === undefined ? [] : [`ssl.keystore.key=${this.#tls.broker}`]
     if (this.protocol === 'SSL') return set
@@ -97,13 +102,16 @@ export class Access {
     return [...set, `sasl.enabled.mechanisms=${MECHANISMS.join(',')}`, ...modules]
   }
 
-  /** Those of PLAIN are in the settings; SCRAM knows the users of the cluster. */
+  /**
+   * Creates the SCRAM credentials of all users. PLAIN needs none, because its users are in the JAAS
+   * configuration.
+   */
   async addUsers(client: Client): Promise<void> {
     const names = Object.keys(this.#users)
     if (names.length === 0) return
     const { saltedPassword, SCRAM_TYPES } = await import('../security/scram.ts')
     const random = systemRandom()
-    // A request takes each user once.
+    // A request may name each user only once, so each mechanism needs its own request.
     for (const mechanism of ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const) {
       const upsertions = names.map((name) => {
         const salt = random.bytes(SALT_BYTES)
@@ -124,7 +132,7 @@ export class Access {
     }
   }
 
-  /** Throws StartFailure for a user that there is not. */
+  /** Returns the settings for a client. Throws StartFailure if the user does not exist. */
   clientSettings(
     servers: string,
     user: string | undefined,
@@ -179,7 +187,10 @@ export class Access {
   }
 }
 
-/** Without `access` everybody may use the brokers. Throws StartFailure. */
+/**
+ * Returns the settings for a client. `access` is undefined if the brokers use neither TLS nor SASL.
+ * Throws StartFailure if `login` is invalid.
+ */
 export function settingsOf(
   access: Access | undefined,
   servers: string,
@@ -196,12 +207,12 @@ export function settingsOf(
   return { kafkajs: { brokers: servers.split(',') }, librdkafka: properties, java: properties }
 }
 
-/** Throws StartFailure. */
+/** Throws StartFailure if a user name or password is empty or not a string. */
 export function checkUsers(users: Users): void {
   for (const [name, password] of Object.entries(users)) {
     if (name === '') throw usageFailure('users has a user without a name.')
     if (typeof password === 'string' && password !== '') continue
-    // What was given in its place may hold it.
+    // The message omits the value, because it may contain the password.
     throw usageFailure(`The password of the user ${name} is no text: { alice: 'secret' }.`)
   }
 }
@@ -211,7 +222,7 @@ function moduleOf(mechanism: LoginMechanism): string {
   return `${MODULES}${folder}.${name}LoginModule`
 }
 
-/** As JAAS reads it. */
+/** Quotes and escapes a value for a JAAS configuration. */
 function quoted(text: string): string {
   const escaped = text.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n')
   return `"${escaped}"`

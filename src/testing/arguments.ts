@@ -1,5 +1,5 @@
-// What a test passes to the fixture, checked: plain JavaScript and other languages have no types
-// that would say it. Each function throws StartFailure, whose sentence names the wrong value.
+// Validates the arguments that tests pass to the fixture, because plain JavaScript and HTTP callers
+// have no type checker. Each function throws a StartFailure that names the invalid value.
 import { isPromise } from '../../base/built-in-types.ts'
 import { apis } from '../../protocol/api/index.ts'
 import { nearest } from '../config/nearest.ts'
@@ -12,7 +12,7 @@ import type { WaitOptions } from './waits.ts'
 const RECORD_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp']
 const LONGEST_SHOWN = 80
 
-/** A value as a sentence shows it. */
+/** Formats a value for an error message. */
 export function shown(value: unknown): string {
   if (typeof value === 'function') return 'a function'
   if (isPromise(value)) return 'a promise'
@@ -21,18 +21,20 @@ export function shown(value: unknown): string {
   try {
     text = JSON.stringify(value) ?? String(value)
   } catch {
-    // It holds itself, or a bigint.
+    // JSON.stringify throws for circular objects and for bigint values.
     text = 'an object that is no JSON'
   }
   return text.length > LONGEST_SHOWN ? `${text.slice(0, LONGEST_SHOWN)}...` : text
 }
 
-/** `what` has to be `expected`, and is `value`. */
+/** Throws an error for an invalid argument. `what` names the argument. */
 export function refuseValue(what: string, value: unknown, expected: string): never {
   throw usageFailure(`${what} is ${shown(value)}: expected is ${expected}.`)
 }
 
-/** Of several known names none is this one; `sentence` says so. */
+/**
+ * Throws an error for an unknown name, with `message` followed by the closest or all known names.
+ */
 export function refuseName(sentence: string, name: string, known: readonly string[]): never {
   const near = nearest(name, known)
   const few = known.length > 10 ? 'see docs/compatibility.md' : known.join(', ')
@@ -78,7 +80,7 @@ export function checkTopics(topics: unknown): void {
   for (const [name, topic] of Object.entries(topics)) checkTopic(name, topic)
 }
 
-/** Returns it with the values of its configuration as text. */
+/** Validates a topic declaration, and returns it with all configuration values as strings. */
 export function checkTopic(name: string, topic: unknown): TopicDeclaration {
   if (typeof topic === 'number') {
     checkWhole(`The number of partitions of ${name}`, topic, 1)
@@ -143,7 +145,7 @@ export function checkWait(options: unknown): void {
   }
 }
 
-/** The result of a function that says whether a record matches. */
+/** Converts the result of a `waitFor` predicate to a boolean. Throws if it is a promise. */
 export function checkMatch(result: unknown): boolean {
   if (!isPromise(result)) return Boolean(result)
   throw usageFailure(

@@ -1,4 +1,4 @@
-// Takes back the client quotas that a test has set: they would hold up the next one.
+// Removes the client quotas that a test has set, so that they do not throttle the next test.
 import { DescribeClientQuotas } from '../../protocol/api/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
 import type { Client } from '../client/index.ts'

@@ -1,5 +1,5 @@
-// The brokers behind one control port: the first, to which its port belongs, and further ones that
-// tests start by a name. Each is a cluster of its own, with other records, groups, faults and time.
+// The clusters that one control port manages: the first cluster, which owns the port, and named
+// clusters that tests start. Each has its own records, groups, faults and clock.
 import { usageFailure } from '../config/start-failure.ts'
 import type { Socket, SocketEvents } from '../net/network.ts'
 import type { TestKafka } from './kafka.ts'
@@ -7,14 +7,14 @@ import { startBrokers } from './start-brokers.ts'
 import { createKafkaOn, type StartKafkaOptions } from './start-kafka.ts'
 import type { Started } from './started.ts'
 
-/** Each takes some megabytes. */
+/** Limits memory use. Each cluster needs some megabytes. */
 const MOST_CLUSTERS = 100
 
 export interface Cluster {
   readonly kafka: TestKafka
-  /** Takes a connection that came to the port of another one. */
+  /** Takes over a connection that arrived at another cluster's port. */
   accept(socket: Socket): SocketEvents | undefined
-  /** The same for the port of its schema registry. */
+  /** Takes over a connection that arrived at another cluster's schema registry. */
   acceptAtRegistry(socket: Socket): SocketEvents | undefined
 }
 
@@ -23,14 +23,16 @@ export class Clusters {
   readonly #usual: StartKafkaOptions
   readonly #others = new Map<string, Promise<Cluster>>()
 
-  /** `usual` is what further clusters have unless they are started with something else. */
+  /** `defaults` has the default options for additional clusters. */
   constructor(first: TestKafka, usual: StartKafkaOptions = {}) {
     this.first = first
     this.#usual = usual
   }
 
-  /** Resolves with the cluster of this name, which is started where there is none. Rejects with
-   * StartFailure. */
+  /**
+   * Resolves with the cluster of this name, and starts it if it does not exist. Rejects with
+   * StartFailure.
+   */
   start(name: string, options: StartKafkaOptions = {}): Promise<Cluster> {
     const running = this.#others.get(name)
     if (running !== undefined) return running
@@ -50,7 +52,7 @@ export class Clusters {
     return starting
   }
 
-  /** Throws StartFailure where there is none of this name. */
+  /** Returns the cluster of this name. Throws StartFailure if it does not exist. */
   named(name: string): Promise<Cluster> {
     const found = this.#others.get(name)
     if (found !== undefined) return found
@@ -71,7 +73,7 @@ export class Clusters {
     return Promise.all(all)
   }
 
-  /** All but the first, which belongs to its owner. */
+  /** Stops all clusters except the first, which its owner stops. */
   async stopOthers(): Promise<void> {
     const all = [...this.#others.values()]
     this.#others.clear()

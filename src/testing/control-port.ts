@@ -1,6 +1,6 @@
-// The control port: TestKafka over HTTP, for tests in any language. It obeys programs of this
-// machine and no web page that happens to be open in a browser here: such a page can send requests
-// to localhost too, but it cannot hide from where it comes.
+// The control port, which offers TestKafka over HTTP to tests in any language. It rejects requests
+// from web pages: a page in a local browser can send requests to localhost, but its headers reveal
+// its origin.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { isError } from '../../base/built-in-types.ts'
 import { systemClock } from '../../base/clock.ts'
@@ -27,23 +27,28 @@ const WANTS_TOKEN =
   'This port wants its password: Authorization: Bearer TOKEN. The broker prints it when it starts, ' +
   'or SAMSA_TOKEN sets it.'
 
-/** Who is asked: what stands behind the port, and which of it answers a caller who names none. */
+/** The clusters behind the port, and the one that serves a request without a cluster name. */
 export interface ControlTarget {
   readonly clusters: Clusters
-  /** `from` is the caller's port, `to` this one. Default: the first cluster. */
+  /**
+   * Selects the cluster by the caller's port (`from`) and the control port (`to`). Default: the
+   * first cluster.
+   */
   readonly kafkaOf?: (connection: { from: number; to: number }) => Promise<TestKafka>
 }
 
-/** Requests wait until there is a target, and have to bring the token where there is one. Rejects
- * with Node's own `code` (EADDRINUSE, EACCES, ...). */
+/**
+ * Opens the control port. Requests wait until `target` resolves, and must carry `token` if one is
+ * given. Rejects with Node's error, such as EADDRINUSE or EACCES.
+ */
 export async function openControlPort(
   target: ControlTarget | Promise<ControlTarget>,
   { host, port }: Address,
   version: string,
   token?: string,
 ): Promise<ControlPort> {
-  // A client may send its next request just when the server closes an idle connection, and does not
-  // repeat a POST: Java then fails with 'header parser received no bytes'.
+  // Idle connections stay open. Otherwise a client could send a POST just as the server closes the
+  // connection, and would not retry it. Java then fails with 'header parser received no bytes'.
   const server = httpServer({ clock: systemClock(), keepsIdle: true }, (request, response) => {
     if (token === undefined || hasToken(request, token)) {
       void serve(target, request, response, version)
@@ -66,7 +71,7 @@ function closed(server: Server): Promise<void> {
   })
 }
 
-/** Never rejects. */
+/** Handles one request. Errors become responses, so the promise never rejects. */
 async function serve(
   target: ControlTarget | Promise<ControlTarget>,
   request: IncomingMessage,
@@ -109,7 +114,7 @@ async function serve(
   }
 }
 
-/** Below /clusters/NAME/ stand the same paths as without. */
+/** Splits off the prefix /clusters/NAME, under which every route is also available. */
 function clusterIn(pathname: string): { readonly cluster?: string; readonly pathname: string } {
   const [, cluster, rest] = /^\/clusters\/([^/]+)(\/.+)$/.exec(pathname) ?? []
   return cluster === undefined
@@ -117,7 +122,10 @@ function clusterIn(pathname: string): { readonly cluster?: string; readonly path
     : { cluster: decodeURIComponent(cluster), pathname: rest! }
 }
 
-/** By connection: finding its program costs some milliseconds, and clients keep connections. */
+/**
+ * Caches the cluster of each connection. Finding the calling process takes some milliseconds, and
+ * clients reuse connections.
+ */
 const callers = new WeakMap<object, Promise<TestKafka>>()
 
 function kafkaFor(
@@ -134,7 +142,7 @@ function kafkaFor(
   return found
 }
 
-/** The route and what its path names, or why there is none. */
+/** Returns the matching route and its path parameters, or an error message. */
 function routeTo(
   method: string,
   pathname: string,
@@ -226,7 +234,7 @@ async function answerLines(response: ServerResponse, { values }: Lines): Promise
   response.end()
 }
 
-/** 64-bit numbers become text, bytes base64. */
+/** A JSON replacer that writes bigint values as strings and Buffers as base64. */
 function plain(_: string, value: unknown): unknown {
   if (typeof value === 'bigint') return String(value)
   const bytes = value as { readonly type?: string; readonly data?: number[] } | null

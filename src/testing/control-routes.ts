@@ -1,5 +1,5 @@
-// What the control port offers: one entry for each path, from which both the answers and the
-// OpenAPI document come. Says the same as TestKafka, in JSON.
+// The routes of the control port, which mirror the methods of TestKafka. Both the request handling
+// and the OpenAPI document are derived from this table.
 import { isUtf8 } from 'node:buffer'
 import { usageFailure } from '../config/start-failure.ts'
 import { refuseName } from './arguments.ts'
@@ -11,19 +11,19 @@ import type { Content, KafkaRecord, RecordToSend } from './record.ts'
 import type { ApiName } from './request-log.ts'
 
 export interface ControlRequest {
-  /** Of the path: {topic}, {group}, {id}. */
+  /** The path parameters, such as {topic}, {group} and {id}. */
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams
-  /** Parsed JSON; undefined without a body. */
+  /** The parsed JSON body, or undefined if the request has none. */
   readonly body: unknown
-  /** Aborted when the client is gone. */
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal
   readonly clusters: Clusters
-  /** The address of this port, as the client calls it. */
+  /** The URL of this port, as the client addressed it. */
   readonly origin: string
 }
 
-/** One line of JSON for each value, as they come. */
+/** A response that streams each value as one line of JSON. */
 export class Lines {
   readonly values: AsyncIterable<unknown>
 
@@ -40,7 +40,7 @@ export interface Route {
   readonly summary: string
   readonly query?: Readonly<Record<string, Schema>>
   readonly body?: Schema
-  /** Of the answer; without it there is none (204). */
+  /** The schema of the response. A route without one responds with 204. */
   readonly answer?: Schema
   readonly isLines?: true
   readonly run: (kafka: TestKafka, request: ControlRequest) => unknown
@@ -153,7 +153,7 @@ export const routes: readonly Route[] = [
     body: { oneOf: [newRecord, { type: 'array', items: newRecord }] },
     run: async (kafka, { path, body }) => {
       const records = (Array.isArray(body) ? body : [body]).map(recordFrom)
-      // A call takes only about 120,000 arguments.
+      // A function call accepts only about 120,000 arguments.
       do await kafka.produce(path['topic']!, ...records.splice(0, 50_000))
       while (records.length > 0)
     },
@@ -425,12 +425,12 @@ function fits(one: KafkaRecord, wanted: Readonly<Record<string, unknown>>): bool
   try {
     return holds(one.json(), json)
   } catch {
-    // A value that is no JSON does not fit.
+    // A value that is not JSON does not match.
     return false
   }
 }
 
-/** Everything that `part` names is in `whole`, with the same values. */
+/** Returns whether `whole` contains every field of `part`, with equal values. */
 function holds(whole: unknown, part: unknown): boolean {
   if (typeof part !== 'object' || part === null) return whole === part
   if (typeof whole !== 'object' || whole === null) return false

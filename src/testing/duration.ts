@@ -1,12 +1,15 @@
-// Lengths of time as a test writes them: 500, '500ms', '30s', '10m', '2h' or '7d'.
+// Parses the durations that tests pass to the fixture, such as 500, '30s' or '7d'.
 import { usageFailure } from '../config/start-failure.ts'
 
-/** Milliseconds, or a number with its unit: '500ms', '30s', '10m', '2h', '7d'. */
+/** A number of milliseconds, or a string with a unit: '500ms', '30s', '10m', '2h' or '7d'. */
 export type Duration = number | `${number}${'ms' | 's' | 'm' | 'h' | 'd'}`
 
 const UNITS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const
 
-/** Throws StartFailure with a sentence that names `what`. */
+/**
+ * Converts a duration to milliseconds. Throws a StartFailure that names the argument `what` if it
+ * is invalid.
+ */
 export function milliseconds(duration: Duration, what: string): number {
   const [, number, unit = 'ms'] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(String(duration)) ?? []
   const ms = Number(number) * UNITS[unit as keyof typeof UNITS]

@@ -1,5 +1,5 @@
-// Failures on purpose, as data: which requests of clients fail, and how. The rules stand between
-// the connections and the broker, so that clients in any language meet them.
+// Fault injection. Rules describe which client requests fail, and how. They apply between the
+// connection and the broker, so they work for clients in any language.
 import { usageFailure } from '../config/start-failure.ts'
 import { type ErrorName, errors } from '../../protocol/errors.ts'
 import type { ArrivedRequest, Intervention } from '../broker/handlers/interceptor.ts'
@@ -10,13 +10,13 @@ import { canRefuse, wholeRefusal } from './refusal.ts'
 import type { ApiName } from './request-log.ts'
 
 /**
- * What happens to a request that a rule fits:
- * - `{ error }`: it is not carried out, and answered with that error
- * - `{ delay }`: it is carried out, and answered so much later
- * - `{ throttle }`: its answer says that a quota holds the client up for so long
- * - `'hang'`: it is not carried out and gets no answer
- * - `'disconnect'`: it is not carried out, and the connection closed
- * - `'dropReply'`: it is carried out, and the connection closed in place of the answer
+ * What happens to a request that matches a rule:
+ * - `{ error }`: the broker does not process it, and responds with that error.
+ * - `{ delay }`: the broker processes it, and delays the response.
+ * - `{ throttle }`: the response tells the client that a quota throttles it for this long.
+ * - `'hang'`: the broker neither processes it nor responds.
+ * - `'disconnect'`: the broker closes the connection without processing it.
+ * - `'dropReply'`: the broker processes it, then closes the connection instead of responding.
  */
 export type FaultEffect =
   | { readonly error: ErrorName }
@@ -26,26 +26,26 @@ export type FaultEffect =
   | 'disconnect'
   | 'dropReply'
 
-/** Which requests fail, and how. What is left out fits every request. */
+/** Describes which requests fail, and how. An omitted field matches every request. */
 export interface FaultRule {
-  /** Kafka's name of the request: 'Produce', 'Fetch', 'OffsetCommit', 'JoinGroup'. */
+  /** The name of the Kafka API, such as 'Produce', 'Fetch', 'OffsetCommit' or 'JoinGroup'. */
   readonly api: ApiName
   readonly topic?: string
   readonly partition?: number
   readonly group?: string
   readonly clientId?: string
-  /** Only the n-th of the requests that fit, counted from 1. */
+  /** Affects only the nth matching request, counted from 1. */
   readonly nth?: number
-  /** Only so many requests. */
+  /** Affects at most this many requests. Default: no limit. */
   readonly times?: number
   readonly then: FaultEffect
 }
 
-/** A rule in force. */
+/** An active fault rule. */
 export interface Fault {
   readonly id: number
   readonly rule: FaultRule
-  /** How many requests it has changed. */
+  /** The number of requests that the rule has affected. */
   readonly fired: number
   remove(): void
 }
@@ -61,8 +61,10 @@ export class Faults {
   readonly #active = new Map<number, Active>()
   #nextId = 1
 
-  /** Puts a rule in force. Of several that fit a request the oldest counts. Throws StartFailure
-   * with a sentence where the rule makes no sense. */
+  /**
+   * Activates a rule. If several rules match a request, the oldest one applies. Throws StartFailure
+   * if the rule is invalid.
+   */
   add(rule: FaultRule): Fault {
     check(rule)
     const id = this.#nextId++
@@ -80,7 +82,7 @@ export class Faults {
     this.#active.clear()
   }
 
-  /** What becomes of this request, null: nothing special. */
+  /** Returns the effect of the first applicable rule on a request, or null if there is none. */
   meet(arrived: ArrivedRequest): Intervention | null {
     for (const active of this.#active.values()) {
       const { fault } = active
@@ -126,20 +128,22 @@ function interventionOf(
     const throttleTimeMs = milliseconds(effect.throttle, 'throttle')
     return {
       reply: (reply) => {
-        // As at Apache Kafka the client is told, and nothing more is read from it meanwhile.
+        // Like Apache Kafka, report the throttle time and stop reading from the connection for that
+        // long.
         arrived.connection.throttle(throttleTimeMs)
         return { ...(reply as object), throttleTimeMs }
       },
     }
   }
-  // An answer that a client does not wait for cannot tell it: the connection closes, as at Kafka.
+  // With acks=0 there is no response to carry the error, so close the connection, as Apache Kafka
+  // does.
   if ((arrived.request as { readonly acks?: number }).acks === 0) return { refuse: 'disconnect' }
   const errorCode = errors[effect.error]
   const reply = refusePart(arrived, rule, errorCode)
   return reply === undefined ? { refuse: { reply: wholeRefusal(arrived, errorCode) } } : { reply }
 }
 
-/** JavaScript and other languages have no types that would say it. */
+/** Validates a rule, because plain JavaScript and HTTP callers have no type checker. */
 function check(rule: FaultRule): void {
   checkFields('A fault rule', rule, RULE_FIELDS)
   const { api, topic, partition, group, clientId, nth, times, then } = rule

@@ -1,5 +1,4 @@
-// How far a group has come: what it has committed or acknowledged beside what there is, and whether
-// its members read already.
+// Computes a group's progress: its lag, and whether its members have started fetching.
 import type { Uuid } from '../../base/uuid.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs } from '../../protocol/records/index.ts'
@@ -21,26 +20,28 @@ interface TopicPartition {
 }
 
 export interface PartitionLag extends TopicPartition, UnreadRange {
-  /** null where the group has committed nothing that still counts. In a share group everything
-   * below it is done. */
+  /**
+   * The committed offset, or null if the group has no valid one. For a share group, this is the
+   * start offset.
+   */
   readonly committed: number | null
   /** The number of records that the group can still read. */
   readonly lag: number
-  /** A member has fetched up to the end of the partition. */
+  /** Whether a member has fetched up to the end of the partition. */
   readonly isFetched: boolean
 }
 
 export interface GroupProgress {
   readonly isSharing: boolean
-  /** Of all topics that the group reads or has read. */
+  /** The lag in each partition of the topics that the group reads or has read. */
   readonly lags: readonly PartitionLag[]
-  /** Whether a member has partitions. */
+  /** Whether any member has been assigned partitions. */
   readonly isAssigned: boolean
-  /** Partitions that their members have not fetched yet. */
+  /** Assigned partitions that their members have not fetched yet. */
   readonly unread: readonly TopicPartition[]
 }
 
-/** What requests of clients have shown of groups. */
+/** The state of groups that the fixture has observed in clients' requests. */
 export interface SeenGroups {
   readonly members: GroupMembers
   readonly readers: Readers
@@ -58,8 +59,10 @@ export type Precision = 'exact' | 'upper bound'
 
 const FETCH_BYTES = { exact: 1024 * 1024, 'upper bound': 16 * 1024 } as const
 
-/** undefined as long as there is no such group, or its members have not shared the partitions yet:
- * what it is behind is not known. */
+/**
+ * Returns the group's progress, or undefined while the group does not exist or is rebalancing,
+ * because its lag is unknown then.
+ */
 export async function progressOf(
   source: LagSource,
   group: string,
@@ -73,7 +76,7 @@ export async function progressOf(
   const committed = await committedOffsets(client, group)
   if (found.state === 'Dead' && committed.size === 0) return undefined
   const { members } = found
-  // Also what it has subscribed to and never committed, when its members have gone.
+  // Include subscribed topics without commits, so that they count even after the members have left.
   const topics = new Set([
     ...committed.keys(),
     ...assignedTo(found).map(({ topic }) => topic),
@@ -99,7 +102,7 @@ export async function progressOf(
   }
 }
 
-/** States in which members give up partitions or take them over. */
+/** The group states during a rebalance. */
 const SHARING_OUT: ReadonlySet<string> = new Set([
   'PreparingRebalance',
   'CompletingRebalance',
@@ -108,8 +111,10 @@ const SHARING_OUT: ReadonlySet<string> = new Set([
   'NotReady',
 ])
 
-/** Whether the group has committed everything, and gets what comes next. It does where it has an
- * offset to go on from, or has begun to read. */
+/**
+ * Returns whether the group has no lag and will receive the next record. It will if each of its
+ * partitions has a committed offset or is already being fetched.
+ */
 export function isUpToDate({ lags, unread }: GroupProgress): boolean {
   const hasOffset = (one: TopicPartition): boolean =>
     lags.some(
@@ -137,7 +142,10 @@ interface Bounds {
   readonly ends: ReadonlyMap<number, number>
 }
 
-/** Where the partitions begin and end; undefined without such a topic. */
+/**
+ * Returns the start and end offsets of a topic's partitions, or undefined if the topic does not
+ * exist.
+ */
 async function boundsOf(client: Client, topic: string): Promise<Bounds | undefined> {
   try {
     client.forget(topic)
@@ -164,7 +172,7 @@ function offsetLags(
 ): PartitionLag[] {
   return Array.from(bounds.ends, ([partition, end]) => {
     const offset = offsets?.get(partition) ?? -1
-    // A commit beyond the end is of records that a reset has removed.
+    // A commit beyond the end offset refers to records that a reset has removed.
     const committed = offset >= 0 && offset <= end ? offset : null
     const from = Math.max(committed ?? 0, bounds.starts.get(partition)!)
     // Several groups may use the same client id. If one of them reads only committed records,
@@ -232,7 +240,7 @@ async function progressOfShareGroup(
     const readsAborted = seen.readsAborted(groupId)
     ids.set(topic, topicId)
     const byOffsets = Array.from(ends, ([partition, end]) => {
-      // It is written with the first record that is done.
+      // The start offset is stored only after the first record is acknowledged.
       const place = written?.get(topic)?.get(partition)
       const here = seen.placeOf({ groupId, topic, topicId, partition })
       const start = place?.start ?? here?.start ?? 0

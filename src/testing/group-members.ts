@@ -1,7 +1,7 @@
-// The consumers of each group, as the broker sees them: which topics they have asked for, which
-// partitions they were given, and whether they read these. A consumer that has its partitions may
-// not read yet: with auto.offset.reset=latest it misses what comes before it has looked up where
-// they end.
+// Tracks the consumers of each group from their requests: their subscriptions, their assignments,
+// and whether they have started fetching. A consumer may have an assignment but no position yet.
+// With auto.offset.reset=latest it then misses records that arrive before it looks up the end
+// offset.
 import type { StreamsGroupHeartbeat } from '../../protocol/api/88-streams-group-heartbeat.ts'
 import { errors } from '../../protocol/errors.ts'
 import { reader } from '../../protocol/schema/codec.ts'
@@ -21,11 +21,13 @@ const readSubscription = reader(ConsumerProtocolSubscription, 0)
 
 interface Member {
   readonly group: string
-  /** On which it was heard last. */
+  /** The connection of the member's most recent request. */
   connection: Connection
-  /** When it was given its partitions. */
+  /** The value of `Readers.moment` when the member received its assignment. */
   readonly since: number
-  /** null: it was given tasks of Kafka Streams, which read what their topology says. */
+  /**
+   * The assigned partitions. null for a member of a streams group, which is assigned tasks instead.
+   */
   readonly partitions: readonly AssignedPartition[] | null
 }
 
@@ -38,13 +40,13 @@ interface AssignedPartition {
 interface GroupRequest {
   readonly groupId?: string
   readonly memberId?: string
-  /** Of LeaveGroup. */
+  /** Present in LeaveGroup requests. */
   readonly members?: readonly { readonly memberId: string }[]
 }
 
 interface JoinReply {
   readonly errorCode: number
-  /** For the leader of the group only. */
+  /** Only the group leader receives the members. */
   readonly members: readonly { readonly metadata: Uint8Array }[]
 }
 
@@ -53,16 +55,16 @@ interface SyncReply {
   readonly assignment: Uint8Array
 }
 
-/** Of the consumer protocol, which tells only what is new. */
+/** A heartbeat of the consumer protocol, which carries only the fields that changed. */
 interface ConsumerHeartbeat {
-  /** 0 joins; below it the member leaves. */
+  /** 0 means that the member joins, and a negative value that it leaves. */
   readonly memberEpoch: number
   readonly subscribedTopicNames: readonly string[] | null
 }
 
 interface ConsumerHeartbeatReply {
   readonly errorCode: number
-  /** Members of the first version get their ids from the broker. */
+  /** In version 0, the broker assigns the member ID. */
   readonly memberId: string | null
   readonly assignment: {
     readonly topicPartitions: readonly {
@@ -75,26 +77,31 @@ interface ConsumerHeartbeatReply {
 export class GroupMembers {
   readonly #readers: Readers
   readonly #members = new Map<string, Member>()
-  /** By group: what the members of its last generation asked for. */
+  /** For each group, the topics that the members of its last generation subscribed to. */
   readonly #subscribed = new Map<string, ReadonlySet<string>>()
 
   constructor(readers: Readers) {
     this.#readers = readers
   }
 
-  /** Topics that consumers of the group have asked for, whether or not they are still there. */
+  /**
+   * Returns the topics that the group's consumers subscribed to, even if those consumers have left.
+   */
   topicsOf(group: string): ReadonlySet<string> {
     return this.#subscribed.get(group) ?? new Set()
   }
 
-  /** The groups are deleted. */
+  /** Forgets groups that were deleted. */
   forget(groups: readonly string[]): void {
     for (const group of groups) this.#subscribed.delete(group)
     for (const [id, { group }] of this.#members)
       if (groups.includes(group)) this.#members.delete(id)
   }
 
-  /** Partitions of a member that it has not fetched since it was given them, or since a reset. */
+  /**
+   * Returns the partitions that a member has not fetched since their assignment or since the last
+   * reset.
+   */
   unreadBy({
     memberId,
     clientId,
@@ -104,8 +111,9 @@ export class GroupMembers {
     if (member === undefined) return []
     const partitions = member.partitions ?? withReaders(clientId, partitionsIn(described))
     return partitions.filter(({ reader }) => {
-      // Other groups may share its client id: then as many connections have to fetch. Each group
-      // counts once, since a member whose session has ended stays here while its connection lasts.
+      // If several groups share a client ID, one connection per group must have fetched. Groups are
+      // counted instead of members, because an expired member stays in the map while its connection
+      // is open.
       const sharing = Array.from(this.#members.values()).filter(
         (one) => one.connection.isServing() && reads(one, reader),
       )
@@ -114,7 +122,10 @@ export class GroupMembers {
     })
   }
 
-  /** Sees a request before it is served, and its reply. */
+  /**
+   * Observes a request before it is handled. Returns a callback for its response, if that is
+   * needed.
+   */
   look(arrived: ArrivedRequest): ((reply: unknown) => void) | null {
     const { api, request, connection, clientId } = arrived
     const { groupId, memberId, members } = request as GroupRequest
@@ -157,7 +168,8 @@ export class GroupMembers {
         this.#members.delete(id)
       }
       if (errorCode !== errors.NONE || memberEpoch < 0) return
-      // Each member asks for its own topics; those of members that are gone count no more.
+      // Subscriptions accumulate across members, so start over when the first member joins an empty
+      // group.
       const members = Array.from(this.#members.values())
       if (memberEpoch === 0 && !members.some((one) => one.group === group)) {
         this.#subscribed.delete(group)
@@ -174,7 +186,7 @@ export class GroupMembers {
           one.partitions.map((each) => ({ topic: one.topic, partition: each })),
         ),
       )
-      // A pattern says nothing of the topics that it matches.
+      // A subscription by pattern names no topics, so also record the assigned ones.
       this.#subscribe(
         group,
         topics.map(({ topic }) => topic),
@@ -212,13 +224,18 @@ export class GroupMembers {
   }
 }
 
-/** The topics in a subscription. In its first version, for the assignors of some clients (kafkajs)
- * name a later one and leave its fields out. */
+/**
+ * Returns the topics in a subscription. It reads version 0, because some assignors (kafkajs)
+ * declare a later version but omit its fields.
+ */
 function topicsIn(metadata: Uint8Array): readonly string[] {
   return readable(() => readSubscription(new Reader(metadata, 2)).topics)
 }
 
-/** Both are bytes between clients, which may write what they like. */
+/**
+ * Returns an empty list for malformed bytes. Subscriptions and assignments are opaque to the
+ * broker, so clients may send anything.
+ */
 function readable<Part>(read: () => readonly Part[]): readonly Part[] {
   try {
     return read()
@@ -237,7 +254,7 @@ function withReaders(
   })
 }
 
-/** The partitions in an assignment of the classic protocol. */
+/** Returns the partitions in an assignment of the classic protocol. */
 function assigned(
   bytes: Uint8Array,
 ): readonly { readonly topic: string; readonly partition: number }[] {

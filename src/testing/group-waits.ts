@@ -1,4 +1,4 @@
-// Waiting for a group, and the sentence for a test that waited in vain.
+// Waits for consumer groups, and builds the error messages for waits that time out.
 import {
   type GroupProgress,
   isUpToDate,
@@ -12,21 +12,23 @@ import { until, type WaitOptions } from './waits.ts'
 
 export interface AwaitedGroup {
   readonly name: string
-  /** undefined as long as what it is behind is not known. */
+  /** Resolves with undefined while the group's lag is unknown. */
   readonly progress: (precision: Precision) => Promise<GroupProgress | undefined>
   /** Resolves with undefined if an open transaction blocks the group. */
   readonly nextRecord: (lag: PartitionLag) => Promise<KafkaRecord | undefined>
-  /** Its members lived through a reset. */
+  /** Whether the group had members during the last reset. */
   readonly isSurvivor: boolean
 }
 
-/** How far the group is behind, when its members have shared the partitions; else a sentence. */
+/** Returns the group's lag once it is not rebalancing, or an error message on timeout. */
 export async function lagOf(group: AwaitedGroup, options: WaitOptions): Promise<number | string> {
   const { isDone, last } = await watch(group, () => true, options, 'exact')
   return isDone ? totalOf(last!.lags) : noGroup(group)
 }
 
-/** Until its members read all their partitions. Returns what is missing. */
+/**
+ * Waits until the members are fetching all their partitions. Returns an error message on timeout.
+ */
 export async function untilReading(
   group: AwaitedGroup,
   options: WaitOptions,
@@ -41,7 +43,10 @@ export async function untilReading(
   return `Consumers of the group ${group.name} have not begun to read ${unread.join(', ')}.`
 }
 
-/** Until it is done with every record, and gets those that come next. Returns what is missing. */
+/**
+ * Waits until the group has no lag and will receive the next record. Returns an error message on
+ * timeout.
+ */
 export async function untilUpToDate(
   group: AwaitedGroup,
   options: WaitOptions,
@@ -82,7 +87,7 @@ const SKIPPED_COMMIT_HINT =
   'Some clients (franz-go, librdkafka with auto commit) do not commit an offset that they ' +
   'committed before the reset. Start such a consumer in each test.'
 
-/** Asks for its progress until that `isEnough`. */
+/** Polls the group's progress until `isEnough` returns true or the wait times out. */
 async function watch(
   { progress }: AwaitedGroup,
   isEnough: (progress: GroupProgress) => boolean,

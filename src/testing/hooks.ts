@@ -1,26 +1,27 @@
-// A broker in the hooks of any test runner: it starts before the first test of a file or describe
-// block, is reset before each test and stops after the last one. Files that run beside each other
-// have brokers of their own.
+// Connects the fixture to the hooks of any test runner. The broker starts before the first test of
+// a file or describe block, is reset before each test, and stops after the last one. Files that run
+// in parallel have separate brokers.
 import { checkFields, refuseValue } from './arguments.ts'
 import type { TestKafka } from './kafka.ts'
 import { createKafka, OPTION_NAMES, type StartKafkaOptions } from './start-kafka.ts'
 
 /** Options of useKafka. */
 export interface UseKafkaOptions extends StartKafkaOptions {
-  /** Before each test the declared topics are emptied and everything else removed. Default: true.
-   * */
+  /** Whether to call `reset()` before each test. Default: true. */
   readonly reset?: boolean
 }
 
-/** Of a test runner: its beforeAll, beforeEach and afterAll, whatever it calls them. */
+/** A test runner's hooks: `first` is beforeAll, `each` is beforeEach and `last` is afterAll. */
 export interface Hooks {
   first(run: () => Promise<void>): void
   each(run: () => Promise<void>): void
   last(run: () => Promise<void>): void
 }
 
-/** useKafka for runners that have no entry of their own, such as Mocha:
- * `kafkaInHooks({ first: before, each: beforeEach, last: after }, options)`. */
+/**
+ * Works like `useKafka` for other test runners, such as Mocha: `kafkaInHooks({ first: before, each:
+ * beforeEach, last: after }, options)`.
+ */
 export function kafkaInHooks(hooks: Hooks, options: UseKafkaOptions = {}): TestKafka {
   checkFields('The first argument of kafkaInHooks', hooks, ['first', 'each', 'last'])
   for (const name of ['first', 'each', 'last'] as const) {

@@ -1,6 +1,5 @@
-// What a broker under test runs on besides its files: a clock that can be moved, a network with a
-// way in from this process, the watch over its requests, and its last log lines. Starts brokers on
-// them.
+// The environment of a broker under test: an adjustable clock, a network that this process can
+// reach in memory, an interceptor for requests, and a buffer of recent log lines.
 import { systemClock } from '../../base/clock.ts'
 import { systemRandom } from '../../base/random.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'
@@ -22,20 +21,25 @@ import { FoldedLines } from './timeout-report.ts'
 import { Traffic } from './traffic.ts'
 
 export class Instruments {
-  /** For whoever waits here: a test that moves the broker's time does not move its own. */
+  /**
+   * The real clock, for the fixture's timeouts. Advancing the broker's clock does not affect it.
+   */
   readonly machineClock = systemClock()
   readonly clock = new MovingClock(this.machineClock)
   readonly network: InsideNetwork
   readonly traffic = new Traffic((socket) => this.network.isInside(socket))
-  /** The last lines of the broker's log since the last reset. */
+  /** The broker's most recent log lines since the last reset. */
   readonly lines = new FoldedLines()
 
-  /** `network` leads to other processes. */
+  /** `network` carries the connections from other processes. */
   constructor(network: Network = tcpNetwork()) {
     this.network = new InsideNetwork(network, this.machineClock)
   }
 
-  /** Files in memory that end with the process; give them to startBroker again after a stop. */
+  /**
+   * Creates an in-memory file system. Pass the same one to `startBroker` again to restart a broker
+   * with its data.
+   */
   memoryFiles(): FileSystem {
     const { clock } = this
     return new MemoryFileSystem({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() })

@@ -1,4 +1,4 @@
-// Public entry of samsa/testing/jest. Jest gives its hooks to each test file as globals.
+// Public entry of samsa/testing/jest. Jest provides its hooks to each test file as globals.
 import { kafkaInHooks, type TestKafka, type UseKafkaOptions } from './index.ts'
 
 export type { UseKafkaOptions } from './index.ts'
@@ -12,9 +12,11 @@ interface JestGlobals {
 }
 
 /**
- * A Kafka broker for the tests of this file or describe block. It starts before the first one, and
- * each finds the declared topics empty. Use what it returns inside tests and hooks. Hooks that
- * disconnect clients stand above this call: they run in their order, and the broker stops last.
+ * Provides a Kafka broker for the tests of this file or describe block. The broker starts before
+ * the first test and is reset before each one. Use the result only inside tests and hooks.
+ *
+ * Register hooks that disconnect clients before this call. Hooks run in order, and the broker
+ * should stop last.
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const { beforeAll, beforeEach, afterAll } = globalThis as JestGlobals

@@ -1,5 +1,5 @@
-// The fixture that a test holds: one in-memory broker and everything that a test asks of it. Its
-// questions go through memory, so that they neither take a port nor show up among the requests.
+// TestKafka, the fixture through which a test controls its in-memory brokers. The fixture's own
+// client connects in memory, so it uses no port and does not appear in `requests()`.
 import { keepProcessAlive } from '../../base/clock.ts'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
@@ -36,7 +36,7 @@ import { TestClock } from './test-clock.ts'
 import { activityReport, recordsReport } from './timeout-report.ts'
 import { Patience, type WaitOptions, WaitTimeout } from './waits.ts'
 
-/** A topic as a test declares it: its partitions, or with Kafka's configuration keys. */
+/** A topic's partition count, or an object with its partition count and Kafka configuration. */
 export type TopicDeclaration =
   | number
   | { readonly partitions?: number; readonly config?: Readonly<Record<string, string>> }
@@ -45,9 +45,11 @@ type Matches = (record: KafkaRecord, all: readonly KafkaRecord[]) => boolean
 
 const REQUEST_TIMEOUT_MS = 30_000
 
-/** A Kafka broker in the process of a test. `startKafka` makes one. */
+/**
+ * A Kafka broker that runs in the test's process. Create one with `startKafka` or `createKafka`.
+ */
 export class TestKafka {
-  /** The broker's time. */
+  /** Reads and advances the broker's clock. */
   readonly clock = new TestClock(
     () => this.#running(),
     () => this.#reconnect(),
@@ -57,19 +59,21 @@ export class TestKafka {
   readonly #codecs = new Codecs()
   #started: Started | undefined
   #client: Client | undefined
-  /** For records without a key: the partitions come in turn, from the first one on. */
+  /** The round-robin counter for records without a key. It starts at partition 0. */
   #turn = 0
-  /** Groups whose members lived through a reset. */
+  /** The groups that had members during the last reset. */
   #survivors: ReadonlySet<string> = new Set()
 
-  /** `start` resolves with a Started and is called by start(); the topics are there when that
-   * resolves. */
+  /**
+   * For internal use. `start()` calls `start`, which must resolve with a `Started`, and then
+   * creates the topics.
+   */
   constructor(topics: Readonly<Record<string, TopicDeclaration>>, start: () => Promise<object>) {
     this.#topics = topics
     this.#start = start as () => Promise<Started>
   }
 
-  /** Resolves when clients can connect. `startKafka` has called it. */
+  /** Starts the broker and resolves when clients can connect. `startKafka` calls this for you. */
   async start(): Promise<void> {
     if (this.#started !== undefined) return
     await keepProcessAlive(async () => {
@@ -81,7 +85,10 @@ export class TestKafka {
     })
   }
 
-  /** Address for clients: '127.0.0.1:54321'; of several brokers all, with commas between them. */
+  /**
+   * The address for clients, such as '127.0.0.1:54321'. With several brokers, a comma-separated
+   * list.
+   */
   get bootstrapServers(): string {
     const host = this.#running().access === undefined ? '127.0.0.1' : 'localhost'
     return this.#ports()
@@ -89,12 +96,15 @@ export class TestKafka {
       .join(',')
   }
 
-  /** Whether it was started with a schema registry. */
+  /** Whether the fixture was started with `schemaRegistry: true`. */
   get hasSchemaRegistry(): boolean {
     return this.#running().registry !== undefined
   }
 
-  /** Of the registry that `schemaRegistry: true` starts: 'http://127.0.0.1:54321'. */
+  /**
+   * The schema registry's URL, such as 'http://127.0.0.1:54321'. Throws unless the fixture was
+   * started with `schemaRegistry: true`.
+   */
   get schemaRegistryUrl(): string {
     const { registry } = this.#running()
     if (registry !== undefined) return registry.url
@@ -104,8 +114,9 @@ export class TestKafka {
   }
 
   /**
-   * How clients connect, ready for their libraries: `new Kafka(kafka.clientSettings().kafkajs)`.
-   * Where `users` log in it is the first of them, or the one that is named.
+   * Returns connection settings for client libraries, as in `new
+   * Kafka(kafka.clientSettings().kafkajs)`. If the broker has `users`, the settings authenticate as
+   * `login.user`, by default the first user.
    */
   clientSettings(login: LoginChoice = {}): ClientSettings {
     return settingsOf(this.#running().access, this.bootstrapServers, login)
@@ -117,7 +128,7 @@ export class TestKafka {
     await this.#call(`stopBroker(${id})`, () => this.#brokers().stop(id))
   }
 
-  /** Stops a broker, unless it is stopped, and starts it again with what it had. */
+  /** Stops a broker if it is running, and starts it again with its existing data. */
   async restartBroker(id: number): Promise<void> {
     checkWhole('The broker', id, 1)
     await this.#call(`restartBroker(${id})`, async () => {
@@ -126,7 +137,10 @@ export class TestKafka {
     })
   }
 
-  /** Makes a broker the leader of a partition of which it has a replica. */
+  /**
+   * Makes the broker `to` the leader of a partition. That broker must have a replica of the
+   * partition.
+   */
   async moveLeader(topic: string, partition: number, to: number): Promise<void> {
     checkTopicName(topic)
     checkWhole('The partition', partition)
@@ -136,12 +150,14 @@ export class TestKafka {
     )
   }
 
-  /** Failures on purpose. */
+  /** The fault injection rules, which make selected requests fail. */
   get faults(): Faults {
     return this.#running().instruments.traffic.faults
   }
 
-  /** What clients have sent since the start or the last reset, oldest first. */
+  /**
+   * Returns the requests that clients have sent since the start or the last reset, oldest first.
+   */
   requests(): readonly SeenRequest[]
   requests<Name extends ApiName>(api: Name): readonly SeenRequestOf<Name>[]
   requests(api?: ApiName): readonly SeenRequest[] {
@@ -149,20 +165,22 @@ export class TestKafka {
     return this.#running().instruments.traffic.requests.all(api)
   }
 
-  /** Creates a topic; `reset` deletes it again. Rejects where it exists. */
+  /** Creates a topic, which the next `reset()` deletes. Rejects if the topic already exists. */
   async createTopic(name: string, topic: TopicDeclaration = 1): Promise<void> {
     checkTopicName(name)
     await this.#request(`createTopic('${name}')`, () => this.#createTopics({ [name]: topic }))
   }
 
-  /** Appends records, in their order where they go to the same partition. Text and bytes are sent
-   * as they are, other values as JSON. A topic that does not exist is created. */
+  /**
+   * Produces records, in order within each partition. Strings and bytes are sent unchanged, and
+   * other values as JSON. Creates the topic if it does not exist.
+   */
   async produce(topic: string, ...records: readonly (string | RecordToSend)[]): Promise<void> {
     checkTopicName(topic)
     const checked = records.map(checkRecord)
     await this.#request(`produce('${topic}', ...)`, async () => {
       const client = this.#ownClient()
-      // Its leader may have been stopped.
+      // The cached leader may have been stopped.
       if (this.#running().nodes !== undefined) client.forget(topic)
       const { partitions } = await client.topic(topic, true)
       const now = this.#running().instruments.clock.now()
@@ -175,8 +193,10 @@ export class TestKafka {
     })
   }
 
-  /** All records that the topic holds now, by partition and offset. Those of transactions when they
-   * are committed. */
+  /**
+   * Returns all records of the topic, sorted by partition and offset. Transactional records are
+   * included only after their commit.
+   */
   async records(topic: string): Promise<KafkaRecord[]> {
     checkTopicName(topic)
     return this.#request(`records('${topic}')`, () => this.#records(topic))
@@ -193,9 +213,9 @@ export class TestKafka {
   }
 
   /**
-   * Resolves with the first record, old or new, for which `matches` returns true; without `matches`
-   * with the first one. The topic need not exist yet. Rejects with WaitTimeout, whose message shows
-   * what came instead.
+   * Resolves with the first existing or future record for which `matches` returns true. By default
+   * every record matches. The topic does not have to exist yet. On timeout, rejects with a
+   * WaitTimeout that lists the records it saw.
    */
   async waitFor(
     topic: string,
@@ -212,7 +232,8 @@ export class TestKafka {
   }
 
   async #waitFor(topic: string, matches: Matches, options: WaitOptions): Promise<KafkaRecord> {
-    // A connection of its own: a request that waits for records holds up those behind it.
+    // Use a separate connection, because a waiting Fetch would block later requests on the shared
+    // one.
     const client = this.#connect()
     const patience = new Patience(options)
     patience.whenOver(() => void client.close())
@@ -220,7 +241,7 @@ export class TestKafka {
       while (!patience.isOver) {
         const hadOutage = this.#started?.single?.watchOutage()
         const found = await this.#follow(client, topic, matches).catch((error: unknown) => {
-          // A broker was stopped: the topic is read again, from its next leaders.
+          // If a broker was stopped, read the topic again from its new leaders.
           const mayReturn = this.#started?.nodes !== undefined || this.#isOutage(hadOutage)
           client.forget(topic)
           if (patience.isOver || isMissingTopic(error)) return undefined
@@ -236,7 +257,7 @@ export class TestKafka {
     }
     const noMatch = `No record of ${topic} matched within ${patience.timeoutMs} ms.`
     if (this.#running().single?.isStopped === true) throw this.#timeout(noMatch)
-    // On a machine that is busy the wait may have been over before it had read anything.
+    // On a busy machine the wait can time out before its first read, so check once more.
     const all = await this.#records(topic).catch((error: unknown) => {
       if (isMissingTopic(error)) return undefined
       throw error
@@ -259,8 +280,10 @@ export class TestKafka {
     return undefined
   }
 
-  /** How many records the group has not committed yet, in all topics that it reads. Waits while its
-   * members share the partitions. Rejects where there is no such group. */
+  /**
+   * Returns the number of records that the group has not committed yet, across all its topics.
+   * Waits while the group is rebalancing. Rejects with WaitTimeout if the group does not exist.
+   */
   async lag(group: string, options: WaitOptions = {}): Promise<number> {
     const lag = await this.#askGroup(`lag('${group}')`, lagOf, group, options)
     if (typeof lag === 'string') throw this.#timeout(lag)
@@ -268,16 +291,18 @@ export class TestKafka {
   }
 
   /**
-   * Resolves when the consumers of the group read all their partitions: from then on none misses a
-   * record, also where it begins at the end (`auto.offset.reset=latest`). Rejects with WaitTimeout.
+   * Resolves when the group's consumers are fetching from all their partitions. From then on they
+   * miss no record, even with `auto.offset.reset=latest`. Rejects with WaitTimeout.
    */
   async waitForGroup(group: string, options: WaitOptions = {}): Promise<void> {
     const missing = await this.#askGroup(`waitForGroup('${group}')`, untilReading, group, options)
     if (missing !== undefined) throw this.#timeout(missing)
   }
 
-  /** Resolves when the group has committed every record of the topics that it reads, and gets those
-   * that come next. Rejects with WaitTimeout, whose message shows where it is behind. */
+  /**
+   * Resolves when the group has committed every record of its topics and will receive the next one.
+   * On timeout, rejects with a WaitTimeout that lists the partitions with lag.
+   */
   async waitForNoLag(group: string, options: WaitOptions = {}): Promise<void> {
     const missing = await this.#askGroup(`waitForNoLag('${group}')`, untilUpToDate, group, options)
     if (missing !== undefined) throw this.#timeout(missing)
@@ -310,10 +335,12 @@ export class TestKafka {
   }
 
   /**
-   * As after the start: the declared topics are empty and begin at offset 0, other topics,
-   * committed offsets, groups without members, client quotas, subjects, faults and the list of
-   * requests are gone. Clients stay connected; consumers begin again by their own
-   * auto.offset.reset, and the ids of schemas stay valid.
+   * Restores the initial state. The declared topics become empty and start at offset 0. Other
+   * topics, committed offsets, empty groups, client quotas, schema subjects, fault rules and the
+   * request log are removed.
+   *
+   * Clients stay connected, consumers restart according to their `auto.offset.reset`, and schema
+   * IDs stay valid.
    */
   async reset(): Promise<void> {
     await this.#call('reset()', () => this.#reset())
@@ -356,7 +383,7 @@ export class TestKafka {
     this.#turn = 0
   }
 
-  /** Stops the broker. May be called again, also before the start. */
+  /** Stops the broker. Does nothing if it is not running. */
   async stop(): Promise<void> {
     const started = this.#started
     if (started === undefined) return
@@ -374,14 +401,17 @@ export class TestKafka {
     await this.stop()
   }
 
-  /** Runs a call of the test, which keeps the process alive. One that fails because Kafka stops
-   * meanwhile was not awaited: its error says which it was, and where. */
+  /**
+   * Runs a call from the test and keeps the process alive meanwhile. If the call fails because the
+   * fixture was stopped, the test did not await it, so the error names the call and its location.
+   */
   async #call<Result>(call: string, run: () => Promise<Result>): Promise<Result> {
     const started = this.#running()
     const place = new Error(call)
     try {
       return await keepProcessAlive(async () => {
-        // With several brokers a call sees what clients did before it, and they see what it did.
+        // Synchronize the brokers' metadata before and after, so that the call and the clients see
+        // each other's changes.
         if (started.nodes !== undefined) await started.nodes.agree()
         const result = await run()
         await started.nodes?.agree()
@@ -477,7 +507,7 @@ export class TestKafka {
     }
   }
 
-  /** One that somebody joins meanwhile stays. */
+  /** Deletes groups, except those that a consumer has joined in the meantime. */
   async #deleteGroups(names: readonly string[]): Promise<void> {
     const { NONE, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND } = errors
     for (const name of names) {
@@ -504,7 +534,7 @@ function isMissingTopic(error: unknown): boolean {
   return error instanceof KafkaError && error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
 }
 
-/** With the stack of the call, for nobody awaits it. */
+/** Creates the error for a call that was not awaited, with the stack trace of that call. */
 function unfinished(call: string, place: Error, cause: unknown): Error {
   const sentence = `${call} had not ended when Kafka stopped: is an \`await\` missing?`
   const error = new Error(sentence, { cause })

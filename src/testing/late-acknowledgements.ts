@@ -1,6 +1,6 @@
-// What members of share groups say of records that a reset has removed meanwhile: they are told
-// that it went well, as consumers are that commit late. Otherwise a program under test would
-// report errors in the next test.
+// Reports success when a share consumer acknowledges records that a reset has removed, as is done
+// for late offset commits. Otherwise the application under test would report errors during the next
+// test.
 import { ShareAcknowledge } from '../../protocol/api/79-share-acknowledge.ts'
 import { ShareFetch } from '../../protocol/api/78-share-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
@@ -12,9 +12,12 @@ type FetchReply = ResponseOf<typeof ShareFetch>
 type AcknowledgeReply = ResponseOf<typeof ShareAcknowledge>
 
 export class LateAcknowledgements {
-  /** Partitions whose records each member has got, by member id. */
+  /** For each member ID, the partitions from which the member has acquired records. */
   #given = new Map<string, Set<string>>()
-  /** The same before the last reset, unless the member has got others since. */
+  /**
+   * For each member ID, the partitions whose latest acquired records are from before the last
+   * reset.
+   */
   #outdated = new Map<string, Set<string>>()
 
   outdate(): void {
@@ -24,7 +27,7 @@ export class LateAcknowledgements {
     this.#given = new Map()
   }
 
-  /** Sees a request before it is served. Returns what changes its reply. */
+  /** Observes a request before it is handled. Returns a function that rewrites its response. */
   look({ api, request }: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
     if (api !== ShareFetch && api !== ShareAcknowledge) return undefined
     const { memberId } = request as { readonly memberId: string | null }

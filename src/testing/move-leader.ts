@@ -1,5 +1,5 @@
-// Makes another replica the leader, as an administrator does: it becomes the preferred one, and the
-// preferred one is elected.
+// Moves the leadership of a partition as an administrator would: it makes the target the preferred
+// replica, then runs a preferred leader election.
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
 import { errors } from '../../protocol/errors.ts'
@@ -40,7 +40,10 @@ export async function moveLeader(client: Client, { topic, partition, to }: Move)
   client.forget(topic)
 }
 
-/** Resolves with Kafka's error code. A broker that has just started is not in sync yet. */
+/**
+ * Runs the election and resolves with Kafka's error code. It retries, because a broker that has
+ * just started is not in the ISR yet.
+ */
 async function elect(client: Client, { topic, partition, to }: Move): Promise<number> {
   const topicPartitions = [{ topic, partitions: [partition] }]
   const draft = { electionType: PREFERRED, topicPartitions, timeoutMs: TIMEOUT_MS }

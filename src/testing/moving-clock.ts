@@ -1,6 +1,6 @@
-// The clock of a broker under test: it runs with the machine's, and a test can move it ahead. Wall
-// time is what records, committed offsets and transactions age by; monotonic time is what sessions,
-// long polls and idle connections wait by, and moves only where a test wants members to expire.
+// The clock of a broker under test. It runs at real speed, and a test can advance it. Records,
+// committed offsets and transactions age by wall-clock time. Sessions, long polls and idle
+// connections use monotonic time, which is advanced only if a test wants members to expire.
 import type { Alarm, Clock } from '../../base/clock.ts'
 
 interface Waiting {
@@ -10,9 +10,9 @@ interface Waiting {
 }
 
 const STRIDE_MS = 250
-/** Of one stride; the rest has its turn when time has moved. */
+/** The limit on ticks per time step. Remaining tasks run after the next step. */
 const MOST_TURNS = 1000
-/** Sessions last 30 minutes at most (group.max.session.timeout.ms). */
+/** Longer than any session, since group.max.session.timeout.ms is 30 minutes by default. */
 const LONGEST_SESSION_MS = 3_600_000
 
 export class MovingClock implements Clock {
@@ -21,7 +21,7 @@ export class MovingClock implements Clock {
   #monotonicAheadMs = 0
   readonly #waiting = new Set<Waiting>()
   #isStopped = false
-  /** What runs at the end of this turn. */
+  /** The tasks that run at the end of the current tick. */
   readonly #turn = new Set<{ readonly run: () => void }>()
 
   constructor(machine: Clock) {
@@ -56,14 +56,16 @@ export class MovingClock implements Clock {
     })
   }
 
-  /** Moves wall time. */
+  /** Advances wall-clock time. */
   advance(ms: number): void {
     this.#aheadMs += ms
   }
 
-  /** Moves monotonic time too: whatever waits for less than that becomes due. In strides, for a
-   * timer that comes far too late looks as if the machine had slept. Nothing is received
-   * meanwhile, so that no sign of life comes between. */
+  /**
+   * Advances monotonic time and runs the timers that become due. It moves in small steps, because a
+   * very late timer would look as if the machine had slept. It is synchronous, so no heartbeat can
+   * arrive in between.
+   */
   advanceMonotonic(ms: number): void {
     const inStrides = Math.min(ms, LONGEST_SESSION_MS)
     for (let moved = 0; moved < inStrides; moved += STRIDE_MS) {
@@ -84,14 +86,14 @@ export class MovingClock implements Clock {
     this.#monotonicAheadMs += ms
     const due = [...this.#waiting].filter(({ deadline }) => deadline <= this.monotonic())
     for (const waiting of due.sort((one, other) => one.deadline - other.deadline)) {
-      // One that ran before may have cancelled it.
+      // An earlier timer may have cancelled this one.
       if (!this.#waiting.delete(waiting)) continue
       waiting.alarm?.cancel()
       waiting.run()
     }
   }
 
-  /** For good, when the broker has stopped: an alarm that is left would keep it in memory. */
+  /** Cancels all timers permanently. A remaining timer would keep the stopped broker in memory. */
   stop(): void {
     this.#isStopped = true
     for (const { alarm } of this.#waiting) alarm?.cancel()

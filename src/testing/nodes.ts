@@ -1,5 +1,5 @@
-// Several brokers of one cluster in this process: each has files of its own, all share the clock
-// and the watch over requests. They reach each other through memory.
+// A cluster of several brokers in this process. Each has its own files, and all share the clock and
+// the request interceptor. The brokers connect to each other in memory.
 import { usageFailure } from '../config/start-failure.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import type { RunningBroker } from '../broker/assembly/running.ts'
@@ -15,20 +15,20 @@ const AGREEMENT_MS = 1000
 interface Node {
   readonly files: FileSystem
   readonly port: number
-  /** undefined while it is stopped. */
+  /** The running broker, or undefined while the node is stopped. */
   broker: RunningBroker | undefined
-  /** The last offset of the metadata log that it has applied. */
+  /** Returns the last offset of the metadata log that the node has applied. */
   readonly metadataOffset: () => number
 }
 
 export interface NodesOptions {
   readonly count: number
   readonly instruments: Instruments
-  /** undefined: everybody may connect. */
+  /** The TLS and SASL settings, or undefined for a plaintext listener. */
   readonly access: Access | undefined
   readonly log: Logger
   config(settings: readonly string[]): BrokerConfig
-  /** Called for each that has started. */
+  /** Called each time a broker has started. */
   readonly started: (broker: RunningBroker) => void
 }
 
@@ -46,20 +46,23 @@ export class Nodes {
       throw usageFailure(`brokers is ${count}: allowed is a whole number from 1 to ${MOST_NODES}.`)
     }
     const nodes = new Nodes(options)
-    // None is ready before most of them are there.
+    // Start all nodes at once, because none becomes ready without a majority.
     const ids = Array.from({ length: count }, (_, i) => i + 1)
     await Promise.all(ids.map((id) => nodes.#start(id, options.instruments.memoryFiles(), 0)))
     return nodes
   }
 
-  /** By node id; those that are stopped are left out. */
+  /** Returns the brokers that are running. */
   running(): readonly RunningBroker[] {
     return Array.from(this.#nodes.values(), ({ broker }) => broker).filter(
       (broker) => broker !== undefined,
     )
   }
 
-  /** Of all nodes, also of stopped ones: they come back at their port. */
+  /**
+   * Returns the ports of all nodes, sorted by node ID. Stopped nodes are included, because they
+   * restart on the same port.
+   */
   ports(): readonly number[] {
     const ids = [...this.#nodes.keys()].sort((one, other) => one - other)
     return ids.map((id) => this.#nodes.get(id)!.port)
@@ -83,8 +86,10 @@ export class Nodes {
     await Promise.all(stopped.map(([id]) => this.restart(id)))
   }
 
-  /** Resolves when every running broker has the metadata that any of them has now, so that it does
-   * not matter which one a client asks. Without a quorum that may never be: it gives up then. */
+  /**
+   * Waits until every running broker has the newest metadata, so that clients get the same response
+   * from each. Gives up after a second, because that may never happen without a quorum.
+   */
   async agree(): Promise<void> {
     const offsets = (): number[] =>
       [...this.#nodes.values()]
@@ -117,8 +122,11 @@ export class Nodes {
     this.#nodes.set(id, { files, port: bound.port, broker, metadataOffset: metadataOffset! })
   }
 
-  /** The one for clients first. Controllers listen in this process only, on the number of their
-   * node, and so do brokers whose clients have to log in: they need not among themselves. */
+  /**
+   * Returns the listener settings, with the client listener first. The controller listener is in
+   * memory and uses the node ID as its port. If clients use TLS or SASL, the brokers also get an
+   * in-memory plaintext listener for each other.
+   */
   #listeners(id: number, port: number): readonly string[] {
     const { access } = this.#options
     const controller = `CONTROLLER://127.0.0.1:${id}`
@@ -143,13 +151,13 @@ export class Nodes {
     return [
       `node.id=${id}`,
       'samsa.cluster.id=dGVzdHMtb2Ytc2Ftc2EtMQ',
-      // As for one broker: with Apache Kafka's defaults each new group waits three seconds.
+      // As with a single broker, avoid Apache Kafka's three-second delay for each new group.
       'samsa.profile=development',
       'process.roles=broker,controller',
       `controller.quorum.voters=${ids.map((voter) => `${voter}@127.0.0.1:${voter}`).join(',')}`,
       'controller.listener.names=CONTROLLER',
       ...this.#listeners(id, port),
-      // Nothing is lost on the way, so that nobody has to wait long for an answer.
+      // In-memory connections lose nothing, so the election timeouts can be short.
       'controller.quorum.election.timeout.ms=100',
       'controller.quorum.election.backoff.max.ms=50',
       `default.replication.factor=${copies}`,

@@ -1,4 +1,4 @@
-// The OpenAPI document of the control port, made from its routes.
+// Generates the OpenAPI document of the control port from its routes.
 import { type Route, ruleSchema } from './control-routes.ts'
 
 type Json = Readonly<Record<string, unknown>>

@@ -1,9 +1,9 @@
-// Where requests name topics and partitions, and where their replies answer for them: what a fault
-// rule needs to fail one topic of a request and leave the others to the broker.
+// Locates topics and partitions in requests and responses. A fault rule uses this to fail one topic
+// of a request and let the broker handle the others.
 import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
 import { complete } from './refusal.ts'
 
-/** Names of the fields in a request and its reply. */
+/** The names of the topic and partition fields in a request and in its response. */
 interface Places {
   readonly topics: string
   readonly partitions?: string
@@ -11,7 +11,7 @@ interface Places {
   readonly answers: string
   readonly answeredPartitions?: string
   readonly answeredPartition?: string
-  /** What a refused partition or topic needs besides its error code. */
+  /** The fields that a failed partition or topic needs in addition to its error code. */
   readonly blank?: Readonly<Record<string, unknown>>
 }
 
@@ -62,7 +62,7 @@ function ofPartitions(topics: string): Places {
 
 type Fields = Record<string, unknown>
 
-/** Whether a rule may ask for a topic of this request. */
+/** Returns whether a fault rule for this API can select a topic. */
 export function namesTopics(api: string): boolean {
   return PLACES[api] !== undefined
 }
@@ -71,7 +71,7 @@ export function topicNamingApis(): readonly string[] {
   return Object.keys(PLACES)
 }
 
-/** Names of the topics in a request, each once. */
+/** Returns the distinct topic names in a request. */
 export function topicsIn(arrived: ArrivedRequest): readonly string[] {
   const { topics } = placesOf(arrived)
   const names = topics.map((topic) => nameOf(arrived, topic)).filter((name) => name !== '')
@@ -83,7 +83,7 @@ export interface Wanted {
   readonly partition?: number | undefined
 }
 
-/** Whether the request concerns the wanted topic and partition. */
+/** Returns whether the request includes the selected topic and partition. */
 export function concerns(arrived: ArrivedRequest, wanted: Wanted): boolean {
   const { places, topics } = placesOf(arrived)
   return topics.some((topic) => {
@@ -93,8 +93,11 @@ export function concerns(arrived: ArrivedRequest, wanted: Wanted): boolean {
   })
 }
 
-/** Takes the wanted partitions out of the request, so that the broker serves only the others.
- * Returns what adds their errors to the reply, or undefined where the reply names no topics. */
+/**
+ * Removes the selected partitions from the request, so that the broker handles only the others.
+ * Returns a function that adds their errors to the response, or undefined if the API's response has
+ * no topics.
+ */
 export function refusePart(
   arrived: ArrivedRequest,
   wanted: Wanted,

@@ -1,11 +1,12 @@
-// Who reads what since the last reset, as the broker sees it. A consumer that lives through a reset
-// keeps its position: where the topic has as many records again by its next fetch, it would read on
-// behind them and miss them all. So a client that comes back with such a position is told that it
-// is out of range, and begins again by its own auto.offset.reset. What it commits of the records
-// before the reset is not kept.
+// Tracks the positions of consumers across resets.
 //
-// A client is known by its id and not by its connection: it may look up offsets on one connection
-// and fetch on another, and connect anew in between.
+// A consumer that stays connected during a reset keeps its position. If the topic grows past that
+// position before its next fetch, it would skip the new records. Such a fetch therefore gets
+// OFFSET_OUT_OF_RANGE, and the consumer applies its auto.offset.reset. Its commits for records from
+// before the reset are discarded.
+//
+// Consumers are identified by client ID and not by connection, because they may look up offsets on
+// one connection, fetch on another, and reconnect in between.
 import { errors } from '../../protocol/errors.ts'
 import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
 import type { Connection } from '../net/connection.ts'
@@ -13,15 +14,15 @@ import { refusePart } from './places.ts'
 
 interface Reader {
   connection: Connection
-  /** Offset of the last fetch. */
+  /** The offset of the last fetch. */
   from: number
-  /** Offset that it may have reached since. */
+  /** The highest position that the consumer can have reached with that fetch. */
   to: number
-  /** It fetches with isolation.level=read_uncommitted. */
+  /** Whether the consumer fetches with isolation.level=read_uncommitted. */
   readsAborted: boolean
-  /** When it fetched last, counted in requests. */
+  /** The value of the request counter at the last fetch. */
   at: number
-  /** When it was told that its position is out of range. */
+  /** The value of the request counter when the consumer got OFFSET_OUT_OF_RANGE. */
   refusedAt?: number
 }
 
@@ -47,14 +48,14 @@ interface CommitRequest {
   }>[]
 }
 
-/** Of the consumer protocol, and of that of Kafka Streams. */
+/** A heartbeat of the consumer protocol or the streams protocol. */
 interface Heartbeat {
   readonly memberId: string
-  /** 0: it joins. */
+  /** 0 means that the member joins. */
   readonly memberEpoch: number
 }
 
-/** Of ListOffsets and OffsetFetch. */
+/** A partition in a ListOffsets or OffsetFetch response. */
 interface FoundOffset {
   readonly partitionIndex: number
   readonly offset?: number
@@ -74,22 +75,25 @@ interface FetchReply {
 }
 
 export class Readers {
-  /** By client and partition, as the other maps. */
+  /** The consumers that have fetched since the last reset. All maps are keyed by `readerKey`. */
   #current = new Map<string, Reader[]>()
-  /** Have not begun again since the last reset. */
+  /** The consumers whose position is from before the last reset. */
   #outdated = new Map<string, Reader[]>()
-  /** When the broker has told clients of an offset, since the last reset. */
+  /**
+   * The offsets that the broker has returned since the last reset, with the request counter at that
+   * time.
+   */
   #told = new Map<string, Map<number, number>>()
-  /** Members that joined since the last reset. */
+  /** The IDs of the members that joined since the last reset. */
   #joined = new Set<string>()
   #requests = 0
 
-  /** The requests that it has seen: a moment to compare with. */
+  /** The number of requests so far, which serves as a logical clock. */
   get moment(): number {
     return this.#requests
   }
 
-  /** From here on what was read before is of other records. */
+  /** Marks all current positions as outdated. Called on a reset. */
   outdate(): void {
     const outdated = new Map(this.#current)
     for (const [key, readers] of this.#outdated) {
@@ -102,18 +106,18 @@ export class Readers {
     this.#joined = new Set()
   }
 
-  /** How many connections of the client have fetched the partition after that moment. */
+  /** Returns how many open connections of the client have fetched the partition after `moment`. */
   countSince(key: string, moment: number): number {
     const readers = this.#current.get(key) ?? []
     return readers.filter(({ at, connection }) => at > moment && connection.isServing()).length
   }
 
-  /** The last fetch of each open connection on which the client reads the partition. */
+  /** Returns the last fetch of each open connection on which the client reads the partition. */
   fetchesOf(key: string): readonly Readonly<Pick<Reader, 'from' | 'readsAborted'>>[] {
     return (this.#current.get(key) ?? []).filter(({ connection }) => connection.isServing())
   }
 
-  /** Sees a request before it is served. Returns what changes its reply. */
+  /** Observes a request before it is handled. Returns a function that rewrites its response. */
   look(arrived: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
     this.#requests++
     const { api } = arrived
@@ -169,7 +173,7 @@ export class Readers {
     }
   }
 
-  /** Whether the offset is one of this round. */
+  /** Returns whether a fetch offset refers to the records since the last reset. */
   #isCurrent(key: string, connection: Connection, offset: number): boolean {
     const current = this.#current.get(key) ?? []
     if (offset === 0 || current.some((one) => one.connection === connection)) return true
@@ -178,8 +182,8 @@ export class Readers {
     if (old === undefined) return true
     const isBack = (one: Reader): boolean => !one.connection.isServing() && covers(one, offset)
     if (current.some(isBack)) return true
-    // It begins again where it is told to, after it was refused. Another one of the same client may
-    // have a position of its own.
+    // Accept an offset that the broker returned after rejecting this consumer. Another consumer
+    // with the same client ID may still have an old position.
     const toldAt = this.#told.get(key)?.get(offset) ?? -1
     if (toldAt > (old.refusedAt ?? (old.connection === connection ? Infinity : -1))) return true
     old.refusedAt = this.#requests
@@ -211,8 +215,10 @@ export class Readers {
     return reply
   }
 
-  /** A member that has not begun again may still commit what it read before the reset. It is told
-   * that this went well; the group would have no lag with records that nobody has read. */
+  /**
+   * Discards a commit for records from before the reset, but reports success. Storing it would make
+   * the group appear to have no lag although nobody has read the new records.
+   */
   #commit(arrived: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
     const { memberId, topics } = arrived.request as CommitRequest
     if (memberId === '' || this.#joined.has(memberId)) return undefined
@@ -235,14 +241,20 @@ export class Readers {
   }
 }
 
-/** Moved time removes a group with its last member, which takes minutes elsewhere. Clients give
- * up when their group is not there, and join again when they are unknown. */
+/**
+ * Replaces GROUP_ID_NOT_FOUND with UNKNOWN_MEMBER_ID. Advancing the clock can remove a group
+ * together with its last member, which normally takes minutes. Clients give up on the first error,
+ * but rejoin on the second.
+ */
 function joinsAgain<Reply extends { readonly errorCode: number }>(reply: Reply): Reply {
   if (reply.errorCode !== errors.GROUP_ID_NOT_FOUND) return reply
   return { ...reply, errorCode: errors.UNKNOWN_MEMBER_ID }
 }
 
-/** The same connection, or else one that is gone: whose reader has come back on this one. */
+/**
+ * Finds the entry of this connection, or else of a closed connection, whose consumer has presumably
+ * reconnected.
+ */
 function indexOfReader(readers: readonly Reader[], connection: Connection): number {
   const same = readers.findIndex((one) => one.connection === connection)
   return same === -1 ? readers.findIndex((one) => !one.connection.isServing()) : same

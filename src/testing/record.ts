@@ -1,4 +1,4 @@
-// A record as tests read it: text where people write text, the bytes for everything else.
+// The records that tests read and produce, with keys and values as strings or as bytes.
 import type { ConsumedRecord } from '../client/consume.ts'
 import type { OutgoingRecord } from '../client/produce.ts'
 
@@ -6,13 +6,13 @@ export class KafkaRecord {
   readonly topic: string
   readonly partition: number
   readonly offset: number
-  /** Milliseconds since the epoch, as the producer or the broker wrote it. */
+  /** The timestamp set by the producer or the broker, in milliseconds since the epoch. */
   readonly timestamp: number
-  /** As UTF-8; null where there is none. */
+  /** The key, decoded as UTF-8, or null if the record has none. */
   readonly key: string | null
-  /** As UTF-8; null for a tombstone. */
+  /** The value, decoded as UTF-8, or null for a tombstone. */
   readonly value: string | null
-  /** As UTF-8. Of a name that comes several times the last one, as consumers read it. */
+  /** The headers, decoded as UTF-8. If a name occurs several times, the last value wins. */
   readonly headers: Readonly<Record<string, string | null>>
   readonly #record: ConsumedRecord
 
@@ -27,8 +27,10 @@ export class KafkaRecord {
     this.#record = record
   }
 
-  /** The value, parsed as JSON: `record.json<Order>().total`. The type is what you say it is and is
-   * not checked. Throws where the value is no JSON; a tombstone is null. */
+  /**
+   * Parses the value as JSON, as in `record.json<Order>().total`. The type is not checked. Returns
+   * null for a tombstone, and throws if the value is not valid JSON.
+   */
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- shorter than a cast
   json<Type = unknown>(): Type {
     if (this.value === null) return null as Type
@@ -56,20 +58,25 @@ function text(bytes: Uint8Array | null): string | null {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString()
 }
 
-/** What a test gives to produce: text, bytes, or an object that becomes JSON. */
+/** A key or value for `produce`. Strings and bytes are sent unchanged, and other values as JSON. */
 export type Content = string | Uint8Array | null | object | number | boolean
 
 export interface RecordToSend {
   readonly key?: Content
   readonly value: Content
   readonly headers?: Readonly<Record<string, string | Uint8Array>>
-  /** Default: by the key, or the partitions in turn without one. */
+  /** The target partition. Default: chosen by the key's hash, or round-robin without a key. */
   readonly partition?: number
-  /** Milliseconds since the epoch. Default: now, on the broker's clock. */
+  /**
+   * The timestamp in milliseconds since the epoch. Default: the current time on the broker's clock.
+   */
   readonly timestamp?: number
 }
 
-/** As the client sends it. `nextTurn` is the partition for a record without a key. */
+/**
+ * Converts a record for the client. `nextPartition` chooses the partition of a record without a
+ * key.
+ */
 export function outgoing(
   record: RecordToSend,
   now: number,

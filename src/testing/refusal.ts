@@ -1,5 +1,5 @@
-// Replies that refuse a request as a whole: the error where the version has a place for it, and the
-// defaults of the protocol everywhere else.
+// Builds responses that fail a whole request. They carry the error code wherever the version has a
+// field for it, and the protocol's defaults in all other fields.
 import { apis } from '../../protocol/api/index.ts'
 import { isPresent, type Kind } from '../../protocol/schema/kind.ts'
 import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
@@ -8,7 +8,9 @@ type Fields = Readonly<Record<string, unknown>>
 
 type Lists = (request: Fields, errorCode: number) => Fields
 
-/** Lists of a reply with one error for each group, key or partition of the request. */
+/**
+ * Builds the response lists that have one error code per group, key or partition of the request.
+ */
 const LISTS: Readonly<Record<string, Lists>> = {
   FindCoordinator: ({ coordinatorKeys }, errorCode) => ({
     coordinators: elements(coordinatorKeys, 'key', { nodeId: -1, port: -1, errorCode }),
@@ -45,7 +47,7 @@ interface TxnTopic {
   readonly partitions: readonly number[]
 }
 
-/** Whether such a request can be answered with an error that concerns all of it. */
+/** Returns whether this API's response can report an error for the whole request. */
 export function canRefuse(apiName: string): boolean {
   if (LISTS[apiName] !== undefined) return true
   const api = apis.find(({ name }) => name === apiName)
@@ -57,7 +59,10 @@ export function wholeRefusal({ api, version, request }: ArrivedRequest, errorCod
   return complete(api.response.kind, version, { errorCode, ...lists })
 }
 
-/** `given` as the version has it: what it lacks is left out, what is missing gets its default. */
+/**
+ * Fits `given` to a version: drops the fields that the version lacks, and fills in defaults for
+ * missing ones.
+ */
 export function complete(struct: Kind, version: number, given: Fields): Fields {
   const whole: Record<string, unknown> = {}
   for (const member of struct.members() ?? []) {

@@ -1,5 +1,5 @@
-// Public entry of samsa/testing/remote: the broker of `samsa run` as tests in Node control it, over
-// its control port. Says everything in the words of samsa/testing, as a promise.
+// Public entry of samsa/testing/remote. It lets Node.js tests control the broker of `samsa run`
+// through its control port, with asynchronous versions of TestKafka's methods.
 import type { ConsumedRecord } from '../client/consume.ts'
 import type { ClientSettings, LoginChoice } from './access.ts'
 import type { Duration } from './duration.ts'
@@ -15,26 +15,29 @@ export { type WaitOptions, WaitTimeout } from './waits.ts'
 
 /** Options of remoteKafka. */
 export interface RemoteKafkaOptions {
-  /** The control port. Default: SAMSA_CONTROL_URL, which `samsa run` sets. */
+  /** The URL of the control port. Default: SAMSA_CONTROL_URL, which `samsa run` sets. */
   readonly controlUrl?: string
-  /** Password of the control port. Default: SAMSA_TOKEN; `samsa run` needs none. */
+  /** The password of the control port. Default: SAMSA_TOKEN. `samsa run` needs none. */
   readonly token?: string
-  /** Address for clients. Default: KAFKA_BOOTSTRAP_SERVERS, which `samsa run` sets. */
+  /** The address for clients. Default: KAFKA_BOOTSTRAP_SERVERS, which `samsa run` sets. */
   readonly bootstrapServers?: string
 }
 
-/** A fault rule in force. */
+/** An active fault rule. */
 export interface RemoteFault {
   readonly id: number
-  /** How often it had fired when it was asked for. */
+  /** How often the rule had fired when this object was fetched. */
   readonly fired: number
   readonly rule: FaultRule
 }
 
-/** More than a topic will ever hold: such a wait only ends with its time. */
+/** A record count that no topic reaches, so that the wait ends only by timing out. */
 const NEVER = 2 ** 31
 
-/** The broker of `samsa run -- COMMAND`, for tests that are the command. Throws where there is none. */
+/**
+ * Connects to the broker that `samsa run -- COMMAND` started for these tests. Throws if neither the
+ * options nor the environment name a broker.
+ */
 export function remoteKafka(options: RemoteKafkaOptions = {}): RemoteKafka {
   const controlUrl = options.controlUrl ?? process.env['SAMSA_CONTROL_URL']
   const bootstrapServers = options.bootstrapServers ?? process.env['KAFKA_BOOTSTRAP_SERVERS']
@@ -44,17 +47,17 @@ export function remoteKafka(options: RemoteKafkaOptions = {}): RemoteKafka {
   return new RemoteKafka(controlUrl, bootstrapServers, options.token ?? process.env['SAMSA_TOKEN'])
 }
 
-/** A Kafka broker in another process. `remoteKafka` makes one. */
+/** Controls a Kafka broker in another process. Create one with `remoteKafka`. */
 export class RemoteKafka {
   readonly bootstrapServers: string
-  /** The broker's time. */
+  /** Reads and advances the broker's clock. */
   readonly clock = {
     now: async (): Promise<number> => (await this.#one<{ now: number }>('GET', '/status')).now,
     advance: async (by: Duration, options: { readonly sessions?: boolean } = {}): Promise<void> => {
       await this.#ask('POST', '/clock', { advance: by, ...options })
     },
   }
-  /** Failures on purpose. */
+  /** The fault injection rules, which make selected requests fail. */
   readonly faults = {
     add: (rule: FaultRule): Promise<RemoteFault> => this.#one('POST', '/faults', rule),
     list: (): Promise<readonly RemoteFault[]> => this.#one('GET', '/faults'),
@@ -72,13 +75,15 @@ export class RemoteKafka {
     this.bootstrapServers = bootstrapServers
   }
 
-  /** How clients connect, ready for their libraries. */
+  /** Returns connection settings for client libraries. */
   clientSettings(login: LoginChoice = {}): Promise<ClientSettings> {
     const query = new URLSearchParams({ ...login })
     return this.#one('GET', `/client-settings?${query.toString()}`)
   }
 
-  /** Empties the declared topics; other topics, offsets, idle groups and faults are gone. */
+  /**
+   * Empties the declared topics, and removes other topics, offsets, empty groups and fault rules.
+   */
   async reset(): Promise<void> {
     await this.#ask('POST', '/reset')
   }
@@ -88,13 +93,13 @@ export class RemoteKafka {
     await this.#ask('POST', '/topics', { name, ...declared })
   }
 
-  /** Text and bytes are sent as they are, other values as JSON. */
+  /** Produces records. Strings and bytes are sent unchanged, and other values as JSON. */
   async produce(topic: string, ...records: readonly (string | RecordToSend)[]): Promise<void> {
     const given = records.map((one) => (typeof one === 'string' ? { value: one } : inJson(one)))
     await this.#ask('POST', `${pathOf(topic)}/records`, given)
   }
 
-  /** All records that the topic holds now, by partition and offset. */
+  /** Returns all records of the topic, sorted by partition and offset. */
   async records(topic: string): Promise<KafkaRecord[]> {
     const found: KafkaRecord[] = []
     for await (const one of this.#lines<SentRecord>('GET', `${pathOf(topic)}/records`)) {
@@ -103,7 +108,10 @@ export class RemoteKafka {
     return found
   }
 
-  /** The first record, old or new, for which `matches` returns true. Rejects with WaitTimeout. */
+  /**
+   * Resolves with the first existing or future record for which `matches` returns true. Rejects
+   * with WaitTimeout.
+   */
   async waitFor(
     topic: string,
     matches: (record: KafkaRecord, all: readonly KafkaRecord[]) => boolean = () => true,
@@ -112,7 +120,7 @@ export class RemoteKafka {
     const over = new AbortController()
     const either = signal === undefined ? over.signal : AbortSignal.any([over.signal, signal])
     const found = this.#first(topic, matches, either)
-    // The broker knows how to say what came instead.
+    // Also start a wait that never matches, so that the broker builds the timeout message.
     const body = { count: NEVER, ...(timeoutMs === undefined ? {} : { timeoutMs }) }
     const late = this.#ask('POST', `${pathOf(topic)}/wait`, body, either)
     try {
@@ -146,7 +154,10 @@ export class RemoteKafka {
     await this.#ask('POST', `${pathOf(topic)}/leader`, { partition, to })
   }
 
-  /** What clients have sent since the start or the last reset. Bytes are base64 in `body`. */
+  /**
+   * Returns the requests that clients have sent since the start or the last reset. Bytes in `body`
+   * are base64.
+   */
   async requests<Name extends ApiName>(api?: Name): Promise<SeenRequestOf<Name>[]> {
     const found: SeenRequestOf<Name>[] = []
     const query = api === undefined ? '' : `?api=${api}`
@@ -203,7 +214,9 @@ function pathOf(topic: string): string {
   return `/topics/${encodeURIComponent(topic)}`
 }
 
-/** Bytes need a name of their own in JSON. */
+/**
+ * Converts a record to the control port's JSON, in which bytes go into keyBase64 and valueBase64.
+ */
 function inJson({ key, value, headers, ...rest }: RecordToSend): object {
   const named = (name: string, content: RecordToSend['value'] | undefined): object => {
     if (!ArrayBuffer.isView(content)) return content === undefined ? {} : { [name]: content }

@@ -1,5 +1,5 @@
-// What clients have sent, decoded, for tests that ask what their client really did. Keeps the
-// newest requests; the records of a Produce are described and not kept.
+// Keeps the most recent decoded requests, so that tests can check what their client sent. For
+// Produce requests it keeps a summary of each batch, not the records.
 import { pushAll } from '../../base/arrays.ts'
 import type * as protocolApis from '../../protocol/api/index.ts'
 import { errorName, errors } from '../../protocol/errors.ts'
@@ -11,19 +11,19 @@ import { topicsIn } from './places.ts'
 
 type Apis = typeof protocolApis
 
-/** Kafka's name of a request: 'Produce', 'Fetch', 'OffsetCommit'. */
+/** The name of a Kafka API, such as 'Produce', 'Fetch' or 'OffsetCommit'. */
 export type ApiName = {
   [Name in keyof Apis]: Apis[Name] extends { readonly key: number } ? Name : never
 }[keyof Apis]
 
-/** One batch of records as a producer sent it. */
+/** A summary of one record batch in a Produce request. */
 export interface SentBatch {
   readonly topic: string
   readonly partition: number
   readonly records: number
   readonly bytes: number
   readonly compression: CompressionType
-  /** -1 without idempotence. */
+  /** The producer ID, or -1 if the producer is not idempotent. */
   readonly producerId: number
   readonly baseSequence: number
   readonly isTransactional: boolean
@@ -34,18 +34,22 @@ export interface SeenRequest<Body = Readonly<Record<string, unknown>>> {
   readonly api: ApiName
   readonly version: number
   readonly clientId: string | null
-  /** Topics that it names. */
+  /** The topics that the request names. */
   readonly topics: readonly string[]
-  /** Its fields by the names of Kafka's protocol. Records are null: see `batches`. */
+  /**
+   * The request's fields, under their names in Kafka's protocol. Records are null; see `batches`.
+   */
   readonly body: Body
-  /** Of a Produce request; otherwise empty. */
+  /** The batches of a Produce request. Empty for other requests. */
   readonly batches: readonly SentBatch[]
-  /** The first error of the answer, such as 'NOT_ENOUGH_REPLICAS'; null without one, or as long as
-   * there is no answer. */
+  /**
+   * The first error in the response, such as 'NOT_ENOUGH_REPLICAS'. null if there is no error, or
+   * no response yet.
+   */
   readonly error: string | null
 }
 
-/** A request of a certain API, whose body has types. */
+/** A request of one API, with a typed body. */
 export type SeenRequestOf<Name extends ApiName> = SeenRequest<
   Apis[Name] extends infer One extends Api ? RequestOf<One> : never
 >
@@ -55,11 +59,11 @@ type Entry = { -readonly [Field in keyof SeenRequest]: SeenRequest[Field] }
 const MOST_REQUESTS = 10_000
 
 export class RequestLog {
-  /** Nothing was cleared: no test has begun with a reset. */
+  /** True until the first reset clears the log. */
   isWhole = true
   #entries: Entry[] = []
 
-  /** Returns what is to be told of the reply. */
+  /** Records a request. Returns a callback for its response. */
   add(arrived: ArrivedRequest): (reply: unknown) => void {
     const { api, version, clientId, request } = arrived
     const entry: Entry = {
@@ -80,7 +84,7 @@ export class RequestLog {
     }
   }
 
-  /** Oldest first. */
+  /** Returns the recorded requests, oldest first. */
   all(api?: ApiName): readonly SeenRequest[] {
     const kept = this.#entries.slice(-MOST_REQUESTS)
     return api === undefined ? kept : kept.filter((entry) => entry.api === api)
@@ -92,7 +96,10 @@ export class RequestLog {
   }
 }
 
-/** Frames are borrowed: their bytes are copied, those of records left out. */
+/**
+ * Copies a decoded request, because its bytes belong to the connection. Records are replaced with
+ * null.
+ */
 function detached(value: unknown, name = ''): unknown {
   if (ArrayBuffer.isView(value)) {
     if (name === 'records') return null
@@ -148,7 +155,7 @@ function* described(records: Uint8Array, topic: string, partition: number): Gene
   }
 }
 
-/** The name of the first error code that is not NONE, wherever it stands. */
+/** Returns the name of the first error code other than NONE, at any depth of the response. */
 function errorIn(reply: unknown): string | null {
   if (typeof reply !== 'object' || reply === null || ArrayBuffer.isView(reply)) return null
   for (const [name, value] of Object.entries(reply)) {

@@ -1,5 +1,5 @@
-// The members of share groups, as the brokers see them: which partitions they ask for, and where a
-// group begins that has acknowledged nothing yet, which no request tells.
+// Tracks the members of share groups: the partitions that they fetch, and the start offset of a
+// group that has not acknowledged anything yet, which no API returns.
 import type { Uuid } from '../../base/uuid.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema/message.ts'
@@ -10,7 +10,7 @@ import type { Connection } from '../net/connection.ts'
 import { partitionKey } from '../broker/share/share-sessions.ts'
 import { startOffsetFor } from '../broker/share/start-offset.ts'
 
-/** A session of its own on each connection, so with each broker. */
+/** The partitions in a member's share sessions. A member has one session per broker connection. */
 type Sessions = Map<Connection, Set<string>>
 
 interface AskedPlace {
@@ -21,9 +21,9 @@ interface AskedPlace {
 }
 
 interface SharePlace {
-  /** Everything below it is done. */
+  /** The share group's start offset. All records below it are complete. */
   readonly start: number
-  /** Otherwise it will begin there, unless somebody reads later. */
+  /** False if the group has not fetched yet, so that `start` is only where it would start now. */
   readonly hasBegun: boolean
 }
 
@@ -31,9 +31,9 @@ const FIRST_EPOCH = 0
 const ANY_EPOCH = -1
 
 export class ShareReaders {
-  /** By node id. Those that have stopped lead nothing. */
+  /** The brokers by node ID. Stopped brokers stay in the map, but lead no partition. */
   readonly #nodes = new Map<number, BrokerInternals>()
-  /** By member id. */
+  /** The share sessions by member ID. */
   readonly #sessions = new Map<string, Sessions>()
   /** The leader's live state, by partition and group. A broker drops it with the last member. */
   readonly #states = new Map<string, { readonly startOffset: number }>()
@@ -47,7 +47,10 @@ export class ShareReaders {
     this.#nodes.set(parts.id, parts)
   }
 
-  /** Sees a request before it is served, and its reply. */
+  /**
+   * Observes a request before it is handled. Returns a callback for its response, if that is
+   * needed.
+   */
   look({ api, request, connection }: ArrivedRequest): ((reply: unknown) => void) | null {
     if (api.name !== 'ShareFetch') return null
     const { groupId, memberId, shareSessionEpoch, topics, forgottenTopicsData } =
@@ -77,15 +80,17 @@ export class ShareReaders {
     }
   }
 
-  /** Whether the member gets the records of the partition. */
+  /** Returns whether the partition is in one of the member's share sessions. */
   reads(memberId: string, topicId: Uuid, partition: number): boolean {
     const sessions = this.#openSessions(memberId)
     const key = partitionKey(topicId, partition)
     return Array.from(sessions.values()).some((listed) => listed.has(key))
   }
 
-  /** Where the group is, of which nothing is written yet; undefined while nobody leads the
-   * partition. */
+  /**
+   * Returns the start offset of a group that has no stored state yet, or undefined while the
+   * partition has no leader.
+   */
   placeOf({ groupId, topic, topicId, partition: index }: AskedPlace): SharePlace | undefined {
     for (const node of this.#nodes.values()) {
       const begun = node.shares.find(groupId, topicId, index)?.records?.startOffset

@@ -45,7 +45,10 @@ export class SingleBroker {
     return this.#isStopped
   }
 
-  /** Returns a function that tells whether the broker has been stopped at any time since now. */
+  /**
+   * Returns a function that reports whether the broker is stopped now or is stopped at any later
+   * time.
+   */
   watchOutage(): () => boolean {
     const [wasStopped, stops] = [this.#isStopped, this.#stops]
     return () => wasStopped || this.#stops > stops

@@ -1,4 +1,4 @@
-// In-memory brokers with the settings that suit a test: one, or several of one cluster.
+// Starts one in-memory broker or a cluster of them, with settings that suit tests.
 import type { RunningBroker } from '../broker/assembly/running.ts'
 import { type BrokerConfig, loadConfig } from '../config/load.ts'
 import { usageFailure } from '../config/start-failure.ts'
@@ -14,16 +14,20 @@ import { SingleBroker } from './single-broker.ts'
 import type { StartKafkaOptions } from './start-kafka.ts'
 import { type Started, stopBrokers } from './started.ts'
 
-/** Of use to a test: fewer logs to open, and every Fetch says whole what it asks for. */
+/**
+ * Defaults for tests. The internal topics have one partition, so that fewer logs are opened. Fetch
+ * sessions are off, so that every Fetch lists all its partitions.
+ */
 const DEFAULTS = [
   'offsets.topic.num.partitions=1',
   'transaction.state.log.num.partitions=1',
   'share.coordinator.state.topic.num.partitions=1',
   'max.incremental.fetch.session.cache.slots=0',
   'log.segment.delete.delay.ms=0',
-  // Clients write their own time, which a test does not move.
+  // Age records by their arrival, because advancing the broker's clock does not change the clients'
+  // timestamps.
   'samsa.record.age=arrival',
-  // Nor is a record refused that a client wrote under fake timers, years ahead.
+  // Accept timestamps far in the future, which clients write under fake timers.
   'log.message.timestamp.after.max.ms=9223372036854775807',
 ]
 

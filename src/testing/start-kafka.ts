@@ -1,4 +1,4 @@
-// startKafka: its options, and the fixture that it gives to a test.
+// The functions that create the test fixture, `startKafka` and `createKafka`, and their options.
 import { StartFailure } from '../config/start-failure.ts'
 import { checkedOptions, replaceFlagsWithOptions } from '../config/start-options.ts'
 import type { Logger } from '../../base/logger.ts'
@@ -9,18 +9,23 @@ import { startBrokers } from './start-brokers.ts'
 
 /** Options of startKafka. */
 export interface StartKafkaOptions {
-  /** Topics to create, with their number of partitions: { orders: 3 }. `reset` empties them. */
+  /**
+   * The topics to create, with their partition counts, such as { orders: 3 }. `reset()` empties
+   * them.
+   */
   readonly topics?: Readonly<Record<string, TopicDeclaration>>
-  /** How many brokers, which are nodes 1 to 7 of one cluster. Default: 1. */
+  /** The number of brokers, from 1 to 7. Their IDs start at 1. Default: 1. */
   readonly brokers?: number
-  /** Port for clients, of the only broker. Default: a free one. */
+  /** The port for clients. It applies only to a single broker. Default: a free port. */
   readonly port?: number
   /** Kafka's configuration keys, such as { 'auto.create.topics.enable': 'false' }. */
   readonly config?: Readonly<Record<string, string>>
-  /** Who may log in, with their passwords: { alice: 'secret' }. Default: nobody has to. Clients find
-   * what they need in `clientSettings()`. */
+  /**
+   * SASL users and their passwords, such as { alice: 'secret' }. `clientSettings()` returns the
+   * matching client settings. Default: no authentication.
+   */
   readonly users?: Users
-  /** Clients connect over TLS, to a certificate that is made for them. Default: false. */
+  /** Enables TLS with a generated certificate. Default: false. */
   readonly tls?: boolean
   /** Also starts a schema registry, at `schemaRegistryUrl`. Default: false. */
   readonly schemaRegistry?: boolean
@@ -42,9 +47,9 @@ const OPTIONS = {
 export const OPTION_NAMES = Object.keys(OPTIONS)
 
 /**
- * Starts a Kafka broker in this process, in memory and on a free port, and creates the topics.
- * Resolves when clients can connect; rejects with StartFailure, whose `sentence` says what to
- * change. A forgotten `stop()` keeps no test runner alive.
+ * Starts an in-memory Kafka broker in this process and creates the declared topics. Resolves when
+ * clients can connect, and rejects with a StartFailure whose message says what to change. A broker
+ * that is never stopped does not keep the test runner alive.
  */
 export async function startKafka(options: StartKafkaOptions = {}): Promise<TestKafka> {
   const kafka = createKafka(options)
@@ -53,14 +58,17 @@ export async function startKafka(options: StartKafkaOptions = {}): Promise<TestK
 }
 
 /**
- * As startKafka, for hooks: nothing happens before `start()`.
- * `beforeAll(() => kafka.start())`, `afterAll(() => kafka.stop())`.
+ * Like `startKafka`, but does not start the broker. Use it with hooks: `beforeAll(() =>
+ * kafka.start())` and `afterAll(() => kafka.stop())`.
  */
 export function createKafka(options: StartKafkaOptions = {}): TestKafka {
   return createKafkaOn(startBrokers, options)
 }
 
-/** As createKafka, for brokers on a network of their own. `start` resolves with a Started. */
+/**
+ * Like `createKafka`, with a custom way to start the brokers. `start` must resolve with a
+ * `Started`.
+ */
 export function createKafkaOn(
   start: (options: StartKafkaOptions) => Promise<object>,
   options: StartKafkaOptions,

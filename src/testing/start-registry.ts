@@ -1,4 +1,5 @@
-// The schema registry of a test: in memory, with the users and the certificate of its brokers.
+// Starts an in-memory schema registry for a test, with the same users and certificate as its
+// brokers.
 import type { StartedRegistry } from '../addons/registry/started-registry.ts'
 import { isSameSecret } from '../../base/same-secret.ts'
 import { tcpNetwork } from '../net/tcp-network.ts'
@@ -31,7 +32,8 @@ export async function startRegistry(
     },
   })
   if (isTestRunner()) port.listening.unref()
-  // A thread would cost each test file its start, and only the test's own schemas come here.
+  // Check schemas on this thread. A worker would slow each test file's startup, and the schemas are
+  // the test's own.
   const examiner = { examine, close: () => undefined }
   const registry = new Registry(memoryStore(clock, broker.clusterId), examiner, 'test')
   port.serve((request) => registry.serve(request))

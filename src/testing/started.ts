@@ -1,5 +1,5 @@
-// What the fixture holds of a broker that runs. In a file of its own and named in no public
-// declaration: its types would bring half of the broker into those of the package.
+// The fixture's handle on its running brokers. No public declaration may name this type, because
+// that would pull half of the broker into the package's type declarations.
 import type { StartedRegistry } from '../addons/registry/started-registry.ts'
 import type { RunningBroker } from '../broker/assembly/running.ts'
 import type { Access } from './access.ts'
@@ -8,16 +8,16 @@ import type { Nodes } from './nodes.ts'
 import type { SingleBroker } from './single-broker.ts'
 
 export interface Started {
-  /** As it was first started. `runningBrokers` returns the current ones. */
+  /** The broker from the first start. `runningBrokers` returns the current ones. */
   readonly broker: RunningBroker
   /** Present if there is one broker and the fixture has started it. */
   readonly single?: SingleBroker
-  /** Of a cluster of several brokers; `broker` is the first of them. */
+  /** Present for a cluster of several brokers, of which `broker` is the first. */
   readonly nodes?: Nodes
   readonly instruments: Instruments
-  /** undefined: everybody may connect. */
+  /** The TLS and SASL settings, or undefined for a plaintext listener. */
   readonly access?: Access | undefined
-  /** The one for clients. */
+  /** The port for clients. */
   readonly port: number
   readonly registry?: StartedRegistry | undefined
 }

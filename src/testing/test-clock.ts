@@ -1,14 +1,15 @@
-// The time of a broker under test, as the test sees and moves it.
+// TestClock, with which a test reads and advances the time of its brokers.
 import { keepProcessAlive } from '../../base/clock.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { checkFields, refuseValue } from './arguments.ts'
 import { type Duration, milliseconds } from './duration.ts'
 import { runningBrokers, type Started } from './started.ts'
 
-/** Options of advance. */
+/** Options of `advance`. */
 export interface AdvanceOptions {
-  /** Also ends what waits for a sign of life: group members whose session is shorter, locks of
-   * records in share groups, idle connections. Default: false. */
+  /**
+   * Also expires group sessions, record locks of share groups and idle connections. Default: false.
+   */
   readonly sessions?: boolean
 }
 
@@ -16,22 +17,24 @@ export class TestClock {
   readonly #running: () => Started
   readonly #sessionsEnded: () => Promise<void>
 
-  /** `running` returns a Started. `sessionsEnded` is called when idle connections may have been
-   * closed. */
+  /**
+   * For internal use. `running` must return a `Started`. `sessionsEnded` is called when idle
+   * connections may have been closed.
+   */
   constructor(running: () => object, sessionsEnded: () => Promise<void>) {
     this.#running = running as () => Started
     this.#sessionsEnded = sessionsEnded
   }
 
-  /** The broker's time, in milliseconds since the epoch. */
+  /** Returns the broker's time, in milliseconds since the epoch. */
   now(): number {
     return this.#running().instruments.clock.now()
   }
 
   /**
-   * Moves the broker's time ahead: '7d', '90m', 500. Resolves when everything is gone that has
-   * grown too old by then: records by retention and compaction, committed offsets of idle groups,
-   * transactions. Time never goes back, not even by `reset`.
+   * Advances the broker's clock, for example by '7d', '90m' or 500 milliseconds. Resolves after
+   * retention, compaction, and the expiry of committed offsets and transactions have run. The clock
+   * never moves back, not even on `reset()`.
    */
   async advance(by: Duration, options: AdvanceOptions = {}): Promise<void> {
     const ms = milliseconds(by, 'advance')
@@ -46,8 +49,8 @@ export class TestClock {
     const { instruments } = this.#running()
     const brokers = runningBrokers(this.#running())
     const expire = (): Promise<unknown> => Promise.all(brokers.map((one) => one.expire()))
-    // In so much time a broker begins new segments, and only closed ones are compacted. What is
-    // compacted before the move begins to age as a tombstone does.
+    // A real broker would roll segments in that time, and only closed segments are compacted.
+    // Compacting before the jump also starts the retention period of tombstones.
     await Promise.all(brokers.map((one) => one.logs.roll()))
     await expire()
     instruments.clock.advance(ms)

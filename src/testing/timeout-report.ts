@@ -49,7 +49,7 @@ export class FoldedLines {
     this.#lines.clear()
   }
 
-  /** Indented, oldest first. */
+  /** Returns the lines, indented and oldest first. */
   texts(): string[] {
     return Array.from(this.#lines.values(), ({ text, count }) =>
       count === 1 ? `  ${text}` : `  ${text} (${count} times)`,

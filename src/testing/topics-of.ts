@@ -1,11 +1,12 @@
-// The topics that running brokers have, as a test would declare them for others.
+// Describes the topics of running brokers as declarations, so that another fixture can create the
+// same topics.
 import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { connectClient } from '../client/client.ts'
 import type { TopicDeclaration } from './kafka.ts'
 import type { Started } from './started.ts'
 
 const TOPIC = 2
-/** DYNAMIC_TOPIC_CONFIG: what was set for this topic. */
+/** The config source DYNAMIC_TOPIC_CONFIG, which marks values set on the topic itself. */
 const OF_TOPIC = 1
 
 export async function topicsOf({

@@ -1,6 +1,6 @@
-// Everything that a broker under test does with the requests of clients: it remembers them, lets
-// some fail, tells readers of a reset, and knows the consumers of groups. The fixture's own
-// requests pass unseen.
+// Intercepts the requests of clients to a broker under test. It records them, injects faults,
+// handles consumers after a reset, and tracks group members. The fixture's own requests are not
+// recorded or changed.
 import type { ArrivedRequest, Interceptor, Intervention } from '../broker/handlers/interceptor.ts'
 import type { Socket } from '../net/network.ts'
 import { Faults } from './faults.ts'
@@ -10,7 +10,7 @@ import { Readers } from './readers.ts'
 import { RequestLog } from './request-log.ts'
 import { ShareReaders } from './share-readers.ts'
 
-/** Requests after which a declared topic may not be as it was declared. */
+/** Requests that can make a topic differ from its declaration. */
 const CHANGE_TOPICS: ReadonlySet<string> = new Set([
   'AlterConfigs',
   'CreatePartitions',
@@ -19,7 +19,10 @@ const CHANGE_TOPICS: ReadonlySet<string> = new Set([
 ])
 
 const FETCHES: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch'])
-/** Some clients finish their last Fetch before they disconnect: kafkajs would wait for 5 s. */
+/**
+ * Caps the wait of each Fetch. Some clients finish their last Fetch before they disconnect, which
+ * takes kafkajs 5 s.
+ */
 const MOST_WAIT_MS = 100
 
 export class Traffic implements Interceptor {
@@ -29,7 +32,7 @@ export class Traffic implements Interceptor {
   readonly members = new GroupMembers(this.readers)
   readonly shares = new ShareReaders()
   readonly #late = new LateAcknowledgements()
-  /** Topics were deleted, grown or configured. */
+  /** Whether a topic was deleted, extended or reconfigured since the last reset. */
   hasChangedTopics = false
   readonly #isInside: (socket: Socket) => boolean
 
@@ -37,7 +40,7 @@ export class Traffic implements Interceptor {
     this.#isInside = isInside
   }
 
-  /** From here on what was read before is of other records. */
+  /** Marks the positions of all consumers as outdated. Called on a reset. */
   outdate(): void {
     this.readers.outdate()
     this.shares.outdate()

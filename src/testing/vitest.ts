@@ -5,8 +5,8 @@ import { kafkaInHooks, type TestKafka, type UseKafkaOptions } from './index.ts'
 export type { UseKafkaOptions } from './index.ts'
 
 /**
- * A Kafka broker for the tests of this file or describe block. It starts before the first one, and
- * each finds the declared topics empty. Use what it returns inside tests and hooks.
+ * Provides a Kafka broker for the tests of this file or describe block. The broker starts before
+ * the first test and is reset before each one. Use the result only inside tests and hooks.
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   return kafkaInHooks({ first: beforeAll, each: beforeEach, last: afterAll }, options)

@@ -1,17 +1,23 @@
-// Waiting for what the code under test does: bounded, and with a message that says what was there
-// instead. A wait keeps the process alive, for a test that waits is not over.
+// Timeouts and polling for the fixture's waits. A wait keeps the process alive, because its test is
+// still running.
 import { keepAliveAlarm } from '../../base/clock.ts'
 
-/** A wait was over before what it waited for had come. */
+/**
+ * The error with which a wait rejects when it times out. Its message describes what the broker saw
+ * instead.
+ */
 export class WaitTimeout extends Error {
   override readonly name = 'WaitTimeout'
   readonly code = 'WAIT_TIMEOUT'
 }
 
 export interface WaitOptions {
-  /** Default: 4000, so that a test fails with this sentence before its runner gives up. */
+  /**
+   * The timeout in milliseconds. Default: 4000, so that the wait fails with a useful message before
+   * the test runner's own timeout.
+   */
   readonly timeoutMs?: number
-  /** Gives up when aborted, such as that of a test which took too long. */
+  /** Cancels the wait when aborted. You can pass the signal of the current test. */
   readonly signal?: AbortSignal
 }
 
@@ -37,12 +43,12 @@ export class Patience {
     signal?.addEventListener('abort', this.#over)
   }
 
-  /** `run` is called when the time is over. */
+  /** Registers a callback for when the wait times out or is aborted. */
   whenOver(run: () => void): void {
     this.#ended = run
   }
 
-  /** Throws the reason of the signal, if that was it. */
+  /** Cancels the timer. Throws the signal's reason if the wait was aborted. */
   end(): void {
     this.#alarm.cancel()
     this.#signal?.removeEventListener('abort', this.#over)
@@ -50,8 +56,10 @@ export class Patience {
   }
 }
 
-/** Asks again and again; resolves with the first answer that is not undefined, or with undefined
- * when the time is over. */
+/**
+ * Polls until the callback returns a value other than undefined, and resolves with it. Resolves
+ * with undefined on timeout.
+ */
 export async function until<Answer>(
   ask: () => Promise<Answer | undefined>,
   options: WaitOptions = {},
