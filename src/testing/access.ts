@@ -182,8 +182,11 @@ export class Access {
     if (Object.hasOwn(this.#users, username)) {
       return { username, password: this.#users[username]! }
     }
-    const known = names.length === 0 ? 'nobody logs in here' : `there are ${names.join(', ')}`
-    throw usageFailure(`There is no user ${username}: ${known}.`)
+    const known =
+      names.length === 0
+        ? 'this broker was started without users'
+        : `expected one of ${names.join(', ')}`
+    throw usageFailure(`Unknown user ${username}: ${known}.`)
   }
 }
 
@@ -196,12 +199,16 @@ export function settingsOf(
   servers: string,
   login: LoginChoice,
 ): ClientSettings {
-  checkFields('The options of clientSettings', login, ['user', 'mechanism'])
+  checkFields('clientSettings options', login, ['user', 'mechanism'])
   const { user, mechanism = 'PLAIN' } = login
-  if (!MECHANISMS.includes(mechanism)) refuseValue('mechanism', mechanism, MECHANISMS.join(', '))
+  if (!MECHANISMS.includes(mechanism))
+    refuseValue('mechanism', mechanism, `one of ${MECHANISMS.join(', ')}`)
   if (access !== undefined) return access.clientSettings(servers, user, mechanism)
   if (user !== undefined) {
-    throw usageFailure(`There is no user ${user}: startKafka({ users: { alice: 'secret' } }).`)
+    throw usageFailure(
+      `Unknown user ${user}: this broker was started without users. Declare them with ` +
+        "startKafka({ users: { alice: 'secret' } }).",
+    )
   }
   const properties = { 'bootstrap.servers': servers }
   return { kafkajs: { brokers: servers.split(',') }, librdkafka: properties, java: properties }
@@ -210,10 +217,13 @@ export function settingsOf(
 /** Throws StartFailure if a user name or password is empty or not a string. */
 export function checkUsers(users: Users): void {
   for (const [name, password] of Object.entries(users)) {
-    if (name === '') throw usageFailure('users has a user without a name.')
+    if (name === '') throw usageFailure('Invalid users option: a user name is empty.')
     if (typeof password === 'string' && password !== '') continue
     // The message omits the value, because it may contain the password.
-    throw usageFailure(`The password of the user ${name} is no text: { alice: 'secret' }.`)
+    throw usageFailure(
+      `Invalid password for the user ${name}: expected a non-empty string, as in { alice: ` +
+        "'secret' }.",
+    )
   }
 }
 

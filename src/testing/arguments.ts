@@ -22,14 +22,14 @@ export function shown(value: unknown): string {
     text = JSON.stringify(value) ?? String(value)
   } catch {
     // JSON.stringify throws for circular objects and for bigint values.
-    text = 'an object that is no JSON'
+    text = 'an object that cannot be converted to JSON'
   }
   return text.length > LONGEST_SHOWN ? `${text.slice(0, LONGEST_SHOWN)}...` : text
 }
 
 /** Throws an error for an invalid argument. `what` names the argument. */
 export function refuseValue(what: string, value: unknown, expected: string): never {
-  throw usageFailure(`${what} is ${shown(value)}: expected is ${expected}.`)
+  throw usageFailure(`Invalid ${what}: expected ${expected}, got ${shown(value)}.`)
 }
 
 /**
@@ -37,39 +37,42 @@ export function refuseValue(what: string, value: unknown, expected: string): nev
  */
 export function refuseName(sentence: string, name: string, known: readonly string[]): never {
   const near = nearest(name, known)
-  const few = known.length > 10 ? 'see docs/compatibility.md' : known.join(', ')
+  const few =
+    known.length > 10 ? 'see docs/compatibility.md' : `expected one of ${known.join(', ')}`
   throw usageFailure(`${sentence}: ${near === undefined ? few : `did you mean ${near}?`}`)
 }
 
 export function checkFields(what: string, given: unknown, known: readonly string[]): void {
-  if (!isPlain(given)) refuseValue(what, given, `an object with ${known.join(', ')}`)
+  if (!isPlain(given)) refuseValue(what, given, `an object with the fields ${known.join(', ')}`)
   for (const name of Object.keys(given)) {
-    if (!known.includes(name)) refuseName(`${what} has no ${name}`, name, known)
+    if (!known.includes(name)) refuseName(`Unknown field ${name} in the ${what}`, name, known)
   }
 }
 
 export function checkText(what: string, value: unknown): void {
-  if (typeof value !== 'string' || value === '') refuseValue(what, value, 'text')
+  if (typeof value !== 'string' || value === '') refuseValue(what, value, 'a non-empty string')
 }
 
 export function checkWhole(what: string, value: unknown, from = 0): void {
   if (Number.isInteger(value) && (value as number) >= from) return
-  refuseValue(what, value, `a whole number from ${from} on`)
+  refuseValue(what, value, `an integer of at least ${from}`)
 }
 
 export function checkTopicName(topic: unknown): void {
-  if (typeof topic !== 'string' || topic === '') refuseValue('The topic', topic, 'its name')
+  if (typeof topic !== 'string' || topic === '')
+    refuseValue('topic name', topic, 'a non-empty string')
 }
 
 export function checkGroupName(group: unknown): void {
-  if (typeof group !== 'string' || group === '') refuseValue('The group', group, 'its name')
+  if (typeof group !== 'string' || group === '')
+    refuseValue('group ID', group, 'a non-empty string')
 }
 
 export function checkApi(api: unknown): asserts api is ApiName {
   const names = apis.map(({ name }) => name)
   if (!names.includes(api as string))
     refuseName(
-      `There is no request ${typeof api === 'string' ? api : shown(api)}`,
+      `Unknown Kafka API ${typeof api === 'string' ? api : shown(api)}`,
       String(api),
       names,
     )
@@ -83,18 +86,24 @@ export function checkTopics(topics: unknown): void {
 /** Validates a topic declaration, and returns it with all configuration values as strings. */
 export function checkTopic(name: string, topic: unknown): TopicDeclaration {
   if (typeof topic === 'number') {
-    checkWhole(`The number of partitions of ${name}`, topic, 1)
+    checkWhole(`partition count of topic ${name}`, topic, 1)
     return topic
   }
   if (!isPlain(topic)) {
-    refuseValue(`The topic ${name}`, topic, 'its number of partitions, or { partitions, config }')
+    refuseValue(
+      `declaration of topic ${name}`,
+      topic,
+      'a partition count or { partitions, config }',
+    )
   }
-  checkFields(`The topic ${name}`, topic, ['partitions', 'config'])
+  checkFields(`declaration of topic ${name}`, topic, ['partitions', 'config'])
   const { partitions = 1, config = {} } = topic
-  checkWhole(`The number of partitions of ${name}`, partitions, 1)
-  if (!isPlain(config)) refuseValue(`config of ${name}`, config, "an object of Kafka's keys")
+  checkWhole(`partition count of topic ${name}`, partitions, 1)
+  if (!isPlain(config))
+    refuseValue(`config of topic ${name}`, config, 'an object of Kafka configuration keys')
   const values = Object.entries(config).map(([key, value]) => {
-    if (!['string', 'number', 'boolean'].includes(typeof value)) refuseValue(key, value, 'text')
+    if (!['string', 'number', 'boolean'].includes(typeof value))
+      refuseValue(`value for ${key}`, value, 'a string, number or boolean')
     return [key, String(value)]
   })
   return { partitions: partitions as number, config: Object.fromEntries(values) }
@@ -103,23 +112,31 @@ export function checkTopic(name: string, topic: unknown): TopicDeclaration {
 export function checkRecord(record: unknown): RecordToSend {
   if (typeof record === 'string') return { value: record }
   if (Array.isArray(record)) {
-    throw usageFailure('produce takes records one after another: produce(topic, ...records).')
+    throw usageFailure(
+      'produce does not take an array. Pass each record as an argument: produce(topic, ' +
+        '...records).',
+    )
   }
-  if (!isPlain(record)) refuseValue('A record', record, 'text, or an object with a value')
+  if (!isPlain(record))
+    refuseValue('record', record, 'a string or an object such as { key, value }')
   const wrong = Object.keys(record).find((name) => !RECORD_FIELDS.includes(name))
   if (wrong !== undefined) {
     const near = nearest(wrong, RECORD_FIELDS)
-    const hint = near === undefined ? RECORD_FIELDS.join(', ') : `did you mean ${near}?`
+    const hint =
+      near === undefined ? `expected one of ${RECORD_FIELDS.join(', ')}.` : `did you mean ${near}?`
     throw usageFailure(
-      `A record has no field ${wrong}: ${hint} What is to be sent is its value: { value: ... }`,
+      `Unknown field ${wrong} in a record: ${hint} To send an object as JSON, pass it as { ` +
+        'value: object }.',
     )
   }
   const { key, value, headers = {}, partition, timestamp } = record
-  if (value === undefined) throw usageFailure('A record needs a value; null makes a tombstone.')
-  checkContent('The value of a record', value)
-  if (key !== undefined) checkContent('The key of a record', key)
+  if (value === undefined)
+    throw usageFailure('A record needs a value. Pass null to send a tombstone.')
+  checkContent('record value', value)
+  if (key !== undefined) checkContent('record key', key)
   if (!isPlain(headers)) refuseValue('headers', headers, "an object such as { trace: '7' }")
-  for (const [name, header] of Object.entries(headers)) checkContent(`The header ${name}`, header)
+  for (const [name, header] of Object.entries(headers))
+    checkContent(`value of header ${name}`, header)
   if (partition !== undefined) checkWhole('partition', partition)
   if (timestamp !== undefined && !Number.isInteger(timestamp)) {
     refuseValue('timestamp', timestamp, 'milliseconds since the epoch, such as Date.now()')
@@ -130,12 +147,12 @@ export function checkRecord(record: unknown): RecordToSend {
 function checkContent(what: string, content: unknown): asserts content is Content {
   const isNone = content === undefined || isPromise(content)
   if (isNone || ['function', 'symbol', 'bigint'].includes(typeof content)) {
-    refuseValue(what, content, 'text, bytes, or what JSON can hold')
+    refuseValue(what, content, 'a string, bytes or a JSON value')
   }
 }
 
 export function checkWait(options: unknown): void {
-  checkFields('The options of a wait', options, ['timeoutMs', 'signal'])
+  checkFields('wait options', options, ['timeoutMs', 'signal'])
   const { timeoutMs, signal } = options as WaitOptions
   if (timeoutMs !== undefined && !(typeof timeoutMs === 'number' && timeoutMs >= 0)) {
     refuseValue('timeoutMs', timeoutMs, 'a number of milliseconds')
@@ -149,7 +166,8 @@ export function checkWait(options: unknown): void {
 export function checkMatch(result: unknown): boolean {
   if (!isPromise(result)) return Boolean(result)
   throw usageFailure(
-    'The function of waitFor returned a promise, which would match every record: it cannot be async.',
+    'The predicate of waitFor returned a promise, which would match every record. Use a ' +
+      'function that is not async.',
   )
 }
 

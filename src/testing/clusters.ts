@@ -37,11 +37,13 @@ export class Clusters {
     const running = this.#others.get(name)
     if (running !== undefined) return running
     if (!/^[\w.-]{1,100}$/.test(name)) {
-      const allowed = 'letters, digits, dots, hyphens and underscores'
-      throw usageFailure(`The cluster's name is ${JSON.stringify(name)}: allowed are ${allowed}.`)
+      const allowed = '1 to 100 letters, digits, dots, hyphens and underscores'
+      throw usageFailure(`Invalid cluster name ${JSON.stringify(name)}: expected ${allowed}.`)
     }
     if (this.#others.size >= MOST_CLUSTERS) {
-      throw usageFailure(`There are ${MOST_CLUSTERS} clusters already: stop some of them first.`)
+      throw usageFailure(
+        `The limit of ${MOST_CLUSTERS} clusters is reached. Stop one with DELETE /clusters/NAME.`,
+      )
     }
     const usual = this.#usual
     const topics = { ...usual.topics, ...options.topics }
@@ -56,8 +58,8 @@ export class Clusters {
   named(name: string): Promise<Cluster> {
     const found = this.#others.get(name)
     if (found !== undefined) return found
-    const names = [...this.#others.keys()].join(', ') || 'there is none'
-    throw usageFailure(`There is no cluster ${name} (${names}): POST /clusters starts one.`)
+    const names = [...this.#others.keys()].join(', ') || 'none'
+    throw usageFailure(`Unknown cluster ${name} (running: ${names}). Start it with POST /clusters.`)
   }
 
   async stop(name: string): Promise<void> {

@@ -24,8 +24,8 @@ export interface ControlPort {
 
 const MOST_BODY_BYTES = 64 * 1024 * 1024
 const WANTS_TOKEN =
-  'This port wants its password: Authorization: Bearer TOKEN. The broker prints it when it starts, ' +
-  'or SAMSA_TOKEN sets it.'
+  'The control port requires a password. Send the header "Authorization: Bearer TOKEN". The ' +
+  'broker prints the token at startup, or you can set it with SAMSA_TOKEN.'
 
 /** The clusters behind the port, and the one that serves a request without a cluster name. */
 export interface ControlTarget {
@@ -155,8 +155,9 @@ function routeTo(
     if (route.method === method) return { route, path }
     others.push(route.method)
   }
-  if (others.length > 0) return `${pathname} takes ${others.join(' and ')}, not ${method}.`
-  return `There is no ${pathname}: see /openapi.json.`
+  if (others.length > 0)
+    return `${pathname} does not support ${method}: expected ${others.join(' or ')}.`
+  return `Unknown path ${pathname}. See /openapi.json for all paths.`
 }
 
 function matched(
@@ -176,15 +177,15 @@ function matched(
 
 async function bodyOf(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
   const body = await readBody(request, response, MOST_BODY_BYTES)
-  if (body === undefined) throw new BadRequest(413, 'The body is over 64 MB.')
+  if (body === undefined) throw new BadRequest(413, 'The request body exceeds the limit of 64 MB.')
   if (body.length === 0) return undefined
   if (!mayBeJson(request)) {
-    throw new BadRequest(415, 'The body has to be JSON, with Content-Type: application/json.')
+    throw new BadRequest(415, 'The request body must be JSON, with Content-Type: application/json.')
   }
   try {
     return JSON.parse(body.toString()) as unknown
   } catch (error) {
-    throw new BadRequest(400, `The body is no JSON: ${(error as Error).message}`)
+    throw new BadRequest(400, `The request body is not valid JSON: ${(error as Error).message}`)
   }
 }
 

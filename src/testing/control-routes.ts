@@ -50,9 +50,9 @@ const text = { type: 'string' }
 const count = { type: 'integer', minimum: 0 }
 const duration = {
   oneOf: [text, count],
-  description: "Milliseconds, or text such as '500ms', '30s', '10m', '2h', '7d'",
+  description: "Milliseconds, or a string such as '500ms', '30s', '10m', '2h' or '7d'",
 }
-const timeoutMs = { ...count, description: 'How long to wait at most; default 4000' }
+const timeoutMs = { ...count, description: 'The timeout in milliseconds (default: 4000)' }
 const object = (
   properties: Readonly<Record<string, Schema>>,
   required: readonly string[] = [],
@@ -69,13 +69,16 @@ const record = object({
   key: { type: ['string', 'null'] },
   value: { type: ['string', 'null'] },
   headers: { type: 'object', additionalProperties: { type: ['string', 'null'] } },
-  keyBase64: { ...text, description: 'Only where the key is not UTF-8' },
-  valueBase64: { ...text, description: 'Only where the value is not UTF-8' },
+  keyBase64: { ...text, description: 'Present only if the key is not valid UTF-8' },
+  valueBase64: { ...text, description: 'Present only if the value is not valid UTF-8' },
 })
 const newRecord = object(
   {
     key: { type: ['string', 'null'] },
-    value: { description: 'Text as it is, null for a tombstone, everything else as JSON' },
+    value: {
+      description:
+        'A string is sent unchanged, null is a tombstone, and any other value is sent as JSON',
+    },
     keyBase64: text,
     valueBase64: text,
     headers: { type: 'object', additionalProperties: text },
@@ -84,24 +87,32 @@ const newRecord = object(
   },
   [],
 )
-const schemaRegistryUrl = { ...text, description: 'Where there is a schema registry' }
+const schemaRegistryUrl = { ...text, description: 'Present only if a schema registry is running' }
 const cluster = object({ name: text, bootstrapServers: text, controlUrl: text, schemaRegistryUrl })
 const fault = object({ id: count, fired: count, rule: { $ref: '#/components/schemas/Rule' } })
 
 export const ruleSchema = object(
   {
-    api: { ...text, description: "Kafka's name of the request: Produce, Fetch, JoinGroup" },
+    api: { ...text, description: 'The name of the Kafka API, such as Produce, Fetch or JoinGroup' },
     topic: text,
     partition: count,
     group: text,
     clientId: text,
-    nth: { ...count, minimum: 1, description: 'Only the n-th request that fits' },
-    times: { ...count, minimum: 1, description: 'Only so many requests' },
+    nth: { ...count, minimum: 1, description: 'Affect only the nth matching request' },
+    times: { ...count, minimum: 1, description: 'Affect at most this many requests' },
     then: {
       description: 'What happens to the request',
       oneOf: [
         { enum: ['hang', 'disconnect', 'dropReply'] },
-        object({ error: { ...text, description: "Kafka's name: NOT_ENOUGH_REPLICAS" } }, ['error']),
+        object(
+          {
+            error: {
+              ...text,
+              description: 'The name of a Kafka error, such as NOT_ENOUGH_REPLICAS',
+            },
+          },
+          ['error'],
+        ),
         object({ delay: duration }, ['delay']),
         object({ throttle: duration }, ['throttle']),
       ],
@@ -114,16 +125,16 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/status',
-    summary: 'Where clients connect, and the time of the broker',
+    summary: "Get the bootstrap servers and the broker's current time",
     answer: object({ bootstrapServers: text, schemaRegistryUrl, now: count }),
     run: (kafka) => ({ ...addressesOf(kafka), now: kafka.clock.now() }),
   },
   {
     method: 'GET',
     path: '/client-settings',
-    summary: 'How clients connect and log in, in the words of their libraries',
+    summary: 'Get connection and authentication settings for client libraries',
     query: {
-      user: { ...text, description: 'Default: the first' },
+      user: { ...text, description: 'The user to authenticate as (default: the first user)' },
       mechanism: { enum: ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] },
     },
     answer: object({
@@ -136,7 +147,7 @@ export const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/topics',
-    summary: 'Creates a topic',
+    summary: 'Create a topic',
     body: object(
       { name: text, partitions: count, config: { type: 'object', additionalProperties: text } },
       ['name'],
@@ -149,7 +160,7 @@ export const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/topics/{topic}/records',
-    summary: 'Appends one record, or those of an array',
+    summary: 'Produce one record or an array of records',
     body: { oneOf: [newRecord, { type: 'array', items: newRecord }] },
     run: async (kafka, { path, body }) => {
       const records = (Array.isArray(body) ? body : [body]).map(recordFrom)
@@ -161,7 +172,8 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/topics/{topic}/records',
-    summary: 'All records of the topic; with follow also those to come, until you disconnect',
+    summary:
+      'Get all records of a topic; with follow, also stream new records until you disconnect',
     query: { follow: { type: 'boolean' } },
     answer: record,
     isLines: true,
@@ -174,13 +186,13 @@ export const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/topics/{topic}/wait',
-    summary: 'Waits for a record that has all of what is given, and answers with it',
+    summary: 'Wait for a record that matches all given fields, and return it',
     body: object({
       key: text,
       value: text,
-      json: { description: 'What the value holds as JSON; other fields may stand beside these' },
+      json: { description: 'Fields that the JSON value must contain; it may have others too' },
       headers: { type: 'object', additionalProperties: text },
-      count: { ...count, description: 'Waits until so many records fit; default 1' },
+      count: { ...count, description: 'Wait until this many records match (default: 1)' },
       timeoutMs,
     }),
     answer: record,
@@ -199,20 +211,21 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/groups/{group}/lag',
-    summary: 'How many records a group has not committed yet',
+    summary: 'Get the number of records that a group has not committed yet',
     answer: object({ lag: count }),
     run: async (kafka, { path }) => ({ lag: await kafka.lag(path['group']!) }),
   },
   {
     method: 'POST',
     path: '/groups/{group}/wait',
-    summary: 'Waits until a consumer group has committed everything, or reads all its partitions',
+    summary: 'Wait until a group has committed all records, or is reading all its partitions',
     body: object({
       until: {
         enum: ['committed', 'reading'],
         description:
-          'committed (default): it has committed every record. reading: its consumers read all ' +
-          'their partitions, and miss nothing that comes next',
+          'committed (default): the group has committed every record. reading: its ' +
+          'consumers are fetching from all their partitions and will not miss the next ' +
+          'record',
       },
       timeoutMs,
     }),
@@ -222,25 +235,27 @@ export const routes: readonly Route[] = [
       const { until = 'committed' } = wanted
       if (until === 'committed') return kafka.waitForNoLag(path['group']!, options)
       if (until === 'reading') return kafka.waitForGroup(path['group']!, options)
-      throw usageFailure(`until is ${JSON.stringify(until)}: allowed are committed and reading.`)
+      throw usageFailure(
+        `Invalid until: expected "committed" or "reading", got ${JSON.stringify(until)}.`,
+      )
     },
   },
   {
     method: 'POST',
     path: '/brokers/{id}/stop',
-    summary: 'Stops a broker; in a cluster, other brokers take over its partitions',
+    summary: 'Stop a broker; in a cluster, other brokers take over its partitions',
     run: (kafka, { path }) => kafka.stopBroker(Number(path['id'])),
   },
   {
     method: 'POST',
     path: '/brokers/{id}/restart',
-    summary: 'Starts a broker again, with what it had',
+    summary: 'Restart a broker with its existing data',
     run: (kafka, { path }) => kafka.restartBroker(Number(path['id'])),
   },
   {
     method: 'POST',
     path: '/topics/{topic}/leader',
-    summary: 'Makes a broker the leader of a partition of which it has a replica',
+    summary: 'Make a broker the leader of a partition for which it has a replica',
     body: object({ partition: count, to: count }, ['partition', 'to']),
     run: (kafka, { path, body }) => {
       const { partition, to } = fields(body, ['partition', 'to'])
@@ -250,14 +265,13 @@ export const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/reset',
-    summary:
-      'Empties the declared topics, and removes other topics, offsets, idle groups and faults',
+    summary: 'Empty the declared topics, and remove other topics, offsets, empty groups and faults',
     run: (kafka) => kafka.reset(),
   },
   {
     method: 'POST',
     path: '/clock',
-    summary: "Moves the broker's time ahead",
+    summary: "Advance the broker's clock",
     body: object({ advance: duration, sessions: { type: 'boolean' } }, ['advance']),
     answer: object({ now: count }),
     run: async (kafka, { body }) => {
@@ -269,7 +283,7 @@ export const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/faults',
-    summary: 'Lets requests fail',
+    summary: 'Add a fault rule that makes requests fail',
     body: { $ref: '#/components/schemas/Rule' },
     answer: fault,
     run: (kafka, { body }) => kafka.faults.add(fields(body) as unknown as FaultRule),
@@ -277,31 +291,32 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/faults',
-    summary: 'The rules in force, and how often each has fired',
+    summary: 'List the active fault rules and how often each has fired',
     answer: { type: 'array', items: fault },
     run: (kafka) => kafka.faults.list(),
   },
   {
     method: 'DELETE',
     path: '/faults',
-    summary: 'Removes all rules',
+    summary: 'Remove all fault rules',
     run: (kafka) => kafka.faults.clear(),
   },
   {
     method: 'DELETE',
     path: '/faults/{id}',
-    summary: 'Removes a rule',
+    summary: 'Remove a fault rule',
     run: (kafka, { path }) => {
       const found = kafka.faults.list().find(({ id }) => String(id) === path['id'])
-      if (found === undefined) throw usageFailure(`There is no fault rule ${path['id']}.`)
+      if (found === undefined)
+        throw usageFailure(`Unknown fault rule ${path['id']}. GET /faults lists the active rules.`)
       found.remove()
     },
   },
   {
     method: 'GET',
     path: '/requests',
-    summary: 'What clients have sent since the start or the last reset',
-    query: { api: { ...text, description: "Kafka's name of the request: Produce" } },
+    summary: 'List the requests that clients have sent since the start or the last reset',
+    query: { api: { ...text, description: 'The name of the Kafka API, such as Produce' } },
     answer: object({ api: text, version: count, clientId: text, topics: { type: 'array' } }),
     isLines: true,
     run: (kafka, { query }) => {
@@ -313,7 +328,7 @@ export const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/clusters',
-    summary: 'Starts a further cluster, of one broker; where it runs already, only answers',
+    summary: 'Start an additional cluster, or return the running cluster of this name',
     body: object(
       {
         name: text,
@@ -323,7 +338,7 @@ export const routes: readonly Route[] = [
         users: {
           type: 'object',
           additionalProperties: text,
-          description: 'Who may log in, with their passwords',
+          description: 'The SASL users, as a map of names to passwords',
         },
         tls: { type: 'boolean' },
         schemaRegistry: { type: 'boolean' },
@@ -341,7 +356,7 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/clusters',
-    summary: 'The further clusters',
+    summary: 'List the additional clusters',
     answer: { type: 'array', items: cluster },
     run: async (_, { clusters, origin }) =>
       (await clusters.list()).map(({ name, kafka }) => clusterOut(origin, name, kafka)),
@@ -349,7 +364,7 @@ export const routes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/clusters/{cluster}',
-    summary: 'Stops a further cluster',
+    summary: 'Stop an additional cluster',
     run: (_, { path, clusters }) => clusters.stop(path['cluster']!),
   },
 ]
@@ -409,7 +424,7 @@ function recordFrom(given: unknown): RecordToSend {
   const names = ['key', 'value', 'keyBase64', 'valueBase64', 'headers', 'partition', 'timestamp']
   const { keyBase64, valueBase64, key, value, ...rest }: GivenRecord = fields(given, names)
   if (value === undefined && valueBase64 === undefined) {
-    throw usageFailure('A record needs a value; null makes a tombstone.')
+    throw usageFailure('A record needs a value. Pass null to send a tombstone.')
   }
   const content = (plain: Content | undefined, encoded: string | undefined): Content =>
     encoded === undefined ? (plain ?? null) : Buffer.from(encoded, 'base64')
@@ -442,20 +457,22 @@ function holds(whole: unknown, part: unknown): boolean {
 function fields(body: unknown, names?: readonly string[]): Readonly<Record<string, unknown>> {
   if (body === undefined) return {}
   if (typeof body !== 'object' || body === null || Array.isArray(body)) {
-    throw usageFailure(`The body is ${JSON.stringify(body)}: expected is an object.`)
+    throw usageFailure(`Invalid request body: expected a JSON object, got ${JSON.stringify(body)}.`)
   }
   const wrong = Object.keys(body).find((name) => names?.includes(name) === false)
-  if (wrong !== undefined) refuseName(`There is no field ${wrong} here`, wrong, names!)
+  if (wrong !== undefined) refuseName(`Unknown field ${wrong} in the request body`, wrong, names!)
   return body as Readonly<Record<string, unknown>>
 }
 
 function textIn(value: unknown, name: string): string {
   if (typeof value === 'string' && value !== '') return value
-  throw usageFailure(`${name} is ${JSON.stringify(value)}: expected is text.`)
+  throw usageFailure(`Invalid ${name}: expected a non-empty string, got ${JSON.stringify(value)}.`)
 }
 
 function timeoutIn(value: unknown): { readonly timeoutMs?: number } {
   if (value === undefined) return {}
   if (Number.isInteger(value) && (value as number) >= 0) return { timeoutMs: value as number }
-  throw usageFailure(`timeoutMs is ${JSON.stringify(value)}: expected are milliseconds.`)
+  throw usageFailure(
+    `Invalid timeoutMs: expected a number of milliseconds, got ${JSON.stringify(value)}.`,
+  )
 }

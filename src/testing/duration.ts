@@ -14,6 +14,8 @@ export function milliseconds(duration: Duration, what: string): number {
   const [, number, unit = 'ms'] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(String(duration)) ?? []
   const ms = Number(number) * UNITS[unit as keyof typeof UNITS]
   if (number !== undefined && Number.isSafeInteger(Math.round(ms))) return Math.round(ms)
-  const allowed = "milliseconds, or text such as '500ms', '30s', '10m', '2h' or '7d'"
-  throw usageFailure(`${what} is ${JSON.stringify(duration)}: allowed are ${allowed}.`)
+  const allowed = "milliseconds or a string such as '500ms', '30s', '10m', '2h' or '7d'"
+  throw usageFailure(
+    `Invalid duration for ${what}: expected ${allowed}, got ${JSON.stringify(duration)}.`,
+  )
 }

@@ -145,7 +145,7 @@ function interventionOf(
 
 /** Validates a rule, because plain JavaScript and HTTP callers have no type checker. */
 function check(rule: FaultRule): void {
-  checkFields('A fault rule', rule, RULE_FIELDS)
+  checkFields('fault rule', rule, RULE_FIELDS)
   const { api, topic, partition, group, clientId, nth, times, then } = rule
   checkApi(api)
   for (const [name, text] of Object.entries({ topic, group, clientId })) {
@@ -154,16 +154,22 @@ function check(rule: FaultRule): void {
   if (partition !== undefined) checkWhole('partition', partition)
   if ((topic ?? partition) !== undefined && !namesTopics(api)) {
     const able = topicNamingApis().join(', ')
-    throw usageFailure(`${api} requests name no topic; these do: ${able}.`)
+    throw usageFailure(
+      `A fault rule for ${api} cannot select a topic or partition. That works only for these ` +
+        `APIs: ${able}.`,
+    )
   }
   for (const [name, count] of Object.entries({ nth, times })) {
     if (count === undefined || (Number.isInteger(count) && count > 0)) continue
-    throw usageFailure(`${name} is ${JSON.stringify(count)}: allowed is a whole number from 1 on.`)
+    throw usageFailure(
+      `Invalid ${name}: expected an integer of at least 1, got ${JSON.stringify(count)}.`,
+    )
   }
   checkEffect(then)
   if (typeof then === 'object' && 'error' in then && !namesTopics(api) && !canRefuse(api)) {
     throw usageFailure(
-      `${api} has an error for each of its parts and none for the request: let it hang, or disconnect.`,
+      `A fault rule cannot make ${api} return an error, because its response has no ` +
+        "top-level error code. Use 'hang' or 'disconnect' instead.",
     )
   }
 }
@@ -174,14 +180,14 @@ function checkEffect(then: FaultEffect): void {
   const [[name, value] = [], more] = Object.entries(effect)
   if (more === undefined && name === 'error') {
     if (Object.hasOwn(errors, String(value)) && value !== 'NONE') return
-    refuseName(`Kafka has no error ${String(value)}`, String(value), Object.keys(errors))
+    refuseName(`Unknown Kafka error ${String(value)}`, String(value), Object.keys(errors))
   }
   if (more === undefined && (name === 'delay' || name === 'throttle')) {
     milliseconds(value as Duration, name)
     return
   }
   throw usageFailure(
-    `A fault rule cannot do ${JSON.stringify(then)}: \`then\` is { error }, { delay }, ` +
-      `{ throttle }, 'hang', 'disconnect' or 'dropReply'.`,
+    "Invalid `then` in a fault rule: expected { error }, { delay }, { throttle }, 'hang', " +
+      `'disconnect' or 'dropReply', got ${JSON.stringify(then)}.`,
   )
 }

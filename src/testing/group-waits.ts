@@ -38,9 +38,13 @@ export async function untilReading(
   const { isDone, last } = await watch(group, isReading, options)
   if (isDone) return undefined
   if (last === undefined) return noGroup(group)
-  if (!last.isAssigned) return `No consumer of the group ${group.name} has partitions.`
+  if (!last.isAssigned)
+    return `No consumer of the group ${group.name} has been assigned partitions.`
   const unread = last.unread.map(({ topic, partition }) => `${topic}-${partition}`)
-  return `Consumers of the group ${group.name} have not begun to read ${unread.join(', ')}.`
+  return (
+    `The consumers of the group ${group.name} have not started fetching from ` +
+    `${unread.join(', ')}.`
+  )
 }
 
 /**
@@ -58,10 +62,13 @@ export async function untilUpToDate(
   const { lags, isSharing } = (last.isSharing ? await group.progress('exact') : last) ?? last
   const behind = lags.filter(({ lag }) => lag > 0)
   if (behind.length === 0) {
-    return `Consumers of the group ${group.name} have not begun to read all their partitions.`
+    return (
+      `The consumers of the group ${group.name} have not started fetching from all their ` +
+      'partitions.'
+    )
   }
   const places = behind.map(({ topic, partition, committed, end, lag }) => {
-    const done = isSharing ? `${lag} not done` : `committed ${committed ?? 'nothing'}`
+    const done = isSharing ? `${lag} unacknowledged` : `committed ${committed ?? 'nothing'}`
     return `${topic}-${partition} (${done}, end ${end})`
   })
   const next = behind.slice(0, MAX_NEXT_RECORDS).map(async (lag) => {
@@ -73,7 +80,7 @@ export async function untilUpToDate(
     ({ committed, isFetched }) => committed === null && isFetched,
   )
   return [
-    `The group ${group.name} is behind in ${places.join(', ')}.`,
+    `The group ${group.name} still has lag in ${places.join(', ')}.`,
     `The first record that it has not ${isSharing ? 'acknowledged' : 'committed'}:`,
     ...(await Promise.all(next)),
     ...(group.isSurvivor && hasSkippedCommit ? [SKIPPED_COMMIT_HINT] : []),
@@ -103,5 +110,5 @@ async function watch(
 }
 
 function noGroup({ name }: AwaitedGroup): string {
-  return `There is no consumer group ${name}, or its members are still joining.`
+  return `The consumer group ${name} does not exist, or is still rebalancing.`
 }

@@ -23,15 +23,15 @@ export interface Hooks {
  * beforeEach, last: after }, options)`.
  */
 export function kafkaInHooks(hooks: Hooks, options: UseKafkaOptions = {}): TestKafka {
-  checkFields('The first argument of kafkaInHooks', hooks, ['first', 'each', 'last'])
+  checkFields('hooks for kafkaInHooks', hooks, ['first', 'each', 'last'])
   for (const name of ['first', 'each', 'last'] as const) {
     const hook = hooks[name]
     if (typeof hook !== 'function')
-      refuseValue(`The hook ${name}`, hook, 'a function of your runner')
+      refuseValue(`hook ${name}`, hook, 'a hook function of your test runner')
   }
-  checkFields('useKafka', options, [...OPTION_NAMES, 'reset'])
+  checkFields('useKafka options', options, [...OPTION_NAMES, 'reset'])
   const { reset = true, ...rest } = options
-  if (typeof reset !== 'boolean') refuseValue('The option reset', reset, 'true or false')
+  if (typeof reset !== 'boolean') refuseValue('reset option', reset, 'true or false')
   const kafka = createKafka(rest)
   hooks.first(() => kafka.start())
   if (reset) hooks.each(() => kafka.reset())

@@ -22,8 +22,9 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const { beforeAll, beforeEach, afterAll } = globalThis as JestGlobals
   if (beforeAll === undefined || beforeEach === undefined || afterAll === undefined) {
     throw new Error(
-      "useKafka of samsa/testing/jest needs Jest's global beforeAll, beforeEach and afterAll. " +
-        'Where injectGlobals is off, call startKafka of samsa/testing in hooks of your own.',
+      "useKafka from samsa/testing/jest needs Jest's global beforeAll, beforeEach and " +
+        'afterAll. If injectGlobals is disabled, call startKafka from samsa/testing in your ' +
+        'own hooks.',
     )
   }
   return kafkaInHooks({ first: beforeAll, each: beforeEach, last: afterAll }, options)

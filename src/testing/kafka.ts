@@ -109,7 +109,7 @@ export class TestKafka {
     const { registry } = this.#running()
     if (registry !== undefined) return registry.url
     throw usageFailure(
-      'There is no schema registry: startKafka({ schemaRegistry: true }) starts one.',
+      'No schema registry is running. Start one with startKafka({ schemaRegistry: true }).',
     )
   }
 
@@ -124,13 +124,13 @@ export class TestKafka {
 
   /** Stops a broker. In a cluster, other brokers take over its partitions. */
   async stopBroker(id: number): Promise<void> {
-    checkWhole('The broker', id, 1)
+    checkWhole('broker ID', id, 1)
     await this.#call(`stopBroker(${id})`, () => this.#brokers().stop(id))
   }
 
   /** Stops a broker if it is running, and starts it again with its existing data. */
   async restartBroker(id: number): Promise<void> {
-    checkWhole('The broker', id, 1)
+    checkWhole('broker ID', id, 1)
     await this.#call(`restartBroker(${id})`, async () => {
       await this.#brokers().restart(id)
       if (this.#running().single !== undefined) await this.#reconnect()
@@ -143,8 +143,8 @@ export class TestKafka {
    */
   async moveLeader(topic: string, partition: number, to: number): Promise<void> {
     checkTopicName(topic)
-    checkWhole('The partition', partition)
-    checkWhole('The broker', to)
+    checkWhole('partition', partition)
+    checkWhole('broker ID', to)
     await this.#request(`moveLeader('${topic}', ...)`, () =>
       moveLeader(this.#ownClient(), { topic, partition, to }),
     )
@@ -224,7 +224,11 @@ export class TestKafka {
   ): Promise<KafkaRecord> {
     checkTopicName(topic)
     if (typeof matches !== 'function') {
-      refuseValue('The second argument of waitFor', matches, 'a function; options are the third')
+      refuseValue(
+        'second argument of waitFor',
+        matches,
+        'a predicate function (options are the third argument)',
+      )
     }
     checkWait(options)
     const isWanted: Matches = (record, all) => checkMatch(matches(record, all))
@@ -255,7 +259,7 @@ export class TestKafka {
       patience.end()
       await client.close()
     }
-    const noMatch = `No record of ${topic} matched within ${patience.timeoutMs} ms.`
+    const noMatch = `No record in topic ${topic} matched within ${patience.timeoutMs} ms.`
     if (this.#running().single?.isStopped === true) throw this.#timeout(noMatch)
     // On a busy machine the wait can time out before its first read, so check once more.
     const all = await this.#records(topic).catch((error: unknown) => {
@@ -440,7 +444,8 @@ export class TestKafka {
   #running(): Started {
     if (this.#started !== undefined) return this.#started
     throw new Error(
-      'This Kafka is not running: use it inside a test or a hook, after its start and before stop().',
+      'The Kafka fixture is not running. Use it inside a test or a hook, after start() and ' +
+        'before stop().',
     )
   }
 
@@ -536,7 +541,7 @@ function isMissingTopic(error: unknown): boolean {
 
 /** Creates the error for a call that was not awaited, with the stack trace of that call. */
 function unfinished(call: string, place: Error, cause: unknown): Error {
-  const sentence = `${call} had not ended when Kafka stopped: is an \`await\` missing?`
+  const sentence = `${call} was still running when the Kafka fixture stopped. Is an \`await\` missing?`
   const error = new Error(sentence, { cause })
   const lines = (place.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line))
   error.stack = [`Error: ${sentence}`, ...lines].join('\n')

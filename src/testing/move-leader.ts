@@ -22,12 +22,15 @@ export async function moveLeader(client: Client, { topic, partition, to }: Move)
   const found = (await client.topic(topic)).partitions.find(
     (one) => one.partitionIndex === partition,
   )
-  if (found === undefined) throw usageFailure(`${topic} has no partition ${partition}.`)
+  if (found === undefined) throw usageFailure(`Topic ${topic} has no partition ${partition}.`)
   const { replicaNodes, leaderId } = found
   if (leaderId === to) return
   if (!replicaNodes.includes(to)) {
     const names = replicaNodes.join(', ')
-    throw usageFailure(`Broker ${to} has no replica of ${topic}-${partition}: it is on ${names}.`)
+    throw usageFailure(
+      `Broker ${to} has no replica of ${topic}-${partition}. The replicas are on brokers ` +
+        `${names}.`,
+    )
   }
   const replicas = [to, ...replicaNodes.filter((id) => id !== to)]
   const partitions = [{ partitionIndex: partition, replicas }]

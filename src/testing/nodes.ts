@@ -43,7 +43,9 @@ export class Nodes {
   static async start(options: NodesOptions): Promise<Nodes> {
     const { count } = options
     if (!Number.isInteger(count) || count < 1 || count > MOST_NODES) {
-      throw usageFailure(`brokers is ${count}: allowed is a whole number from 1 to ${MOST_NODES}.`)
+      throw usageFailure(
+        `Invalid brokers option: expected an integer from 1 to ${MOST_NODES}, got ${count}.`,
+      )
     }
     const nodes = new Nodes(options)
     // Start all nodes at once, because none becomes ready without a majority.
@@ -107,7 +109,7 @@ export class Nodes {
   #node(id: number): Node {
     const node = this.#nodes.get(id)
     if (node !== undefined) return node
-    throw usageFailure(`There is no broker ${id}: they are 1 to ${this.#options.count}.`)
+    throw usageFailure(`Unknown broker ${id}: expected an ID from 1 to ${this.#options.count}.`)
   }
 
   async #start(id: number, files: FileSystem, port: number): Promise<void> {

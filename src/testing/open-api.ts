@@ -11,7 +11,7 @@ export function openApi(routes: readonly Route[], version: string): Json {
     paths[path][method.toLowerCase()] = operation(route)
   }
   const failure = {
-    description: 'What is wrong, in a sentence',
+    description: 'An error message',
     content: { 'application/json': { schema: { $ref: '#/components/schemas/Failure' } } },
   }
   return {

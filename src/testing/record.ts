@@ -38,7 +38,7 @@ export class KafkaRecord {
       return JSON.parse(this.value) as Type
     } catch (error) {
       const where = `${this.topic}-${this.partition} at offset ${this.offset}`
-      throw new Error(`The value of the record of ${where} is no JSON: ${this.value}`, {
+      throw new Error(`The value of the record in ${where} is not valid JSON: ${this.value}`, {
         cause: error,
       })
     }

@@ -42,7 +42,9 @@ export function remoteKafka(options: RemoteKafkaOptions = {}): RemoteKafka {
   const controlUrl = options.controlUrl ?? process.env['SAMSA_CONTROL_URL']
   const bootstrapServers = options.bootstrapServers ?? process.env['KAFKA_BOOTSTRAP_SERVERS']
   if (controlUrl === undefined || bootstrapServers === undefined) {
-    throw new Error('There is no broker for these tests: run them with `samsa run -- npm test`.')
+    throw new Error(
+      'No Samsa broker is configured for these tests. Run them with `samsa run -- npm test`.',
+    )
   }
   return new RemoteKafka(controlUrl, bootstrapServers, options.token ?? process.env['SAMSA_TOKEN'])
 }
@@ -142,6 +144,12 @@ export class RemoteKafka {
     await this.#ask('POST', `/groups/${encodeURIComponent(group)}/wait`, body, signal)
   }
 
+  /** Resolves when the group's consumers are fetching from all their partitions. */
+  async waitForGroup(group: string, { timeoutMs, signal }: WaitOptions = {}): Promise<void> {
+    const body = { until: 'reading', ...(timeoutMs === undefined ? {} : { timeoutMs }) }
+    await this.#ask('POST', `/groups/${encodeURIComponent(group)}/wait`, body, signal)
+  }
+
   async stopBroker(id: number): Promise<void> {
     await this.#ask('POST', `/brokers/${id}/stop`)
   }
@@ -179,7 +187,7 @@ export class RemoteKafka {
       seen.push(record)
       if (matches(record, seen)) return record
     }
-    throw new Error(`The broker has stopped while a test waited for ${topic}.`)
+    throw new Error(`The broker stopped while a test was waiting for a record in ${topic}.`)
   }
 
   async #one<Answer>(method: string, path: string, body?: object): Promise<Answer> {

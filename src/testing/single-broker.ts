@@ -83,7 +83,7 @@ export class SingleBroker {
 
   #checkId(id: number): void {
     if (id === this.id) return
-    throw usageFailure(`There is no broker ${id}: the only broker is ${this.id}.`)
+    throw usageFailure(`Unknown broker ${id}: the only broker has ID ${this.id}.`)
   }
 
   #change(run: () => Promise<void>): Promise<void> {

@@ -62,7 +62,9 @@ async function startCluster(options: StartKafkaOptions, network?: Network): Prom
   const instruments = new Instruments(kept ?? network)
   const access = await Access.of(options, instruments.machineClock.now())
   if (access !== undefined && options.config?.['listeners'] !== undefined) {
-    throw usageFailure('users and tls choose the listeners: leave `listeners` out of config.')
+    throw usageFailure(
+      'The users and tls options configure the listeners, so config must not set `listeners`.',
+    )
   }
   const started = (broker: RunningBroker): void => {
     if (isTestRunner()) broker.unref()

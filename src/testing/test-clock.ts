@@ -38,8 +38,9 @@ export class TestClock {
    */
   async advance(by: Duration, options: AdvanceOptions = {}): Promise<void> {
     const ms = milliseconds(by, 'advance')
-    if (ms === 0) throw usageFailure('advance moves time by at least a millisecond.')
-    checkFields('The options of advance', options, ['sessions'])
+    if (ms === 0)
+      throw usageFailure('Invalid duration for advance: expected at least 1 millisecond, got 0.')
+    checkFields('advance options', options, ['sessions'])
     const { sessions = false } = options
     if (typeof sessions !== 'boolean') refuseValue('sessions', sessions, 'true or false')
     await keepProcessAlive(() => this.#advance(ms, sessions))

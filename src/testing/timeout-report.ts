@@ -67,19 +67,21 @@ export function activityReport(requests: readonly SeenRequest[], log: FoldedLine
   }
   const logLines = log.texts()
   return [
-    requests.length === 0 ? 'No client has sent a request.' : 'The last requests of clients:',
+    requests.length === 0 ? 'No client has sent a request.' : 'Recent requests from clients:',
     ...folded.texts(),
-    logLines.length === 0 ? 'The broker has logged nothing.' : "The broker's last log lines:",
+    logLines.length === 0 ? 'The broker has logged nothing.' : "Recent lines of the broker's log:",
     ...logLines,
   ].join('\n')
 }
 
 /** Lists the last records of a topic. `seen` is undefined if the topic does not exist. */
 export function recordsReport(topic: string, seen: readonly KafkaRecord[] | undefined): string {
-  if (seen === undefined) return `There is no topic ${topic}.`
-  if (seen.length === 0) return 'It has no records.'
-  const part = seen.length > MAX_RECORDS ? `, the last of ${seen.length}` : ''
-  return [`It has these${part}:`, ...seen.slice(-MAX_RECORDS).map(recordLine)].join('\n')
+  if (seen === undefined) return `Topic ${topic} does not exist.`
+  if (seen.length === 0) return 'The topic has no committed records.'
+  const part = seen.length > MAX_RECORDS ? ` (the last ${MAX_RECORDS} of ${seen.length})` : ''
+  return [`The topic has these records${part}:`, ...seen.slice(-MAX_RECORDS).map(recordLine)].join(
+    '\n',
+  )
 }
 
 export function recordLine({ topic, partition, offset, key, value }: KafkaRecord): string {

@@ -139,15 +139,23 @@ test('without both the settings are the address', async () => {
     librdkafka: { 'bootstrap.servers': bootstrapServers },
     java: { 'bootstrap.servers': bootstrapServers },
   })
-  expect(() => kafka.clientSettings({ user: 'alice' })).toThrow('There is no user alice')
+  expect(() => kafka.clientSettings({ user: 'alice' })).toThrow(
+    "Unknown user alice: this broker was started without users. Declare them with startKafka({ users: { alice: 'secret' } }).",
+  )
   await kafka.stop()
 })
 
 test.each([
-  [{ users: { alice: 7 } }, "The password of the user alice is no text: { alice: 'secret' }."],
+  [
+    { users: { alice: 7 } },
+    "Invalid password for the user alice: expected a non-empty string, as in { alice: 'secret' }.",
+  ],
   [{ users: ['alice'] }, /^Invalid value \["alice"\] for option users/],
   [{ tls: 'yes' }, /^Invalid value "yes" for option tls: expected a boolean/],
-  [{ tls: true, config: { listeners: 'A://:1' } }, /^users and tls choose the listeners/],
+  [
+    { tls: true, config: { listeners: 'A://:1' } },
+    /^The users and tls options configure the listeners/,
+  ],
 ])('startKafka(%j) says what is right', async (options, sentence) => {
   await expect(startKafka(options as StartKafkaOptions)).rejects.toMatchObject({
     sentence: typeof sentence === 'string' ? sentence : expect.stringMatching(sentence),

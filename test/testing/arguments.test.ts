@@ -41,77 +41,113 @@ test.each([
   ],
   [
     () => startKafka({ topics: { a: { partition: 3 } } }),
-    /^The topic a .*did you mean partitions\?$/,
+    'Unknown field partition in the declaration of topic a: did you mean partitions?',
   ],
-  [() => startKafka({ topics: { a: '3' } }), /^The topic a is "3": expected is its number of part/],
+  [
+    () => startKafka({ topics: { a: '3' } }),
+    'Invalid declaration of topic a: expected a partition count or { partitions, config }, got "3".',
+  ],
   [
     () => startKafka({ topics: { a: 0 } }),
-    /partitions of a is 0: expected is a whole number from 1/,
+    'Invalid partition count of topic a: expected an integer of at least 1, got 0.',
   ],
-  [() => startKafka({ topics: { a: { config: ['x'] } } }), /^config of a is \["x"\]/],
+  [
+    () => startKafka({ topics: { a: { config: ['x'] } } }),
+    'Invalid config of topic a: expected an object of Kafka configuration keys, got ["x"].',
+  ],
   [() => startKafka({ config: ['a=b'] }), /^Invalid value \["a=b"\] for option config/],
   [
     () => startKafka({ log: {} }),
     /^Invalid value \{\} for option log: expected a logger, such as the result of createL/,
   ],
   [() => createKafka({ topic: {} }), 'Unknown option topic for startKafka. Did you mean topics?'],
-  [() => kafkaInHooks(hooks, { rset: false }), 'useKafka has no rset: did you mean reset?'],
+  [
+    () => kafkaInHooks(hooks, { rset: false }),
+    'Unknown field rset in the useKafka options: did you mean reset?',
+  ],
   [
     () => kafkaInHooks(hooks, { reset: 'no' }),
-    /^The option reset is "no": expected is true or false/,
+    'Invalid reset option: expected true or false, got "no".',
   ],
   [
     () => kafkaInHooks({ beforeAll }),
-    /^The first argument of kafkaInHooks has no beforeAll: first/,
+    'Unknown field beforeAll in the hooks for kafkaInHooks: expected one of first, each, last',
   ],
-  [() => kafkaInHooks({ first: beforeAll }), /^The hook each is undefined: expected is a function/],
+  [
+    () => kafkaInHooks({ first: beforeAll }),
+    'Invalid hook each: expected a hook function of your test runner, got undefined.',
+  ],
   [
     () => kafka.produce('orders', { paid: true }),
-    /^A record has no field paid: key, .*\{ value: \.\.\. \}$/,
+    'Unknown field paid in a record: expected one of key, value, headers, partition, timestamp. To send an object as JSON, pass it as { value: object }.',
   ],
   [
     () => kafka.produce('orders', { vlaue: 1 }),
-    /^A record has no field vlaue: did you mean value\?/,
+    'Unknown field vlaue in a record: did you mean value? To send an object as JSON, pass it as { value: object }.',
   ],
   [
     () => kafka.produce('orders', ['a', 'b']),
-    /one after another: produce\(topic, \.\.\.records\)\.$/,
+    'produce does not take an array. Pass each record as an argument: produce(topic, ...records).',
   ],
-  [() => kafka.produce('orders', { key: 'a' }), 'A record needs a value; null makes a tombstone.'],
+  [
+    () => kafka.produce('orders', { key: 'a' }),
+    'A record needs a value. Pass null to send a tombstone.',
+  ],
   [
     () => kafka.produce('orders', { value: promise }),
-    /^The value of a record is a promise: expected/,
+    'Invalid record value: expected a string, bytes or a JSON value, got a promise.',
   ],
-  [() => kafka.produce('orders', { value: 5n }), /^The value of a record is 5: expected/],
-  [() => kafka.produce('orders', { value: 'a', timestamp: new Date(0) }), /^timestamp is "1970/],
-  [() => kafka.produce('orders', 5), /^A record is 5: expected is text, or an object with a value/],
+  [
+    () => kafka.produce('orders', { value: 5n }),
+    'Invalid record value: expected a string, bytes or a JSON value, got 5.',
+  ],
+  [
+    () => kafka.produce('orders', { value: 'a', timestamp: new Date(0) }),
+    'Invalid timestamp: expected milliseconds since the epoch, such as Date.now(), got "1970-01-01T00:00:00.000Z".',
+  ],
+  [
+    () => kafka.produce('orders', 5),
+    'Invalid record: expected a string or an object such as { key, value }, got 5.',
+  ],
   [
     () => kafka.produce({ topic: 'orders' }),
-    'The topic is {"topic":"orders"}: expected is its name.',
+    'Invalid topic name: expected a non-empty string, got {"topic":"orders"}.',
   ],
-  [() => kafka.records(), 'The topic is undefined: expected is its name.'],
+  [() => kafka.records(), 'Invalid topic name: expected a non-empty string, got undefined.'],
   [() => kafka.createTopic('a', { partitons: 2 }), /did you mean partitions\?$/],
   [
     () => kafka.waitFor('orders', { timeoutMs: 1 }),
-    /^The second argument of waitFor is .* the third/,
+    'Invalid second argument of waitFor: expected a predicate function (options are the third argument), got {"timeoutMs":1}.',
   ],
-  [() => kafka.waitFor('orders', () => true, 100), /^The options of a wait is 100/],
+  [
+    () => kafka.waitFor('orders', () => true, 100),
+    'Invalid wait options: expected an object with the fields timeoutMs, signal, got 100.',
+  ],
   [() => kafka.waitFor('orders', () => true, { timeout: 1 }), /did you mean timeoutMs\?$/],
   [
     () => kafka.waitFor('orders', () => true, { timeoutMs: '1s' }),
-    /^timeoutMs is "1s": expected is a/,
+    'Invalid timeoutMs: expected a number of milliseconds, got "1s".',
   ],
-  [() => kafka.lag(), 'The group is undefined: expected is its name.'],
-  [() => kafka.waitForGroup(['a']), 'The group is ["a"]: expected is its name.'],
-  [() => kafka.requests('Produc'), 'There is no request Produc: did you mean Produce?'],
-  [() => kafka.stopBroker('1'), /^The broker is "1": expected is a whole number/],
-  [() => kafka.moveLeader('orders', '0', 1), /^The partition is "0"/],
-  [() => kafka.faults.add(), /^A fault rule is undefined: expected is an object with api, topic/],
+  [() => kafka.lag(), 'Invalid group ID: expected a non-empty string, got undefined.'],
+  [() => kafka.waitForGroup(['a']), 'Invalid group ID: expected a non-empty string, got ["a"].'],
+  [() => kafka.requests('Produc'), 'Unknown Kafka API Produc: did you mean Produce?'],
+  [() => kafka.stopBroker('1'), 'Invalid broker ID: expected an integer of at least 1, got "1".'],
+  [
+    () => kafka.moveLeader('orders', '0', 1),
+    'Invalid partition: expected an integer of at least 0, got "0".',
+  ],
+  [
+    () => kafka.faults.add(),
+    'Invalid fault rule: expected an object with the fields api, topic, partition, group, clientId, nth, times, then, got undefined.',
+  ],
   [
     () => kafka.faults.add({ api: 'Fetch', topic: /a/, then: 'hang' }),
-    /^topic is \{\}: expected is text/,
+    'Invalid topic: expected a non-empty string, got {}.',
   ],
-  [() => kafka.clock.advance(1, { session: true }), /has no session: did you mean sessions\?$/],
+  [
+    () => kafka.clock.advance(1, { session: true }),
+    'Unknown field session in the advance options: did you mean sessions?',
+  ],
 ])('%s', async (call, sentence) => {
   expect(await sentenceOf(call)).toMatch(sentence)
 })
@@ -119,7 +155,7 @@ test.each([
 test('a function of waitFor that is async would match every record', async () => {
   await kafka.produce('orders', 'a')
   expect(await sentenceOf(() => kafka.waitFor('orders', async () => false))).toMatch(
-    'cannot be async',
+    'The predicate of waitFor returned a promise, which would match every record. Use a function that is not async.',
   )
 })
 

@@ -35,13 +35,15 @@ test('records survive the loss of any broker, and clients find the next leader',
   expect((await kafka.records('orders')).map(({ value }) => value)).toEqual(['a', 'b', 'c'])
   await kafka.reset()
   expect(await kafka.records('orders')).toEqual([])
-  await expect(kafka.stopBroker(4)).rejects.toThrow('There is no broker 4: they are 1 to 3.')
+  await expect(kafka.stopBroker(4)).rejects.toThrow('Unknown broker 4: expected an ID from 1 to 3.')
   await Promise.all([producer.disconnect(), admin.disconnect()])
   await kafka.stop()
 })
 
 test('rejects too many brokers', async () => {
-  await expect(startKafka({ brokers: 9 })).rejects.toThrow('allowed is a whole number from 1 to 7')
+  await expect(startKafka({ brokers: 9 })).rejects.toThrow(
+    'Invalid brokers option: expected an integer from 1 to 7, got 9.',
+  )
 })
 
 /** A client that asks this broker alone, as a program with one bootstrap address does. */

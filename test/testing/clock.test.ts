@@ -90,7 +90,7 @@ test('members expire where sessions are to end too', async () => {
 
 test('a length of time that is none is refused with a sentence', async () => {
   await expect(kafka.clock.advance('7 days')).rejects.toThrow(
-    `advance is "7 days": allowed are milliseconds, or text such as '500ms', '30s', '10m', '2h' or '7d'.`,
+    `Invalid duration for advance: expected milliseconds or a string such as '500ms', '30s', '10m', '2h' or '7d', got "7 days".`,
   )
 })
 

@@ -61,7 +61,9 @@ test('records are produced, listed and waited for', async () => {
   expect(second.answer.offset).toBe(1)
   const failed = await ask('POST', '/topics/orders/wait', { key: 'b', timeoutMs: 1 })
   expect(failed.status).toBe(408)
-  expect(failed.answer.error).toMatch(/^No record of orders matched within 1 ms\. It has these:/)
+  expect(failed.answer.error).toMatch(
+    /^No record in topic orders matched within 1 ms\. The topic has these records:/,
+  )
 })
 
 test('a reader that follows gets what comes, and may leave', async () => {
@@ -93,18 +95,20 @@ test('topics, faults, time and requests', async () => {
   expect(answer).toMatchObject({ fired: 0, rule })
   expect((await ask('GET', '/faults')).answer).toEqual([answer])
   expect((await ask('DELETE', `/faults/${answer.id}`)).status).toBe(204)
-  expect((await ask('DELETE', `/faults/${answer.id}`)).answer.error).toMatch('no fault rule')
+  expect((await ask('DELETE', `/faults/${answer.id}`)).answer.error).toMatch(
+    'Unknown fault rule 1. GET /faults lists the active rules.',
+  )
   const before = kafka.clock.now()
   const moved = await ask('POST', '/clock', { advance: '2h' })
   expect(moved.answer.now).toBeGreaterThanOrEqual(before + 7_200_000)
   expect((await ask('GET', '/requests?api=Produce')).answer).toEqual([])
   const none = await ask('POST', '/groups/none/wait', { timeoutMs: 1 })
   expect(none.status).toBe(408)
-  expect(none.answer.error).toMatch('There is no consumer group none')
+  expect(none.answer.error).toMatch('The consumer group none does not exist')
   const unread = await ask('POST', '/groups/none/wait', { until: 'reading', timeoutMs: 1 })
   expect(unread.status).toBe(408)
   expect((await ask('POST', '/groups/none/wait', { until: 'done' })).answer.error).toBe(
-    'until is "done": allowed are committed and reading.',
+    'Invalid until: expected "committed" or "reading", got "done".',
   )
   expect((await ask('POST', '/reset')).status).toBe(204)
   expect((await ask('GET', '/topics/new/records')).status).toBe(404)
@@ -129,11 +133,9 @@ test('further clusters have everything of their own, and their paths stand below
   expect((await ask('GET', '/clusters/a/topics/orders/records')).answer).toHaveLength(1)
   expect((await ask('DELETE', '/clusters/a')).status).toBe(204)
   const gone = await ask('GET', '/clusters/a/status')
-  expect(gone.answer.error).toBe(
-    'There is no cluster a (there is none): POST /clusters starts one.',
-  )
+  expect(gone.answer.error).toBe('Unknown cluster a (running: none). Start it with POST /clusters.')
   const wrong = await ask('POST', '/clusters', { name: 'a/b' })
-  expect(wrong.answer.error).toMatch('cluster\'s name is "a/b": allowed are letters')
+  expect(wrong.answer.error).toMatch('Invalid cluster name "a/b": expected 1 to 100 letters')
   const broken = await ask('POST', '/clusters', { name: 'c', config: { 'num.partitions': 'x' } })
   expect(broken.answer.error).toMatch('num.partitions')
   expect((await ask('GET', '/clusters')).answer).toEqual([])
@@ -141,8 +143,10 @@ test('further clusters have everything of their own, and their paths stand below
 
 test('what makes no sense gets a sentence', async () => {
   const error = async (...words: Parameters<typeof ask>) => (await ask(...words)).answer.error
-  expect(await error('GET', '/nowhere')).toBe('There is no /nowhere: see /openapi.json.')
-  expect(await error('GET', '/reset')).toBe('/reset takes POST, not GET.')
+  expect(await error('GET', '/nowhere')).toBe(
+    'Unknown path /nowhere. See /openapi.json for all paths.',
+  )
+  expect(await error('GET', '/reset')).toBe('/reset does not support GET: expected POST.')
   expect(await error('POST', '/topics/orders/records', [{}])).toMatch('needs a value')
   expect(await error('POST', '/topics', { nme: 'a' })).toMatch(
     'no field nme here: did you mean name?',

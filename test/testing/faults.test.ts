@@ -161,15 +161,19 @@ describe('a rule', () => {
 
   test('that makes no sense is refused with a sentence', () => {
     const add = (rule) => () => kafka.faults.add(rule)
-    expect(add({ api: 'Prodce', then: 'hang' })).toThrow('no request Prodce: did you mean Produce?')
+    expect(add({ api: 'Prodce', then: 'hang' })).toThrow(
+      'Unknown Kafka API Prodce: did you mean Produce?',
+    )
     expect(add({ api: 'Produce', topc: 'a', then: 'hang' })).toThrow('did you mean topic?')
-    expect(add({ api: 'Produce', nth: 0, then: 'hang' })).toThrow('nth is 0: allowed is a whole')
-    expect(add({ api: 'Heartbeat', topic: 'a', then: 'hang' })).toThrow('name no topic')
-    expect(add({ api: 'Produce', then: { error: 'NOT_ENOUGH' } })).toThrow('Kafka has no error')
+    expect(add({ api: 'Produce', nth: 0, then: 'hang' })).toThrow(
+      'Invalid nth: expected an integer of at least 1',
+    )
+    expect(add({ api: 'Heartbeat', topic: 'a', then: 'hang' })).toThrow('cannot select a topic')
+    expect(add({ api: 'Produce', then: { error: 'NOT_ENOUGH' } })).toThrow('Unknown Kafka error')
     expect(add({ api: 'Produce', then: { delay: 'soon' } })).toThrow('delay is "soon"')
     expect(add({ api: 'Produce' })).toThrow('A fault rule cannot do undefined')
     expect(add({ api: 'DescribeConfigs', then: { error: 'NOT_CONTROLLER' } })).toThrow(
-      'let it hang',
+      "Use 'hang' or 'disconnect'",
     )
   })
 })

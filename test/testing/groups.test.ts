@@ -46,7 +46,7 @@ test('what a group has never committed is lag too, when its consumer has left', 
   const left = () => kafka.requests('LeaveGroup').length > 0
   while (!left()) await new Promise(setImmediate)
   await expect(kafka.waitForNoLag('billing', { timeoutMs: 50 })).rejects.toThrow(
-    'The group billing is behind in orders-0 (committed nothing, end 1).',
+    'The group billing still has lag in orders-0 (committed nothing, end 1).',
   )
   expect(await kafka.lag('billing')).toBe(1)
 })
@@ -121,13 +121,13 @@ test('no record is missed that is sent when the consumers read, from the end or 
 test('a group that does not read says what it lacks', async () => {
   const error = await kafka.waitForGroup('none', { timeoutMs: 1 }).catch((reason) => reason)
   expect(error).toBeInstanceOf(WaitTimeout)
-  expect(error.message).toMatch('There is no consumer group none')
+  expect(error.message).toMatch('The consumer group none does not exist')
   kafka.faults.add({ api: 'ListOffsets', then: { error: 'LEADER_NOT_AVAILABLE' } })
   const { run } = await consume('stuck', 'payments')
   await run()
   while (kafka.requests('ListOffsets').length === 0) await new Promise(setImmediate)
   await expect(kafka.waitForGroup('stuck', { timeoutMs: 1 })).rejects.toThrow(
-    /^Consumers of the group stuck have not begun to read payments-0, payments-1\./,
+    /^The consumers of the group stuck have not started fetching from payments-0, payments-1\./,
   )
   kafka.faults.clear()
 })

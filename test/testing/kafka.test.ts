@@ -75,7 +75,9 @@ describe('records', () => {
     const records = await kafka.records('letters')
     expect(records.map(({ value }) => value)).toEqual(['plain', '{"euros":3}', null, 'hi'])
     expect(records[3].headers).toEqual({ from: 'test' })
-    expect(() => records[0].json()).toThrow('of letters-0 at offset 0 is no JSON: plain')
+    expect(() => records[0].json()).toThrow(
+      'The value of the record in letters-0 at offset 0 is not valid JSON: plain',
+    )
   })
 
   test('without a key go to the partitions in turn, from the first one on', async () => {
@@ -107,13 +109,17 @@ describe('waitFor', () => {
     const wait = kafka.waitFor('orders', ({ value }) => value === 'x', { timeoutMs: 50 })
     const error = await wait.catch((reason) => reason)
     expect(error).toBeInstanceOf(WaitTimeout)
-    expect(error.message).toMatch(/^No record of orders matched within 50 ms\. It has these:\n/)
+    expect(error.message).toMatch(
+      /^No record in topic orders matched within 50 ms\. The topic has these records:\n/,
+    )
     expect(error.message).toContain('orders-0@0 key=null value=other')
     expect(error.message).toContain('Produce from shop: orders')
     await expect(kafka.waitFor('odrers', () => true, { timeoutMs: 1 })).rejects.toThrow(
-      'There is no topic odrers.',
+      'Topic odrers does not exist.',
     )
-    expect(error.message).toMatch(/The broker('s last log lines:| has logged nothing\.)/)
+    expect(error.message).toMatch(
+      /Recent lines of the broker's log:|The broker has logged nothing\./,
+    )
   })
 })
 
@@ -127,7 +133,7 @@ describe('a group', () => {
     await kafka.produce('orders', 'd', 'e')
     expect(await kafka.lag('billing')).toBe(2)
     await expect(kafka.waitForNoLag('billing', { timeoutMs: 30 })).rejects.toThrow(
-      /^The group billing is behind in orders-\d \(committed 1, end 2\), /,
+      /^The group billing still has lag in orders-\d \(committed 1, end 2\), /,
     )
   })
 
@@ -205,10 +211,10 @@ test('a call that nobody awaits is named, with its topic and its place', async (
   await other.stop()
   const error = await wait
   expect(error.message).toBe(
-    "waitFor('invoices') had not ended when Kafka stopped: is an `await` missing?",
+    "waitFor('invoices') was still running when the Kafka fixture stopped. Is an `await` missing?",
   )
   expect(error.stack).toContain('kafka.test.ts')
-  expect((await group).message).toMatch("waitForNoLag('billing') had not ended")
+  expect((await group).message).toMatch("waitForNoLag('billing') was still running")
 })
 
 test('wrong options are refused with a sentence', async () => {

@@ -53,13 +53,16 @@ test('a wait ends with the record that matches, or says what came instead', asyn
   const none = kafka.waitFor('orders', ({ value }) => value === 'c', { timeoutMs: 20 })
   await expect(none).rejects.toMatchObject({
     code: 'WAIT_TIMEOUT',
-    message: expect.stringMatching(/^No record of orders matched within 20 ms\. It has these:/),
+    message: expect.stringMatching(
+      /^No record in topic orders matched within 20 ms\. The topic has these records:/,
+    ),
   })
   const left = new AbortController()
   const given = kafka.waitFor('none', undefined, { signal: left.signal })
   left.abort(new Error('the test is over'))
   await expect(given).rejects.toThrow('the test is over')
-  await expect(kafka.waitForNoLag('none', { timeoutMs: 1 })).rejects.toThrow('no consumer group')
+  await expect(kafka.waitForNoLag('none', { timeoutMs: 1 })).rejects.toThrow('none does not exist')
+  await expect(kafka.waitForGroup('none', { timeoutMs: 1 })).rejects.toThrow('none does not exist')
 })
 
 test('topics, time, faults and requests', async () => {
@@ -79,5 +82,7 @@ test('topics, time, faults and requests', async () => {
 })
 
 test('without a broker it says how to get one', () => {
-  expect(() => remoteKafka()).toThrow('run them with `samsa run -- npm test`')
+  expect(() => remoteKafka()).toThrow(
+    'No Samsa broker is configured for these tests. Run them with `samsa run -- npm test`.',
+  )
 })

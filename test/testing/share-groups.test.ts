@@ -63,7 +63,7 @@ test('a record counts until it is accepted or given up', async () => {
   await kafka.produce('work', 'slow')
   expect(await kafka.lag('workers')).toBe(1)
   await expect(kafka.waitForNoLag('workers', { timeoutMs: 20 })).rejects.toThrow(
-    'The group workers is behind in work-0 (1 not done, end 2).',
+    'The group workers still has lag in work-0 (1 unacknowledged, end 2).',
   )
 })
 

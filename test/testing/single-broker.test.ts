@@ -45,7 +45,7 @@ test('committed offsets survive a restart of the only broker', async () => {
 test('calls report that the only broker is stopped, and a reset starts it', async () => {
   await using kafka = await startKafka({ topics: { orders: 1 } })
   await kafka.produce('orders', 'a')
-  await expect(kafka.stopBroker(2)).rejects.toThrow('There is no broker 2: the only broker is 1.')
+  await expect(kafka.stopBroker(2)).rejects.toThrow('Unknown broker 2: the only broker has ID 1.')
   await kafka.stopBroker(1)
   await kafka.stopBroker(1)
   await kafka.clock.advance('1m')

@@ -61,7 +61,7 @@ test('a group has begun when its members read, and is done when they have commit
   const epoch = await join()
   await kafka.produce('lines', 'a')
   await expect(kafka.waitForGroup('app', { timeoutMs: 20 })).rejects.toThrow(
-    'Consumers of the group app have not begun to read lines-0.',
+    'The consumers of the group app have not started fetching from lines-0.',
   )
   for await (const _ of consume(client, 'lines', { codecs })) void _
   await kafka.waitForGroup('app')
