@@ -8,7 +8,7 @@ import { KafkaError } from '../client/errors.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { type KafkaJsSasl, kafkaJsSasl } from '../security/kafkajs-sasl.ts'
 import type { OwnCertificates } from '../security/local-ca.ts'
-import { checkFields, refuseValue } from './arguments.ts'
+import { checkFields, rejectValue } from './arguments.ts'
 
 /** Maps user names to passwords. */
 export type Users = Readonly<Record<string, string>>
@@ -139,7 +139,7 @@ export class Access {
     mechanism: LoginMechanism,
   ): ClientSettings {
     const authority = this.#tls?.authority
-    const login = this.#loginOf(user)
+    const login = this.#credentialsOf(user)
     const protocol = { 'security.protocol': this.protocol }
     const jaas = login && `username=${quoted(login.username)} password=${quoted(login.password)}`
     return {
@@ -175,7 +175,7 @@ export class Access {
     }
   }
 
-  #loginOf(user: string | undefined) {
+  #credentialsOf(user: string | undefined) {
     const names = Object.keys(this.#users)
     const username = user ?? names[0]
     if (username === undefined) return undefined
@@ -202,7 +202,7 @@ export function settingsOf(
   checkFields('clientSettings options', login, ['user', 'mechanism'])
   const { user, mechanism = 'PLAIN' } = login
   if (!MECHANISMS.includes(mechanism))
-    refuseValue('mechanism', mechanism, `one of ${MECHANISMS.join(', ')}`)
+    rejectValue('mechanism', mechanism, `one of ${MECHANISMS.join(', ')}`)
   if (access !== undefined) return access.clientSettings(servers, user, mechanism)
   if (user !== undefined) {
     throw usageFailure(

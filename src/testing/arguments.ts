@@ -10,10 +10,10 @@ import type { ApiName } from './request-log.ts'
 import type { WaitOptions } from './waits.ts'
 
 const RECORD_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp']
-const LONGEST_SHOWN = 80
+const MAX_SHOWN_CHARACTERS = 80
 
 /** Formats a value for an error message. */
-export function shown(value: unknown): string {
+export function formatValue(value: unknown): string {
   if (typeof value === 'function') return 'a function'
   if (isPromise(value)) return 'a promise'
   if (typeof value === 'bigint' || typeof value === 'symbol') return String(value)
@@ -24,73 +24,73 @@ export function shown(value: unknown): string {
     // JSON.stringify throws for circular objects and for bigint values.
     text = 'an object that cannot be converted to JSON'
   }
-  return text.length > LONGEST_SHOWN ? `${text.slice(0, LONGEST_SHOWN)}...` : text
+  return text.length > MAX_SHOWN_CHARACTERS ? `${text.slice(0, MAX_SHOWN_CHARACTERS)}...` : text
 }
 
 /** Throws an error for an invalid argument. `what` names the argument. */
-export function refuseValue(what: string, value: unknown, expected: string): never {
-  throw usageFailure(`Invalid ${what}: expected ${expected}, got ${shown(value)}.`)
+export function rejectValue(what: string, value: unknown, expected: string): never {
+  throw usageFailure(`Invalid ${what}: expected ${expected}, got ${formatValue(value)}.`)
 }
 
 /**
  * Throws an error for an unknown name, with `message` followed by the closest or all known names.
  */
-export function refuseName(sentence: string, name: string, known: readonly string[]): never {
+export function rejectName(message: string, name: string, known: readonly string[]): never {
   const near = nearest(name, known)
   const few =
     known.length > 10 ? 'see docs/compatibility.md' : `expected one of ${known.join(', ')}`
-  throw usageFailure(`${sentence}: ${near === undefined ? few : `did you mean ${near}?`}`)
+  throw usageFailure(`${message}: ${near === undefined ? few : `did you mean ${near}?`}`)
 }
 
 export function checkFields(what: string, given: unknown, known: readonly string[]): void {
-  if (!isPlain(given)) refuseValue(what, given, `an object with the fields ${known.join(', ')}`)
+  if (!isPlain(given)) rejectValue(what, given, `an object with the fields ${known.join(', ')}`)
   for (const name of Object.keys(given)) {
-    if (!known.includes(name)) refuseName(`Unknown field ${name} in the ${what}`, name, known)
+    if (!known.includes(name)) rejectName(`Unknown field ${name} in the ${what}`, name, known)
   }
 }
 
 export function checkText(what: string, value: unknown): void {
-  if (typeof value !== 'string' || value === '') refuseValue(what, value, 'a non-empty string')
+  if (typeof value !== 'string' || value === '') rejectValue(what, value, 'a non-empty string')
 }
 
-export function checkWhole(what: string, value: unknown, from = 0): void {
+export function checkInteger(what: string, value: unknown, from = 0): void {
   if (Number.isInteger(value) && (value as number) >= from) return
-  refuseValue(what, value, `an integer of at least ${from}`)
+  rejectValue(what, value, `an integer of at least ${from}`)
 }
 
 export function checkTopicName(topic: unknown): void {
   if (typeof topic !== 'string' || topic === '')
-    refuseValue('topic name', topic, 'a non-empty string')
+    rejectValue('topic name', topic, 'a non-empty string')
 }
 
 export function checkGroupName(group: unknown): void {
   if (typeof group !== 'string' || group === '')
-    refuseValue('group ID', group, 'a non-empty string')
+    rejectValue('group ID', group, 'a non-empty string')
 }
 
 export function checkApi(api: unknown): asserts api is ApiName {
   const names = apis.map(({ name }) => name)
   if (!names.includes(api as string))
-    refuseName(
-      `Unknown Kafka API ${typeof api === 'string' ? api : shown(api)}`,
+    rejectName(
+      `Unknown Kafka API ${typeof api === 'string' ? api : formatValue(api)}`,
       String(api),
       names,
     )
 }
 
 export function checkTopics(topics: unknown): void {
-  if (!isPlain(topics)) refuseValue('topics', topics, 'an object such as { orders: 1 }')
+  if (!isPlain(topics)) rejectValue('topics', topics, 'an object such as { orders: 1 }')
   for (const [name, topic] of Object.entries(topics)) checkTopic(name, topic)
 }
 
 /** Validates a topic declaration, and returns it with all configuration values as strings. */
 export function checkTopic(name: string, topic: unknown): TopicDeclaration {
   if (typeof topic === 'number') {
-    checkWhole(`partition count of topic ${name}`, topic, 1)
+    checkInteger(`partition count of topic ${name}`, topic, 1)
     return topic
   }
   if (!isPlain(topic)) {
-    refuseValue(
+    rejectValue(
       `declaration of topic ${name}`,
       topic,
       'a partition count or { partitions, config }',
@@ -98,12 +98,12 @@ export function checkTopic(name: string, topic: unknown): TopicDeclaration {
   }
   checkFields(`declaration of topic ${name}`, topic, ['partitions', 'config'])
   const { partitions = 1, config = {} } = topic
-  checkWhole(`partition count of topic ${name}`, partitions, 1)
+  checkInteger(`partition count of topic ${name}`, partitions, 1)
   if (!isPlain(config))
-    refuseValue(`config of topic ${name}`, config, 'an object of Kafka configuration keys')
+    rejectValue(`config of topic ${name}`, config, 'an object of Kafka configuration keys')
   const values = Object.entries(config).map(([key, value]) => {
     if (!['string', 'number', 'boolean'].includes(typeof value))
-      refuseValue(`value for ${key}`, value, 'a string, number or boolean')
+      rejectValue(`value for ${key}`, value, 'a string, number or boolean')
     return [key, String(value)]
   })
   return { partitions: partitions as number, config: Object.fromEntries(values) }
@@ -118,7 +118,7 @@ export function checkRecord(record: unknown): RecordToSend {
     )
   }
   if (!isPlain(record))
-    refuseValue('record', record, 'a string or an object such as { key, value }')
+    rejectValue('record', record, 'a string or an object such as { key, value }')
   const wrong = Object.keys(record).find((name) => !RECORD_FIELDS.includes(name))
   if (wrong !== undefined) {
     const near = nearest(wrong, RECORD_FIELDS)
@@ -134,12 +134,12 @@ export function checkRecord(record: unknown): RecordToSend {
     throw usageFailure('A record needs a value. Pass null to send a tombstone.')
   checkContent('record value', value)
   if (key !== undefined) checkContent('record key', key)
-  if (!isPlain(headers)) refuseValue('headers', headers, "an object such as { trace: '7' }")
+  if (!isPlain(headers)) rejectValue('headers', headers, "an object such as { trace: '7' }")
   for (const [name, header] of Object.entries(headers))
     checkContent(`value of header ${name}`, header)
-  if (partition !== undefined) checkWhole('partition', partition)
+  if (partition !== undefined) checkInteger('partition', partition)
   if (timestamp !== undefined && !Number.isInteger(timestamp)) {
-    refuseValue('timestamp', timestamp, 'milliseconds since the epoch, such as Date.now()')
+    rejectValue('timestamp', timestamp, 'milliseconds since the epoch, such as Date.now()')
   }
   return record as unknown as RecordToSend
 }
@@ -147,7 +147,7 @@ export function checkRecord(record: unknown): RecordToSend {
 function checkContent(what: string, content: unknown): asserts content is Content {
   const isNone = content === undefined || isPromise(content)
   if (isNone || ['function', 'symbol', 'bigint'].includes(typeof content)) {
-    refuseValue(what, content, 'a string, bytes or a JSON value')
+    rejectValue(what, content, 'a string, bytes or a JSON value')
   }
 }
 
@@ -155,10 +155,10 @@ export function checkWait(options: unknown): void {
   checkFields('wait options', options, ['timeoutMs', 'signal'])
   const { timeoutMs, signal } = options as WaitOptions
   if (timeoutMs !== undefined && !(typeof timeoutMs === 'number' && timeoutMs >= 0)) {
-    refuseValue('timeoutMs', timeoutMs, 'a number of milliseconds')
+    rejectValue('timeoutMs', timeoutMs, 'a number of milliseconds')
   }
   if (signal !== undefined && typeof signal?.addEventListener !== 'function') {
-    refuseValue('signal', signal, 'an AbortSignal')
+    rejectValue('signal', signal, 'an AbortSignal')
   }
 }
 

@@ -8,7 +8,7 @@ import { createKafkaOn, type StartKafkaOptions } from './start-kafka.ts'
 import type { Started } from './started.ts'
 
 /** Limits memory use. Each cluster needs some megabytes. */
-const MOST_CLUSTERS = 100
+const MAX_CLUSTERS = 100
 
 export interface Cluster {
   readonly kafka: TestKafka
@@ -20,13 +20,13 @@ export interface Cluster {
 
 export class Clusters {
   readonly first: TestKafka
-  readonly #usual: StartKafkaOptions
+  readonly #defaults: StartKafkaOptions
   readonly #others = new Map<string, Promise<Cluster>>()
 
   /** `defaults` has the default options for additional clusters. */
-  constructor(first: TestKafka, usual: StartKafkaOptions = {}) {
+  constructor(first: TestKafka, defaults: StartKafkaOptions = {}) {
     this.first = first
-    this.#usual = usual
+    this.#defaults = defaults
   }
 
   /**
@@ -40,15 +40,15 @@ export class Clusters {
       const allowed = '1 to 100 letters, digits, dots, hyphens and underscores'
       throw usageFailure(`Invalid cluster name ${JSON.stringify(name)}: expected ${allowed}.`)
     }
-    if (this.#others.size >= MOST_CLUSTERS) {
+    if (this.#others.size >= MAX_CLUSTERS) {
       throw usageFailure(
-        `The limit of ${MOST_CLUSTERS} clusters is reached. Stop one with DELETE /clusters/NAME.`,
+        `The limit of ${MAX_CLUSTERS} clusters is reached. Stop one with DELETE /clusters/NAME.`,
       )
     }
-    const usual = this.#usual
-    const topics = { ...usual.topics, ...options.topics }
-    const config = { ...usual.config, ...options.config }
-    const starting = started({ ...usual, ...options, topics, config })
+    const defaults = this.#defaults
+    const topics = { ...defaults.topics, ...options.topics }
+    const config = { ...defaults.config, ...options.config }
+    const starting = started({ ...defaults, ...options, topics, config })
     this.#others.set(name, starting)
     starting.catch(() => this.#others.delete(name))
     return starting

@@ -22,8 +22,8 @@ export interface ControlPort {
   stop(): Promise<void>
 }
 
-const MOST_BODY_BYTES = 64 * 1024 * 1024
-const WANTS_TOKEN =
+const MAX_BODY_BYTES = 64 * 1024 * 1024
+const TOKEN_REQUIRED =
   'The control port requires a password. Send the header "Authorization: Bearer TOKEN". The ' +
   'broker prints the token at startup, or you can set it with SAMSA_TOKEN.'
 
@@ -52,7 +52,7 @@ export async function openControlPort(
   const server = httpServer({ clock: systemClock(), keepsIdle: true }, (request, response) => {
     if (token === undefined || hasToken(request, token)) {
       void serve(target, request, response, version)
-    } else fail(response, 401, WANTS_TOKEN, BASIC_CHALLENGE)
+    } else fail(response, 401, TOKEN_REQUIRED, BASIC_CHALLENGE)
   })
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
@@ -80,11 +80,11 @@ async function serve(
 ): Promise<void> {
   const signal = goneSignal(request, response)
   try {
-    const stranger = crossOriginError(request)
-    if (stranger !== undefined) return fail(response, 403, stranger)
+    const rejection = crossOriginError(request)
+    if (rejection !== undefined) return fail(response, 403, rejection)
     const url = new URL(request.url ?? '/', 'http://localhost')
     if (request.method === 'GET' && url.pathname === '/openapi.json') {
-      return answer(response, openApi(routes, version))
+      return respond(response, openApi(routes, version))
     }
     const { cluster, pathname } = clusterIn(url.pathname)
     const found = routeTo(request.method ?? '', pathname)
@@ -103,14 +103,14 @@ async function serve(
     const kafka =
       cluster === undefined ? kafkaFor(known, request) : (await clusters.named(cluster)).kafka
     const result = await found.route.run(await kafka, asked)
-    if (result instanceof Lines) await answerLines(response, result)
-    else answer(response, result)
+    if (result instanceof Lines) await respondWithLines(response, result)
+    else respond(response, result)
   } catch (error) {
     if (response.destroyed) return
     const isCancelled = signal.aborted && error === signal.reason
     if (response.headersSent) response.destroy()
     else if (isCancelled) fail(response, 400, HALF_CLOSED)
-    else fail(response, statusOf(error), sentenceOf(error))
+    else fail(response, statusOf(error), errorMessageOf(error))
   }
 }
 
@@ -176,7 +176,7 @@ function matched(
 }
 
 async function bodyOf(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
-  const body = await readBody(request, response, MOST_BODY_BYTES)
+  const body = await readBody(request, response, MAX_BODY_BYTES)
   if (body === undefined) throw new BadRequest(413, 'The request body exceeds the limit of 64 MB.')
   if (body.length === 0) return undefined
   if (!mayBeJson(request)) {
@@ -192,8 +192,8 @@ async function bodyOf(request: IncomingMessage, response: ServerResponse): Promi
 class BadRequest extends Error {
   readonly status: number
 
-  constructor(status: number, sentence: string) {
-    super(sentence)
+  constructor(status: number, message: string) {
+    super(message)
     this.status = status
   }
 }
@@ -205,14 +205,14 @@ function statusOf(error: unknown): number {
   return error instanceof StartFailure || isError(error, URIError) ? 400 : 500
 }
 
-function sentenceOf(error: unknown): string {
+function errorMessageOf(error: unknown): string {
   const isOurs = error instanceof ClientError || statusOf(error) !== 500
   return isError(error) && isOurs ? error.message : `The request failed: ${String(error)}`
 }
 
 const HEADERS = { 'x-content-type-options': 'nosniff', 'cache-control': 'no-store' }
 
-function answer(response: ServerResponse, result: unknown): void {
+function respond(response: ServerResponse, result: unknown): void {
   if (result === undefined) {
     response.writeHead(204, HEADERS).end()
     return
@@ -221,7 +221,7 @@ function answer(response: ServerResponse, result: unknown): void {
   response.end(`${JSON.stringify(result, plain)}\n`)
 }
 
-async function answerLines(response: ServerResponse, { values }: Lines): Promise<void> {
+async function respondWithLines(response: ServerResponse, { values }: Lines): Promise<void> {
   response.writeHead(200, { ...HEADERS, 'content-type': 'application/x-ndjson' })
   response.flushHeaders()
   for await (const value of values) {

@@ -2,7 +2,7 @@
 // and the OpenAPI document are derived from this table.
 import { isUtf8 } from 'node:buffer'
 import { usageFailure } from '../config/start-failure.ts'
-import { refuseName } from './arguments.ts'
+import { rejectName } from './arguments.ts'
 import type { Clusters } from './clusters.ts'
 import type { Duration } from './duration.ts'
 import type { FaultRule } from './faults.ts'
@@ -198,12 +198,12 @@ export const routes: readonly Route[] = [
     answer: record,
     run: async (kafka, { path, body, signal }) => {
       const wanted = fields(body, ['key', 'value', 'json', 'headers', 'count', 'timeoutMs'])
-      const most = (wanted['count'] as number | undefined) ?? 1
+      const minMatches = (wanted['count'] as number | undefined) ?? 1
       let found = 0
       const options = { signal, ...timeoutIn(wanted['timeoutMs']) }
       const matches = (one: KafkaRecord, all: readonly KafkaRecord[]): boolean => {
         if (all.length === 1) found = 0
-        return fits(one, wanted) && ++found >= most
+        return matchesRecord(one, wanted) && ++found >= minMatches
       }
       return recordOut(await kafka.waitFor(path['topic']!, matches, options))
     },
@@ -431,14 +431,14 @@ function recordFrom(given: unknown): RecordToSend {
   return { ...rest, key: content(key, keyBase64), value: content(value, valueBase64) }
 }
 
-function fits(one: KafkaRecord, wanted: Readonly<Record<string, unknown>>): boolean {
+function matchesRecord(one: KafkaRecord, wanted: Readonly<Record<string, unknown>>): boolean {
   const { key, value, json, headers } = wanted
   if (key !== undefined && one.key !== key) return false
   if (value !== undefined && one.value !== value) return false
-  if (headers !== undefined && !holds(one.headers, headers)) return false
+  if (headers !== undefined && !containsFields(one.headers, headers)) return false
   if (json === undefined) return true
   try {
-    return holds(one.json(), json)
+    return containsFields(one.json(), json)
   } catch {
     // A value that is not JSON does not match.
     return false
@@ -446,12 +446,12 @@ function fits(one: KafkaRecord, wanted: Readonly<Record<string, unknown>>): bool
 }
 
 /** Returns whether `whole` contains every field of `part`, with equal values. */
-function holds(whole: unknown, part: unknown): boolean {
+function containsFields(whole: unknown, part: unknown): boolean {
   if (typeof part !== 'object' || part === null) return whole === part
   if (typeof whole !== 'object' || whole === null) return false
   if (Array.isArray(part) && (!Array.isArray(whole) || whole.length !== part.length)) return false
   const inside = whole as Readonly<Record<string, unknown>>
-  return Object.entries(part).every(([name, value]) => holds(inside[name], value))
+  return Object.entries(part).every(([name, value]) => containsFields(inside[name], value))
 }
 
 function fields(body: unknown, names?: readonly string[]): Readonly<Record<string, unknown>> {
@@ -460,7 +460,7 @@ function fields(body: unknown, names?: readonly string[]): Readonly<Record<strin
     throw usageFailure(`Invalid request body: expected a JSON object, got ${JSON.stringify(body)}.`)
   }
   const wrong = Object.keys(body).find((name) => names?.includes(name) === false)
-  if (wrong !== undefined) refuseName(`Unknown field ${wrong} in the request body`, wrong, names!)
+  if (wrong !== undefined) rejectName(`Unknown field ${wrong} in the request body`, wrong, names!)
   return body as Readonly<Record<string, unknown>>
 }
 

@@ -3,10 +3,10 @@
 import { usageFailure } from '../config/start-failure.ts'
 import { type ErrorName, errors } from '../../protocol/errors.ts'
 import type { ArrivedRequest, Intervention } from '../broker/handlers/interceptor.ts'
-import { checkApi, checkFields, checkText, checkWhole, refuseName } from './arguments.ts'
+import { checkApi, checkFields, checkText, checkInteger, rejectName } from './arguments.ts'
 import { type Duration, milliseconds } from './duration.ts'
-import { concerns, namesTopics, refusePart, topicNamingApis } from './places.ts'
-import { canRefuse, wholeRefusal } from './refusal.ts'
+import { concerns, namesTopics, rejectPartitions, topicNamingApis } from './topic-fields.ts'
+import { canReportError, errorResponse } from './error-response.ts'
 import type { ApiName } from './request-log.ts'
 
 /**
@@ -87,7 +87,7 @@ export class Faults {
     for (const active of this.#active.values()) {
       const { fault } = active
       const { nth, times = Infinity, then } = fault.rule
-      if (!fits(fault.rule, arrived)) continue
+      if (!matches(fault.rule, arrived)) continue
       active.seen++
       if ((nth !== undefined && active.seen !== nth) || fault.fired >= times) continue
       fault.fired++
@@ -97,7 +97,7 @@ export class Faults {
   }
 }
 
-function fits(rule: FaultRule, arrived: ArrivedRequest): boolean {
+function matches(rule: FaultRule, arrived: ArrivedRequest): boolean {
   const { api, topic, partition, group, clientId } = rule
   if (api !== arrived.api.name) return false
   if (clientId !== undefined && clientId !== arrived.clientId) return false
@@ -139,8 +139,8 @@ function interventionOf(
   // does.
   if ((arrived.request as { readonly acks?: number }).acks === 0) return { refuse: 'disconnect' }
   const errorCode = errors[effect.error]
-  const reply = refusePart(arrived, rule, errorCode)
-  return reply === undefined ? { refuse: { reply: wholeRefusal(arrived, errorCode) } } : { reply }
+  const reply = rejectPartitions(arrived, rule, errorCode)
+  return reply === undefined ? { refuse: { reply: errorResponse(arrived, errorCode) } } : { reply }
 }
 
 /** Validates a rule, because plain JavaScript and HTTP callers have no type checker. */
@@ -151,7 +151,7 @@ function check(rule: FaultRule): void {
   for (const [name, text] of Object.entries({ topic, group, clientId })) {
     if (text !== undefined) checkText(name, text)
   }
-  if (partition !== undefined) checkWhole('partition', partition)
+  if (partition !== undefined) checkInteger('partition', partition)
   if ((topic ?? partition) !== undefined && !namesTopics(api)) {
     const able = topicNamingApis().join(', ')
     throw usageFailure(
@@ -166,7 +166,7 @@ function check(rule: FaultRule): void {
     )
   }
   checkEffect(then)
-  if (typeof then === 'object' && 'error' in then && !namesTopics(api) && !canRefuse(api)) {
+  if (typeof then === 'object' && 'error' in then && !namesTopics(api) && !canReportError(api)) {
     throw usageFailure(
       `A fault rule cannot make ${api} return an error, because its response has no ` +
         "top-level error code. Use 'hang' or 'disconnect' instead.",
@@ -180,7 +180,7 @@ function checkEffect(then: FaultEffect): void {
   const [[name, value] = [], more] = Object.entries(effect)
   if (more === undefined && name === 'error') {
     if (Object.hasOwn(errors, String(value)) && value !== 'NONE') return
-    refuseName(`Unknown Kafka error ${String(value)}`, String(value), Object.keys(errors))
+    rejectName(`Unknown Kafka error ${String(value)}`, String(value), Object.keys(errors))
   }
   if (more === undefined && (name === 'delay' || name === 'throttle')) {
     milliseconds(value as Duration, name)

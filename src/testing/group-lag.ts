@@ -10,7 +10,7 @@ import { committedOffsets } from '../client/group-offsets.ts'
 import { sharePlaces } from '../client/share-offsets.ts'
 import { countReadable, type UnreadRange } from '../addons/console/readable-records.ts'
 import type { GroupMembers } from './group-members.ts'
-import { readerKey, type Readers } from './readers.ts'
+import { readerKey, type ConsumerPositions } from './consumer-positions.ts'
 import { KafkaRecord } from './record.ts'
 import type { ShareReaders } from './share-readers.ts'
 
@@ -44,7 +44,7 @@ export interface GroupProgress {
 /** The state of groups that the fixture has observed in clients' requests. */
 export interface SeenGroups {
   readonly members: GroupMembers
-  readonly readers: Readers
+  readonly readers: ConsumerPositions
   readonly shares: ShareReaders
 }
 
@@ -71,7 +71,7 @@ export async function progressOf(
   const { client, seen } = source
   const [classic] = await describeGroups(client, 'classic', [group], 'any')
   const found = classic!.errorCode === errors.NONE ? classic : await describeGroup(client, group)
-  if (found === undefined || SHARING_OUT.has(found.state)) return undefined
+  if (found === undefined || REBALANCING_STATES.has(found.state)) return undefined
   if (found.type === 'share') return progressOfShareGroup(source, found, precision)
   const committed = await committedOffsets(client, group)
   if (found.state === 'Dead' && committed.size === 0) return undefined
@@ -103,7 +103,7 @@ export async function progressOf(
 }
 
 /** The group states during a rebalance. */
-const SHARING_OUT: ReadonlySet<string> = new Set([
+const REBALANCING_STATES: ReadonlySet<string> = new Set([
   'PreparingRebalance',
   'CompletingRebalance',
   'Assigning',
@@ -168,7 +168,7 @@ function offsetLags(
   topic: string,
   bounds: Bounds,
   offsets: ReadonlyMap<number, number> | undefined,
-  fetchesOf: (partition: number) => ReturnType<Readers['fetchesOf']>,
+  fetchesOf: (partition: number) => ReturnType<ConsumerPositions['fetchesOf']>,
 ): PartitionLag[] {
   return Array.from(bounds.ends, ([partition, end]) => {
     const offset = offsets?.get(partition) ?? -1
@@ -241,11 +241,11 @@ async function progressOfShareGroup(
     ids.set(topic, topicId)
     const byOffsets = Array.from(ends, ([partition, end]) => {
       // The start offset is stored only after the first record is acknowledged.
-      const place = written?.get(topic)?.get(partition)
-      const here = seen.placeOf({ groupId, topic, topicId, partition })
-      const start = place?.start ?? here?.start ?? 0
-      const hasBegun = place !== undefined || here?.hasBegun === true
-      const lag = place?.lag ?? Math.max(0, end - start)
+      const position = written?.get(topic)?.get(partition)
+      const here = seen.positionOf({ groupId, topic, topicId, partition })
+      const start = position?.start ?? here?.start ?? 0
+      const hasBegun = position !== undefined || here?.hasBegun === true
+      const lag = position?.lag ?? Math.max(0, end - start)
       // The stored start offset trails the leader's. The leader's is outdated if it is beyond all
       // completed offsets, because an administrator has moved the group back.
       const led = seen.lastStartOf({ groupId, topic, topicId, partition }) ?? start

@@ -15,7 +15,7 @@ import { MalformedFrame, Reader } from '../../protocol/wire/reader.ts'
 import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
 import type { DescribedMember } from '../client/describe-groups.ts'
 import type { Connection } from '../net/connection.ts'
-import { readerKey, type Readers } from './readers.ts'
+import { readerKey, type ConsumerPositions } from './consumer-positions.ts'
 
 const readSubscription = reader(ConsumerProtocolSubscription, 0)
 
@@ -23,7 +23,7 @@ interface Member {
   readonly group: string
   /** The connection of the member's most recent request. */
   connection: Connection
-  /** The value of `Readers.moment` when the member received its assignment. */
+  /** The value of `ConsumerPositions.moment` when the member received its assignment. */
   readonly since: number
   /**
    * The assigned partitions. null for a member of a streams group, which is assigned tasks instead.
@@ -75,12 +75,12 @@ interface ConsumerHeartbeatReply {
 }
 
 export class GroupMembers {
-  readonly #readers: Readers
+  readonly #readers: ConsumerPositions
   readonly #members = new Map<string, Member>()
   /** For each group, the topics that the members of its last generation subscribed to. */
   readonly #subscribed = new Map<string, ReadonlySet<string>>()
 
-  constructor(readers: Readers) {
+  constructor(readers: ConsumerPositions) {
     this.#readers = readers
   }
 
@@ -126,12 +126,13 @@ export class GroupMembers {
    * Observes a request before it is handled. Returns a callback for its response, if that is
    * needed.
    */
-  look(arrived: ArrivedRequest): ((reply: unknown) => void) | null {
+  observe(arrived: ArrivedRequest): ((reply: unknown) => void) | null {
     const { api, request, connection, clientId } = arrived
     const { groupId, memberId, members } = request as GroupRequest
     if (groupId === undefined || memberId === undefined) return null
-    if (api.name === 'ConsumerGroupHeartbeat') return this.#beat(arrived, groupId, memberId)
-    if (api.name === 'StreamsGroupHeartbeat') return this.#beatOfStreams(arrived)
+    if (api.name === 'ConsumerGroupHeartbeat')
+      return this.#consumerHeartbeat(arrived, groupId, memberId)
+    if (api.name === 'StreamsGroupHeartbeat') return this.#streamsHeartbeat(arrived)
     if (api.name === 'LeaveGroup') {
       for (const one of [{ memberId }, ...(members ?? [])]) this.#members.delete(one.memberId)
       return null
@@ -152,7 +153,7 @@ export class GroupMembers {
     }
   }
 
-  #beat(
+  #consumerHeartbeat(
     { request, connection, clientId, topicName }: ArrivedRequest,
     group: string,
     asked: string,
@@ -195,7 +196,7 @@ export class GroupMembers {
     }
   }
 
-  #beatOfStreams({ request, connection }: ArrivedRequest): (reply: unknown) => void {
+  #streamsHeartbeat({ request, connection }: ArrivedRequest): (reply: unknown) => void {
     const { groupId, memberId, memberEpoch, topology } = request as RequestOf<
       typeof StreamsGroupHeartbeat
     >

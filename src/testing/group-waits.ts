@@ -67,7 +67,7 @@ export async function untilUpToDate(
       'partitions.'
     )
   }
-  const places = behind.map(({ topic, partition, committed, end, lag }) => {
+  const fields = behind.map(({ topic, partition, committed, end, lag }) => {
     const done = isSharing ? `${lag} unacknowledged` : `committed ${committed ?? 'nothing'}`
     return `${topic}-${partition} (${done}, end ${end})`
   })
@@ -80,7 +80,7 @@ export async function untilUpToDate(
     ({ committed, isFetched }) => committed === null && isFetched,
   )
   return [
-    `The group ${group.name} still has lag in ${places.join(', ')}.`,
+    `The group ${group.name} still has lag in ${fields.join(', ')}.`,
     `The first record that it has not ${isSharing ? 'acknowledged' : 'committed'}:`,
     ...(await Promise.all(next)),
     ...(group.isSurvivor && hasSkippedCommit ? [SKIPPED_COMMIT_HINT] : []),

@@ -1,7 +1,7 @@
 // Connects the fixture to the hooks of any test runner. The broker starts before the first test of
 // a file or describe block, is reset before each test, and stops after the last one. Files that run
 // in parallel have separate brokers.
-import { checkFields, refuseValue } from './arguments.ts'
+import { checkFields, rejectValue } from './arguments.ts'
 import type { TestKafka } from './kafka.ts'
 import { createKafka, OPTION_NAMES, type StartKafkaOptions } from './start-kafka.ts'
 
@@ -27,11 +27,11 @@ export function kafkaInHooks(hooks: Hooks, options: UseKafkaOptions = {}): TestK
   for (const name of ['first', 'each', 'last'] as const) {
     const hook = hooks[name]
     if (typeof hook !== 'function')
-      refuseValue(`hook ${name}`, hook, 'a hook function of your test runner')
+      rejectValue(`hook ${name}`, hook, 'a hook function of your test runner')
   }
   checkFields('useKafka options', options, [...OPTION_NAMES, 'reset'])
   const { reset = true, ...rest } = options
-  if (typeof reset !== 'boolean') refuseValue('reset option', reset, 'true or false')
+  if (typeof reset !== 'boolean') rejectValue('reset option', reset, 'true or false')
   const kafka = createKafka(rest)
   hooks.first(() => kafka.start())
   if (reset) hooks.each(() => kafka.reset())

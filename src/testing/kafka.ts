@@ -20,8 +20,8 @@ import {
   checkTopic,
   checkTopicName,
   checkWait,
-  checkWhole,
-  refuseValue,
+  checkInteger,
+  rejectValue,
 } from './arguments.ts'
 import type { Faults } from './faults.ts'
 import { nextRecord, progressOf } from './group-lag.ts'
@@ -34,7 +34,7 @@ import type { SingleBroker } from './single-broker.ts'
 import { runningBrokers, type Started, stopBrokers } from './started.ts'
 import { TestClock } from './test-clock.ts'
 import { activityReport, recordsReport } from './timeout-report.ts'
-import { Patience, type WaitOptions, WaitTimeout } from './waits.ts'
+import { WaitDeadline, type WaitOptions, WaitTimeout } from './waits.ts'
 
 /** A topic's partition count, or an object with its partition count and Kafka configuration. */
 export type TopicDeclaration =
@@ -60,7 +60,7 @@ export class TestKafka {
   #started: Started | undefined
   #client: Client | undefined
   /** The round-robin counter for records without a key. It starts at partition 0. */
-  #turn = 0
+  #nextPartition = 0
   /** The groups that had members during the last reset. */
   #survivors: ReadonlySet<string> = new Set()
 
@@ -81,7 +81,7 @@ export class TestKafka {
       this.#client = this.#connect()
       await this.#started.access?.addUsers(this.#client)
       await this.#createTopics(this.#topics)
-      await this.#started.nodes?.agree()
+      await this.#started.nodes?.syncMetadata()
     })
   }
 
@@ -124,13 +124,13 @@ export class TestKafka {
 
   /** Stops a broker. In a cluster, other brokers take over its partitions. */
   async stopBroker(id: number): Promise<void> {
-    checkWhole('broker ID', id, 1)
+    checkInteger('broker ID', id, 1)
     await this.#call(`stopBroker(${id})`, () => this.#brokers().stop(id))
   }
 
   /** Stops a broker if it is running, and starts it again with its existing data. */
   async restartBroker(id: number): Promise<void> {
-    checkWhole('broker ID', id, 1)
+    checkInteger('broker ID', id, 1)
     await this.#call(`restartBroker(${id})`, async () => {
       await this.#brokers().restart(id)
       if (this.#running().single !== undefined) await this.#reconnect()
@@ -143,8 +143,8 @@ export class TestKafka {
    */
   async moveLeader(topic: string, partition: number, to: number): Promise<void> {
     checkTopicName(topic)
-    checkWhole('partition', partition)
-    checkWhole('broker ID', to)
+    checkInteger('partition', partition)
+    checkInteger('broker ID', to)
     await this.#request(`moveLeader('${topic}', ...)`, () =>
       moveLeader(this.#ownClient(), { topic, partition, to }),
     )
@@ -184,11 +184,11 @@ export class TestKafka {
       if (this.#running().nodes !== undefined) client.forget(topic)
       const { partitions } = await client.topic(topic, true)
       const now = this.#running().instruments.clock.now()
-      const nextTurn = (): number => this.#turn++ % partitions.length
+      const nextPartition = (): number => this.#nextPartition++ % partitions.length
       await produce(
         client,
         topic,
-        checked.map((record) => outgoing(record, now, nextTurn)),
+        checked.map((record) => outgoing(record, now, nextPartition)),
       )
     })
   }
@@ -224,7 +224,7 @@ export class TestKafka {
   ): Promise<KafkaRecord> {
     checkTopicName(topic)
     if (typeof matches !== 'function') {
-      refuseValue(
+      rejectValue(
         'second argument of waitFor',
         matches,
         'a predicate function (options are the third argument)',
@@ -239,27 +239,27 @@ export class TestKafka {
     // Use a separate connection, because a waiting Fetch would block later requests on the shared
     // one.
     const client = this.#connect()
-    const patience = new Patience(options)
-    patience.whenOver(() => void client.close())
+    const deadline = new WaitDeadline(options)
+    deadline.onExpired(() => void client.close())
     try {
-      while (!patience.isOver) {
+      while (!deadline.isOver) {
         const hadOutage = this.#started?.single?.watchOutage()
         const found = await this.#follow(client, topic, matches).catch((error: unknown) => {
           // If a broker was stopped, read the topic again from its new leaders.
           const mayReturn = this.#started?.nodes !== undefined || this.#isOutage(hadOutage)
           client.forget(topic)
-          if (patience.isOver || isMissingTopic(error)) return undefined
+          if (deadline.isOver || isMissingTopic(error)) return undefined
           if (mayReturn && isDisconnect(error)) return undefined
           throw error
         })
         if (found !== undefined) return found
-        if (!patience.isOver) await client.sleep(10)
+        if (!deadline.isOver) await client.sleep(10)
       }
     } finally {
-      patience.end()
+      deadline.end()
       await client.close()
     }
-    const noMatch = `No record in topic ${topic} matched within ${patience.timeoutMs} ms.`
+    const noMatch = `No record in topic ${topic} matched within ${deadline.timeoutMs} ms.`
     if (this.#running().single?.isStopped === true) throw this.#timeout(noMatch)
     // On a busy machine the wait can time out before its first read, so check once more.
     const all = await this.#records(topic).catch((error: unknown) => {
@@ -289,7 +289,7 @@ export class TestKafka {
    * Waits while the group is rebalancing. Rejects with WaitTimeout if the group does not exist.
    */
   async lag(group: string, options: WaitOptions = {}): Promise<number> {
-    const lag = await this.#askGroup(`lag('${group}')`, lagOf, group, options)
+    const lag = await this.#queryGroup(`lag('${group}')`, lagOf, group, options)
     if (typeof lag === 'string') throw this.#timeout(lag)
     return lag
   }
@@ -299,7 +299,7 @@ export class TestKafka {
    * miss no record, even with `auto.offset.reset=latest`. Rejects with WaitTimeout.
    */
   async waitForGroup(group: string, options: WaitOptions = {}): Promise<void> {
-    const missing = await this.#askGroup(`waitForGroup('${group}')`, untilReading, group, options)
+    const missing = await this.#queryGroup(`waitForGroup('${group}')`, untilReading, group, options)
     if (missing !== undefined) throw this.#timeout(missing)
   }
 
@@ -308,11 +308,16 @@ export class TestKafka {
    * On timeout, rejects with a WaitTimeout that lists the partitions with lag.
    */
   async waitForNoLag(group: string, options: WaitOptions = {}): Promise<void> {
-    const missing = await this.#askGroup(`waitForNoLag('${group}')`, untilUpToDate, group, options)
+    const missing = await this.#queryGroup(
+      `waitForNoLag('${group}')`,
+      untilUpToDate,
+      group,
+      options,
+    )
     if (missing !== undefined) throw this.#timeout(missing)
   }
 
-  async #askGroup<Answer>(
+  async #queryGroup<Answer>(
     call: string,
     ask: (group: AwaitedGroup, options: WaitOptions) => Promise<Answer>,
     name: string,
@@ -376,7 +381,7 @@ export class TestKafka {
       this.#deleteTopics(existing.filter((name) => !left.has(name))),
       this.#deleteGroups(empty.map(({ groupId }) => groupId)),
     ])
-    traffic.outdate()
+    traffic.markOutdated()
     if (nodes === undefined) await runningBrokers(this.#running())[0]!.logs.clear()
     const missing = Object.entries(this.#topics).filter(([name]) => !left.has(name))
     await this.#createTopics(Object.fromEntries(missing))
@@ -384,7 +389,7 @@ export class TestKafka {
     traffic.hasChangedTopics = false
     traffic.requests.clear()
     instruments.lines.clear()
-    this.#turn = 0
+    this.#nextPartition = 0
   }
 
   /** Stops the broker. Does nothing if it is not running. */
@@ -411,19 +416,19 @@ export class TestKafka {
    */
   async #call<Result>(call: string, run: () => Promise<Result>): Promise<Result> {
     const started = this.#running()
-    const place = new Error(call)
+    const callSite = new Error(call)
     try {
       return await keepProcessAlive(async () => {
         // Synchronize the brokers' metadata before and after, so that the call and the clients see
         // each other's changes.
-        if (started.nodes !== undefined) await started.nodes.agree()
+        if (started.nodes !== undefined) await started.nodes.syncMetadata()
         const result = await run()
-        await started.nodes?.agree()
+        await started.nodes?.syncMetadata()
         return result
       })
     } catch (error) {
       if (this.#started === started) throw error
-      throw unfinished(call, place, error)
+      throw notAwaitedError(call, callSite, error)
     }
   }
 
@@ -522,11 +527,11 @@ export class TestKafka {
     }
   }
 
-  #timeout(sentence: string): WaitTimeout {
+  #timeout(message: string): WaitTimeout {
     const { instruments, single } = this.#running()
     const outage = single?.isStopped === true ? `Broker ${single.id} is stopped. ` : ''
     const activity = activityReport(instruments.traffic.requests.all(), instruments.lines)
-    return new WaitTimeout(`${outage}${sentence}\n${activity}`)
+    return new WaitTimeout(`${outage}${message}\n${activity}`)
   }
 }
 
@@ -540,10 +545,10 @@ function isMissingTopic(error: unknown): boolean {
 }
 
 /** Creates the error for a call that was not awaited, with the stack trace of that call. */
-function unfinished(call: string, place: Error, cause: unknown): Error {
-  const sentence = `${call} was still running when the Kafka fixture stopped. Is an \`await\` missing?`
-  const error = new Error(sentence, { cause })
-  const lines = (place.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line))
-  error.stack = [`Error: ${sentence}`, ...lines].join('\n')
+function notAwaitedError(call: string, callSite: Error, cause: unknown): Error {
+  const message = `${call} was still running when the Kafka fixture stopped. Is an \`await\` missing?`
+  const error = new Error(message, { cause })
+  const lines = (callSite.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line))
+  error.stack = [`Error: ${message}`, ...lines].join('\n')
   return error
 }

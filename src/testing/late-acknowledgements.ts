@@ -20,7 +20,7 @@ export class LateAcknowledgements {
    */
   #outdated = new Map<string, Set<string>>()
 
-  outdate(): void {
+  markOutdated(): void {
     for (const [memberId, keys] of this.#given) {
       for (const key of keys) add(this.#outdated, memberId, key)
     }
@@ -28,7 +28,7 @@ export class LateAcknowledgements {
   }
 
   /** Observes a request before it is handled. Returns a function that rewrites its response. */
-  look({ api, request }: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
+  observe({ api, request }: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
     if (api !== ShareFetch && api !== ShareAcknowledge) return undefined
     const { memberId } = request as { readonly memberId: string | null }
     const member = memberId ?? ''

@@ -6,11 +6,11 @@ import type { RunningBroker } from '../broker/assembly/running.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'
 import type { Logger } from '../../base/logger.ts'
 import { type Access, CLIENTS } from './access.ts'
-import type { Instruments } from './instruments.ts'
+import type { TestEnvironment } from './environment.ts'
 import { until } from './waits.ts'
 
-const MOST_NODES = 7
-const AGREEMENT_MS = 1000
+const MAX_NODES = 7
+const METADATA_SYNC_TIMEOUT_MS = 1000
 
 interface Node {
   readonly files: FileSystem
@@ -23,7 +23,7 @@ interface Node {
 
 export interface NodesOptions {
   readonly count: number
-  readonly instruments: Instruments
+  readonly instruments: TestEnvironment
   /** The TLS and SASL settings, or undefined for a plaintext listener. */
   readonly access: Access | undefined
   readonly log: Logger
@@ -42,9 +42,9 @@ export class Nodes {
 
   static async start(options: NodesOptions): Promise<Nodes> {
     const { count } = options
-    if (!Number.isInteger(count) || count < 1 || count > MOST_NODES) {
+    if (!Number.isInteger(count) || count < 1 || count > MAX_NODES) {
       throw usageFailure(
-        `Invalid brokers option: expected an integer from 1 to ${MOST_NODES}, got ${count}.`,
+        `Invalid brokers option: expected an integer from 1 to ${MAX_NODES}, got ${count}.`,
       )
     }
     const nodes = new Nodes(options)
@@ -92,14 +92,16 @@ export class Nodes {
    * Waits until every running broker has the newest metadata, so that clients get the same response
    * from each. Gives up after a second, because that may never happen without a quorum.
    */
-  async agree(): Promise<void> {
+  async syncMetadata(): Promise<void> {
     const offsets = (): number[] =>
       [...this.#nodes.values()]
         .filter(({ broker }) => broker !== undefined)
         .map((node) => node.metadataOffset())
     const newest = Math.max(...offsets())
     const haveAll = (): boolean => offsets().every((offset) => offset >= newest)
-    await until(() => Promise.resolve(haveAll() || undefined), { timeoutMs: AGREEMENT_MS })
+    await until(() => Promise.resolve(haveAll() || undefined), {
+      timeoutMs: METADATA_SYNC_TIMEOUT_MS,
+    })
   }
 
   async stopAll(): Promise<void> {
@@ -140,7 +142,7 @@ export class Nodes {
     }
     const protocols = `${CLIENTS}:${access.protocol},BROKERS:PLAINTEXT,CONTROLLER:PLAINTEXT`
     return [
-      `listeners=${CLIENTS}://localhost:${port},BROKERS://127.0.0.1:${MOST_NODES + id},${controller}`,
+      `listeners=${CLIENTS}://localhost:${port},BROKERS://127.0.0.1:${MAX_NODES + id},${controller}`,
       `listener.security.protocol.map=${protocols}`,
       'inter.broker.listener.name=BROKERS',
       ...access.settings(),

@@ -80,11 +80,11 @@ export interface RecordToSend {
 export function outgoing(
   record: RecordToSend,
   now: number,
-  nextTurn: () => number,
+  nextPartition: () => number,
 ): OutgoingRecord {
   const { value, headers = {}, timestamp = now } = record
   const key = bytesOf(record.key)
-  const turn = key === null ? nextTurn() : undefined
+  const turn = key === null ? nextPartition() : undefined
   const partition = record.partition ?? turn
   return {
     key,

@@ -54,16 +54,17 @@ export class RemoteKafka {
   readonly bootstrapServers: string
   /** Reads and advances the broker's clock. */
   readonly clock = {
-    now: async (): Promise<number> => (await this.#one<{ now: number }>('GET', '/status')).now,
+    now: async (): Promise<number> =>
+      (await this.#requestJson<{ now: number }>('GET', '/status')).now,
     advance: async (by: Duration, options: { readonly sessions?: boolean } = {}): Promise<void> => {
-      await this.#ask('POST', '/clock', { advance: by, ...options })
+      await this.#request('POST', '/clock', { advance: by, ...options })
     },
   }
   /** The fault injection rules, which make selected requests fail. */
   readonly faults = {
-    add: (rule: FaultRule): Promise<RemoteFault> => this.#one('POST', '/faults', rule),
-    list: (): Promise<readonly RemoteFault[]> => this.#one('GET', '/faults'),
-    clear: async (): Promise<void> => void (await this.#ask('DELETE', '/faults')),
+    add: (rule: FaultRule): Promise<RemoteFault> => this.#requestJson('POST', '/faults', rule),
+    list: (): Promise<readonly RemoteFault[]> => this.#requestJson('GET', '/faults'),
+    clear: async (): Promise<void> => void (await this.#request('DELETE', '/faults')),
   }
   readonly #url: string
   readonly #headers: Readonly<Record<string, string>>
@@ -80,25 +81,25 @@ export class RemoteKafka {
   /** Returns connection settings for client libraries. */
   clientSettings(login: LoginChoice = {}): Promise<ClientSettings> {
     const query = new URLSearchParams({ ...login })
-    return this.#one('GET', `/client-settings?${query.toString()}`)
+    return this.#requestJson('GET', `/client-settings?${query.toString()}`)
   }
 
   /**
    * Empties the declared topics, and removes other topics, offsets, empty groups and fault rules.
    */
   async reset(): Promise<void> {
-    await this.#ask('POST', '/reset')
+    await this.#request('POST', '/reset')
   }
 
   async createTopic(name: string, topic: TopicDeclaration = 1): Promise<void> {
     const declared = typeof topic === 'number' ? { partitions: topic } : topic
-    await this.#ask('POST', '/topics', { name, ...declared })
+    await this.#request('POST', '/topics', { name, ...declared })
   }
 
   /** Produces records. Strings and bytes are sent unchanged, and other values as JSON. */
   async produce(topic: string, ...records: readonly (string | RecordToSend)[]): Promise<void> {
     const given = records.map((one) => (typeof one === 'string' ? { value: one } : inJson(one)))
-    await this.#ask('POST', `${pathOf(topic)}/records`, given)
+    await this.#request('POST', `${pathOf(topic)}/records`, given)
   }
 
   /** Returns all records of the topic, sorted by partition and offset. */
@@ -124,7 +125,7 @@ export class RemoteKafka {
     const found = this.#first(topic, matches, either)
     // Also start a wait that never matches, so that the broker builds the timeout message.
     const body = { count: NEVER, ...(timeoutMs === undefined ? {} : { timeoutMs }) }
-    const late = this.#ask('POST', `${pathOf(topic)}/wait`, body, either)
+    const late = this.#request('POST', `${pathOf(topic)}/wait`, body, either)
     try {
       return (await Promise.race([found, late])) as KafkaRecord
     } finally {
@@ -135,31 +136,31 @@ export class RemoteKafka {
 
   async lag(group: string): Promise<number> {
     const path = `/groups/${encodeURIComponent(group)}/lag`
-    return (await this.#one<{ lag: number }>('GET', path)).lag
+    return (await this.#requestJson<{ lag: number }>('GET', path)).lag
   }
 
   /** Resolves when the group has committed everything. Rejects with WaitTimeout. */
   async waitForNoLag(group: string, { timeoutMs, signal }: WaitOptions = {}): Promise<void> {
     const body = timeoutMs === undefined ? {} : { timeoutMs }
-    await this.#ask('POST', `/groups/${encodeURIComponent(group)}/wait`, body, signal)
+    await this.#request('POST', `/groups/${encodeURIComponent(group)}/wait`, body, signal)
   }
 
   /** Resolves when the group's consumers are fetching from all their partitions. */
   async waitForGroup(group: string, { timeoutMs, signal }: WaitOptions = {}): Promise<void> {
     const body = { until: 'reading', ...(timeoutMs === undefined ? {} : { timeoutMs }) }
-    await this.#ask('POST', `/groups/${encodeURIComponent(group)}/wait`, body, signal)
+    await this.#request('POST', `/groups/${encodeURIComponent(group)}/wait`, body, signal)
   }
 
   async stopBroker(id: number): Promise<void> {
-    await this.#ask('POST', `/brokers/${id}/stop`)
+    await this.#request('POST', `/brokers/${id}/stop`)
   }
 
   async restartBroker(id: number): Promise<void> {
-    await this.#ask('POST', `/brokers/${id}/restart`)
+    await this.#request('POST', `/brokers/${id}/restart`)
   }
 
   async moveLeader(topic: string, partition: number, to: number): Promise<void> {
-    await this.#ask('POST', `${pathOf(topic)}/leader`, { partition, to })
+    await this.#request('POST', `${pathOf(topic)}/leader`, { partition, to })
   }
 
   /**
@@ -190,12 +191,12 @@ export class RemoteKafka {
     throw new Error(`The broker stopped while a test was waiting for a record in ${topic}.`)
   }
 
-  async #one<Answer>(method: string, path: string, body?: object): Promise<Answer> {
-    return (await (await this.#ask(method, path, body)).json()) as Answer
+  async #requestJson<Answer>(method: string, path: string, body?: object): Promise<Answer> {
+    return (await (await this.#request(method, path, body)).json()) as Answer
   }
 
   async *#lines<Line>(method: string, path: string, signal?: AbortSignal): AsyncGenerator<Line> {
-    const { body } = await this.#ask(method, path, undefined, signal)
+    const { body } = await this.#request(method, path, undefined, signal)
     let rest = ''
     const text = new TextDecoder()
     for await (const chunk of body as unknown as AsyncIterable<Uint8Array>) {
@@ -205,7 +206,12 @@ export class RemoteKafka {
     }
   }
 
-  async #ask(method: string, path: string, body?: object, signal?: AbortSignal): Promise<Response> {
+  async #request(
+    method: string,
+    path: string,
+    body?: object,
+    signal?: AbortSignal,
+  ): Promise<Response> {
     const answer = await fetch(this.#url + path, {
       method,
       ...(signal === undefined ? {} : { signal }),

@@ -7,7 +7,7 @@ import { BatchView, COMPRESSION_TYPES, nextBatch } from '../../protocol/records/
 import type { CompressionType } from '../../protocol/records/index.ts'
 import type { Api, RequestOf } from '../../protocol/schema/message.ts'
 import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
-import { topicsIn } from './places.ts'
+import { topicsIn } from './topic-fields.ts'
 
 type Apis = typeof protocolApis
 
@@ -56,7 +56,7 @@ export type SeenRequestOf<Name extends ApiName> = SeenRequest<
 
 type Entry = { -readonly [Field in keyof SeenRequest]: SeenRequest[Field] }
 
-const MOST_REQUESTS = 10_000
+const MAX_REQUESTS = 10_000
 
 export class RequestLog {
   /** True until the first reset clears the log. */
@@ -76,8 +76,8 @@ export class RequestLog {
       error: null,
     }
     this.#entries.push(entry)
-    if (this.#entries.length >= 2 * MOST_REQUESTS) {
-      this.#entries = this.#entries.slice(-MOST_REQUESTS)
+    if (this.#entries.length >= 2 * MAX_REQUESTS) {
+      this.#entries = this.#entries.slice(-MAX_REQUESTS)
     }
     return (reply) => {
       entry.error = errorIn(reply)
@@ -86,7 +86,7 @@ export class RequestLog {
 
   /** Returns the recorded requests, oldest first. */
   all(api?: ApiName): readonly SeenRequest[] {
-    const kept = this.#entries.slice(-MOST_REQUESTS)
+    const kept = this.#entries.slice(-MAX_REQUESTS)
     return api === undefined ? kept : kept.filter((entry) => entry.api === api)
   }
 

@@ -13,14 +13,14 @@ import { startOffsetFor } from '../broker/share/start-offset.ts'
 /** The partitions in a member's share sessions. A member has one session per broker connection. */
 type Sessions = Map<Connection, Set<string>>
 
-interface AskedPlace {
+interface SharePartitionKey {
   readonly groupId: string
   readonly topic: string
   readonly topicId: Uuid
   readonly partition: number
 }
 
-interface SharePlace {
+interface SharePosition {
   /** The share group's start offset. All records below it are complete. */
   readonly start: number
   /** False if the group has not fetched yet, so that `start` is only where it would start now. */
@@ -39,7 +39,7 @@ export class ShareReaders {
   readonly #states = new Map<string, { readonly startOffset: number }>()
 
   /** Called on a reset. */
-  outdate(): void {
+  markOutdated(): void {
     this.#states.clear()
   }
 
@@ -51,7 +51,7 @@ export class ShareReaders {
    * Observes a request before it is handled. Returns a callback for its response, if that is
    * needed.
    */
-  look({ api, request, connection }: ArrivedRequest): ((reply: unknown) => void) | null {
+  observe({ api, request, connection }: ArrivedRequest): ((reply: unknown) => void) | null {
     if (api.name !== 'ShareFetch') return null
     const { groupId, memberId, shareSessionEpoch, topics, forgottenTopicsData } =
       request as RequestOf<typeof ShareFetch>
@@ -91,7 +91,12 @@ export class ShareReaders {
    * Returns the start offset of a group that has no stored state yet, or undefined while the
    * partition has no leader.
    */
-  placeOf({ groupId, topic, topicId, partition: index }: AskedPlace): SharePlace | undefined {
+  positionOf({
+    groupId,
+    topic,
+    topicId,
+    partition: index,
+  }: SharePartitionKey): SharePosition | undefined {
     for (const node of this.#nodes.values()) {
       const begun = node.shares.find(groupId, topicId, index)?.records?.startOffset
       if (begun !== undefined) return { start: begun, hasBegun: true }
@@ -109,7 +114,7 @@ export class ShareReaders {
   }
 
   /** Returns the start offset that the leader last had, also if the group's members have left. */
-  lastStartOf({ groupId, topicId, partition }: AskedPlace): number | undefined {
+  lastStartOf({ groupId, topicId, partition }: SharePartitionKey): number | undefined {
     this.#rememberState(groupId, topicId, partition)
     return this.#states.get(`${partitionKey(topicId, partition)} ${groupId}`)?.startOffset
   }

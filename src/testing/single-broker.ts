@@ -4,10 +4,10 @@ import type { RunningBroker } from '../broker/assembly/running.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import type { Logger } from '../../base/logger.ts'
-import type { Instruments } from './instruments.ts'
+import type { TestEnvironment } from './environment.ts'
 
 export interface SingleBrokerOptions {
-  readonly instruments: Instruments
+  readonly instruments: TestEnvironment
   readonly log: Logger
   /** On a restart, `bound` has the listeners of the first start. */
   readonly config: (bound?: RunningBroker['listeners']) => BrokerConfig

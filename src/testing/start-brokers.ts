@@ -7,7 +7,7 @@ import type { Network } from '../net/network.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { isTestRunner } from '../../base/test-runner.ts'
 import { Access, CLIENTS } from './access.ts'
-import { Instruments } from './instruments.ts'
+import { TestEnvironment } from './environment.ts'
 import { Nodes } from './nodes.ts'
 import { keptPorts } from '../net/shared-port.ts'
 import { SingleBroker } from './single-broker.ts'
@@ -59,7 +59,7 @@ async function startCluster(options: StartKafkaOptions, network?: Network): Prom
     return config
   }
   const kept = count === 1 && network !== undefined ? keptPorts(network) : undefined
-  const instruments = new Instruments(kept ?? network)
+  const instruments = new TestEnvironment(kept ?? network)
   const access = await Access.of(options, instruments.machineClock.now())
   if (access !== undefined && options.config?.['listeners'] !== undefined) {
     throw usageFailure(

@@ -3,7 +3,7 @@
 import type { StartedRegistry } from '../addons/registry/started-registry.ts'
 import type { RunningBroker } from '../broker/assembly/running.ts'
 import type { Access } from './access.ts'
-import type { Instruments } from './instruments.ts'
+import type { TestEnvironment } from './environment.ts'
 import type { Nodes } from './nodes.ts'
 import type { SingleBroker } from './single-broker.ts'
 
@@ -14,7 +14,7 @@ export interface Started {
   readonly single?: SingleBroker
   /** Present for a cluster of several brokers, of which `broker` is the first. */
   readonly nodes?: Nodes
-  readonly instruments: Instruments
+  readonly instruments: TestEnvironment
   /** The TLS and SASL settings, or undefined for a plaintext listener. */
   readonly access?: Access | undefined
   /** The port for clients. */

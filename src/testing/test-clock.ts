@@ -1,7 +1,7 @@
 // TestClock, with which a test reads and advances the time of its brokers.
 import { keepProcessAlive } from '../../base/clock.ts'
 import { usageFailure } from '../config/start-failure.ts'
-import { checkFields, refuseValue } from './arguments.ts'
+import { checkFields, rejectValue } from './arguments.ts'
 import { type Duration, milliseconds } from './duration.ts'
 import { runningBrokers, type Started } from './started.ts'
 
@@ -42,7 +42,7 @@ export class TestClock {
       throw usageFailure('Invalid duration for advance: expected at least 1 millisecond, got 0.')
     checkFields('advance options', options, ['sessions'])
     const { sessions = false } = options
-    if (typeof sessions !== 'boolean') refuseValue('sessions', sessions, 'true or false')
+    if (typeof sessions !== 'boolean') rejectValue('sessions', sessions, 'true or false')
     await keepProcessAlive(() => this.#advance(ms, sessions))
   }
 

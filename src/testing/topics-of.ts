@@ -7,7 +7,7 @@ import type { Started } from './started.ts'
 
 const TOPIC = 2
 /** The config source DYNAMIC_TOPIC_CONFIG, which marks values set on the topic itself. */
-const OF_TOPIC = 1
+const DYNAMIC_TOPIC_CONFIG = 1
 
 export async function topicsOf({
   instruments,
@@ -31,7 +31,7 @@ export async function topicsOf({
       own.map(({ name, partitions }) => {
         const configs = results.find((one) => one.resourceName === name)?.configs ?? []
         const config = configs
-          .filter((one) => one.configSource === OF_TOPIC && one.value !== null)
+          .filter((one) => one.configSource === DYNAMIC_TOPIC_CONFIG && one.value !== null)
           .map((one) => [one.name, one.value!])
         return [name!, { partitions: partitions.length, config: Object.fromEntries(config) }]
       }),

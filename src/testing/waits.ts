@@ -21,10 +21,10 @@ export interface WaitOptions {
   readonly signal?: AbortSignal
 }
 
-const USUAL_TIMEOUT_MS = 4000
-const LOOK_AGAIN_MS = 5
+const DEFAULT_TIMEOUT_MS = 4000
+const POLL_INTERVAL_MS = 5
 
-export class Patience {
+export class WaitDeadline {
   readonly timeoutMs: number
   isOver = false
   readonly #alarm: { cancel(): void }
@@ -35,7 +35,7 @@ export class Patience {
     this.#ended()
   }
 
-  constructor({ timeoutMs = USUAL_TIMEOUT_MS, signal }: WaitOptions = {}) {
+  constructor({ timeoutMs = DEFAULT_TIMEOUT_MS, signal }: WaitOptions = {}) {
     signal?.throwIfAborted()
     this.timeoutMs = timeoutMs
     this.#alarm = keepAliveAlarm(timeoutMs, this.#over)
@@ -44,7 +44,7 @@ export class Patience {
   }
 
   /** Registers a callback for when the wait times out or is aborted. */
-  whenOver(run: () => void): void {
+  onExpired(run: () => void): void {
     this.#ended = run
   }
 
@@ -64,16 +64,16 @@ export async function until<Answer>(
   ask: () => Promise<Answer | undefined>,
   options: WaitOptions = {},
 ): Promise<Answer | undefined> {
-  const patience = new Patience(options)
+  const deadline = new WaitDeadline(options)
   try {
     for (;;) {
       const answer = await ask()
-      if (answer !== undefined || patience.isOver) return answer
+      if (answer !== undefined || deadline.isOver) return answer
       await new Promise<void>((resolve) => {
-        keepAliveAlarm(LOOK_AGAIN_MS, resolve)
+        keepAliveAlarm(POLL_INTERVAL_MS, resolve)
       })
     }
   } finally {
-    patience.end()
+    deadline.end()
   }
 }

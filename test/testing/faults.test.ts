@@ -10,8 +10,8 @@ import { connectClient } from '../../src/client/index.ts'
 import { handlers } from '../../src/broker/handlers/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { startKafka } from '../../src/testing/index.ts'
-import { namesTopics, type refusePart } from '../../src/testing/places.ts'
-import { canRefuse, wholeRefusal } from '../../src/testing/refusal.ts'
+import { namesTopics, type rejectPartitions } from '../../src/testing/topic-fields.ts'
+import { canReportError, errorResponse } from '../../src/testing/error-response.ts'
 
 let kafka
 const open = []
@@ -182,13 +182,13 @@ test('every version of a request that can be refused has an answer that clients 
   const refused = []
   const silent = []
   for (const { api, min, max } of handlers) {
-    if (!canRefuse(api.name) || namesTopics(api.name)) continue
+    if (!canReportError(api.name) || namesTopics(api.name)) continue
     for (let version = min; version <= max; version++) {
       const topics = [{ name: 't', partitions: [0] }]
       const ids = { groups: ['g'], groupIds: ['g'], groupsNames: ['g'], coordinatorKeys: ['g'] }
       const request = { ...ids, v3AndBelowTopics: topics }
-      const arrived = { api, version, request } as unknown as Parameters<typeof refusePart>[0]
-      const whole = wholeRefusal(arrived, errors.NOT_CONTROLLER)
+      const arrived = { api, version, request } as unknown as Parameters<typeof rejectPartitions>[0]
+      const whole = errorResponse(arrived, errors.NOT_CONTROLLER)
       const reply = decode(api.response, version, encode(api.response, version, whole as never))
       const hasCode = JSON.stringify(reply, (_, value) =>
         typeof value === 'bigint' ? String(value) : value,

@@ -9,7 +9,7 @@ import {
   type ControlTarget,
   openControlPort,
 } from '../../testing/control-port.ts'
-import { Instruments } from '../../testing/instruments.ts'
+import { TestEnvironment } from '../../testing/environment.ts'
 import { TestKafka } from '../../testing/kafka.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { OwnBroker } from './own-broker.ts'
@@ -28,7 +28,7 @@ export interface Controlled extends ControlPort, OwnBroker {
  * Rejects with StartFailure.
  */
 export async function openControlled(address: Address, token?: string): Promise<Controlled> {
-  const instruments = new Instruments()
+  const instruments = new TestEnvironment()
   let broker: RunningBroker
   let parts: BrokerInternals | undefined
   let clusters: Clusters | undefined

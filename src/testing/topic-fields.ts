@@ -1,10 +1,10 @@
 // Locates topics and partitions in requests and responses. A fault rule uses this to fail one topic
 // of a request and let the broker handle the others.
 import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
-import { complete } from './refusal.ts'
+import { complete } from './error-response.ts'
 
 /** The names of the topic and partition fields in a request and in its response. */
-interface Places {
+interface TopicFields {
   readonly topics: string
   readonly partitions?: string
   readonly partition?: string
@@ -15,7 +15,7 @@ interface Places {
   readonly blank?: Readonly<Record<string, unknown>>
 }
 
-const PLACES: Readonly<Record<string, Places>> = {
+const TOPIC_FIELDS: Readonly<Record<string, TopicFields>> = {
   Produce: {
     topics: 'topicData',
     partitions: 'partitionData',
@@ -49,7 +49,7 @@ const PLACES: Readonly<Record<string, Places>> = {
   CreatePartitions: { topics: 'topics', answers: 'results' },
 }
 
-function ofPartitions(topics: string): Places {
+function ofPartitions(topics: string): TopicFields {
   return {
     topics,
     partitions: 'partitions',
@@ -64,32 +64,32 @@ type Fields = Record<string, unknown>
 
 /** Returns whether a fault rule for this API can select a topic. */
 export function namesTopics(api: string): boolean {
-  return PLACES[api] !== undefined
+  return TOPIC_FIELDS[api] !== undefined
 }
 
 export function topicNamingApis(): readonly string[] {
-  return Object.keys(PLACES)
+  return Object.keys(TOPIC_FIELDS)
 }
 
 /** Returns the distinct topic names in a request. */
 export function topicsIn(arrived: ArrivedRequest): readonly string[] {
-  const { topics } = placesOf(arrived)
+  const { topics } = topicFieldsOf(arrived)
   const names = topics.map((topic) => nameOf(arrived, topic)).filter((name) => name !== '')
   return [...new Set(names)]
 }
 
-export interface Wanted {
+export interface PartitionSelector {
   readonly topic?: string | undefined
   readonly partition?: number | undefined
 }
 
 /** Returns whether the request includes the selected topic and partition. */
-export function concerns(arrived: ArrivedRequest, wanted: Wanted): boolean {
-  const { places, topics } = placesOf(arrived)
+export function concerns(arrived: ArrivedRequest, wanted: PartitionSelector): boolean {
+  const { places: fields, topics } = topicFieldsOf(arrived)
   return topics.some((topic) => {
     if (wanted.topic !== undefined && nameOf(arrived, topic) !== wanted.topic) return false
     if (wanted.partition === undefined) return true
-    return partitionsOf(topic, places).some((one) => one[places!.partition!] === wanted.partition)
+    return partitionsOf(topic, fields).some((one) => one[fields!.partition!] === wanted.partition)
   })
 }
 
@@ -98,55 +98,55 @@ export function concerns(arrived: ArrivedRequest, wanted: Wanted): boolean {
  * Returns a function that adds their errors to the response, or undefined if the API's response has
  * no topics.
  */
-export function refusePart(
+export function rejectPartitions(
   arrived: ArrivedRequest,
-  wanted: Wanted,
+  wanted: PartitionSelector,
   errorCode: number,
 ): ((reply: unknown) => unknown) | undefined {
-  const { places, topics } = placesOf(arrived)
-  if (places === undefined) return undefined
+  const { places: fields, topics } = topicFieldsOf(arrived)
+  if (fields === undefined) return undefined
   const refused: Fields[] = []
   const left = topics.filter((topic) => {
     if (wanted.topic !== undefined && nameOf(arrived, topic) !== wanted.topic) return true
     const { name, topic: other, topicId } = topic
     const names = { name, topic: other, topicId }
-    const { partitions, partition, answeredPartitions, answeredPartition } = places
+    const { partitions, partition, answeredPartitions, answeredPartition } = fields
     if (partitions === undefined) {
-      refused.push({ ...places.blank, ...names, errorCode })
+      refused.push({ ...fields.blank, ...names, errorCode })
       return false
     }
-    const all = partitionsOf(topic, places)
+    const all = partitionsOf(topic, fields)
     const isWanted = (one: Fields): boolean =>
       wanted.partition === undefined || one[partition!] === wanted.partition
     const answers = all
       .filter(isWanted)
-      .map((one) => ({ ...places.blank, [answeredPartition!]: one[partition!], errorCode }))
+      .map((one) => ({ ...fields.blank, [answeredPartition!]: one[partition!], errorCode }))
     if (answers.length > 0) refused.push({ ...names, [answeredPartitions!]: answers })
     topic[partitions] = all.filter((one) => !isWanted(one))
     return (topic[partitions] as unknown[]).length > 0
   })
-  ;(arrived.request as Fields)[places.topics] = left
+  ;(arrived.request as Fields)[fields.topics] = left
   const { api, version } = arrived
-  const { [places.answers]: errors } = complete(api.response.kind, version, {
-    [places.answers]: refused,
+  const { [fields.answers]: errors } = complete(api.response.kind, version, {
+    [fields.answers]: refused,
   })
   return (reply) => {
-    const served = (reply as Fields)[places.answers] as readonly unknown[]
-    return { ...(reply as Fields), [places.answers]: [...served, ...(errors as unknown[])] }
+    const served = (reply as Fields)[fields.answers] as readonly unknown[]
+    return { ...(reply as Fields), [fields.answers]: [...served, ...(errors as unknown[])] }
   }
 }
 
-function placesOf(arrived: ArrivedRequest): {
-  readonly places: Places | undefined
+function topicFieldsOf(arrived: ArrivedRequest): {
+  readonly places: TopicFields | undefined
   readonly topics: readonly Fields[]
 } {
-  const places = PLACES[arrived.api.name]
-  const list = places === undefined ? null : (arrived.request as Fields)[places.topics]
-  return { places, topics: Array.isArray(list) ? (list as Fields[]) : [] }
+  const fields = TOPIC_FIELDS[arrived.api.name]
+  const list = fields === undefined ? null : (arrived.request as Fields)[fields.topics]
+  return { places: fields, topics: Array.isArray(list) ? (list as Fields[]) : [] }
 }
 
-function partitionsOf(topic: Fields, places: Places | undefined): readonly Fields[] {
-  const list = places?.partitions === undefined ? null : topic[places.partitions]
+function partitionsOf(topic: Fields, fields: TopicFields | undefined): readonly Fields[] {
+  const list = fields?.partitions === undefined ? null : topic[fields.partitions]
   return Array.isArray(list) ? (list as Fields[]) : []
 }
 

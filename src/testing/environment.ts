@@ -16,18 +16,18 @@ import type { Network } from '../net/network.ts'
 import { tcpNetwork } from '../net/tcp-network.ts'
 import { createLogger, type Logger } from '../../base/logger.ts'
 import { InsideNetwork } from '../net/inside-network.ts'
-import { MovingClock } from './moving-clock.ts'
+import { AdjustableClock } from './adjustable-clock.ts'
 import { FoldedLines } from './timeout-report.ts'
-import { Traffic } from './traffic.ts'
+import { TestInterceptor } from './interceptor.ts'
 
-export class Instruments {
+export class TestEnvironment {
   /**
    * The real clock, for the fixture's timeouts. Advancing the broker's clock does not affect it.
    */
   readonly machineClock = systemClock()
-  readonly clock = new MovingClock(this.machineClock)
+  readonly clock = new AdjustableClock(this.machineClock)
   readonly network: InsideNetwork
-  readonly traffic = new Traffic((socket) => this.network.isInside(socket))
+  readonly traffic = new TestInterceptor((socket) => this.network.isInside(socket))
   /** The broker's most recent log lines since the last reset. */
   readonly lines = new FoldedLines()
 
@@ -63,7 +63,7 @@ export class Instruments {
         security: () => import('../broker/assembly/listener-security.ts'),
         reports: () => import('../broker/assembly/node-report.ts'),
       },
-      { ...options, interceptor: traffic, log: this.#remembering(options.log) },
+      { ...options, interceptor: traffic, log: this.#recordingLogger(options.log) },
       (parts) => {
         traffic.shares.brokerStarts(parts)
         watch?.(parts)
@@ -71,7 +71,7 @@ export class Instruments {
     )
   }
 
-  #remembering(log: Logger): Logger {
+  #recordingLogger(log: Logger): Logger {
     const own = createLogger({
       clock: this.clock,
       write: (line) => {

@@ -10,7 +10,7 @@
 import { errors } from '../../protocol/errors.ts'
 import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
 import type { Connection } from '../net/connection.ts'
-import { refusePart } from './places.ts'
+import { rejectPartitions } from './topic-fields.ts'
 
 interface Reader {
   connection: Connection
@@ -23,7 +23,7 @@ interface Reader {
   /** The value of the request counter at the last fetch. */
   at: number
   /** The value of the request counter when the consumer got OFFSET_OUT_OF_RANGE. */
-  refusedAt?: number
+  rejectedAt?: number
 }
 
 interface AskedPartition {
@@ -74,7 +74,7 @@ interface FetchReply {
   }>[]
 }
 
-export class Readers {
+export class ConsumerPositions {
   /** The consumers that have fetched since the last reset. All maps are keyed by `readerKey`. */
   #current = new Map<string, Reader[]>()
   /** The consumers whose position is from before the last reset. */
@@ -83,7 +83,7 @@ export class Readers {
    * The offsets that the broker has returned since the last reset, with the request counter at that
    * time.
    */
-  #told = new Map<string, Map<number, number>>()
+  #returnedOffsets = new Map<string, Map<number, number>>()
   /** The IDs of the members that joined since the last reset. */
   #joined = new Set<string>()
   #requests = 0
@@ -94,7 +94,7 @@ export class Readers {
   }
 
   /** Marks all current positions as outdated. Called on a reset. */
-  outdate(): void {
+  markOutdated(): void {
     const outdated = new Map(this.#current)
     for (const [key, readers] of this.#outdated) {
       const left = readers.filter(({ connection }) => connection.isServing())
@@ -102,7 +102,7 @@ export class Readers {
     }
     this.#outdated = outdated
     this.#current = new Map()
-    this.#told = new Map()
+    this.#returnedOffsets = new Map()
     this.#joined = new Set()
   }
 
@@ -118,13 +118,13 @@ export class Readers {
   }
 
   /** Observes a request before it is handled. Returns a function that rewrites its response. */
-  look(arrived: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
+  observe(arrived: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
     this.#requests++
     const { api } = arrived
     if (api.name === 'Fetch') return this.#fetch(arrived)
     if (api.name === 'OffsetCommit') return this.#commit(arrived)
     if (api.name === 'ListOffsets' || api.name === 'OffsetFetch') {
-      return (reply) => this.#tell(arrived, reply as OffsetsReply)
+      return (reply) => this.#recordOffsets(arrived, reply as OffsetsReply)
     }
     if (api.name === 'JoinGroup') {
       return (reply) => {
@@ -133,11 +133,11 @@ export class Readers {
       }
     }
     if (api.name === 'ShareGroupHeartbeat') {
-      return (reply) => joinsAgain(reply as { errorCode: number })
+      return (reply) => forceRejoin(reply as { errorCode: number })
     }
     if (api.name === 'ConsumerGroupHeartbeat' || api.name === 'StreamsGroupHeartbeat') {
       const { memberEpoch, memberId: asked } = arrived.request as Heartbeat
-      if (memberEpoch !== 0) return (reply) => joinsAgain(reply as { errorCode: number })
+      if (memberEpoch !== 0) return (reply) => forceRejoin(reply as { errorCode: number })
       return (reply) => {
         this.#joined.add((reply as { readonly memberId: string | null }).memberId ?? asked)
         return reply
@@ -184,9 +184,10 @@ export class Readers {
     if (current.some(isBack)) return true
     // Accept an offset that the broker returned after rejecting this consumer. Another consumer
     // with the same client ID may still have an old position.
-    const toldAt = this.#told.get(key)?.get(offset) ?? -1
-    if (toldAt > (old.refusedAt ?? (old.connection === connection ? Infinity : -1))) return true
-    old.refusedAt = this.#requests
+    const returnedAt = this.#returnedOffsets.get(key)?.get(offset) ?? -1
+    if (returnedAt > (old.rejectedAt ?? (old.connection === connection ? Infinity : -1)))
+      return true
+    old.rejectedAt = this.#requests
     return false
   }
 
@@ -203,13 +204,13 @@ export class Readers {
     } else readers[known] = reader
   }
 
-  #tell(arrived: ArrivedRequest, reply: OffsetsReply): OffsetsReply {
+  #recordOffsets(arrived: ArrivedRequest, reply: OffsetsReply): OffsetsReply {
     const ofGroups = (reply.groups ?? []).flatMap(({ topics }) => topics)
     for (const topic of [...(reply.topics ?? []), ...ofGroups]) {
       for (const { partitionIndex, offset, committedOffset = offset } of topic.partitions) {
         const key = keyOf(arrived, topic, partitionIndex)
-        const told = this.#told.get(key) ?? new Map<number, number>()
-        this.#told.set(key, told.set(committedOffset!, this.#requests))
+        const told = this.#returnedOffsets.get(key) ?? new Map<number, number>()
+        this.#returnedOffsets.set(key, told.set(committedOffset!, this.#requests))
       }
     }
     return reply
@@ -228,7 +229,7 @@ export class Readers {
         const key = keyOf(arrived, topic, partition)
         if (this.#current.has(key) || committedOffset <= 0) continue
         if (this.#outdated.get(key)?.some((one) => covers(one, committedOffset)) !== true) continue
-        const change = refusePart(
+        const change = rejectPartitions(
           arrived,
           { topic: nameOf(arrived, topic), partition },
           errors.NONE,
@@ -246,7 +247,7 @@ export class Readers {
  * together with its last member, which normally takes minutes. Clients give up on the first error,
  * but rejoin on the second.
  */
-function joinsAgain<Reply extends { readonly errorCode: number }>(reply: Reply): Reply {
+function forceRejoin<Reply extends { readonly errorCode: number }>(reply: Reply): Reply {
   if (reply.errorCode !== errors.GROUP_ID_NOT_FOUND) return reply
   return { ...reply, errorCode: errors.UNKNOWN_MEMBER_ID }
 }

@@ -9,20 +9,20 @@ interface Waiting {
   alarm: Alarm | null
 }
 
-const STRIDE_MS = 250
+const STEP_MS = 250
 /** The limit on ticks per time step. Remaining tasks run after the next step. */
-const MOST_TURNS = 1000
+const MAX_TICKS = 1000
 /** Longer than any session, since group.max.session.timeout.ms is 30 minutes by default. */
-const LONGEST_SESSION_MS = 3_600_000
+const MAX_SESSION_MS = 3_600_000
 
-export class MovingClock implements Clock {
+export class AdjustableClock implements Clock {
   readonly #machine: Clock
   #aheadMs = 0
   #monotonicAheadMs = 0
   readonly #waiting = new Set<Waiting>()
   #isStopped = false
   /** The tasks that run at the end of the current tick. */
-  readonly #turn = new Set<{ readonly run: () => void }>()
+  readonly #tickTasks = new Set<{ readonly run: () => void }>()
 
   constructor(machine: Clock) {
     this.#machine = machine
@@ -50,9 +50,9 @@ export class MovingClock implements Clock {
 
   endOfTurn(run: () => void): void {
     const task = { run }
-    this.#turn.add(task)
+    this.#tickTasks.add(task)
     this.#machine.endOfTurn(() => {
-      if (this.#turn.delete(task)) run()
+      if (this.#tickTasks.delete(task)) run()
     })
   }
 
@@ -67,22 +67,22 @@ export class MovingClock implements Clock {
    * arrive in between.
    */
   advanceMonotonic(ms: number): void {
-    const inStrides = Math.min(ms, LONGEST_SESSION_MS)
-    for (let moved = 0; moved < inStrides; moved += STRIDE_MS) {
-      this.#stride(Math.min(STRIDE_MS, inStrides - moved))
-      this.#endTurns()
+    const inSteps = Math.min(ms, MAX_SESSION_MS)
+    for (let moved = 0; moved < inSteps; moved += STEP_MS) {
+      this.#step(Math.min(STEP_MS, inSteps - moved))
+      this.#runTicks()
     }
-    this.#monotonicAheadMs += ms - inStrides
+    this.#monotonicAheadMs += ms - inSteps
     for (const waiting of this.#waiting) this.#arm(waiting)
   }
 
-  #endTurns(): void {
-    for (let turns = 0; turns < MOST_TURNS && this.#turn.size > 0; turns++) {
-      for (const task of Array.from(this.#turn)) if (this.#turn.delete(task)) task.run()
+  #runTicks(): void {
+    for (let turns = 0; turns < MAX_TICKS && this.#tickTasks.size > 0; turns++) {
+      for (const task of Array.from(this.#tickTasks)) if (this.#tickTasks.delete(task)) task.run()
     }
   }
 
-  #stride(ms: number): void {
+  #step(ms: number): void {
     this.#monotonicAheadMs += ms
     const due = [...this.#waiting].filter(({ deadline }) => deadline <= this.monotonic())
     for (const waiting of due.sort((one, other) => one.deadline - other.deadline)) {

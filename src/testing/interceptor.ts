@@ -6,7 +6,7 @@ import type { Socket } from '../net/network.ts'
 import { Faults } from './faults.ts'
 import { GroupMembers } from './group-members.ts'
 import { LateAcknowledgements } from './late-acknowledgements.ts'
-import { Readers } from './readers.ts'
+import { ConsumerPositions } from './consumer-positions.ts'
 import { RequestLog } from './request-log.ts'
 import { ShareReaders } from './share-readers.ts'
 
@@ -23,12 +23,12 @@ const FETCHES: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch'])
  * Caps the wait of each Fetch. Some clients finish their last Fetch before they disconnect, which
  * takes kafkajs 5 s.
  */
-const MOST_WAIT_MS = 100
+const MAX_FETCH_WAIT_MS = 100
 
-export class Traffic implements Interceptor {
+export class TestInterceptor implements Interceptor {
   readonly faults = new Faults()
   readonly requests = new RequestLog()
-  readonly readers = new Readers()
+  readonly readers = new ConsumerPositions()
   readonly members = new GroupMembers(this.readers)
   readonly shares = new ShareReaders()
   readonly #late = new LateAcknowledgements()
@@ -41,18 +41,18 @@ export class Traffic implements Interceptor {
   }
 
   /** Marks the positions of all consumers as outdated. Called on a reset. */
-  outdate(): void {
-    this.readers.outdate()
-    this.shares.outdate()
-    this.#late.outdate()
+  markOutdated(): void {
+    this.readers.markOutdated()
+    this.shares.markOutdated()
+    this.#late.markOutdated()
   }
 
   arrived(request: ArrivedRequest): Intervention | null {
     if (CHANGE_TOPICS.has(request.api.name)) this.hasChangedTopics = true
     if (this.#isInside(request.connection.socket)) return null
     const answered = this.requests.add(request)
-    const changed = this.readers.look(request) ?? this.#late.look(request)
-    const seen = this.members.look(request) ?? this.shares.look(request)
+    const changed = this.readers.observe(request) ?? this.#late.observe(request)
+    const seen = this.members.observe(request) ?? this.shares.observe(request)
     if (FETCHES.has(request.api.name)) limitWait(request.request as { maxWaitMs: number })
     const fault = this.faults.meet(request)
     return {
@@ -69,5 +69,5 @@ export class Traffic implements Interceptor {
 }
 
 function limitWait(fetch: { maxWaitMs: number }): void {
-  fetch.maxWaitMs = Math.min(fetch.maxWaitMs, MOST_WAIT_MS)
+  fetch.maxWaitMs = Math.min(fetch.maxWaitMs, MAX_FETCH_WAIT_MS)
 }

@@ -48,13 +48,16 @@ interface TxnTopic {
 }
 
 /** Returns whether this API's response can report an error for the whole request. */
-export function canRefuse(apiName: string): boolean {
+export function canReportError(apiName: string): boolean {
   if (LISTS[apiName] !== undefined) return true
   const api = apis.find(({ name }) => name === apiName)
   return api?.response.kind.members()?.some(({ name }) => name === 'errorCode') === true
 }
 
-export function wholeRefusal({ api, version, request }: ArrivedRequest, errorCode: number): Fields {
+export function errorResponse(
+  { api, version, request }: ArrivedRequest,
+  errorCode: number,
+): Fields {
   const lists = LISTS[api.name]?.(request as Fields, errorCode)
   return complete(api.response.kind, version, { errorCode, ...lists })
 }
