@@ -1,24 +1,27 @@
-// How many bytes of files the sockets of one network send in one turn of the event loop. A reader
-// that keeps up takes gigabytes at once, and a heartbeat would wait behind them. Beyond the budget
-// a socket goes on in a later turn, and those that waited go first.
+// Limits the file bytes that the sockets of one network send per tick of the event loop. A fast
+// reader could otherwise take gigabytes at once, and a heartbeat would have to wait for them. Over
+// the budget, a socket continues in a later tick, and sockets that have waited go first.
 import type { Clock } from '../../base/clock.ts'
 
-/** About a third of a millisecond, most of it the kernel's. With four times as much, the slowest
- * small requests beside readers of old records wait a third longer (bench/README.md). */
+/**
+ * Sending this much takes about a third of a millisecond, mostly in the kernel. With four times as
+ * much, the slowest small requests wait a third longer while other clients read old records
+ * (bench/README.md).
+ */
 export const FILE_BYTES_PER_TICK = 1024 * 1024
 
 export class FileSendBudget {
   readonly #clock: Pick<Clock, 'endOfTurn'>
   #left = FILE_BYTES_PER_TICK
   #waiting: (() => void)[] = []
-  /** The next turn has been asked for. */
+  /** True if the renewal of the budget is already scheduled. */
   #isRenewed = false
 
   constructor(clock: Pick<Clock, 'endOfTurn'>) {
     this.#clock = clock
   }
 
-  /** Bytes that may still be sent in this turn. */
+  /** The number of bytes that may still be sent in this tick. */
   get left(): number {
     return this.#left
   }
@@ -30,13 +33,15 @@ export class FileSendBudget {
     this.#clock.endOfTurn(() => this.#renewAfterResponses())
   }
 
-  /** Calls `run` once, when there is a budget again. Only for who met the end of this one. */
+  /** Calls `run` once when the budget is renewed. Call this only if the budget is used up. */
   wait(run: () => void): void {
     this.#waiting.push(run)
   }
 
-  /** Requests that came while the files left are answered at the end of this turn, behind this
-   * call. Waiting files take the turn after it, so that no request waits for two budgets. */
+  /**
+   * Requests that arrived while files were being sent get their responses at the end of this tick,
+   * after this call. Waiting sockets use the following tick, so no request waits for two budgets.
+   */
   #renewAfterResponses(): void {
     if (this.#waiting.length === 0) this.#renew()
     else this.#clock.endOfTurn(() => this.#renew())

@@ -287,12 +287,10 @@ class PendingFetch implements ReadWaiter {
     const by = this.#readsFollowers ? 'any replica' : 'leader'
     const wrongEpoch = partition.checkForReading(Math.max(-1, asked.currentLeaderEpoch), by)
     if (wrongEpoch !== errors.NONE) return failed(wrongEpoch)
-    const isUnknownFollower =
-      this.#replicaId >= 0 && !partition.replicas?.isFollower(this.#replicaId)
+    const isUnknown = this.#replicaId >= 0 && !partition.replicas?.isFollower(this.#replicaId)
     // The follower may have been added a moment ago, so it gets an error that makes it retry.
     const isNew = asked.currentLeaderEpoch >= 0
-    if (isUnknownFollower)
-      return failed(errors[isNew ? 'UNKNOWN_LEADER_EPOCH' : 'NOT_LEADER_OR_FOLLOWER'])
+    if (isUnknown) return failed(errors[isNew ? 'UNKNOWN_LEADER_EPOCH' : 'NOT_LEADER_OR_FOLLOWER'])
     if (asked.lastFetchedEpoch >= 0) {
       const end = partition.log.endOffsetForEpoch(asked.lastFetchedEpoch)
       if (end === undefined) return failed(errors.OFFSET_OUT_OF_RANGE)
