@@ -72,7 +72,7 @@ export function readText(context: CommandContext, path: string): string {
     bytes = readFile(context.fs, path)
   } catch (error) {
     const code = codeOf(error)
-    if (code === undefined) throw error
+    if (code === '') throw error
     throw usageFailure(`Cannot read ${path}: ${code === 'EACCES' ? 'permission denied' : code}.`)
   }
   if (bytes === undefined) throw usageFailure(`Cannot read ${path}: no such file.`)

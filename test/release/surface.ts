@@ -77,9 +77,9 @@ function paths(fields: readonly protocol.FieldTable[], before = ''): string[] {
 }
 
 function defaults(
-  keys: Record<string, { readonly initial: string | null }>,
+  keys: Record<string, { readonly defaultValue: string | null }>,
 ): Record<string, string | null> {
-  return Object.fromEntries(Object.entries(keys).map(([name, { initial }]) => [name, initial]))
+  return Object.fromEntries(Object.entries(keys).map(([name, key]) => [name, key.defaultValue]))
 }
 
 /** Paths of all properties of a JSON schema. */

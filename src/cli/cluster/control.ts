@@ -107,7 +107,7 @@ export function sendCommand(directory: string, command: Command): Promise<unknow
       text += chunk
     })
     socket.on('error', (error) => {
-      const isNobody = ['ENOENT', 'ECONNREFUSED', 'ENOTDIR'].includes(codeOf(error) ?? '')
+      const isNobody = ['ENOENT', 'ECONNREFUSED', 'ENOTDIR'].includes(codeOf(error))
       if (isNobody) resolve(undefined)
       else
         reject(

@@ -20,7 +20,7 @@ export function writeClientFiles(
     }
   } catch (error) {
     const code = codeOf(error)
-    if (code === undefined) throw error
+    if (code === '') throw error
     log.warn(
       'Cannot write producer.properties and consumer.properties for the command-line tools',
       {
