@@ -4,7 +4,7 @@ import { Components } from '../../../src/broker/assembly/components.ts'
 const NOBODY = () => undefined
 const publish = (parts, image) => parts.publish(image, undefined)
 
-test('a part that starts at once is told of the very next image', async () => {
+test('a component that starts synchronously receives the next metadata image', async () => {
   const parts = new Components(NOBODY)
   const told = []
   const part = (name) => ({
@@ -19,7 +19,7 @@ test('a part that starts at once is told of the very next image', async () => {
   expect(told).toEqual(['logs first', 'replication first', 'logs second', 'replication second'])
 })
 
-test('a part that takes its time is told when it has started, those before it at once', async () => {
+test('a slow component receives images once started and does not delay earlier components', async () => {
   const parts = new Components(NOBODY)
   const told = []
   let finish

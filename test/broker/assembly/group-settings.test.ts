@@ -22,7 +22,7 @@ function setUp() {
   return { settings, now, clusterOverrides }
 }
 
-test("the broker's keys about groups have Kafka's names", () => {
+test("broker-level group settings use Kafka's configuration keys", () => {
   const { broker } = setUp().settings()
   expect(broker).toMatchObject({
     'group.max.size': 7,
@@ -32,14 +32,14 @@ test("the broker's keys about groups have Kafka's names", () => {
   })
 })
 
-test('nothing is worked out twice under one image', () => {
+test('group settings are cached per metadata image', () => {
   const { settings } = setUp()
   expect(settings()).toBe(settings())
   expect(settings().of('slow')).toBe(settings().of('slow'))
   expect(settings().of('one')).toBe(settings().of('another'))
 })
 
-test('a new image brings the new values of a group and of the broker', () => {
+test('a new metadata image updates group-level and broker-level settings', () => {
   const { settings, now, clusterOverrides } = setUp()
   const sessions = () =>
     ['slow', 'other'].map((id) => settings().of(id)['consumer.session.timeout.ms'])

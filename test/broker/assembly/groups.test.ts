@@ -7,7 +7,7 @@ import { BrokerBench } from '../../support/broker-bench.ts'
 import { changeConfig } from '../../support/configs.ts'
 import { createTopic } from '../../support/requests.ts'
 
-test('max.message.bytes of __consumer_offsets bounds what a group may write', async () => {
+test("max.message.bytes of __consumer_offsets limits the size of a group's writes", async () => {
   const bench = await BrokerBench.start()
   const link = bench.link()
   createTopic(link, '__consumer_offsets', { configs: { 'max.message.bytes': '5000000' } })

@@ -7,7 +7,7 @@ function featuresOf(release: string, hasUsers = false) {
   return configuredFeatures(loadConfig({ set: [`samsa.release.version=${release}`] }), hasUsers)
 }
 
-test('samsa.release.version is a release or one of its levels', () => {
+test('samsa.release.version accepts a release or a metadata version', () => {
   expect(configuredFeatures(loadConfig({}), false)).toBeUndefined()
   expect(featuresOf('3.9')?.get('metadata.version')).toBe(21)
   expect(featuresOf('4.0-IV1')?.get('metadata.version')).toBe(23)
@@ -22,7 +22,7 @@ test('samsa.release.version is a release or one of its levels', () => {
   expect(() => featuresOf('3.4', true)).toThrow(/samsa\.scram\.users requires 3\.5-IV2/)
 })
 
-test('a first start takes its levels, and a directory keeps them', async () => {
+test('samsa.release.version sets feature levels only on the first start', async () => {
   const releases = ['4.4', '3.9']
   const cluster = new Cluster({
     nodes: 1,

@@ -1,5 +1,5 @@
-// Directories that another broker left, and what a start says of those it cannot continue: the
-// sentence, and that not one byte was written.
+// Tests startup on data directories left by another broker. If a directory is unsupported, startup
+// must explain why and write nothing.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { ONE_UUID } from '../../../base/uuid.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
@@ -28,7 +28,7 @@ beforeEach(() => {
   fs = new FaultyFileSystem(memory)
 })
 
-/** A formatted directory with these files in it. */
+/** Creates a formatted directory that contains these files. */
 function holding(files: Readonly<Record<string, Buffer>>): void {
   memory.mkdir(DATA)
   const lines = ['version=1', 'cluster.id=c', 'node.id=1', `directory.id=${OWN_ID}`, '']
@@ -51,14 +51,17 @@ function inspected(nodeId?: number): string {
   }
 }
 
-/** The recorded log of Apache Kafka 4.4.0 at level 3.9 with one batch behind it. */
+/**
+ * Returns the log recorded from Apache Kafka 4.4.0 at metadata version 3.9, with one batch
+ * appended.
+ */
 function logWith(...values: Buffer[]): Buffer {
   const place = { baseOffset: 8, epoch: 1, timestampMs: 0 }
   return Buffer.concat([apache.STATIC_LOG, dataBatch(values, place)])
 }
 
-describe('a start goes on with', () => {
-  test('nothing, a new directory, and what Apache Kafka left at our level', () => {
+describe('directories that pass inspection', () => {
+  test('accepts a missing or empty directory and a supported Apache Kafka directory', () => {
     expect(inspected()).toBe('fine')
     memory.mkdir(DATA)
     expect(inspected()).toBe('fine')
@@ -66,7 +69,7 @@ describe('a start goes on with', () => {
     expect(inspected(1)).toBe('fine')
   })
 
-  test('what the inspection has read, unless the files are others by then', () => {
+  test('reuses the inspected metadata unless the files have changed', () => {
     holding({ [ZERO]: apache.STATIC_0_0, [LOG]: apache.STATIC_LOG })
     const inspection = inspectDirectory(fs, DATA, undefined)
     expect(inspection.unchanged()!.records).toHaveLength(7)
@@ -74,14 +77,14 @@ describe('a start goes on with', () => {
     expect(inspection.unchanged()).toBeUndefined()
   })
 
-  test('damage: it is found again with the lock in hand', () => {
+  test('leaves corruption to be reported after the directory is locked', () => {
     holding({ [ZERO]: apache.STATIC_0_0.subarray(0, 100) })
     expect(inspected()).toBe('fine')
   })
 })
 
-describe('a start is refused, and the sentence says why, for', () => {
-  test('a feature level', () => {
+describe('directories that fail inspection', () => {
+  test('rejects an unsupported feature level', () => {
     const level = { name: 'metadata.version', featureLevel: 34 }
     holding({ [LOG]: logWith(encodeRecord(newRecord('FeatureLevelRecord', 0, level))) })
     expect(inspected()).toBe(
@@ -92,19 +95,19 @@ describe('a start is refused, and the sentence says why, for', () => {
     )
   })
 
-  test('a feature that it does not have', () => {
+  test('rejects an unknown feature', () => {
     const level = { name: 'tea.version', featureLevel: 1 }
     holding({ [LOG]: logWith(encodeRecord(newRecord('FeatureLevelRecord', 0, level))) })
     expect(inspected()).toMatch(/^\/data\/__cluster_metadata-0\/0+\.log .* tea\.version at /)
     expect(inspected()).toContain('level 1, outside the supported range 0 to 0 (offset 8)')
   })
 
-  test('a record type', () => {
+  test('rejects an unknown record type', () => {
     holding({ [LOG]: logWith(Buffer.from([1, 60, 0, 0])) })
     expect(inspected()).toMatch(/\/0+\.log contains .* unknown type 60 \(offset 8\)\. Nothing was/)
   })
 
-  test('another node, and foreign files', () => {
+  test("rejects another node's directory and a directory with unrelated files", () => {
     holding({})
     expect(inspected(7)).toContain('belongs to node.id 1, not to 7')
     memory.unlink(`${DATA}/meta.properties`)
@@ -112,7 +115,7 @@ describe('a start is refused, and the sentence says why, for', () => {
     expect(inspected(7)).toContain('contains letter.txt. Choose an empty directory')
   })
 
-  test('one of two log directories, by where its partitions are', () => {
+  test('rejects a directory whose metadata assigns partitions to another log directory', () => {
     holding({ [LOG]: logWith(...partitionIn(OTHER_ID)) })
     expect(inspected()).toContain(`t-0 is in directory ${OTHER_ID}. Nothing was changed`)
   })
@@ -122,12 +125,15 @@ describe('a start is refused, and the sentence says why, for', () => {
     ['refused', [OWN_ID, OTHER_ID], OTHER_ID, `t-0 is in directory ${OTHER_ID}. Nothing`],
     ['taken', [OWN_ID, OTHER_ID], OWN_ID, 'fine'],
     ['taken', [OWN_ID], ONE_UUID, 'fine'],
-  ])('%s one of %s with a partition assigned to %s: %s', (_, logDirs, assigned, said) => {
-    holding({ [LOG]: logWith(registration(logDirs), ...partitionIn(assigned)) })
-    expect(inspected()).toContain(said)
-  })
+  ])(
+    '%s: registered directories %s, partition assigned to %s, message %s',
+    (_, logDirs, assigned, said) => {
+      holding({ [LOG]: logWith(registration(logDirs), ...partitionIn(assigned)) })
+      expect(inspected()).toContain(said)
+    },
+  )
 
-  test('the other of two, which has no metadata', () => {
+  test('rejects a directory that has partitions but no metadata log', () => {
     holding({ 't-0/00000000000000000000.log': Buffer.alloc(0) })
     expect(inspected()).toContain('contains partitions (t-0) but no __cluster_metadata-0')
   })
@@ -170,7 +176,7 @@ function registration(logDirs: readonly string[]): Buffer {
   return encodeRecord(record)
 }
 
-test('a broker that refuses a directory leaves it as it was, without a lock', async () => {
+test('a broker leaves a rejected directory unchanged and creates no lock file', async () => {
   const bench = await BrokerBench.start()
   await bench.stop()
   const log = bench.memory.open(`${DATA}/${LOG}`, 'read-write')
@@ -186,7 +192,7 @@ test('a broker that refuses a directory leaves it as it was, without a lock', as
   expect(bench.files.operations.filter(({ kind }) => kind === 'write')).toEqual([])
 })
 
-/** Every path with its size. */
+/** Lists every path with its size. */
 function listing(files: MemoryFileSystem, path: string): string[] {
   return files.readdir(path).flatMap((name) => {
     const found = files.stat(`${path}/${name}`)!

@@ -1,4 +1,4 @@
-// What a program that embeds a broker can make its logs do at once.
+// Tests the log operations that an embedding application can trigger on demand.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
@@ -31,7 +31,7 @@ function segmentsOf(partition: string): number {
 }
 
 describe('roll', () => {
-  test('ends the segment of each partition that has records, and says how many', async () => {
+  test('rolls every non-empty active segment and returns the count', async () => {
     createTopic(link, 'letters', { partitions: 3 })
     append(link, 'letters', ['a'], 0)
     append(link, 'letters', ['b'], 1)
@@ -45,7 +45,7 @@ describe('roll', () => {
     expect(readAll(link, 'letters', 1)).toEqual(['b', 'c'])
   })
 
-  test('of what is not there is refused with a sentence', async () => {
+  test('rejects an unknown topic or partition, and fails on a stopped broker', async () => {
     createTopic(link, 'letters')
     const { logs } = bench.broker()
     await expect(logs.roll('nowhere')).rejects.toThrow(
@@ -58,7 +58,7 @@ describe('roll', () => {
     await expect(logs.roll('letters')).rejects.toThrow('The broker is not running.')
   })
 
-  test('on a full disk is refused, and the partition is fenced', async () => {
+  test('fails on a full disk and fences the partition', async () => {
     createTopic(link, 'letters')
     append(link, 'letters', ['a'])
     bench.files.decide(({ kind }) =>
@@ -71,7 +71,7 @@ describe('roll', () => {
 })
 
 describe('retain', () => {
-  test('lets go of what has had its time, in one partition, one topic or all', async () => {
+  test('applies retention to one partition, one topic or all topics', async () => {
     createTopic(link, 'short', { partitions: 2, configs: { 'retention.ms': '1000' } })
     createTopic(link, 'small', { configs: { 'retention.bytes': '0' } })
     createTopic(link, 'kept')
@@ -98,7 +98,7 @@ describe('retain', () => {
     expect(read(link, 'small', { offset: 1 })).toEqual(['e'])
   })
 
-  test('gives the bytes back in what DescribeLogDirs says, and the files after their delay', async () => {
+  test('reduces the size in DescribeLogDirs and deletes files after file.delete.delay.ms', async () => {
     const configs = { 'retention.bytes': '100', 'file.delete.delay.ms': '1000' }
     createTopic(link, 'small', { configs })
     const { logs } = bench.broker()
@@ -121,7 +121,7 @@ describe('retain', () => {
 })
 
 describe('clear', () => {
-  test('empties topics from offset 0, for good, and forgets what groups committed', async () => {
+  test('durably resets topics to offset 0 and deletes their committed offsets', async () => {
     createTopic(link, 'letters', { partitions: 2 })
     createTopic(link, 'kept')
     append(link, 'letters', ['a', 'b'], 0)
@@ -157,7 +157,7 @@ describe('clear', () => {
     expect(readAll(link, 'kept')).toEqual([])
   })
 
-  test('answers a consumer that waits for more', async () => {
+  test('completes a waiting fetch with OFFSET_OUT_OF_RANGE', async () => {
     createTopic(link, 'letters')
     append(link, 'letters', ['a'])
     const fetching = link.send(Fetch, 12, fetchDraft('letters', { offset: 1, maxWaitMs: 60_000 }))

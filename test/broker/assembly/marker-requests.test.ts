@@ -9,7 +9,7 @@ function ask(requests, producerId, codes, brokerId = 2) {
   requests.write(request, (outcome) => codes.push([producerId, outcome('t', 0)]))
 }
 
-test('markers that come while a broker is writing others go together in the next request', () => {
+test('batches markers into the next request while one is in flight to the broker', () => {
   const calls = []
   const requests = new MarkerRequests({
     call: ({ brokerId }, { draft }, done) => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Cluster } from '../../../src/simulation/cluster.ts'
 
-test('a minimum in the settings that has no effect is told of at the start', async () => {
+test('warns at startup if the configured min.insync.replicas has no effect', async () => {
   const minima = ['1', '2', '1']
   const setOf = () => [`min.insync.replicas=${minima.shift()}`]
   const cluster = new Cluster({ nodes: 1, setOf })

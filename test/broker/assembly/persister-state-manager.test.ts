@@ -53,7 +53,7 @@ beforeEach(() => {
   calls = new PersisterStateManager(node as unknown as Node)
 })
 
-test('writes of a partition that wait for the one before go as one', () => {
+test("merges a partition's writes that queue behind an in-flight write", () => {
   const done: string[] = []
   for (const name of ['a', 'b', 'c']) {
     const startOffset = name === 'c' ? 3 : 0
@@ -69,7 +69,7 @@ test('writes of a partition that wait for the one before go as one', () => {
   expect(done).toEqual(['a well', 'b 124', 'c 124'])
 })
 
-test('a write of another leader does not go with those before it', () => {
+test('does not merge writes from different leader epochs', () => {
   calls.write({ ...write, batches: [] }, () => undefined)
   calls.write({ ...write, batches: [] }, () => undefined)
   calls.write({ ...write, leaderEpoch: 3, batches: [] }, () => undefined)
@@ -82,7 +82,7 @@ test('a write of another leader does not go with those before it', () => {
   ])
 })
 
-test('while the coordinator moves, the call goes to where it is then', () => {
+test('retries at the new coordinator after NOT_COORDINATOR', () => {
   let outcome: unknown = 'open'
   calls.write({ ...write, batches: [] }, (refused) => (outcome = refused))
   leader = 2
@@ -94,7 +94,7 @@ test('while the coordinator moves, the call goes to where it is then', () => {
   expect(outcome).toBeNull()
 })
 
-test('after half a minute the last error is final', () => {
+test('stops retrying after 30 seconds and returns the last error', () => {
   let outcome: unknown
   calls.read({ ...of, leaderEpoch: 0 }, (result) => (outcome = result))
   const refuse = (): void => asked.at(-1)!.answer(errors.COORDINATOR_LOAD_IN_PROGRESS)
@@ -107,7 +107,7 @@ test('after half a minute the last error is final', () => {
   expect(outcome).toMatchObject({ errorCode: errors.COORDINATOR_LOAD_IN_PROGRESS })
 })
 
-test('a stop answers those who wait', () => {
+test('stopping fails pending calls with COORDINATOR_NOT_AVAILABLE', () => {
   let outcome: unknown
   calls.read({ ...of, leaderEpoch: 0 }, (result) => (outcome = result))
   asked[0]!.answer(errors.NOT_COORDINATOR)

@@ -12,7 +12,7 @@ function registered(...set: string[]): string {
 
 const VOTERS = 'controller.quorum.voters=1@kafka1:9093,2@kafka2:9093'
 
-test('a listener on every address is found where the other nodes find this one', () => {
+test("a wildcard listener is registered under the node's quorum voter host", () => {
   expect(registered('listeners=PLAINTEXT://:9092')).toBe('127.0.0.1:1234')
   expect(registered('listeners=PLAINTEXT://:9092', VOTERS, 'node.id=2')).toBe('kafka2:1234')
   expect(registered('listeners=PLAINTEXT://10.0.0.7:9092', VOTERS)).toBe('10.0.0.7:9092')

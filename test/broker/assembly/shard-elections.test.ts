@@ -16,7 +16,7 @@ function fakePartition(index: number, leaderEpoch: number): Partition {
   return { index, leaderEpoch, state: 'leader' } as Partition
 }
 
-test('a shard goes on in a new epoch, and is elected again for a new partition, and resigned with its topic', () => {
+test('a shard survives a new epoch, is re-elected for a new partition and resigns on deletion', () => {
   const said: string[] = []
   const shards = {
     elect: (index: number) => void said.push(`elect ${index}`),
@@ -41,13 +41,13 @@ test('a shard goes on in a new epoch, and is elected again for a new partition, 
   expect(said.splice(0)).toEqual(['elect 0', 'elect 1'])
   elections.follow([])
   expect(said.splice(0)).toEqual(['resign 0', 'resign 1'])
-  // It was elected while its log was truncated.
+  // The shard was elected while its log was being truncated.
   elections.reopened(zero)
   elections.follow([zero])
   expect(said).toEqual(['elect 0'])
 })
 
-test('a shard that stopped is elected again, later each time it stops, while it is led here', () => {
+test('a stopped shard is re-elected with increasing backoff while this broker leads it', () => {
   const said: string[] = []
   const shards = {
     elect: (index: number) => void said.push(`elect ${index}`),
@@ -69,7 +69,7 @@ test('a shard that stopped is elected again, later each time it stops, while it 
   expect(said).toEqual([])
   clock.advance(20)
   expect(said.splice(0)).toEqual(['elect 0'])
-  // It served for long: this is another fault.
+  // The shard has run for a long time, so the next failure resets the backoff.
   clock.advance(120_000)
   elections.stopped(0)
   clock.advance(110)
@@ -88,7 +88,7 @@ function findCoordinator(bench: BrokerBench, link: RawLink): void {
   }
 }
 
-test('groups go on after __consumer_offsets was deleted and made again', async () => {
+test('groups keep working after __consumer_offsets is deleted and recreated', async () => {
   const bench = await BrokerBench.start()
   const link = bench.link()
   const join = (): number => {

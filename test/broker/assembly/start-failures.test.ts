@@ -5,7 +5,7 @@ import {
 } from '../../../src/broker/assembly/bound-listeners.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 
-/** Binds `listeners` where `taken` is in use. */
+/** Binds `listeners` while port `taken` is in use. */
 async function bind(listeners: string, taken: number): Promise<void> {
   const config = loadConfig({
     set: [`listeners=${listeners}`, 'controller.listener.names=CONTROLLER'],
@@ -25,7 +25,7 @@ async function bind(listeners: string, taken: number): Promise<void> {
 
 const BOTH = 'CONTROLLER://:9093,PLAINTEXT://:9092'
 
-test('--port is advised for the listener that it moves', async () => {
+test('suggests --port only for the listener that the flag affects', async () => {
   await expect(bind(BOTH, 9092)).rejects.toThrow(
     'Port 9092 is taken, so listener PLAINTEXT cannot listen on *:9092. Stop the process that is using it, ' +
       'or start with --port 0 to use a free port.',

@@ -6,7 +6,7 @@ import { batchOf } from '../../support/batches.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
-test('neither a write nor its retry succeeds while fewer than min.insync.replicas have it', async () => {
+test('neither a write nor its retry succeeds until min.insync.replicas replicas have it', async () => {
   const set = ['min.insync.replicas=2', 'replica.lag.time.max.ms=2000']
   const bench = await ClusterBench.start({ set })
   await bench.createTopic('t', [1, 2])

@@ -1,5 +1,5 @@
-// Rights in a cluster: a broker passes requests on with the name of the client, and the controller
-// checks them.
+// Tests ACLs in a cluster. A broker forwards requests with the client's principal, and the
+// controller authorizes them.
 import { expect, test } from 'vitest'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { SaslHandshake } from '../../../protocol/api/17-sasl-handshake.ts'
@@ -41,7 +41,7 @@ async function logIn(bench, link, user) {
   return link
 }
 
-test('a broker passes requests on with the rights of the client', async () => {
+test("the controller authorizes forwarded requests with the client's principal", async () => {
   const security = () => Promise.resolve(listenerSecurity)
   const bench = await ClusterBench.start({ security, set: SET })
   const active = bench.node(1).parts.quorum.raft.quorum.leaderId
@@ -67,7 +67,7 @@ test('a broker passes requests on with the rights of the client', async () => {
   const wanted = { ...owner, renewers: [], maxLifetimeMs: -1 }
   const token = await asked(bench, alice, CreateDelegationToken, 3, wanted)
   expect(token).toMatchObject({ errorCode: errors.NONE, principalName: 'alice' })
-  // Clients have nothing to say to controllers that only nodes may say.
+  // Clients may not send inter-node requests to a controller.
   const direct = await logIn(bench, bench.controllerLink(active), 'alice')
   const enveloped = { requestData: Buffer.alloc(0), requestPrincipal: null }
   const refused = await asked(bench, direct, Envelope, 0, {

@@ -1,4 +1,4 @@
-// Certificates and authorities change while the nodes of a cluster run.
+// Tests rotating certificates and CAs in a running cluster.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -14,7 +14,10 @@ const [old, next] = [OLD, NEW].map((by) => [0, ...IDS].map((id) => issue(`node $
 const oldFiles = (id) => ({ '/own.pem': old[id].store, '/trust.pem': OLD.certificate })
 const BOTH = OLD.certificate + NEW.certificate
 
-/** Each node leads a partition, and all three replicas have each record before it is answered. */
+/**
+ * Writes to one partition led by each node, and checks that all three replicas have the record when
+ * it is acknowledged.
+ */
 async function writeEverywhere(bench, value) {
   await bench.until(() => bench.partitions().every(({ isr }) => isr.length === 3), 10_000)
   await bench.pass(100)
@@ -43,7 +46,7 @@ const WAYS = {
   },
 }
 
-test.each(Object.entries(WAYS))('three nodes move to a new authority by %s', async (_, change) => {
+test.each(Object.entries(WAYS))('three nodes switch to a new CA by %s', async (_, change) => {
   const bench = new TlsCluster(oldFiles)
   for (const id of IDS) await bench.running(id)
   await bench.createTopic('t', [1, 2, 3], [2, 3, 1], [3, 1, 2])
@@ -60,7 +63,7 @@ test.each(Object.entries(WAYS))('three nodes move to a new authority by %s', asy
     await bench.restart(IDS[i])
     await writeEverywhere(bench, `behind step ${i}`)
   }
-  // Nobody can tell a node of its certificates before it has a quorum again.
+  // After a full restart, nodes must load their certificates before they have a quorum.
   for (const id of IDS) await bench.kill(id)
   for (const id of IDS) bench.boot(id)
   for (const id of IDS) await bench.running(id)
@@ -74,7 +77,7 @@ test.each(Object.entries(WAYS))('three nodes move to a new authority by %s', asy
   ).toEqual([])
 })
 
-test('a controller without the role of a broker takes a certificate, and keeps it', async () => {
+test('a controller-only node accepts a new certificate and keeps it', async () => {
   const roles = [
     'process.roles=controller',
     `listeners=CONTROLLER://127.0.0.1:${controllerPort(1)}`,
@@ -98,7 +101,7 @@ test('a controller without the role of a broker takes a certificate, and keeps i
   expect(bench.shown(controllerPort(1))).toBe(renewed.certificate)
 })
 
-test('a broker needs no key store for controllers that ask for no certificate', async () => {
+test('a broker needs no key store if the controllers require no client certificate', async () => {
   const bench = new TlsCluster(oldFiles, {
     nodes: 2,
     voters: 1,
@@ -113,7 +116,7 @@ test('a broker needs no key store for controllers that ask for no certificate', 
   expect(bench.metadata.brokers.get(2).fenced).toBe(false)
 })
 
-test('a node says once why it gets no connection, and comes in when its files are right', async () => {
+test('a node logs a TLS failure once and joins after its files are fixed', async () => {
   const bench = new TlsCluster(
     (id) =>
       id === 1 ? oldFiles(id) : { '/own.pem': next[id].store, '/trust.pem': NEW.certificate },
@@ -127,19 +130,24 @@ test('a node says once why it gets no connection, and comes in when its files ar
   expect(said()).toEqual([untrusted])
   bench.put(2, { '/trust.pem': BOTH })
   await bench.pass(10_000)
-  expect(said()).toEqual([untrusted, expect.stringContaining(`${node}: the remote node closed the connection`)])
+  expect(said()).toEqual([
+    untrusted,
+    expect.stringContaining(`${node}: the remote node closed the connection`),
+  ])
   bench.put(1, { '/trust.pem': BOTH })
   await bench.running(2)
 })
 
-test('a key store that arrives before its authority waits for it', async () => {
+test('a new key store takes effect only after its CA is trusted', async () => {
   const bench = new TlsCluster(oldFiles, { nodes: 1 })
   await bench.running(1)
   bench.put(1, { '/own.pem': next[1].store })
   await bench.pass(10_000)
   expect(bench.shown(clientPort(1))).toBe(old[1].certificate)
   expect(bench.lines.filter((line) => line.includes('PLAINTEXT rejected the new'))).toEqual([
-    expect.stringContaining('the truststore does not contain the CA certificate for the certificate of CN=node 1'),
+    expect.stringContaining(
+      'the truststore does not contain the CA certificate for the certificate of CN=node 1',
+    ),
   ])
   bench.put(1, { '/trust.pem': NEW.certificate })
   await bench.pass(2100)

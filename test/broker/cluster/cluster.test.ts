@@ -18,7 +18,7 @@ function topicNamed(name: string, replicationFactor = 3, numPartitions = 3) {
 }
 
 describe('three nodes', () => {
-  test('elect a controller, and each creates topics that all of them know', async () => {
+  test('elect a controller and share topics created through any node', async () => {
     const bench = await ClusterBench.start()
     for (const id of [1, 2, 3]) {
       const created = bench.link(id).send(CreateTopics, 7, topicNamed(`by-${id}`))
@@ -36,7 +36,7 @@ describe('three nodes', () => {
     expect(bench.failures).toEqual([])
   })
 
-  test('take requests of older versions, whichever of them is the controller', async () => {
+  test('accept older request versions regardless of which node is the controller', async () => {
     const bench = await ClusterBench.start()
     for (const id of [1, 2, 3]) {
       await bench.createTopic('t', [1])
@@ -56,7 +56,7 @@ describe('three nodes', () => {
     expect(bench.failures).toEqual([])
   })
 
-  test('decide what a controller without a majority was asked, if there is another in time', async () => {
+  test('retry a request when the controller loses its majority, until the request times out', async () => {
     const bench = await ClusterBench.start()
     const { leaderId } = bench.node(1)!.parts!.quorum.raft.quorum
     const others = [1, 2, 3].filter((id) => id !== leaderId)
@@ -70,12 +70,13 @@ describe('three nodes', () => {
     expect(patient.reply).toBe(undefined)
     for (const id of others) bench.resume(id)
     await bench.until(() => patient.reply !== undefined, 10_000)
-    // As with Apache Kafka: the log of the first attempt was the longest, so it counts after all.
+    // As in Apache Kafka, the first attempt is committed after all, because its log was the
+    // longest.
     expect(patient.reply!.topics).toMatchObject([{ errorCode: errors.TOPIC_ALREADY_EXISTS }])
     expect(bench.failures).toEqual([])
   })
 
-  test('go on when one after the other is killed and comes back', async () => {
+  test('keep working while each node is killed and restarted in turn', async () => {
     const bench = await ClusterBench.start()
     for (const id of [1, 2, 3]) {
       await bench.kill(id)
@@ -89,7 +90,7 @@ describe('three nodes', () => {
     expect(bench.failures).toEqual([])
   })
 
-  test('stop one after the other, the last one without a majority', async () => {
+  test('shut down one by one, even when the last node has no majority', async () => {
     const bench = await ClusterBench.start()
     for (const id of [2, 1, 3]) {
       const before = bench.clock.monotonic()
@@ -128,7 +129,7 @@ describe('three replicas', () => {
     return produced(sent.reply).errorCode
   }
 
-  test('lose nothing that was acknowledged when their leader is killed, and agree afterwards', async () => {
+  test('keep acknowledged records and converge after the leader is killed', async () => {
     const bench = await ClusterBench.start({ set: ['min.insync.replicas=2'] })
     const created = bench.link(1).send(CreateTopics, 7, topicNamed('t', 3, 1))
     await bench.until(() => created.reply !== undefined)
@@ -157,7 +158,7 @@ describe('three replicas', () => {
     expect(bench.failures).toEqual([])
   })
 
-  test('committed offsets are there when the group has another coordinator', async () => {
+  test('keep committed offsets after a coordinator failover', async () => {
     const bench = await ClusterBench.start()
     const created = bench.link(1).send(CreateTopics, 7, topicNamed('t', 3, 1))
     await bench.until(() => created.reply !== undefined)
@@ -188,7 +189,7 @@ describe('three replicas', () => {
     expect(found).toBe(42)
     expect(bench.failures).toEqual([])
   })
-  test('a commit that a follower does not take is refused after offsets.commit.timeout.ms', async () => {
+  test('fail an unreplicated offset commit after offsets.commit.timeout.ms', async () => {
     const bench = await ClusterBench.start({ set: ['offsets.topic.num.partitions=1'] })
     await bench.createTopic('t', [1])
     const coordinator = await coordinatorOf(bench, 1)
@@ -204,7 +205,7 @@ describe('three replicas', () => {
       bench.clock.advance(100)
       return codeOf(first) === errors.NONE
     })
-    // A controller that stands still would leave the ISR as soon as there is a new one.
+    // A paused controller would be removed from the ISR as soon as a new one is elected.
     const controller = bench.node(coordinator)!.parts!.quorum.raft.quorum.leaderId
     bench.pause([1, 2, 3].find((id) => id !== coordinator && id !== controller)!)
     const late = commit()

@@ -1,4 +1,4 @@
-// A replicated partition whose leader finds damage in its log.
+// Tests a replicated partition whose leader detects corruption in its log.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -46,7 +46,7 @@ test('consumers get a retriable error, and an in-sync follower takes over', asyn
   expect(await fetchFrom(bench, 2)).toEqual(['one'])
 })
 
-test('without another in-sync replica the error is CORRUPT_MESSAGE, and nobody leads', async () => {
+test('without another in-sync replica, fetch gets CORRUPT_MESSAGE and no leader is elected', async () => {
   const bench = await setUp()
   await bench.stop(2)
   await bench.until(() => imageOf(bench).isr.length === 1)

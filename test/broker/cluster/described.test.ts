@@ -1,4 +1,4 @@
-// What tools are told of a cluster, whichever of its three nodes they ask.
+// Tests the describe APIs against each node of a three-node cluster.
 import { beforeAll, expect, test } from 'vitest'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
@@ -21,7 +21,7 @@ beforeAll(async () => {
   const sent = bench.link(1).send(Produce, 9, draft)
   await bench.until(() => sent.reply !== undefined)
   expect(produced(sent.reply).errorCode).toBe(0)
-  // Followers fetch at least twice in a second.
+  // Followers fetch at least twice per second.
   await bench.until(() => controllers(bench.controllerLink(1)).length === 3)
   const until = bench.clock.monotonic() + 1000
   await bench.until(() => bench.clock.monotonic() >= until)
@@ -40,7 +40,7 @@ function controllers(link: RawLink) {
   return link.ask(DescribeCluster, 2, { ...draft, includeFencedBrokers: false }).brokers
 }
 
-test('every broker says how far the voters are with the metadata log', async () => {
+test("every broker reports the voters' progress in the metadata log", async () => {
   const seen = await Promise.all(NODES.map((id) => quorum(bench.link(id))))
   const { leaderId, leaderEpoch } = seen[0]!
   expect(NODES).toContain(leaderId)
@@ -57,7 +57,7 @@ test('every broker says how far the voters are with the metadata log', async () 
   }
 })
 
-test('a controller that does not lead says so, and who does', async () => {
+test('a standby controller rejects DescribeQuorum and reports the active controller', async () => {
   const { leaderId } = await quorum(bench.link(1))
   for (const id of NODES) {
     const link = bench.controllerLink(id)
@@ -70,7 +70,7 @@ test('a controller that does not lead says so, and who does', async () => {
   }
 })
 
-test('a broker tells of its own replicas, followers too', () => {
+test("DescribeLogDirs reports the broker's own replicas, including followers", () => {
   const named = (id: number) => {
     const { results } = bench.link(id).ask(DescribeLogDirs, 4, { topics: null })
     return results[0]!.topics.flatMap(({ name, partitions }) =>
@@ -82,7 +82,7 @@ test('a broker tells of its own replicas, followers too', () => {
   expect(named(3)).toEqual([])
 })
 
-test('only the leader says where an epoch ends', () => {
+test('only the leader serves OffsetForLeaderEpoch', () => {
   const end = (id: number) => {
     const asked = { partition: 0, currentLeaderEpoch: -1, leaderEpoch: 0 }
     const draft = { replicaId: -1, topics: [{ topic: 't', partitions: [asked] }] }

@@ -1,4 +1,4 @@
-// Brokers that come back with an empty disk, and what becomes of the records that others have.
+// Tests that a broker restarting with an empty disk does not cost the other replicas their records.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
@@ -7,7 +7,7 @@ import { batchOf } from '../../support/batches.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
-/** Nothing of a killed node's data directory is left. */
+/** Wipes the data directory of a killed node. */
 function replaceDisk(bench: ClusterBench, id: number, directory = '/data'): void {
   const disk = bench.disk(id)!
   for (const name of disk.readdir(directory)) {
@@ -21,7 +21,7 @@ function replaceDisk(bench: ClusterBench, id: number, directory = '/data'): void
   disk.syncDirectory(directory)
 }
 
-test('an empty replica does not lead, and leads again once it is in sync', async () => {
+test('an empty replica is not elected until it is back in sync', async () => {
   const bench = await ClusterBench.start({ nodes: 5, voters: 3 })
   await bench.createTopic('t', [4, 5])
   const partition = () => {
@@ -53,11 +53,11 @@ test('an empty replica does not lead, and leads again once it is in sync', async
   await bench.running(5)
   await bench.pass(15_000)
   expect(partition().leaderId).toBe(-1)
-  // Broker 4 lacks nothing here, which only the user can know.
+  // Broker 4 has every record here, but only the operator can know that.
   await elect(1)
   await bench.until(() => partition().isrNodes.length === 2)
   await write(4, 'c')
-  // Its next start finds a directory that is not the one of the first.
+  // On its next start, the broker finds a different directory from the one it first had.
   await bench.stop(5)
   bench.boot(5)
   await bench.running(5)

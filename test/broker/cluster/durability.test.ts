@@ -1,5 +1,5 @@
-// What an acknowledgement of several replicas is worth when every machine loses power at once: the
-// rows of docs/durability.md, for a cluster.
+// Tests the cluster guarantees in docs/durability.md by cutting power to all nodes at once after
+// acknowledged writes.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
@@ -7,21 +7,21 @@ import { batchOf } from '../../support/batches.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
-/** Only what was synced is left; the data directory itself was there before. */
+/** Only synced data survives. The data directory itself already existed. */
 const POWER_LOSS = (path: string): Survival => (path === '' ? 'written' : 'synced')
 
 test.each([
   ['log.flush.interval.messages=1', 0],
   ['log.flush.interval.ms=100', 150],
-])('with %s every replica in sync has on its disk what is older than %i ms', async (set, ageMs) => {
-  // The disks of the followers are slower than that of the leader.
+])('with %s, every in-sync replica has synced records older than %i ms', async (set, ageMs) => {
+  // The followers' disks are slower than the leader's.
   const syncMs = (id: number): number => (id === 1 ? 0 : 5)
   const bench = await ClusterBench.start({ set: [set], syncMs })
   await bench.createTopic('t', [1, 2, 3])
   const values = ['a', 'b', 'c', 'd', 'e']
   for (const value of values) {
     const sent = bench.link(1).send(Produce, 9, produceDraft('t', batchOf([value]), { acks: -1 }))
-    // No further than to the turn of the answer.
+    // Stop at the tick in which the response arrives.
     for (let turns = 0; sent.reply === undefined; turns++) {
       expect(turns).toBeLessThan(1000)
       if (!bench.clock.runTurn()) bench.clock.advance(10)

@@ -1,4 +1,4 @@
-// What replicas promise after elections and restarts, on two brokers beside three controllers.
+// Tests replica guarantees after elections and restarts, with two brokers and three controllers.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
@@ -24,13 +24,13 @@ async function twoReplicas(set: readonly string[] = []) {
       await bench.until(() => sent.reply !== undefined)
       expect(produced(sent.reply).errorCode).toBe(0)
     },
-    /** The high watermarks are on the disks. */
+    /** Waits until the high watermarks are checkpointed to disk. */
     async checkpointed(): Promise<void> {
       const { clock } = bench
       const noted = clock.monotonic() + 6000
       await bench.until(() => clock.monotonic() > noted)
     },
-    /** The end of the partition as a consumer may know it. */
+    /** Returns the partition's latest offset as a consumer sees it. */
     latestOf(id: number) {
       const asked = { name: 't', partitions: [{ partitionIndex: 0, timestamp: -1 }] }
       const draft = { replicaId: -1, isolationLevel: 0, topics: [asked] }
@@ -39,8 +39,8 @@ async function twoReplicas(set: readonly string[] = []) {
   }
 }
 
-test('a leader that came back alone serves what was replicated before', async () => {
-  // From 4.1 on the partition waits for broker 5, which is eligible to lead.
+test('a leader that restarts alone serves previously replicated records', async () => {
+  // From release 4.1 on, the partition would wait for broker 5, an eligible leader replica.
   const { bench, partition, write, checkpointed, latestOf } = await twoReplicas([
     'min.insync.replicas=2',
     'samsa.release.version=4.0',
@@ -58,7 +58,7 @@ test('a leader that came back alone serves what was replicated before', async ()
   expect(bench.failures).toEqual([])
 })
 
-test('an unclean election brings a partition back without its last records, and logs agree', async () => {
+test('an unclean election loses the last records, and the replicas converge', async () => {
   const { bench, partition, write, checkpointed, latestOf } = await twoReplicas()
   await write(4, 'a')
   await bench.kill(5)
@@ -81,7 +81,7 @@ test('an unclean election brings a partition back without its last records, and 
   await bench.running(4)
   await bench.until(() => partition().isrNodes.length === 2)
   await write(5, 'c')
-  // What 4 knew to be replicated is not: as the leader it must not promise those offsets again.
+  // Broker 4's old high watermark is no longer valid, so it must not report it when it leads again.
   const preferred = bench.link(2).send(ElectLeaders, 2, { ...draft, electionType: 0 })
   await bench.until(() => preferred.reply !== undefined && partition().leaderId === 4)
   expect(latestOf(4)).toMatchObject({ errorCode: 0, offset: 3 })

@@ -1,5 +1,6 @@
-// What eligible leader replicas are for: of two brokers that have an acknowledged record one stops, and the
-// other, the last in sync, loses power and with it what was not synced (KIP-966).
+// Tests the scenario that motivates eligible leader replicas (KIP-966). Two brokers have an
+// acknowledged record. One stops, and then the last in-sync replica loses power and its unsynced
+// data.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
@@ -49,7 +50,7 @@ async function stopOneAndCutPowerOfTheOther({ elr }: { elr: boolean }) {
   return { eligible, values: [4, 5].map((id) => bench.valuesOnDisk(id, 't-0')) }
 }
 
-test('an acknowledged record survives where the last in sync lost it', async () => {
+test('an acknowledged record survives when the last in-sync replica loses it', async () => {
   const { eligible, values } = await stopOneAndCutPowerOfTheOther({ elr: true })
   expect(eligible).toEqual([5])
   expect(values).toEqual([
@@ -58,7 +59,7 @@ test('an acknowledged record survives where the last in sync lost it', async () 
   ])
 })
 
-test('without the feature the last in sync leads with what is left, and the others follow', async () => {
+test('without ELR, the last in-sync replica is elected and the record is lost', async () => {
   const { eligible, values } = await stopOneAndCutPowerOfTheOther({ elr: false })
   expect(eligible).toEqual([])
   expect(values).toEqual([['later'], ['later']])

@@ -1,4 +1,4 @@
-// Leader epochs that change while the leader stays: a reassignment takes a replica away.
+// Tests leader epoch bumps that keep the same leader, as when a reassignment removes a replica.
 import { expect, test } from 'vitest'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
@@ -8,7 +8,7 @@ import { ClusterBench } from '../../support/cluster-bench.ts'
 
 const OFFSETS = '__consumer_offsets'
 
-test('members that wait to join a group notice nothing', async () => {
+test('an epoch bump on __consumer_offsets does not disturb a pending JoinGroup', async () => {
   const set = ['offsets.topic.num.partitions=1', 'group.initial.rebalance.delay.ms=3000']
   const bench = await ClusterBench.start({ set })
   const offsets = () => bench.metadata?.topicsByName.get(OFFSETS)?.partitions[0]

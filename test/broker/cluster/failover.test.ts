@@ -1,5 +1,5 @@
-// How long writes with acks=all wait when the process that leads a partition is killed, and who is taken for
-// dead with it.
+// Tests how long acks=all writes stall when a partition leader is killed, and which brokers are
+// fenced as a result.
 import { expect, test } from 'vitest'
 import { SimulatedClient } from '../../../src/simulation/clients/client.ts'
 import { SimulatedProducer } from '../../../src/simulation/clients/producer.ts'
@@ -11,8 +11,10 @@ import { ClusterBench } from '../../support/cluster-bench.ts'
 const NODES = [1, 2, 3]
 const PARTITIONS = 6
 
-/** Milliseconds until all partitions take writes again, for each node that is killed, maybe soon
- * after the controller has moved. */
+/**
+ * Kills each node in turn and returns the milliseconds until all partitions accept writes again.
+ * With `isControllerNew`, each kill closely follows a controller failover.
+ */
 async function pauses(seed: number, isControllerNew = false): Promise<number[]> {
   const bench = await ClusterBench.start({ seed, set: ['min.insync.replicas=2'] })
   const topic = { name: 't', numPartitions: PARTITIONS, replicationFactor: 3 }
@@ -62,15 +64,15 @@ function controllerOf(bench: ClusterBench): number {
   return NODES.find((id) => bench.node(id)!.parts!.quorum.raft.isLeader())!
 }
 
-test('writes go on within a second of virtual time, whichever node is killed', async () => {
+test('writes resume within one second of virtual time after any node is killed', async () => {
   expect(Math.max(...(await pauses(1)))).toBeLessThan(1000)
 })
 
-test('so they do when the controller has just moved', async () => {
+test('writes resume within one second when the kill follows a controller failover', async () => {
   expect(Math.max(...(await pauses(1, true)))).toBeLessThan(1000)
 })
 
-test('the brokers of a controller that stands still serve on under the next one', async () => {
+test("only the paused controller's own broker is fenced after a controller failover", async () => {
   const bench = await ClusterBench.start({ nodes: 4, voters: 3 })
   await bench.createTopic('t', [1, 2, 3], [2, 3, 4])
   const controller = controllerOf(bench)

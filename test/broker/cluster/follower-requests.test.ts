@@ -22,7 +22,7 @@ beforeAll(async () => {
   await bench.until(() => sent.reply !== undefined)
 })
 
-test('DescribeProducers', () => {
+test('a follower serves DescribeProducers', () => {
   const topics = [{ name: 't', partitionIndexes: [0] }]
   const at = (id: number) =>
     bench.link(id).ask(DescribeProducers, 0, { topics }).topics[0]!.partitions[0]!

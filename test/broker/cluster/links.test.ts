@@ -1,8 +1,8 @@
-// Links between nodes that are cut and heal, and connections that end long after they died.
+// Tests network partitions that heal, and dead connections that close much later.
 import { expect, test } from 'vitest'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 
-test('a broker whose link has healed is not fenced when its old connection ends', async () => {
+test('a reconnected broker is not fenced when its old connection closes', async () => {
   const bench = await ClusterBench.start()
   const { leaderId: controller } = bench.node(1)!.parts!.quorum.raft.quorum
   const follower = (controller % 3) + 1

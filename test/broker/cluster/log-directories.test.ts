@@ -1,4 +1,4 @@
-// Brokers of a cluster with two log directories each: who leads when one of them fails.
+// Tests leader election after a log directory fails, on brokers with two log directories each.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
@@ -36,7 +36,7 @@ async function filled(name: string, value: string) {
   return { bench, second, partition, write, killBoth }
 }
 
-test('the last leader does not lead with an empty disk when no eligible one is left', async () => {
+test('the last leader is not elected with an empty disk, even if the ELR is empty', async () => {
   const { bench, second, partition, killBoth } = await filled('min.insync.replicas', '2')
   await killBoth()
   second.set(2, '/new')
@@ -54,7 +54,7 @@ test('the last leader does not lead with an empty disk when no eligible one is l
   expect(bench.disk(3)!.stat('/b/t-0/00000000000000000000.log')!.size).toBeGreaterThan(0)
 })
 
-test('an unclean election leaves no partition to a leader whose disk is offline', async () => {
+test('an unclean election does not leave a partition with a leader whose disk is offline', async () => {
   const { bench, partition, write, killBoth } = await filled(
     'unclean.leader.election.enable',
     'true',
@@ -75,10 +75,10 @@ test('an unclean election leaves no partition to a leader whose disk is offline'
   expect(await write(3, 'b')).toBe(0)
 })
 
-test('a broker that tells of a cordon is heard afterwards too', async () => {
+test("a broker's heartbeats still arrive after it reports a cordon", async () => {
   const bench = await ClusterBench.start()
   const controller = (id) => bench.node(id)!.parts!.quorum.raft.quorum.leaderId
-  // The first connection to a new controller is that for heartbeats; that for requests is newer.
+  // The first connection to a new controller carries heartbeats. The request connection is newer.
   const former = controller(1)
   const others = [1, 2, 3].filter((id) => id !== former)
   await bench.kill(former)

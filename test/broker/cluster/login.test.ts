@@ -1,4 +1,4 @@
-// Nodes that log in at each other, for metadata, replicas and heartbeats.
+// Tests SASL authentication between nodes for metadata, replication and heartbeats.
 import { expect, test } from 'vitest'
 import * as listenerSecurity from '../../../src/broker/assembly/listener-security.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
@@ -29,7 +29,7 @@ test('three nodes with SASL on all listeners replicate', async () => {
   expect([...bench.metadata.brokers.values()].every(({ fenced }) => !fenced)).toBe(true)
 })
 
-test('a node with a wrong password does not become one of them', async () => {
+test('a node with a wrong password cannot join the cluster', async () => {
   const bench = new ClusterBench({
     security,
     nodes: 3,
@@ -45,7 +45,7 @@ test('a node with a wrong password does not become one of them', async () => {
   expect(bench.lines.join('\n')).toContain('authentication failed')
 })
 
-test('new nodes that nobody has formatted find each other, though none answers a login yet', async () => {
+test('unformatted nodes form a cluster although none can serve SASL authentication yet', async () => {
   const bench = await ClusterBench.start({ security, set: sasl('secret'), findsClusterId: true })
   expect(bench.metadata.brokers.size).toBe(3)
 })

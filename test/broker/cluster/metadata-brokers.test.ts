@@ -1,5 +1,5 @@
-// Clients fail on an answer that names no broker, so the one that answers names itself where the
-// metadata has no live one.
+// Clients fail on a response that lists no brokers, so a broker lists itself if the metadata has no
+// live broker.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
@@ -17,7 +17,7 @@ const SEPARATE = {
     id === 1 ? ['process.roles=controller', 'listeners=CONTROLLER://127.0.0.1:9501'] : [],
 }
 
-/** Asks each node at every step, over connections that it opens as soon as there is a port. */
+/** Queries each node at every step, connecting as soon as the node's port is open. */
 function watch(bench: ClusterBench, ids: readonly number[]) {
   const links = new Map()
   const sent: { id: number; asked: { reply } }[] = []
@@ -47,32 +47,30 @@ function useless(replies) {
 test.each([
   ['three nodes with both roles', {}, [1, 2, 3], [1, 2, 3]],
   ['a controller and a broker', SEPARATE, [1, 2], [2]],
-])(
-  'every answer names a broker while %s stop and start again',
-  async (_, options, all, brokers) => {
-    const bench = await ClusterBench.start(options)
-    // Where connections differ in their delay, a node hears that it is unfenced before its image says so.
-    const random = seededRandom(1)
-    bench.wires.delayMs = () => random.uint32() % 60
-    const clients = watch(bench, brokers)
-    const until = (isTrue) =>
-      bench.until(() => {
-        clients.ask()
-        return isTrue()
-      })
-    for (const id of all.toReversed()) {
-      bench.stopLater(id)
-      await until(() => bench.node(id) === undefined)
-    }
-    for (const id of all) bench.boot(id)
-    await until(() => all.every((id) => bench.node(id)!.state === 'running'))
-    await bench.pass(200)
-    expect(new Set(clients.replies().map(({ id }) => id))).toEqual(new Set(brokers))
-    expect(useless(clients.replies())).toEqual([])
-  },
-)
+])('every response lists a broker while %s stop and restart', async (_, options, all, brokers) => {
+  const bench = await ClusterBench.start(options)
+  // With uneven connection delays, a node can learn that it is unfenced before its metadata image
+  // shows it.
+  const random = seededRandom(1)
+  bench.wires.delayMs = () => random.uint32() % 60
+  const clients = watch(bench, brokers)
+  const until = (isTrue) =>
+    bench.until(() => {
+      clients.ask()
+      return isTrue()
+    })
+  for (const id of all.toReversed()) {
+    bench.stopLater(id)
+    await until(() => bench.node(id) === undefined)
+  }
+  for (const id of all) bench.boot(id)
+  await until(() => all.every((id) => bench.node(id)!.state === 'running'))
+  await bench.pass(200)
+  expect(new Set(clients.replies().map(({ id }) => id))).toEqual(new Set(brokers))
+  expect(useless(clients.replies())).toEqual([])
+})
 
-test('the last broker names itself when the metadata has lost it', async () => {
+test('the last broker lists itself after it is unregistered', async () => {
   const bench = await ClusterBench.start(SEPARATE)
   const link = bench.link(2)
   bench.controllerLink(1).send(UnregisterBroker, 0, { brokerId: 2 })
@@ -90,7 +88,7 @@ test('the last broker names itself when the metadata has lost it', async () => {
   }
 })
 
-test('a controller names itself before any is registered', async () => {
+test('a controller lists itself before any controller is registered', async () => {
   const bench = new ClusterBench({})
   bench.boot(1)
   await bench.pass(100)

@@ -1,4 +1,4 @@
-// Partitions that move to other brokers, on three nodes in one process.
+// Tests partition reassignment on three nodes in one process.
 import { expect, test } from 'vitest'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
@@ -13,7 +13,10 @@ import { batchOf } from '../../support/batches.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 import { offsetAt, produced, produceDraft, read } from '../../support/requests.ts'
 
-/** Any broker takes the request, and any says when it is done. */
+/**
+ * Reassigns the partition and waits for completion. Any broker accepts the request and reports
+ * progress.
+ */
 async function move(bench: ClusterBench, name: string, ...replicas: number[]): Promise<void> {
   const topics = [{ name, partitions: [{ partitionIndex: 0, replicas }] }]
   const draft = { timeoutMs: 30_000, topics }
@@ -39,7 +42,7 @@ function partition(bench: ClusterBench, ask: number) {
   return topics[0]!.partitions[0]!
 }
 
-test('a partition of one replica grows to three, and its first broker may be lost then', async () => {
+test('a partition grows from one replica to three and survives losing its first broker', async () => {
   const bench = await ClusterBench.start()
   await bench.createTopic('t', [1])
   for (const value of ['a', 'b']) expect(await write(bench, 1, value)).toBe(0)
@@ -52,7 +55,7 @@ test('a partition of one replica grows to three, and its first broker may be los
   expect(bench.failures).toEqual([])
 })
 
-test('a partition moves with its records, and leaves no directory behind', async () => {
+test('reassignment moves the records and deletes the old directory', async () => {
   const bench = await ClusterBench.start()
   await bench.createTopic('t', [1])
   for (const value of ['a', 'b']) expect(await write(bench, 1, value)).toBe(0)
@@ -71,7 +74,7 @@ test('a partition moves with its records, and leaves no directory behind', async
   expect(bench.failures).toEqual([])
 })
 
-test('a partition whose first records were deleted moves without them', async () => {
+test('reassignment does not copy deleted records', async () => {
   const bench = await ClusterBench.start()
   await bench.createTopic('t', [1])
   for (const value of ['a', 'b', 'c']) expect(await write(bench, 1, value)).toBe(0)
@@ -86,7 +89,7 @@ test('a partition whose first records were deleted moves without them', async ()
   expect(bench.failures).toEqual([])
 })
 
-test('deleted records stay deleted when their leader is killed, and a silent follower is told', async () => {
+test('DeleteRecords survives a leader kill and times out if a follower is unresponsive', async () => {
   const bench = await ClusterBench.start()
   await bench.createTopic('t', [1, 2, 3])
   for (const value of ['a', 'b', 'c', 'd']) expect(await write(bench, 1, value)).toBe(0)
@@ -107,7 +110,7 @@ test('deleted records stay deleted when their leader is killed, and a silent fol
   expect(bench.failures).toEqual([])
 })
 
-test('a replica that was moved while its broker was away is removed at its next start', async () => {
+test('a replica reassigned while its broker was down is deleted at the next start', async () => {
   const bench = await ClusterBench.start()
   await bench.createTopic('t', [2, 1])
   expect(await write(bench, 2, 'a')).toBe(0)
@@ -121,7 +124,7 @@ test('a replica that was moved while its broker was away is removed at its next 
   expect(bench.failures).toEqual([])
 })
 
-test('a group moves with the partition that holds its offsets', async () => {
+test("a group's coordinator moves with its __consumer_offsets partition", async () => {
   const set = ['offsets.topic.num.partitions=1', 'offsets.topic.replication.factor=1']
   const bench = await ClusterBench.start({ set })
   await bench.createTopic('t', [1])

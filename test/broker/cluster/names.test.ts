@@ -1,5 +1,5 @@
-// Topics that are deleted and created again at once, as test runs do: the new one has nothing of the
-// old one but its name.
+// Tests deleting a topic and recreating it immediately, as test suites do. The new topic shares
+// only its name with the old one.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
@@ -7,7 +7,7 @@ import { batchOf } from '../../support/batches.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
-test('a broker that hears of both at once follows every partition of the new topic', async () => {
+test('a broker that sees deletion and creation in one update replicates the whole new topic', async () => {
   const bench = await ClusterBench.start()
   const { leaderId: controller } = bench.node(1)!.parts!.quorum.raft.quorum
   const late = controller === 3 ? 2 : 3

@@ -1,5 +1,5 @@
-// What a broker passes on travels with the name of the client, although the broker itself has no
-// authorizer and the client no login: the controller alone decides.
+// Forwarded requests carry the client's principal even if the broker has no authorizer and the
+// client is anonymous. Only the controller authorizes them.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
@@ -156,7 +156,7 @@ const REQUESTS: [name: string, refusal: string, draft: object][] = [
   ['RemoveRaftVoter', CLUSTER, voter],
 ]
 
-/** Every error code of a reply, however deep it lies. */
+/** Returns every error code in a response, at any depth. */
 function codesIn(reply): string[] {
   if (reply === null || typeof reply !== 'object' || ArrayBuffer.isView(reply)) return []
   return Object.entries(reply).flatMap(([key, value]) =>
@@ -164,11 +164,11 @@ function codesIn(reply): string[] {
   )
 }
 
-test('each request that is passed on has a case here', () => {
+test('every forwarded API has a test case', () => {
   expect(new Set(REQUESTS.map(([name]) => name))).toEqual(new Set(FORWARDED_APIS))
 })
 
-test.each(REQUESTS)('%s of an anonymous client gets %s', async (name, refusal, draft) => {
+test.each(REQUESTS)('%s from an anonymous client gets %s', async (name, refusal, draft) => {
   const { api, max } = handlers.find((handler) => handler.api.name === name)!
   const { offset } = bench.metadata
   const reply = await anonymously(api, max, { validateOnly: false, ...draft })
@@ -176,7 +176,7 @@ test.each(REQUESTS)('%s of an anonymous client gets %s', async (name, refusal, d
   expect(bench.metadata.offset).toBe(offset)
 })
 
-test('a topic is made by its first use only for a client that may create it', async () => {
+test('a topic is auto-created only if the client is allowed to create it', async () => {
   expect(await firstUse('used')).toBe(TOPIC)
   expect(topics()).not.toContain('used')
   await allowToCreate('used')
@@ -184,7 +184,7 @@ test('a topic is made by its first use only for a client that may create it', as
   expect(topics()).toContain('used')
 })
 
-test('a broker makes the topics of coordinators for itself, those of a streams group for the member', async () => {
+test('coordinator topics are created as the broker, and streams topics as the member', async () => {
   await anonymously(FindCoordinator, 4, { coordinatorKeys: ['g'] })
   expect(topics()).toContain('__consumer_offsets')
   await bench.pass(1000)
@@ -209,7 +209,7 @@ test('a broker makes the topics of coordinators for itself, those of a streams g
   await bench.until(() => topics().includes('words'))
 })
 
-test('a controller without an authorizer keeps no ACLs, whatever the broker has', async () => {
+test('CreateAcls fails if the controller has no authorizer, even if the broker has one', async () => {
   const open = await start([], AUTHORIZER)
   const { results } = await asked(open, open.link(2), CreateAcls, 3, { creations: [acl('a')] })
   expect(results).toMatchObject([{ errorCode: errors.SECURITY_DISABLED }])
@@ -220,11 +220,14 @@ const KEEPS = ['delete.topic.enable=false']
 test.each([
   ['controller', KEEPS, []],
   ['broker', [], KEEPS],
-])('delete.topic.enable=false on the %s alone keeps a topic', async (_, ofController, ofBroker) => {
-  const other = await start(ofController, ofBroker)
-  const named = [{ name: 'kept', topicId: ZERO_UUID }]
-  await asked(other, other.link(2), Metadata, 12, { topics: named, allowAutoTopicCreation: true })
-  const reply = await asked(other, other.link(2), DeleteTopics, 6, { topics: named, timeoutMs })
-  expect(codesIn(reply)).toEqual(['TOPIC_DELETION_DISABLED'])
-  expect(other.metadata.topicsByName.has('kept')).toBe(true)
-})
+])(
+  'delete.topic.enable=false on only the %s prevents deletion',
+  async (_, ofController, ofBroker) => {
+    const other = await start(ofController, ofBroker)
+    const named = [{ name: 'kept', topicId: ZERO_UUID }]
+    await asked(other, other.link(2), Metadata, 12, { topics: named, allowAutoTopicCreation: true })
+    const reply = await asked(other, other.link(2), DeleteTopics, 6, { topics: named, timeoutMs })
+    expect(codesIn(reply)).toEqual(['TOPIC_DELETION_DISABLED'])
+    expect(other.metadata.topicsByName.has('kept')).toBe(true)
+  },
+)

@@ -31,7 +31,7 @@ function read(from: number, { version = 12, rackId = '', offset = 0 } = {}) {
   return fetched(bench.link(from).ask(Fetch, version, draft))
 }
 
-test('the leader sends a consumer to the follower in its rack, and serves the others', () => {
+test('the leader redirects a consumer to the follower in its rack and serves the others', () => {
   const sent = read(1, { rackId: 'rack-3' })
   expect(sent).toMatchObject({ errorCode: 0, preferredReadReplica: 3, highWatermark: 1 })
   expect(valuesIn(sent.records)).toEqual([])
@@ -42,14 +42,14 @@ test('the leader sends a consumer to the follower in its rack, and serves the ot
   }
 })
 
-test('a follower serves consumers up to the high watermark, but none that know no racks', () => {
+test('a follower serves Fetch v11 and later up to the high watermark', () => {
   expect(valuesIn(read(3, { rackId: 'rack-3' }).records)).toEqual(['a'])
   expect(read(3, { rackId: 'rack-3', offset: 1 })).toMatchObject({ errorCode: 0 })
   expect(read(3, { rackId: 'rack-3', offset: 9 }).errorCode).toBe(errors.OFFSET_OUT_OF_RANGE)
   expect(read(3, { version: 10 }).errorCode).toBe(errors.NOT_LEADER_OR_FOLLOWER)
 })
 
-test('a consumer that waits at a follower gets at once what is replicated', async () => {
+test('a fetch waiting at a follower completes as soon as a record is replicated', async () => {
   const draft = { ...fetchDraft('t', { offset: 1 }), maxWaitMs: 5000, minBytes: 1 }
   const waiting = bench.link(2).send(Fetch, 12, draft)
   await bench.settle()
@@ -59,6 +59,6 @@ test('a consumer that waits at a follower gets at once what is replicated', asyn
   expect(valuesIn(fetched(waiting.reply!).records)).toEqual(['b'])
 })
 
-test('who is ahead of the follower is told so, and the leader keeps it then', () => {
+test('the leader returns OFFSET_OUT_OF_RANGE to a rack-aware consumer past the log end', () => {
   expect(read(1, { rackId: 'rack-3', offset: 9 }).errorCode).toBe(errors.OFFSET_OUT_OF_RANGE)
 })

@@ -1,4 +1,4 @@
-// What a change of the metadata alone has to do for partitions: no client writes meanwhile.
+// Tests that metadata changes take effect on partitions even when no client is writing.
 import { expect, test } from 'vitest'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
@@ -32,7 +32,7 @@ function inSync(bench: ClusterBench, topic: string): number {
   return Math.min(...topics[0]!.partitions.map(({ isrNodes }) => isrNodes.length))
 }
 
-test('a new leader knows what was acknowledged although nobody writes', async () => {
+test('a new leader exposes acknowledged records without any further write', async () => {
   const bench = await ClusterBench.start({ set: ['min.insync.replicas=1'] })
   await bench.createTopic('t', [2, 3])
   for (const value of ['a', 'b']) await write(bench, 2, value)
@@ -40,7 +40,7 @@ test('a new leader knows what was acknowledged although nobody writes', async ()
   await bench.until(() => endOf(bench, 3) === 2, 5000)
 })
 
-test('topics that are created while a node starts are replicated there', async () => {
+test('topics created while a node is starting are replicated to it', async () => {
   const bench = await ClusterBench.start()
   await bench.kill(3)
   bench.wires.delayMs = () => 10
@@ -61,7 +61,7 @@ test('topics that are created while a node starts are replicated there', async (
 })
 
 test.each(['3.9', '4.4'])(
-  'a lower minimum of replicas in sync shows records, at %s',
+  'lowering min.insync.replicas makes records visible in release %s',
   async (release) => {
     const bench = await ClusterBench.start({
       set: ['min.insync.replicas=2', `samsa.release.version=${release}`],

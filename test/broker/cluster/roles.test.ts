@@ -1,4 +1,4 @@
-// Which nodes may form a cluster, and what each of them is in it.
+// Tests cluster formation with different combinations of node roles.
 import { expect, test } from 'vitest'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
@@ -26,7 +26,7 @@ function topicsOf(bench: ClusterBench, id: number): (string | null)[] {
     .topics.map(({ name }) => name)
 }
 
-test('brokers find a controller that serves no clients through its bootstrap address', async () => {
+test('brokers find a controller-only node through its bootstrap address', async () => {
   const bench = await ClusterBench.start({
     voters: 1,
     findsClusterId: true,
@@ -57,7 +57,7 @@ test('brokers find a controller that serves no clients through its bootstrap add
   expect(bench.failures).toEqual([])
 })
 
-test('a node that waits for others can be stopped, and leaves its directory free', async () => {
+test('a node waiting for a quorum can be stopped and releases its directory', async () => {
   const clock = new VirtualClock()
   const fs = new MemoryFileSystem({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() })
   const seams = { clock, fs, random: seededRandom(1), network: memoryNetwork(clock) }
@@ -93,14 +93,14 @@ test('a node that waits for others can be stopped, and leaves its directory free
   }
 })
 
-test('new nodes agree on the id of their cluster', async () => {
+test('new nodes agree on a cluster ID', async () => {
   const bench = await ClusterBench.start({ findsClusterId: true })
   const ids = [1, 2, 3].map((id) => bench.node(id)!.broker!.clusterId)
   expect(new Set(ids).size).toBe(1)
   expect(bench.failures).toEqual([])
 })
 
-test('two empty nodes wait for the one that has the metadata, and then may lose it', async () => {
+test('two empty nodes wait for the node with the metadata, and later survive losing it', async () => {
   const bench = await ClusterBench.start({ nodes: 1, findsClusterId: true })
   const { clusterId } = bench.node(1)!.broker!
   expect(await create(bench, 1, 'old', 1)).toBe(0)
@@ -117,7 +117,7 @@ test('two empty nodes wait for the one that has the metadata, and then may lose 
   await bench.running(2)
   await bench.stop(1)
   await bench.stop(2)
-  // Node 2 has all of it now, node 3 nothing.
+  // Node 2 now has all the metadata, and node 3 has none.
   bench.boot(3)
   await expect(bench.until(() => bench.node(3)!.broker !== undefined, 10_000)).rejects.toThrow(
     'nothing came of it',
@@ -134,7 +134,7 @@ test('two empty nodes wait for the one that has the metadata, and then may lose 
   expect(bench.lines.filter((line) => line.includes(' ERROR '))).toEqual([])
 })
 
-test('a controller without a broker that waits for the others leaves its snapshots alone', async () => {
+test('a controller-only node keeps its snapshots while it waits for a quorum', async () => {
   const bench = await ClusterBench.start({
     nodes: 4,
     voters: 3,

@@ -1,4 +1,4 @@
-// Where share groups stand is kept by several brokers, and outlives each of them.
+// Tests that share group state is replicated and survives the loss of any broker.
 import { expect, test } from 'vitest'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
@@ -18,7 +18,7 @@ async function coordinatorOf(bench: ClusterBench, keyType: number, key: string):
   }
 }
 
-test('the states of a share group survive the brokers that keep them', async () => {
+test('share group state survives share coordinator failures', async () => {
   const bench = await ClusterBench.start()
   await bench.createTopic('t', ...Array.from({ length: PARTITIONS }, () => [1, 2, 3]))
 

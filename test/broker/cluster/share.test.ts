@@ -1,4 +1,5 @@
-// A share group whose partition gets another leader: what was accepted stays so, the rest comes again.
+// Tests a share group across a leader change. Accepted records stay accepted, and the others are
+// redelivered.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
@@ -18,7 +19,7 @@ const GROUP = 'g'
 const [TOPIC, GROUPS] = [2, 32]
 const { accept, release, reject } = ACKNOWLEDGE
 
-/** Asks a node again and again until the reply is as wanted. */
+/** Repeats a request until `isWanted` accepts the response. */
 async function ask(bench, id, [api, version], draft, isWanted = (reply) => reply !== undefined) {
   for (let attempt = 0; attempt < 50; attempt++) {
     const sent = bench.link(id).send(api, version, draft)
@@ -90,7 +91,7 @@ async function setUp() {
 
 const imageOf = (bench) => bench.node(2).parts.metadata.image()
 
-test('the next leader gives out what nobody has accepted', async () => {
+test('the new leader delivers the records that were not accepted', async () => {
   const { bench, topicId, acknowledge } = await setUp()
   await acknowledge(accept, release, accept)
   await bench.kill(1)
@@ -126,7 +127,7 @@ async function createDeadLetterTopic(bench, replicas, topicConfigs = {}) {
   await bench.pass(1000)
 }
 
-test('dead letters go to the leader of their topic', async () => {
+test('dead letters are sent to the leader of the dead-letter topic', async () => {
   const { bench, acknowledge } = await setUp()
   await createDeadLetterTopic(bench, [3])
   await acknowledge(accept, reject)

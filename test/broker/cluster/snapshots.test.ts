@@ -1,15 +1,15 @@
-// Nodes that get the metadata as a snapshot.
+// Tests nodes that receive their metadata as a snapshot.
 import { expect, test } from 'vitest'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 
-test('a broker starts on a snapshot that holds all there is, its own registration too', async () => {
-  // Each change of the metadata becomes a snapshot at once.
+test('a broker starts from a snapshot that already includes its own registration', async () => {
+  // Take a snapshot after every metadata change.
   const set = ['metadata.log.max.record.bytes.between.snapshots=1']
   const bench = await ClusterBench.start({ set })
   await bench.createTopic('t', [1, 2])
   await bench.kill(3)
   await bench.createTopic('u', [1, 2])
-  // It asks for a registration, and for votes, before it hears who leads.
+  // Node 3 requests its registration and votes before it learns who the leader is.
   for (const id of [1, 2]) bench.wires.cut(id, 3)
   bench.boot(3)
   await bench.pass(800)

@@ -1,4 +1,4 @@
-// Replicas that are moved with a limit, on three nodes in one process.
+// Tests replication throttles on three nodes in one process.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
@@ -34,7 +34,7 @@ async function write(bench, bytes) {
   expect(produced(sent.reply).errorCode).toBe(0)
 }
 
-/** Moves 300 KB from broker 1 to broker 2, and says how long that takes. */
+/** Moves 300 KB from broker 1 to broker 2 and returns the elapsed milliseconds. */
 async function moveMs(bench, throttled) {
   await bench.createTopic('t', [1])
   await alter(bench, TOPIC, 't', throttled)
@@ -58,7 +58,7 @@ test.each([
   ['follower', '0:2', true],
   ['follower', '1:2,0:1', false],
 ])(
-  'the %s of a move keeps to its limit where the topic says %s: %s',
+  '%s throttle with throttled replicas %s slows a reassignment: %s',
   async (side, named, isSlow) => {
     // Room for two batches.
     const bench = await ClusterBench.start({ set: ['replica.fetch.max.bytes=20500'] })
@@ -66,7 +66,7 @@ test.each([
       await alter(bench, BROKER, id, { [`${side}.replication.throttled.rate`]: '10000' })
     }
     const ms = await moveMs(bench, { [`${side}.replication.throttled.replicas`]: named })
-    // 300 KB at 10 KB a second, the last of them at once.
+    // 300 KB at 10 KB per second, with no wait after the last batch.
     if (isSlow) expect(ms).toBeGreaterThan(25_000)
     else expect(ms).toBeLessThan(5000)
     expect(ms).toBeLessThan(40_000)
@@ -81,7 +81,7 @@ test.each(['leader', 'follower'])('the %s throttle can be a cluster default', as
   expect(ms).toBeGreaterThan(25_000)
 })
 
-test('topics that are created too quickly are counted once for the cluster', async () => {
+test('controller_mutation_rate is enforced across the whole cluster', async () => {
   const bench = await ClusterBench.start()
   const entity = [{ entityType: 'client-id', entityName: 'bench' }]
   const ops = [{ key: 'controller_mutation_rate', value: 1, remove: false }]

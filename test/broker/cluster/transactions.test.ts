@@ -1,6 +1,6 @@
-// Producers whose transactions cross partitions and a group, on one node and on three, while nodes
-// are killed and time jumps. Whoever reads committed records sees every transaction whole or not at
-// all, and nothing of one that is still open.
+// Runs transactions that span several partitions and a consumer group on one and three nodes, while
+// nodes are killed and the clock jumps. A read_committed consumer must see each transaction
+// completely or not at all, and must not see open transactions.
 import { describe, expect, test } from 'vitest'
 import { below, type Random, seededRandom } from '../../../base/random.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -50,7 +50,7 @@ class Simulation {
       else if (dice < 5) await this.#look()
       else await this.#act(this.#clients[below(this.#random, this.#clients.length)]!)
     }
-    // Whatever was left open is aborted by the next producer with its id.
+    // A new producer with the same transactional ID aborts any transaction left open.
     for (const client of this.#clients) await this.#startAnew(client)
     await this.#look()
     await this.#checkOffsets()
@@ -58,7 +58,7 @@ class Simulation {
   }
 
   async #killAndBoot(id: number): Promise<void> {
-    // Else nobody may lead a partition whose other replicas have not caught up.
+    // Otherwise a partition whose other replicas have not caught up could be left without a leader.
     await this.#links.allInSync()
     this.#links.alive.delete(id)
     await this.#bench.kill(id)
@@ -115,7 +115,7 @@ class Simulation {
       const found = [...values].flatMap(([partition, written]) =>
         written.map((value) => seen.get(partition)!.filter((one) => one === value).length),
       )
-      // One that comes from an open transaction can hold back what is committed behind it.
+      // A record of an open transaction can hide committed records that follow it.
       const isWhole = found.every((count) => count === found[0])
       if (outcome === 'open' || outcome === 'aborted') expect(new Set(found)).toEqual(new Set([0]))
       else if (this.#open.size === 0) expect([isWhole, found]).toEqual([true, found])
@@ -139,7 +139,9 @@ class Simulation {
     return bytes
   }
 
-  /** The last committed offset, unless nobody knows how its transaction ended. */
+  /**
+   * Checks the group's last committed offset, allowing for transactions whose outcome is unknown.
+   */
   async #checkOffsets(): Promise<void> {
     const topics = [{ name: 't', partitionIndexes: [0] }]
     let offset = -2
@@ -184,7 +186,7 @@ describe.each([
   [3, 0],
   [3, 2],
 ])('on %i nodes with transaction.version %i', (nodes, transactionVersion) => {
-  test.each(seedsOf(1, nodes === 1 ? 5 : 1))('transactions are whole (seed %i)', async (seed) => {
+  test.each(seedsOf(1, nodes === 1 ? 5 : 1))('transactions are atomic (seed %i)', async (seed) => {
     await simulate(seed, nodes, transactionVersion)
   })
 })

@@ -1,11 +1,11 @@
-// Voters that change (KIP-853) on whole brokers in one process.
+// Tests dynamic voter changes (KIP-853) with complete brokers in one process.
 import { expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { directoryId, VotingCluster } from '../../support/voting-cluster.ts'
 
 const DONE = { errorCode: errors.NONE, errorMessage: null }
 
-test('a quorum grows from one voter to three, and goes on without its first', async () => {
+test('a quorum grows from one voter to three and survives removal of the first', async () => {
   const voting = new VotingCluster(1)
   await voting.boot(1, 2, 3)
   expect([voting.leader, voting.votersAt(2)]).toEqual([1, [1]])
@@ -19,7 +19,7 @@ test('a quorum grows from one voter to three, and goes on without its first', as
   expect(voting.cluster.failures).toEqual([])
 })
 
-test('a leader that removes itself hands over and follows', async () => {
+test('a leader that removes itself resigns and becomes a follower', async () => {
   const voting = new VotingCluster(3)
   await voting.boot(1, 2, 3)
   const former = voting.leader
@@ -30,7 +30,7 @@ test('a leader that removes itself hands over and follows', async () => {
   expect(voting.cluster.failures).toEqual([])
 })
 
-test('a broker whose controller was the only one tells the next that it lives', async () => {
+test('a broker sends heartbeats to the new controller after the only voter is replaced', async () => {
   const voting = new VotingCluster(1)
   await voting.boot(1, 2)
   expect(await voting.add(2)).toEqual(DONE)
@@ -46,7 +46,7 @@ test('a broker whose controller was the only one tells the next that it lives', 
   expect(voting.cluster.failures).toEqual([])
 })
 
-test('a voter whose disk fails claims no record that it has not synced', async () => {
+test('a voter whose disk fails does not report unsynced records as replicated', async () => {
   const voting = new VotingCluster(3)
   await voting.boot(1, 2, 3)
   const { leader } = voting
@@ -62,7 +62,7 @@ test('a voter whose disk fails claims no record that it has not synced', async (
   expect(claimed).toBe(copy.syncedOffset)
 })
 
-test('a removed leader without room for its state tries again after a while', async () => {
+test('a removed leader backs off when it cannot write quorum-state', async () => {
   const voting = new VotingCluster(2)
   await voting.boot(1, 2)
   const former = voting.leader
@@ -79,7 +79,7 @@ test('a removed leader without room for its state tries again after a while', as
   expect(tries).toBeLessThan(300)
 })
 
-test('a new voter without room for its state asks again after a while', async () => {
+test('a new voter backs off when it cannot write quorum-state', async () => {
   const voting = new VotingCluster(3)
   await voting.boot(1, 2)
   voting.cluster.boot(3)
@@ -87,7 +87,7 @@ test('a new voter without room for its state asks again after a while', async ()
   const { files } = voting.cluster.node(3)!
   files.decide(({ kind, path }) => {
     if (kind !== 'write' || !path.includes('quorum-state')) return undefined
-    // It writes whom it follows, and then that it has everything.
+    // The voter first writes its leader's ID, and then that it has caught up.
     return ++tries > 2 ? { kind: 'fail', code: 'ENOSPC' } : undefined
   })
   await voting.cluster.pass(1000)
@@ -97,7 +97,7 @@ test('a new voter without room for its state asks again after a while', async ()
   await voting.until(() => voting.cluster.node(3)!.state === 'running')
 })
 
-test('whoever has no vote finds the next leader soon when one is removed', async () => {
+test('an observer finds the new leader quickly after the old leader is removed', async () => {
   const voting = new VotingCluster(2)
   await voting.boot(1, 2, 3)
   const former = voting.leader
@@ -110,7 +110,7 @@ test('whoever has no vote finds the next leader soon when one is removed', async
   expect(voting.cluster.failures).toEqual([])
 })
 
-test('one change at a time, each with the reason why not', async () => {
+test('rejects invalid and concurrent voter changes with the reason', async () => {
   const voting = new VotingCluster(3)
   await voting.boot(1, 2, 3)
   expect(await voting.add(2)).toMatchObject({
@@ -131,7 +131,7 @@ test('one change at a time, each with the reason why not', async () => {
   expect([errors.NONE, errors.REQUEST_TIMED_OUT]).toContain((await removal).errorCode)
 })
 
-test('a controller with a new disk has its former vote removed and asks for another', async () => {
+test('a controller with a new disk removes its old voter entry and rejoins', async () => {
   const voting = new VotingCluster(3, ['controller.quorum.auto.join.enable=true'])
   await voting.boot(1, 2, 3)
   const lost = [1, 2, 3].find((id) => id !== voting.leader)!
@@ -146,7 +146,7 @@ test('a controller with a new disk has its former vote removed and asks for anot
   expect(voting.cluster.failures).toEqual([])
 })
 
-test('a controller with a new disk may die at any moment of its first start', async () => {
+test('a controller with a new disk survives a crash at any point of its first start', async () => {
   const voting = new VotingCluster(3, ['controller.quorum.auto.join.enable=true'])
   const { cluster } = voting
   await voting.boot(1, 2, 3)
@@ -167,7 +167,7 @@ test('a controller with a new disk may die at any moment of its first start', as
   expect(cluster.failures).toEqual([])
 })
 
-test('fixed voters become voters that change, and a start keeps them', async () => {
+test('a static quorum upgrades to a dynamic quorum and stays dynamic after a restart', async () => {
   const voting = new VotingCluster(3, [], true)
   await voting.boot(1, 2, 3)
   await voting.until(() => voting.quorum(voting.leader).changes.canUpgradeKraftVersion())

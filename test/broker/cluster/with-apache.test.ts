@@ -1,4 +1,5 @@
-// What nodes of Apache Kafka rely on when they share a cluster or a directory with Samsa.
+// Tests behavior that Apache Kafka nodes rely on when they share a cluster or a directory with
+// Samsa.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
@@ -31,7 +32,7 @@ async function asked(link, api, version, draft) {
   return sent.reply
 }
 
-test('a broker that passes DescribeQuorum to a follower is told to look for the controller', async () => {
+test('DescribeQuorum forwarded to a standby controller gets NOT_CONTROLLER', async () => {
   const request = {
     topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }],
   }
@@ -49,21 +50,24 @@ test('a broker that passes DescribeQuorum to a follower is told to look for the 
 test.each([
   ['cordoned.log.dirs', (id) => `/data${id}`],
   ['num.io.threads', (id) => `${4 ** id + 1}`],
-])('%s of a broker is judged by its own settings, not by the controller’s', async (name, of) => {
-  const alter = async (id, value) => {
-    const configs = [{ name, configOperation: 0, value }]
-    const resources = [{ resourceType: 4, resourceName: `${id}`, configs }]
-    const draft = { resources, validateOnly: true }
-    return (await asked(bench.link(id), IncrementalAlterConfigs, 1, draft)).responses[0].errorCode
-  }
-  expect(await alter(other, of(other))).toBe(errors.NONE)
-  expect(await alter(other, of(active))).toBe(errors.INVALID_REQUEST)
-  expect(await alter(active, of(active))).toBe(errors.NONE)
-  expect(await alter(active, of(other))).toBe(errors.INVALID_REQUEST)
-})
+])(
+  "%s is validated against the broker's own configuration, not the controller's",
+  async (name, of) => {
+    const alter = async (id, value) => {
+      const configs = [{ name, configOperation: 0, value }]
+      const resources = [{ resourceType: 4, resourceName: `${id}`, configs }]
+      const draft = { resources, validateOnly: true }
+      return (await asked(bench.link(id), IncrementalAlterConfigs, 1, draft)).responses[0].errorCode
+    }
+    expect(await alter(other, of(other))).toBe(errors.NONE)
+    expect(await alter(other, of(active))).toBe(errors.INVALID_REQUEST)
+    expect(await alter(active, of(active))).toBe(errors.NONE)
+    expect(await alter(active, of(other))).toBe(errors.INVALID_REQUEST)
+  },
+)
 
 test.each(['cleaner-offset-checkpoint', 'recovery-point-offset-checkpoint'])(
-  'an empty %s, as Apache Kafka creates it, is no reason for a warning',
+  'an empty %s, as Apache Kafka creates it, causes no warning',
   (name) => {
     const { fs, addFile } = fakeContext()
     addFile(`/data/${name}`, '')

@@ -1,4 +1,4 @@
-// ACLs as the controller keeps them, with the codes and sentences of Apache Kafka 4.4.
+// Tests ACL handling in the controller, with the error codes and messages of Apache Kafka 4.4.
 import { beforeEach, expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { ControllerUnderTest, raiseLevel } from './harness.ts'
@@ -37,7 +37,7 @@ const create = (...creations) => controller.call('createAcls', { creations }).re
 const remove = (...filters) => controller.call('deleteAcls', { filters }).filterResults
 const namesOf = (acls) => acls.map(({ resourceName }) => resourceName).toSorted()
 
-test('an ACL that is there is not made again', () => {
+test('does not create a duplicate ACL', () => {
   expect(create(acl(), acl())).toEqual([
     { errorCode: NONE, errorMessage: '' },
     { errorCode: NONE, errorMessage: '' },
@@ -56,14 +56,14 @@ test.each([
   [{ permissionType: 1 }, 'Invalid permissionType ANY'],
   [{ host: '' }, 'Host pattern cannot be null or empty'],
   [{ principal: 'alice' }, /^Could not parse principal from `alice` \(no colon/],
-])('%j is refused, and the others are made', (changes, message) => {
+])('rejects %j and creates the other ACLs', (changes, message) => {
   const [refused, made] = create(acl(changes), acl())
   expect(refused.errorCode).toBe(INVALID_REQUEST)
   expect(refused.errorMessage).toMatch(message)
   expect(made.errorCode).toBe(NONE)
 })
 
-test('a filter finds ACLs by each of their parts', () => {
+test('a filter can match on each ACL field', () => {
   const make = () =>
     create(
       acl({ resourceName: 'a' }),
@@ -86,7 +86,7 @@ test('a filter finds ACLs by each of their parts', () => {
   expect(found({})).toHaveLength(6)
 })
 
-test('MATCH finds whatever counts for a name', () => {
+test('MATCH finds literal, prefixed and wildcard ACLs that apply to a name', () => {
   create(
     acl(),
     acl({ resourceName: 'ord', resourcePatternType: 4 }),
@@ -98,7 +98,7 @@ test('MATCH finds whatever counts for a name', () => {
   expect(namesOf(matchingAcls)).toEqual(['*', 'ord', 'orders'])
 })
 
-test('filters of one request may find the same ACL', () => {
+test('several filters in one request can match the same ACL', () => {
   create(acl())
   const results = remove(
     filter(),
@@ -112,7 +112,7 @@ test('filters of one request may find the same ACL', () => {
   })
 })
 
-test('a request may make and remove 10,000 ACLs, not more', () => {
+test('a request can create or delete at most 10,000 ACLs', () => {
   const many = Array.from({ length: 10_001 }, (_, i) => acl({ resourceName: `t${i}` }))
   expect(create(...many)[0].errorCode).toBe(POLICY_VIOLATION)
   create(...many.slice(1))
@@ -126,7 +126,7 @@ test('a request may make and remove 10,000 ACLs, not more', () => {
   ])
 })
 
-test('a network is a host from level 4.4-IV1 on', () => {
+test('CIDR hosts require metadata version 4.4-IV1', () => {
   expect(create(acl({ host: '10.0.0.0/8' }))).toEqual([
     {
       errorCode: errors.UNSUPPORTED_VERSION,
@@ -150,7 +150,7 @@ test.each([
   ['1:2:3/64', 'Could not parse [1:2:3]'],
   ['1::2::3/64', 'Could not parse [1::2::3]'],
   ['1:2:3:4:5:6:7:8:9/64', 'Could not parse [1:2:3:4:5:6:7:8:9]'],
-])('%s is no network', (host, why) => {
+])('rejects the invalid CIDR host %s', (host, why) => {
   raiseLevel(controller, 33)
   expect(create(acl({ host }))).toEqual([
     { errorCode: INVALID_REQUEST, errorMessage: `Invalid CIDR notation '${host}': ${why}` },

@@ -23,7 +23,7 @@ function alter(
   return results.map(({ user, errorCode, errorMessage }) => `${user}: ${errorCode} ${errorMessage}`)
 }
 
-test('what is kept checks the proof of RFC 7677, and signs as its server does', () => {
+test('stored credentials reproduce the client proof and server signature of RFC 7677', () => {
   expect(alter([credential('user')])).toEqual(['user: 0 null'])
   const [kept] = controller.image().scramCredentials.values()
   const nonce = 'rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0'
@@ -39,7 +39,7 @@ test('what is kept checks the proof of RFC 7677, and signs as its server does', 
   expect(Buffer.from(kept!.storedKey)).toEqual(storedKey)
 })
 
-test('credentials are deleted once, and by mechanism', () => {
+test('deletes credentials by mechanism and rejects a second deletion', () => {
   alter([credential('ann')])
   const missing = '91 Attempt to delete a user credential that does not exist'
   expect(alter([], [{ name: 'ann', mechanism: 2 }])).toEqual([`ann: ${missing}`])
@@ -48,7 +48,7 @@ test('credentials are deleted once, and by mechanism', () => {
   expect(controller.image().scramCredentials.size).toBe(0)
 })
 
-test('each user has a result, and what is refused changes nothing', () => {
+test('returns a result per user and writes nothing for rejected changes', () => {
   const before = controller.records.length
   expect(
     alter(

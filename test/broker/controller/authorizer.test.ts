@@ -1,5 +1,5 @@
-// Who may do what: the rules one by one, and random ACLs against a reading of the rules that looks at
-// each ACL.
+// Tests each authorization rule, and compares the authorizer with a naive implementation on random
+// ACLs.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import {
@@ -84,20 +84,20 @@ test.each([
   )
 })
 
-test('a super user may do everything, whatever is denied', () => {
+test('a super user is allowed everything, despite DENY ACLs', () => {
   const denied = [acl({ operation: ALL, permissionType: DENY })]
   const rights = alice(denied, { superUsers: ['User:alice'] })
   expect(rights.may('DELETE', 'TOPIC', 'orders')).toBe(true)
   expect(rights.mayAny('WRITE', 'TOPIC')).toBe(true)
 })
 
-test('allow.everyone.if.no.acl.found opens what no ACL names', () => {
+test('allow.everyone.if.no.acl.found allows access to resources without ACLs', () => {
   const rights = alice([acl({ principal: 'User:bob' })], { allowsUnlisted: true })
   expect(rights.may('READ', 'TOPIC', 'orders')).toBe(false)
   expect(rights.may('READ', 'TOPIC', 'others')).toBe(true)
 })
 
-test('before the first image only super users are served', () => {
+test('only super users are authorized before the first metadata image', () => {
   const options = { allowsUnlisted: true, offset: -1, superUsers: ['User:admin'] }
   const early = authorizer([], options)
   expect(early.permissionsOf(ALICE, HOME).may('READ', 'TOPIC', 'a')).toBe(false)
@@ -106,7 +106,7 @@ test('before the first image only super users are served', () => {
   )
 })
 
-test('rights follow the newest image', () => {
+test('permissions follow the latest metadata image', () => {
   let image = { offset: 1, acls: new Map() }
   const options = { superUsers: new Set<string>(), allowsUnlisted: false, image: () => image }
   const rights = new Authorizer(options).permissionsOf(ALICE, HOME)
@@ -138,11 +138,11 @@ test.each([
   ],
   ['all names but one', [{ resourceName: '*' }, { permissionType: DENY }], true],
   ['one name, while all are denied', [{}, { resourceName: '*', permissionType: DENY }], false],
-])('some topic may be read with %s', (_, changes, isAllowed) => {
+])('checks for READ on any topic with %s', (_, changes, isAllowed) => {
   expect(alice(changes.map((each) => acl(each))).mayAny('READ', 'TOPIC')).toBe(isAllowed)
 })
 
-/** Kafka's rules as they are told: each ACL is looked at. */
+/** Applies Kafka's authorization rules directly by scanning every ACL. */
 function naively(acls, allowsUnlisted, asked) {
   const [principal, host, operation, name] = asked
   const fitting = acls.filter(({ resourceType, patternType, resourceName }) => {
@@ -163,7 +163,7 @@ function naively(acls, allowsUnlisted, asked) {
   )
 }
 
-test.each(seedsOf(1, 20))('random ACLs decide as the rules say (seed %i)', (seed) => {
+test.each(seedsOf(1, 20))('matches the naive implementation on random ACLs (seed %i)', (seed) => {
   const random = seededRandom(seed)
   const pick = (list) => list[random.uint32() % list.length]
   const names = ['a', 'ab', 'abc', 'b', 'ba', '*']
@@ -207,7 +207,7 @@ test.each([
   ['fe80::/10', 'fec0::1', false],
   ['::1/128', '::1', true],
   ['::/0', '127.0.0.1', false],
-])('an ACL for %s holds for a client from %s: %s', (host, from, isAllowed) => {
+])('an ACL for %s applies to a client from %s: %s', (host, from, isAllowed) => {
   const rights = authorizer([acl({ host })]).permissionsOf(ALICE, javaAddress(from))
   expect(rights.may('READ', 'TOPIC', 'orders')).toBe(isAllowed)
 })

@@ -1,4 +1,4 @@
-// A broker registers at its controller, whatever that says first.
+// Tests how a broker handles errors when it registers with the controller.
 import { expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -31,12 +31,12 @@ test.each([
   errors.NOT_CONTROLLER,
   errors.DUPLICATE_BROKER_REGISTRATION,
   errors.KAFKA_STORAGE_ERROR,
-])('error %i of a registration passes', (errorCode) => {
+])('retries registration after error %i', (errorCode) => {
   const replies = [errorCode, errorCode, errors.NONE]
   expect(registered(replies)).toEqual({ outcomes: [errors.NONE], left: [] })
 })
 
-test('another error ends the start', () => {
+test('fails startup on a non-retriable registration error', () => {
   const replies = [errors.INVALID_REGISTRATION, errors.NONE]
   expect(registered(replies)).toEqual({
     outcomes: [errors.INVALID_REGISTRATION],

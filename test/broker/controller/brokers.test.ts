@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { ControllerUnderTest, createRequest, heartbeat, newTopic, registration } from './harness.ts'
 
 describe('brokers', () => {
-  test('a first start writes the bootstrap transaction, a registration and its unfencing', () => {
+  test('the first start writes the bootstrap transaction, then registers and unfences', () => {
     const controller = new ControllerUnderTest()
     controller.startBroker(1)
     expect(controller.records.map(({ name, version }) => `${name} v${version}`)).toEqual([
@@ -15,7 +15,7 @@ describe('brokers', () => {
     expect(controller.image().brokers.get(1)).toMatchObject({ epoch: 3, fenced: false })
   })
 
-  test('a broker behind its own registration stays fenced', () => {
+  test('a broker stays fenced until it has caught up to its own registration', () => {
     const controller = new ControllerUnderTest()
     const { brokerEpoch } = controller.call('registerBroker', registration(1))
     const behind = controller.call('brokerHeartbeat', heartbeat(1, brokerEpoch, brokerEpoch - 1))
@@ -24,7 +24,7 @@ describe('brokers', () => {
     expect(stale.errorCode).toBe(77)
   })
 
-  test('a new incarnation takes leadership away and gets it back in a higher leader epoch', () => {
+  test('a re-registered broker loses leadership and regains it in a higher leader epoch', () => {
     const controller = new ControllerUnderTest()
     controller.startBroker(1)
     controller.call('createTopics', createRequest(newTopic('t', 2)))
@@ -36,7 +36,7 @@ describe('brokers', () => {
     expect(after).toMatchObject({ leader: 1, isr: [1], leaderEpoch: 2, partitionEpoch: 2 })
   })
 
-  test('the epoch of a broker is the offset of its registration', () => {
+  test('the broker epoch is the offset of the registration record', () => {
     const controller = new ControllerUnderTest()
     controller.startBroker(1)
     controller.call('createTopics', createRequest(newTopic('t', 2)))
@@ -44,7 +44,7 @@ describe('brokers', () => {
     expect(controller.records[brokerEpoch]!.name).toBe('RegisterBrokerRecord')
   })
 
-  test('leadership moves to another member of the ISR; the last member is kept', () => {
+  test('leadership moves within the ISR, and the last ISR member is never removed', () => {
     const controller = new ControllerUnderTest()
     const first = controller.startBroker(1)
     const second = controller.startBroker(2)
@@ -64,7 +64,7 @@ describe('brokers', () => {
     expect(controller.image().topicsByName.get('t')!.partitions[0]!.leader).toBe(-1)
   })
 
-  test("an unclean election is the topic's own choice, and leaves a recovering leader", () => {
+  test('a topic can enable unclean election, which marks the new leader as recovering', () => {
     const controller = new ControllerUnderTest()
     const first = controller.startBroker(1)
     const second = controller.startBroker(2)
@@ -104,7 +104,7 @@ describe('brokers', () => {
       35,
     ],
     ['a live twin', { brokerId: 2, logDirs: ['xtSHvXVP-7_CZqwgaj6yiB'] }, 101],
-  ])('a registration with %s is refused', (_what, change, code) => {
+  ])('rejects a registration with %s', (_what, change, code) => {
     const controller = new ControllerUnderTest()
     controller.startBroker(1)
     controller.startBroker(2)
@@ -114,7 +114,7 @@ describe('brokers', () => {
     expect(controller.records.length).toBe(before)
   })
 
-  test('producer ids come in blocks of 1000 for a broker with the right epoch', () => {
+  test('allocates producer IDs in blocks of 1000 and rejects a wrong broker epoch', () => {
     const controller = new ControllerUnderTest()
     const brokerEpoch = controller.startBroker(1)
     const ask = (epoch: number) =>

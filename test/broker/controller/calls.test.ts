@@ -1,4 +1,5 @@
-// The table of requests to the controller: who may send what, and that each can be refused whole.
+// Tests the table of controller requests: which listeners serve each request, and that each has a
+// request-wide error response.
 import { expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { decode, encode } from '../../../protocol/schema/codec.ts'
@@ -9,7 +10,7 @@ import { controllerHandlers, handlers } from '../../../src/broker/handlers/index
 
 const resources = [{ resourceType: 2, resourceName: 't', configs: [] }]
 
-/** Of the requests whose reply has a code only for each thing that they name. */
+/** Requests whose response has only per-item error codes, so they must name at least one item. */
 const NAMING = {
   createTopics: { topics: [{ name: 't' }] },
   deleteTopics: { topics: [{ name: 't' }], topicNames: [] },
@@ -24,17 +25,20 @@ const NAMING = {
   alterUserScramCredentials: { deletions: [{ name: 'ann', mechanism: 1 }], upsertions: [] },
 }
 
-test.each(Object.entries(CALLS))('%s can be refused in every version', (kind, row) => {
-  const { response }: Api = row.api
-  for (let version = response.versions.min; version <= response.versions.max; version++) {
-    const reply = row.refuse((NAMING[kind] ?? {}) as never, TIMED_OUT, version)
-    const found = decode(response, version, encode(response, version, reply as never))
-    expect(JSON.stringify(found)).toContain(`"errorCode":${errors.REQUEST_TIMED_OUT}`)
-  }
-})
+test.each(Object.entries(CALLS))(
+  '%s can encode an error response in every version',
+  (kind, row) => {
+    const { response }: Api = row.api
+    for (let version = response.versions.min; version <= response.versions.max; version++) {
+      const reply = row.refuse((NAMING[kind] ?? {}) as never, TIMED_OUT, version)
+      const found = decode(response, version, encode(response, version, reply as never))
+      expect(JSON.stringify(found)).toContain(`"errorCode":${errors.REQUEST_TIMED_OUT}`)
+    }
+  },
+)
 
 test.each(Object.entries(LEADER_CALLS))(
-  "%s is served on the listeners that Apache Kafka's schema names, once",
+  "%s is served once on each listener that Apache Kafka's schema names",
   (_kind, { api, from }) => {
     const count = (list) => list.filter((handler) => handler.api === api).length
     const isForBrokers = api.listeners.includes('broker')

@@ -30,7 +30,7 @@ function alter(
 }
 
 describe('incremental changes', () => {
-  test('set, append, subtract and delete', () => {
+  test('supports set, append, subtract and delete', () => {
     const controller = withTopic()
     expect(alter(controller, [['retention.ms', SET, '7']])).toBe(0)
     expect(alter(controller, [['cleanup.policy', APPEND, 'compact']])).toBe(0)
@@ -42,7 +42,7 @@ describe('incremental changes', () => {
     expect(config()).toEqual({ 'cleanup.policy': 'compact' })
   })
 
-  test('what changes nothing writes nothing', () => {
+  test('writes no record for a no-op change', () => {
     const controller = withTopic()
     alter(controller, [['retention.ms', SET, '7']])
     const before = controller.records.length
@@ -66,14 +66,14 @@ describe('incremental changes', () => {
     ['a key named twice', [['flush.ms', SET, '7']], [2, 't'], 42],
     ['an unknown operation on a topic', [['retention.ms', 9, '7']], [2, 't'], -1],
     ['an unknown operation on a broker', [['log.retention.ms', 9, '7']], [4, '1'], 42],
-  ])('%s is refused and changes nothing', (_what, changes, resource, code) => {
+  ])('rejects %s and changes nothing', (_what, changes, resource, code) => {
     const controller = withTopic()
     const before = controller.records.length
     expect(alter(controller, [['flush.ms', SET, '1'], ...changes], resource)).toBe(code)
     expect(controller.records.length).toBe(before)
   })
 
-  test('the cluster default and a broker take values', () => {
+  test('sets cluster-wide defaults and per-broker values', () => {
     const controller = withTopic()
     expect(alter(controller, [['log.retention.ms', SET, '7']], [4, ''])).toBe(0)
     expect(alter(controller, [['log.retention.ms', SET, '8']], [4, '1'])).toBe(0)
@@ -81,7 +81,7 @@ describe('incremental changes', () => {
   })
 })
 
-test('the old form deletes what it does not name', () => {
+test('legacy AlterConfigs deletes the keys that the request omits', () => {
   const controller = withTopic()
   alter(controller, [
     ['retention.ms', SET, '7'],
@@ -97,7 +97,7 @@ test('the old form deletes what it does not name', () => {
   expect(Object.fromEntries(controller.image().config(2, 't'))).toEqual({ 'flush.ms': '2' })
 })
 
-test('a resource named twice is refused twice, in the order of the request', () => {
+test('rejects both entries of a duplicated resource, in request order', () => {
   const controller = withTopic()
   const resource = { resourceType: 2, resourceName: 't', configs: [] }
   const request = { resources: [resource, resource], validateOnly: false }

@@ -1,4 +1,4 @@
-// What the log says of rights that clients lacked, and how little of it a client can cause.
+// Tests the log of authorization denials and its rate limit.
 import { expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { Authorizer } from '../../../src/broker/controller/authorizer.ts'
@@ -20,7 +20,7 @@ function refusals() {
 
 const EVE = 'Principal = User:eve is Denied operation ='
 
-test('a refused right is a line in the words of Apache Kafka, once in a minute', () => {
+test("logs a denial in Apache Kafka's format at most once per minute", () => {
   const { clock, lines, eve } = refusals()
   const line = `${EVE} WRITE from host = 127.0.0.1 on resource = Topic:LITERAL:orders`
   for (let i = 0; i < 3; i++) eve.may('WRITE', 'TOPIC', 'orders')
@@ -34,14 +34,14 @@ test('a refused right is a line in the words of Apache Kafka, once in a minute',
   ])
 })
 
-test('what only chooses what is shown is no refusal', () => {
+test('does not log checks that only filter results', () => {
   const { lines, eve } = refusals()
   expect(eve.has('DESCRIBE', 'TOPIC', 'orders')).toBe(false)
   expect(eve.mayAny('WRITE', 'TOPIC')).toBe(false)
   expect(lines).toEqual([])
 })
 
-test('a client that asks for ever other names fills neither log nor memory', () => {
+test('denials for many distinct names cannot flood the log or memory', () => {
   const { lines, eve } = refusals()
   for (let i = 0; i < 1000; i++) eve.may('READ', 'GROUP', `${i}-${'x'.repeat(30_000)}`)
   expect(lines).toHaveLength(100)

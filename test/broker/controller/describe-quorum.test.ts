@@ -37,7 +37,7 @@ function described(nodeId: number) {
   return reply.topics[0]!.partitions[0]!
 }
 
-test('voters are told with what they have fetched, and when', () => {
+test("reports each voter's log end offset, last fetch time and last caught-up time", () => {
   const { currentVoters } = described(1)
   expect(
     currentVoters.map(({ replicaId, logEndOffset, lastFetchTimestamp, lastCaughtUpTimestamp }) => {
@@ -50,10 +50,10 @@ test('voters are told with what they have fetched, and when', () => {
   ])
 })
 
-test('a node without a vote is an observer until it is silent for five minutes', () => {
+test('lists a non-voter as an observer until it has not fetched for five minutes', () => {
   expect(described(1).observers.map(({ replicaId }) => replicaId)).toEqual([4])
 })
 
-test('only the leader knows', () => {
+test('a node that is not the leader returns NOT_LEADER_OR_FOLLOWER', () => {
   expect(described(2)).toMatchObject({ errorCode: 6, currentVoters: [], observers: [] })
 })

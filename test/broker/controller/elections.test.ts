@@ -1,4 +1,4 @@
-// Who leads a partition when brokers go, come back, and are asked for.
+// Tests leader elections when brokers leave, when they return, and on request.
 import { beforeEach, expect, test } from 'vitest'
 import { ControllerUnderTest, heartbeat } from './harness.ts'
 
@@ -23,7 +23,7 @@ function comeBack(...ids: number[]): void {
   for (const id of ids) controller.call('brokerHeartbeat', heartbeat(id, epochs[id]!, 999))
 }
 
-/** Of each partition its leader and the ISR, with '!' while the leader recovers. */
+/** Formats each partition's leader and ISR, with '!' while the leader is recovering. */
 function leaders(topic: string): string {
   const { partitions } = controller.image().topicsByName.get(topic)!
   const lines = partitions.map(({ leader, isr, leaderRecoveryState }) => {
@@ -32,7 +32,7 @@ function leaders(topic: string): string {
   return lines.join(', ')
 }
 
-/** Of all partitions of a topic, as one leader says. */
+/** Sets the ISR of all partitions of a topic, as their common leader would. */
 function inSync(topic: string, ...isr: number[]): void {
   const { id: topicId, partitions } = controller.image().topicsByName.get(topic)!
   const newIsrWithEpochs = isr.map((brokerId) => ({ brokerId, brokerEpoch: -1 }))
@@ -62,7 +62,7 @@ function elect(
   )
 }
 
-test('the preferred replica leads again when it is asked for and in sync', () => {
+test('a preferred election succeeds once the preferred replica is in sync', () => {
   controller.createAssigned('t', [1, 2], [2, 1])
   goAway(1)
   expect(leaders('t')).toBe('2 of 2, 2 of 2')
@@ -78,7 +78,7 @@ test('the preferred replica leads again when it is asked for and in sync', () =>
   expect(leaders('t')).toBe('1 of 2 1, 2 of 2 1')
 })
 
-test('of all partitions only those are named that have no leader as they should', () => {
+test('an election for all partitions reports only those that needed one', () => {
   controller.createAssigned('t', [1, 2], [2, 1])
   controller.createAssigned('u', [2, 1])
   goAway(1)
@@ -93,7 +93,7 @@ test('of all partitions only those are named that have no leader as they should'
   ])
 })
 
-test('an unclean election makes a replica lead that lacks records, until it has recovered', () => {
+test('an unclean election picks an out-of-sync replica and marks it as recovering', () => {
   controller.createAssigned('t', [1, 2])
   goAway(2, 1)
   expect(leaders('t')).toBe('-1 of 1')
@@ -109,7 +109,7 @@ test('an unclean election makes a replica lead that lacks records, until it has 
   expect(leaders('t')).toBe('2 of 2 1')
 })
 
-test('leaderships go back to the preferred replicas by themselves after a while', () => {
+test('leadership returns to the preferred replicas automatically after five minutes', () => {
   controller.createAssigned('t', [1, 2])
   goAway(1)
   comeBack(1)
@@ -120,7 +120,7 @@ test('leaderships go back to the preferred replicas by themselves after a while'
   expect(leaders('t')).toBe('1 of 2 1')
 })
 
-test('a topic that allows unclean elections later gets a leader by itself', () => {
+test('a partition gets a leader automatically after its topic enables unclean election', () => {
   controller.createAssigned('t', [1, 2])
   goAway(2, 1)
   comeBack(2)
@@ -132,7 +132,7 @@ test('a topic that allows unclean elections later gets a leader by itself', () =
   expect(leaders('t')).toBe('2! of 2')
 })
 
-test('more elections than fit one batch follow each other at once', () => {
+test('elections that exceed one batch continue immediately in the next batch', () => {
   const assignments = Array.from({ length: 1500 }, () => [1, 2])
   controller.createAssigned('t', ...assignments)
   goAway(1)
@@ -149,7 +149,7 @@ test('more elections than fit one batch follow each other at once', () => {
   expect(ledByFirst()).toBe(1500)
 })
 
-test('a broker that stops is let go when the others know who leads in its place', () => {
+test('controlled shutdown completes only after other brokers know the new leaders', () => {
   controller.createAssigned('t', [1, 2])
   let known = 0
   controller.fetchedEnd = (id) => (id === 2 ? known : Infinity)

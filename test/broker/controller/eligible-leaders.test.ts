@@ -1,4 +1,5 @@
-// Eligible leader replicas (KIP-966): what the records say of them, and who becomes one.
+// Tests eligible leader replicas (ELR, KIP-966): their metadata records and the rules for
+// membership.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { MetadataLoader } from '../../../src/broker/controller/metadata-loader.ts'
@@ -17,7 +18,7 @@ const ELR_ON = [
   newRecord('ConfigRecord', 0, { resourceType: 4, resourceName: '', name: MIN, value: '1' }),
 ]
 
-describe('the records', () => {
+describe('metadata records', () => {
   function partition(topicId: string, eligibleLeaderReplicas: number[] | null): MetadataRecord {
     return newRecord('PartitionRecord', 2, {
       partitionId: 0,
@@ -54,11 +55,11 @@ describe('the records', () => {
     })
   }
 
-  test('of a partition name them', () => {
+  test('PartitionRecord sets the ELR', () => {
     expect(after()).toEqual(['a: 1,2 last 3 in 9', 'b: 2 last 3 in 9'])
   })
 
-  test('of a change replace those that they name', () => {
+  test('PartitionChangeRecord replaces only the lists that it contains', () => {
     const change = newRecord('PartitionChangeRecord', 2, {
       partitionId: 0,
       topicId: TOPIC_ID,
@@ -75,7 +76,7 @@ describe('the records', () => {
     expect(after(change)).toEqual(['a: 2 last 3 in 10', 'b: 2 last 3 in 9'])
   })
 
-  test('that clear them do so for one topic, or for all', () => {
+  test('ClearElrRecord clears the ELR of one topic or all topics', () => {
     const clear = (topicName: string) => newRecord('ClearElrRecord', 0, { topicName })
     expect(after(clear('b'))).toEqual(['a: 1,2 last 3 in 9', 'b:  last  in 10'])
     expect(after(clear(''))).toEqual(['a:  last  in 10', 'b:  last  in 10'])
@@ -84,7 +85,7 @@ describe('the records', () => {
   })
 })
 
-describe('with the feature on', () => {
+describe('with ELR enabled', () => {
   let controller: ControllerUnderTest
   let epochs: number[]
 
@@ -104,7 +105,7 @@ describe('with the feature on', () => {
     return `${errorCode} ${errorMessage}`
   }
 
-  /** ISR, eligible leaders, the leader and, where there is none, the last one. */
+  /** Formats the ISR, the ELR and the leader, or the last known leader if there is none. */
   function partition(): string {
     const { isr, eligibleLeaderReplicas, lastKnownElr, leader, leaderRecoveryState } = controller
       .image()
@@ -125,7 +126,7 @@ describe('with the feature on', () => {
     controller.call('brokerHeartbeat', heartbeat(id, epochs[id]!, epochs[id]!))
   }
 
-  /** As the leader asks. */
+  /** Changes the ISR as the leader would. */
   function alterIsr(...ids: number[]): void {
     const image = controller.image().topicsByName.get('t')!.partitions[0]!
     const { topicId, leader, leaderEpoch, partitionEpoch } = image
@@ -137,14 +138,14 @@ describe('with the feature on', () => {
     expect(controller.call('alterPartition', request).topics[0]!.partitions[0]!.errorCode).toBe(0)
   }
 
-  /** A new process of a broker that was fenced. */
+  /** Registers a new incarnation of a fenced broker. */
   function restart(id: number, { isClean }: { isClean: boolean }): void {
     const previousBrokerEpoch = isClean ? epochs[id]! : -1
     const reply = controller.call('registerBroker', { ...registration(id), previousBrokerEpoch })
     epochs[id] = reply.brokerEpoch
   }
 
-  test('who leaves an ISR that is too small stays eligible, until it is large enough again', () => {
+  test('a replica that leaves an undersized ISR stays eligible until the ISR recovers', () => {
     fence(3)
     expect(partition()).toBe('in sync 1,2; eligible ; led by 1')
     fence(2)
@@ -155,7 +156,7 @@ describe('with the feature on', () => {
     expect(partition()).toBe('in sync 1,3; eligible ; led by 1')
   })
 
-  test('the last one in sync leaves, too, and an eligible one leads', () => {
+  test('the ISR can become empty, and an eligible replica is then elected', () => {
     fence(3, 2, 1)
     expect(partition()).toBe('in sync ; eligible 1,2; led by none after 1')
     unfence(3)
@@ -164,7 +165,7 @@ describe('with the feature on', () => {
     expect(partition()).toBe('in sync 2; eligible 1; led by 2')
   })
 
-  test('a clean restart keeps a broker eligible, another one does not', () => {
+  test('a broker stays eligible after a clean restart but not after an unclean one', () => {
     fence(3, 2, 1)
     restart(2, { isClean: true })
     expect(partition()).toBe('in sync ; eligible 1,2; led by none after 1')
@@ -174,7 +175,7 @@ describe('with the feature on', () => {
     expect(partition()).toBe('in sync ; eligible 1; led by none after 1')
   })
 
-  test('when nobody is eligible the last leader leads, and is known to recover', () => {
+  test('with an empty ELR, the last known leader is elected and marked as recovering', () => {
     fence(3, 2, 1)
     for (const id of [1, 2, 3]) restart(id, { isClean: false })
     unfence(2)
@@ -184,7 +185,7 @@ describe('with the feature on', () => {
     expect(partition()).toBe('in sync 1; eligible ; led by 1 uncleanly')
   })
 
-  test('a replica that begins anew in another directory is not eligible', () => {
+  test('a replica recreated in another directory is not eligible', () => {
     fence(3, 2)
     const [directory, previousBrokerEpoch] = ['a0new0disk0of0broker02', epochs[2]!]
     const asked = { ...registration(2), logDirs: [directory], previousBrokerEpoch }
@@ -197,7 +198,7 @@ describe('with the feature on', () => {
     expect(partition()).toBe('in sync 1; eligible ; led by 1')
   })
 
-  test('after an unclean election nobody is eligible', () => {
+  test('an unclean election clears the ELR', () => {
     fence(3, 2, 1)
     unfence(3)
     expect(partition()).toBe('in sync ; eligible 1,2; led by none after 1')
@@ -206,23 +207,23 @@ describe('with the feature on', () => {
     expect(partition()).toBe('in sync 3; eligible ; led by 3 uncleanly')
   })
 
-  test('a broker whose process died while it led is no eligible leader when it comes back', () => {
+  test('a leader that crashed is not eligible when it restarts', () => {
     fence(3, 2)
     restart(1, { isClean: false })
     expect(partition()).toBe('in sync ; eligible 2; led by none after 1')
   })
 
-  test('a broker that was unregistered comes back as one that stopped uncleanly', () => {
+  test('an unregistered broker is treated as uncleanly stopped when it returns', () => {
     fence(3, 2, 1)
     expect(controller.call('unregisterBroker', { brokerId: 2 }).errorCode).toBe(0)
     expect(partition()).toBe('in sync ; eligible 1,2; led by none after 1')
     restart(2, { isClean: true })
     unfence(2)
-    // Nobody knows any more with which epoch it stopped.
+    // The controller no longer knows the epoch at which the broker stopped.
     expect(partition()).toBe('in sync ; eligible 1; led by none after 1')
   })
 
-  test('another minimum clears who is eligible', () => {
+  test('changing min.insync.replicas clears the ELR', () => {
     fence(3, 2)
     const before = controller.records.length
     expect(setMinimum(3)).toBe('0 null')
@@ -233,7 +234,7 @@ describe('with the feature on', () => {
     expect(partition()).toBe('in sync 1; eligible ; led by 1')
   })
 
-  test('the minimum is one for all brokers, and stays', () => {
+  test('min.insync.replicas cannot be set per broker or removed from the cluster', () => {
     expect(setMinimum(null)).toBe(
       '40 Cluster-level min.insync.replicas cannot be removed while ELR is enabled.',
     )
@@ -242,7 +243,7 @@ describe('with the feature on', () => {
     )
   })
 
-  test('who may not alter it is told of that first', () => {
+  test('an authorization error takes precedence over the min.insync.replicas check', () => {
     const configs = [{ name: 'log.retention.ms', value: '7' }]
     const resources = [{ resourceType: 4, resourceName: '', configs }]
     const request = { resources, validateOnly: false }
@@ -254,7 +255,7 @@ describe('with the feature on', () => {
     expect(refused).toBe(errors.CLUSTER_AUTHORIZATION_FAILED)
   })
 
-  test('a replica that is taken back is not eligible: it may come again, and be empty', () => {
+  test('a replica removed by a canceled reassignment is not eligible', () => {
     const reassign = (replicas: number[] | null): void => {
       const topics = [{ name: 't', partitions: [{ partitionIndex: 0, replicas }] }]
       const request = { timeoutMs: 1000, allowReplicationFactorChange: true, topics }
@@ -272,7 +273,7 @@ describe('with the feature on', () => {
   })
 })
 
-test('the feature begins with one minimum for the cluster, and none for single brokers', () => {
+test('enabling ELR sets a cluster-wide min.insync.replicas and removes per-broker values', () => {
   const minimum = (resourceName: string, value: string | null) =>
     newRecord('ConfigRecord', 0, { resourceType: 4, resourceName, name: MIN, value })
   const [level] = ELR_ON
@@ -290,7 +291,7 @@ test('the feature begins with one minimum for the cluster, and none for single b
   ])
 })
 
-test('a partition that lost its leader before is led by the last one that was in sync', () => {
+test('a partition that was leaderless before ELR was enabled elects its last ISR member', () => {
   const [level] = ELR_ON
   const controller = new ControllerUnderTest([level!])
   const epochs = new Map([1, 2].map((id) => [id, controller.startBroker(id)]))
@@ -309,7 +310,7 @@ test('a partition that lost its leader before is led by the last one that was in
   expect(partition()).toMatchObject({ leader: 2, isr: [2], leaderRecoveryState: 1 })
 })
 
-test('Apache Kafka 4.4 has written what we write for the same events', () => {
+test('writes the same records as Apache Kafka 4.4 for the same events', () => {
   const { compared, unexplained } = explain(goldenRecords())
   expect(unexplained).toEqual([])
   expect(compared).toBeGreaterThan(20)

@@ -1,6 +1,6 @@
-// Brokers that stop in every way, and minimums that change, by seed: the controller against a plain
-// model of who is in sync and who may lead (KIP-966). The model also knows what each log holds. No
-// broker that is elected cleanly lacks a committed record.
+// Compares the controller with a simple model of the ISR and ELR (KIP-966) under seeded random
+// broker failures and min.insync.replicas changes. The model also tracks each log's contents, to
+// check that a cleanly elected leader has every committed record.
 import { expect, test } from 'vitest'
 import { below, type Random, seededRandom } from '../../../base/random.ts'
 import { newRecord } from '../../../src/broker/controller/records.ts'
@@ -10,7 +10,7 @@ import { ControllerUnderTest, heartbeat, registration } from './harness.ts'
 const ELR = 'eligible.leader.replicas.version'
 const MIN = 'min.insync.replicas'
 const REPLICAS = [1, 2, 3]
-/** Its former process is known to be gone, also before it is fenced. */
+/** The controller knows that this broker's previous process is gone even before it is fenced. */
 const CONTROLLER = 1
 const FEATURE_ON = [
   newRecord('FeatureLevelRecord', 0, { name: 'metadata.version', featureLevel: 23 }),
@@ -18,7 +18,7 @@ const FEATURE_ON = [
   newRecord('ConfigRecord', 0, { resourceType: 4, resourceName: '', name: MIN, value: '2' }),
 ]
 
-/** What the rules say, as sets of broker ids. */
+/** A model of the ELR rules, using sets of broker IDs. */
 class Model {
   minimum = 2
   isr = [...REPLICAS]
@@ -26,11 +26,14 @@ class Model {
   leader = 1
   last: number | undefined
   readonly up = new Set(REPLICAS)
-  /** The records that each broker has without a gap, and how many are committed. */
+  /** The number of contiguous records on each broker, and the number of committed records. */
   readonly logs = new Map(REPLICAS.map((id) => [id, 0]))
   committed = 0
 
-  /** The leader appends, those in sync copy it; with enough of them the record is committed. */
+  /**
+   * Appends a record on the leader and copies it to the ISR. The record is committed if the ISR is
+   * large enough.
+   */
   produce(): void {
     if (this.leader < 0) return
     const end = this.logs.get(this.leader)! + 1
@@ -63,7 +66,7 @@ class Model {
     this.last = undefined
   }
 
-  /** Whatever the new leader does not have is not in the log. */
+  /** Discards the records that the new leader does not have. */
   #truncate(): void {
     const end = this.logs.get(this.leader)!
     for (const [id, has] of this.logs) this.logs.set(id, Math.min(has, end))
@@ -177,7 +180,7 @@ class Story {
   }
 }
 
-test('nobody who lacks a committed record leads without a sign of it', () => {
+test('a replica that lacks a committed record is never elected cleanly', () => {
   for (const seed of seedsOf(1, 60)) {
     const story = new Story(seed)
     for (let i = 0; i < 120; i++) {

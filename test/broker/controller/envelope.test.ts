@@ -22,30 +22,30 @@ function sent(asked = client) {
   )
 }
 
-test('the principal is written as by Java: its version, then type, name and kind of login', () => {
+test('serializes the principal as Java does: version, type, name and token flag', () => {
   const { requestPrincipal, clientHostAddress } = sent()
   const text = ['\0\0', '\x05User', '\x06alice', '\x01', '\0'].join('')
   expect(Buffer.from(requestPrincipal!).toString('latin1')).toBe(text)
   expect([...clientHostAddress]).toEqual([10, 0, 0, 7])
 })
 
-test('a request arrives with its client', () => {
+test('round-trips a request and its client identity', () => {
   const opened = decodeEnvelopeRequest(sent())!
   expect(opened.head).toMatchObject({ apiKey: 19, apiVersion: 7, clientId: 'app' })
   expect(opened.client).toEqual(client)
   expect(opened.body()).toEqual(request)
 })
 
-test('IPv6 addresses arrive as ACLs name them', () => {
+test('decodes IPv6 addresses in the format that ACLs use', () => {
   const host = 'fe80:0:0:0:0:0:0:1'
   expect(decodeEnvelopeRequest(sent({ ...client, host: `${host}%eth0` }))!.client.host).toBe(host)
 })
 
-test('an address of no known length is refused', () => {
+test('rejects a client address of invalid length', () => {
   expect(decodeEnvelopeRequest({ ...sent(), clientHostAddress: Buffer.alloc(3) })).toBeUndefined()
 })
 
-test('a reply comes back', () => {
+test('round-trips a response', () => {
   const reply = { throttleTimeMs: 0, topics: [] }
   expect(decodeEnvelopeResponse(enclosed, encodeEnvelopeResponse(enclosed, 0, reply))).toEqual(
     reply,

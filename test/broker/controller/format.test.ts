@@ -17,7 +17,7 @@ function seams(kit: MetadataKit) {
   return { fs: kit.fs, clock: kit.clock, random: seededRandom(3), directory: DATA }
 }
 
-/** A directory as Apache Kafka formatted it. */
+/** Creates a directory as Apache Kafka formatted it. */
 function apacheDirectory(files: Record<string, Buffer>, directoryId = 'xtSHvXVP-7_CZqwgaj6yiA') {
   const kit = new MetadataKit()
   kit.fs.mkdir(LOG)
@@ -56,7 +56,7 @@ describe('a new directory', () => {
     ['.user_scripts_initialized'],
     ['.DS_Store', '._.DS_Store'],
     ['Thumbs.db', 'desktop.ini'],
-  ])('is formatted if it holds only leftovers such as %s', (...names) => {
+  ])('is formatted if it contains only leftovers such as %s', (...names) => {
     const kit = new MetadataKit()
     kit.fs.mkdir(DATA)
     for (const name of names) writeFile(kit.fs, join(DATA, name), Buffer.from('x'))
@@ -66,7 +66,7 @@ describe('a new directory', () => {
     expect(kit.fs.readdir(DATA)).toEqual(expect.arrayContaining(kept))
   })
 
-  test("is formatted if it holds the image's mount point data/, but only while that is empty", () => {
+  test("is formatted if it contains the image's data/ mount point, but only if that is empty", () => {
     const [empty, used] = [new MetadataKit(), new MetadataKit()]
     for (const { fs } of [empty, used]) fs.mkdir(join(DATA, 'data'))
     empty.start()
@@ -76,7 +76,7 @@ describe('a new directory', () => {
   })
 
   test.each(['.env', '.git', 'orders-0', '._topic-0'])(
-    'is not formatted if it holds %s too',
+    'is not formatted if it also contains %s',
     (name) => {
       const kit = new MetadataKit()
       kit.fs.mkdir(join(DATA, name))
@@ -86,14 +86,14 @@ describe('a new directory', () => {
     },
   )
 
-  test('is not formatted over data from ZooKeeper mode, and the error says so', () => {
+  test('is not formatted if it contains ZooKeeper-mode data, and the error says so', () => {
     const kit = new MetadataKit()
     kit.fs.mkdir(DATA)
     writeFile(kit.fs, join(DATA, 'meta.properties'), Buffer.from('version=0\nbroker.id=1001\n'))
     expect(() => kit.open()).toThrow('ZooKeeper mode')
   })
 
-  test('holding foreign files is refused by name and left alone', () => {
+  test('is rejected and left unchanged if it contains unrelated files', () => {
     const kit = new MetadataKit()
     kit.fs.mkdir(join(DATA, 'photos'))
     for (const name of ['b.txt', 'a.txt', '.gitignore']) {
@@ -104,7 +104,7 @@ describe('a new directory', () => {
     expect(kit.fs.readdir(DATA)).toEqual(before)
   })
 
-  test('that lost its meta.properties is not formatted over', () => {
+  test('is not reformatted after losing its meta.properties', () => {
     const kit = new MetadataKit()
     kit.start()
     kit.metadata.close()
@@ -112,7 +112,7 @@ describe('a new directory', () => {
     expect(() => kit.open()).toThrow(/it has no meta\.properties.*__cluster_metadata-0/)
   })
 
-  test('for a quorum that can change its voters starts with them', () => {
+  test('formatted for a dynamic quorum starts with its initial voters', () => {
     const kit = new MetadataKit()
     const endpoint = { name: 'CONTROLLER', host: 'localhost', port: 9093 }
     formatDirectory({ ...seams(kit), clusterId: 'c', nodeId: 1, standalone: [endpoint] })
@@ -142,14 +142,14 @@ describe('an existing directory', () => {
     expect(kit.warnings).toEqual([expect.stringContaining(`belongs to cluster ${id}`)])
   })
 
-  test('of another node is refused', () => {
+  test('is rejected if it belongs to another node', () => {
     const kit = new MetadataKit()
     kit.start()
     const options = { ...seams(kit), clusterId: undefined, nodeId: 7, warn: () => undefined }
     expect(() => openIdentity(options)).toThrow(/belongs to node\.id 1, not to 7/)
   })
 
-  test('from before directory ids gets one', () => {
+  test('gets a directory ID if it has none', () => {
     const kit = new MetadataKit()
     kit.fs.mkdir(DATA)
     const text = 'version=1\ncluster.id=c\nnode.id=1\n'
@@ -162,15 +162,15 @@ describe('an existing directory', () => {
   })
 })
 
-describe('a directory of Apache Kafka', () => {
-  test('formatted at our level starts', () => {
+describe('an Apache Kafka directory', () => {
+  test('starts if it was formatted at metadata version 3.9', () => {
     const kit = apacheDirectory({ [ZERO]: apache.STATIC_0_0 })
     expect(kit.start().image().features).toSatisfy(
       (features: ReadonlyMap<string, number>) => features.get('metadata.version') === 21,
     )
   })
 
-  test('formatted with the defaults of 4.4 keeps eligible leader replicas, and their minimum', () => {
+  test('keeps ELR and min.insync.replicas if it was formatted with the 4.4 defaults', () => {
     const image = apacheDirectory({ [ZERO]: apache.DEFAULT_LEVEL_0_0 })
       .start()
       .image()
@@ -186,12 +186,12 @@ describe('a directory of Apache Kafka', () => {
     expect(first.readInt32BE(57), 'LeaderChange, KRaftVersion and KRaftVoters').toBe(3)
   })
 
-  test('with --standalone of another directory is refused', () => {
+  test('is rejected if its standalone voter has another directory ID', () => {
     const kit = apacheDirectory({ [ZERO]: apache.STANDALONE_0_0 })
     expect(() => kit.start()).toThrow(/its voter to have directory ID hl9TDVcpSVCcOlnyJeZDFA/)
   })
 
-  test('that ran is continued in the next epoch', () => {
+  test('resumes an existing log in the next epoch', () => {
     const kit = apacheDirectory({ [ZERO]: apache.STATIC_0_0, [FIRST_LOG]: apache.STATIC_LOG })
     const image = kit.start().image()
     expect(image.epoch).toBe(2)
@@ -212,7 +212,7 @@ describe('a directory of Apache Kafka', () => {
     ['a feature level', { [FIRST_LOG]: logOf(LEVEL_34) }, /metadata\.version at level 34/],
     ['a record type', { [FIRST_LOG]: logWith(60, 0) }, /unknown type 60 \(offset 8\)/],
     ['a record version', { [FIRST_LOG]: logWith(3, 3) }, /unknown version 3 \(offset 8\)/],
-  ])('with %s that we do not know is refused before a byte is written', (_what, files, text) => {
+  ])('is rejected before any write if it has %s that is unsupported', (_what, files, text) => {
     const kit = apacheDirectory(files)
     const faulty = new FaultyFileSystem(kit.memory)
     const identity = { clusterId: CLUSTER_ID, nodeId: 1, directoryId: 'xtSHvXVP-7_CZqwgaj6yiA' }
@@ -223,12 +223,12 @@ describe('a directory of Apache Kafka', () => {
     }
   })
 
-  test('whose log ends in a torn batch is continued behind the last whole one', () => {
+  test('resumes after the last complete batch if its log ends in a torn batch', () => {
     const kit = apacheDirectory({ [FIRST_LOG]: apache.STATIC_LOG.subarray(0, 950) })
     expect(kit.start().image().brokers.get(1)!.epoch).toBe(9)
   })
 
-  test('whose quorum has other voters is refused', () => {
+  test('is rejected if its quorum has different voters', () => {
     const state =
       '{"clusterId":"","leaderId":2,"leaderEpoch":3,"votedId":-1,"appliedOffset":0,' +
       '"currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0}'

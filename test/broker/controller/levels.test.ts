@@ -1,5 +1,5 @@
-// Every level of metadata.version that a directory can be at: the records that it allows, written, kept in
-// a snapshot and read again, and the way up to the newest.
+// Tests every supported metadata.version: writing its records, snapshotting and reloading them, and
+// upgrading to the latest version.
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { formatDirectory } from '../../../src/broker/controller/format.ts'
@@ -35,8 +35,8 @@ function directoriesOf(image: MetadataImage, topic: string): number[] {
   return image.topicsByName.get(topic)!.partitions.map(({ directories }) => directories.length)
 }
 
-describe.each(LEVELS)('at level %i', (level) => {
-  test('topics are made, grow and are there after a stop and after kill -9', () => {
+describe.each(LEVELS)('at metadata.version %i', (level) => {
+  test('created and expanded topics survive a clean shutdown and a kill -9', () => {
     const kit = formatted(level)
     const first = kit.start(SNAPSHOT_AFTER_EVERY_RECORD)
     live(kit, 'orders')
@@ -54,7 +54,7 @@ describe.each(LEVELS)('at level %i', (level) => {
     expect(kit.failures).toEqual([])
   })
 
-  test('partitions name their directories from level 17 on', () => {
+  test('partitions record their log directories from level 17 on', () => {
     const kit = formatted(level)
     kit.start()
     live(kit, 'orders')
@@ -62,7 +62,7 @@ describe.each(LEVELS)('at level %i', (level) => {
     expect(directoriesOf(kit.metadata.image(), 'orders')).toEqual(expected)
   })
 
-  test('it can be raised to the newest, and what was made below goes on', () => {
+  test('upgrades to the latest version and keeps existing metadata', () => {
     const kit = formatted(level)
     const first = kit.start(SNAPSHOT_AFTER_EVERY_RECORD)
     live(kit, 'orders')

@@ -21,8 +21,8 @@ import { DATA, essence, MetadataKit } from './metadata-kit.ts'
 
 const LOG = join(DATA, '__cluster_metadata-0')
 
-describe('a node of one', () => {
-  test('a first start serves topics, and a second one finds them in higher epochs', () => {
+describe('a single node', () => {
+  test('keeps its topics across a restart, with higher epochs', () => {
     const kit = new MetadataKit()
     const first = kit.start()
     expect(kit.createTopic('orders', 3)).toBe(0)
@@ -42,7 +42,7 @@ describe('a node of one', () => {
     expect(is).toBeGreaterThan(was!)
   })
 
-  test('quorum-state is what Apache Kafka writes for static voters', () => {
+  test('writes quorum-state as Apache Kafka does for static voters', () => {
     const kit = new MetadataKit()
     kit.start()
     expect(readFile(kit.fs, join(LOG, 'quorum-state'))!.toString()).toBe(
@@ -54,7 +54,7 @@ describe('a node of one', () => {
     )
   })
 
-  test('after a power loss quorum-state knows each epoch in which something was answered', () => {
+  test('keeps the latest epoch in quorum-state across a power loss', () => {
     const kit = new MetadataKit()
     for (const leaderEpoch of [1, 2, 3]) {
       kit.start()
@@ -63,7 +63,7 @@ describe('a node of one', () => {
     }
   })
 
-  test('all that a start after a kill decides is synced once', () => {
+  test('syncs all startup records at once after a kill', () => {
     const kit = new MetadataKit()
     kit.start()
     kit.crash('written')
@@ -81,7 +81,7 @@ describe('a node of one', () => {
     ])
   })
 
-  test('nothing is answered before it is synced, and an image comes before its answer', () => {
+  test('responds only after the log is synced and the image is published', () => {
     const kit = new MetadataKit()
     const metadata = kit.start()
     const said: string[] = []
@@ -101,7 +101,7 @@ describe('a node of one', () => {
     expect(said).toEqual(['image with 1', 'answer'])
   })
 
-  test('a delta names what was created, changed and deleted', () => {
+  test('reports created, changed and deleted topics in the delta', () => {
     const kit = new MetadataKit()
     kit.start()
     kit.createTopic('a')
@@ -116,14 +116,14 @@ describe('a node of one', () => {
     expect(kit.deltas.at(-1)!.topics).toMatchObject([{ name: 'a', after: undefined }])
   })
 
-  test('an unwritable log stops the controller; requests are refused with NOT_CONTROLLER', () => {
+  test('stops the controller and returns NOT_CONTROLLER if the log is unwritable', () => {
     const { kit, asks, faulty } = asked()
     faulty.decide(({ kind }) => (kind === 'write' ? { kind: 'fail', code: 'EIO' } : undefined))
     expect([asks('t'), asks('u')]).toEqual([{ refused: 41 }, { refused: 41 }])
     expect([kit.failures.length, kit.starved.length]).toEqual([1, 0])
   })
 
-  test('a log without room refuses with KAFKA_STORAGE_ERROR, and goes on when told of some', () => {
+  test('returns KAFKA_STORAGE_ERROR while the disk is full, and resumes afterwards', () => {
     const { kit, asks, faulty } = asked()
     faulty.decide(({ kind }) => (kind === 'write' ? { kind: 'fail', code: 'ENOSPC' } : undefined))
     expect([asks('t'), asks('u')]).toEqual([{ refused: 56 }, { refused: 56 }])
@@ -137,7 +137,7 @@ describe('a node of one', () => {
     expect([...kit.metadata.image().topicsByName.keys()]).toEqual(['t'])
   })
 
-  test('controlled shutdown fences the broker', () => {
+  test('fences the broker on controlled shutdown', () => {
     const kit = new MetadataKit()
     const metadata = kit.start()
     kit.createTopic('t')
@@ -148,7 +148,7 @@ describe('a node of one', () => {
     expect(metadata.image().brokers.get(1)!.fenced).toBe(true)
   })
 
-  test('the marker of a clean stop is read and then removed', () => {
+  test('reads and then removes the clean shutdown marker', () => {
     const kit = new MetadataKit()
     kit.start()
     const epoch = kit.metadata.brokerEpoch()
@@ -177,7 +177,7 @@ describe('snapshots', () => {
     for (let i = 0; i < topics; i++) kit.createTopic(`topic-${i}`, 2)
   }
 
-  test('after enough bytes one is written, the log is cut behind it, and it loads', () => {
+  test('writes a loadable snapshot after enough bytes and trims the log before it', () => {
     const kit = new MetadataKit()
     const metadata = kit.start({ snapshotBytes: 2000 })
     busy(kit, 30)
@@ -199,7 +199,7 @@ describe('snapshots', () => {
     expect(withoutController(kept)).toEqual(withoutController(before))
   })
 
-  test('whole segments behind a snapshot are deleted, and the rest loads', () => {
+  test('deletes segments that a snapshot covers and loads the rest', () => {
     const kit = new MetadataKit()
     const change = { snapshotBytes: 2000, limits: { ...LIMITS, segmentBytes: 1500 } }
     kit.start(change)
@@ -212,7 +212,7 @@ describe('snapshots', () => {
     expect(kit.start(change).image().topicsById.size).toBe(40)
   })
 
-  test('an interval of 0 makes none: only the size counts', () => {
+  test('an interval of 0 disables time-based snapshots', () => {
     const kit = new MetadataKit()
     kit.start({ snapshotIntervalMs: 0 })
     kit.createTopic('t')
@@ -220,7 +220,7 @@ describe('snapshots', () => {
     expect(scanMetadataLog(kit.fs, LOG).snapshot).toBeUndefined()
   })
 
-  test('a start that had much to replay writes one a second later, for the next', () => {
+  test('writes a snapshot one second after a startup with a long replay', () => {
     const kit = new MetadataKit()
     const checkpoints = () => kit.fs.readdir(LOG).filter((name) => name.endsWith('.checkpoint'))
     kit.start()
@@ -238,14 +238,14 @@ describe('snapshots', () => {
       bytesAfterSnapshot: bytesBehindSnapshot,
     } = scanMetadataLog(kit.fs, LOG)
     expect(endOffset - snapshot!.endOffset).toBeLessThan(10)
-    // What is in the same file before it does not count.
+    // Bytes that precede the snapshot in the same segment are not counted.
     expect(bytesBehindSnapshot).toBeLessThan(2000)
     kit.crash('synced')
     const { partitions } = kit.start().image().topicsByName.get('wide')!
     expect(partitions).toHaveLength(600)
   })
 
-  test('none is written while a start would need what it forgets: which topics were deleted', () => {
+  test('postpones snapshots while startup still needs the records of deleted topics', () => {
     const kit = new MetadataKit()
     const needed = { isNeeded: true }
     kit.start({ snapshotBytes: 1, mayForget: () => !needed.isNeeded })
@@ -265,7 +265,7 @@ describe('snapshots', () => {
     expect(later.wasDeleted(id)).toBe(false)
   })
 
-  test('time alone makes one, if anything was written', () => {
+  test('writes a snapshot after the interval if the log has new records', () => {
     const kit = new MetadataKit()
     kit.start()
     kit.clock.advance(3_600_000)
@@ -273,7 +273,7 @@ describe('snapshots', () => {
     expect(scanMetadataLog(kit.fs, LOG).snapshot).toBeDefined()
   })
 
-  test('a crash at any operation of a snapshot loses nothing', () => {
+  test('a crash at any file operation of a snapshot loses nothing', () => {
     for (let at = 0; ; at++) {
       const kit = new MetadataKit()
       kit.start()
@@ -301,7 +301,7 @@ describe('snapshots', () => {
 })
 
 describe('a crash at every file operation', () => {
-  test('of the first start: the next start formats or continues', () => {
+  test('during the first start is followed by a successful start', () => {
     for (const survives of ['written', 'synced', 'torn'] as const) {
       for (let at = 0; ; at++) {
         const kit = new MetadataKit()
@@ -312,7 +312,7 @@ describe('a crash at every file operation', () => {
         try {
           kit.start()
         } catch {
-          // The process dies here; what counts is what the next one finds.
+          // The process dies here. The test checks what the next process finds.
         }
         const died = faulty.operations.length > at
         kit.crash(survives)
@@ -324,7 +324,7 @@ describe('a crash at every file operation', () => {
     }
   })
 
-  test('of a creation: acknowledged topics are there, the others whole or not at all', () => {
+  test('during topic creation keeps acknowledged topics and leaves no partial topic', () => {
     for (const survives of ['written', 'synced', 'torn'] as const) {
       for (let at = 0; ; at++) {
         const kit = new MetadataKit()
@@ -358,7 +358,7 @@ describe('a crash at every file operation', () => {
   })
 })
 
-/** A node on a file system that may fail, and what it answers to the creation of a topic. */
+/** Starts a node on a faulty file system. `asks` creates a topic and returns the response. */
 function asked() {
   const kit = new MetadataKit()
   const faulty = new FaultyFileSystem(kit.memory)
@@ -377,7 +377,7 @@ function asked() {
   return { kit, faulty, asks }
 }
 
-test('a controller is registered when the metadata level is raised to one that has room for it', () => {
+test('the controller registers once metadata.version supports controller registration', () => {
   const kit = new MetadataKit()
   const { fs, clock } = kit
   const identity = openIdentity({
@@ -401,7 +401,7 @@ test('a controller is registered when the metadata level is raised to one that h
   expect([...kit.metadata.image().controllers.keys()]).toEqual([identity.nodeId])
 })
 
-test('the records that a start has read are let go', async () => {
+test('records read at startup are garbage collected', async () => {
   const kit = new MetadataKit()
   kit.start()
   for (let i = 0; i < 20; i++) kit.createTopic(`t${i}`)
@@ -420,7 +420,7 @@ test('the records that a start has read are let go', async () => {
   expect(kit.metadata.image().topicsByName.size).toBe(20)
 })
 
-test('a broker that waits for an answer is not fenced for the time in which nothing is committed', () => {
+test('a broker awaiting a heartbeat response is not fenced while commits are stalled', () => {
   const kit = new MetadataKit()
   const times = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000 }
   const cluster = {

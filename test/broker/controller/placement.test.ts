@@ -1,4 +1,4 @@
-// Where the replicas of new partitions go, and what is said when there is no place for them.
+// Tests replica placement for new partitions, and the errors when placement is impossible.
 import { beforeEach, expect, test } from 'vitest'
 import { ControllerUnderTest, createRequest, heartbeat, newTopic, raiseLevel } from './harness.ts'
 
@@ -34,7 +34,7 @@ beforeEach(() => {
   controller = new ControllerUnderTest()
 })
 
-test('replicas stand in different racks, and every broker leads as much as the others', () => {
+test('spreads replicas across racks and balances leaders across brokers', () => {
   const racks = new Map([1, 2, 3, 4, 5, 6].map((id) => [id, `rack-${id % 3}`]))
   for (const [id, rack] of racks) start(id, rack)
   expect(create('t', 6, 3)).toBe('0 null')
@@ -47,7 +47,7 @@ test('replicas stand in different racks, and every broker leads as much as the o
   expect(counted(all)).toEqual({ 1: 3, 2: 3, 3: 3, 4: 3, 5: 3, 6: 3 })
 })
 
-test('a fenced broker gets a replica only where the others are not enough, and never leads', () => {
+test('uses a fenced broker only if the others are too few, and never as leader', () => {
   for (const id of [1, 2, 3]) start(id, null)
   fence(2)
   expect(create('two', 4, 2)).toBe('0 null')
@@ -60,7 +60,7 @@ test('a fenced broker gets a replica only where the others are not enough, and n
   }
 })
 
-test('what cannot be placed is refused in the words of Apache Kafka', () => {
+test("rejects an impossible placement with Apache Kafka's error message", () => {
   for (const id of [1, 2]) start(id, null)
   expect(create('t', 1, 3)).toBe(
     '38 Unable to replicate the partition 3 time(s): The target replication factor of 3 cannot be ' +
@@ -77,7 +77,7 @@ test('what cannot be placed is refused in the words of Apache Kafka', () => {
   )
 })
 
-test('a topic grows by hand on brokers that are there, with the replication factor it has', () => {
+test("manually assigned new partitions must keep the topic's replication factor", () => {
   for (const id of [1, 2, 3]) start(id, null)
   controller.createAssigned('t', [1, 2])
   const grow = (count: number, ...lists: number[][]): string => {
@@ -103,7 +103,7 @@ test('a topic grows by hand on brokers that are there, with the replication fact
   ])
 })
 
-test('a broker whose directories are all cordoned gets no new partitions, from level 4.3 on', () => {
+test('a fully cordoned broker gets no new partitions from metadata version 4.3 on', () => {
   for (const id of [1, 2]) start(id, null)
   const cordon = (id: number, cordonedLogDirs: string[]): void => {
     const beat = { ...heartbeat(id, epochs.get(id)!, 9999), cordonedLogDirs }

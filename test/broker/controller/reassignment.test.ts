@@ -1,4 +1,4 @@
-// What the controller writes while a partition moves to other brokers.
+// Tests the records that the controller writes during a partition reassignment.
 import { beforeEach, expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { ControllerUnderTest, heartbeat } from './harness.ts'
@@ -24,7 +24,9 @@ function reassign(
   return `${errorCode} ${errorMessage}`
 }
 
-/** One line: replicas, those on their way in and out, ISR, leader and its epoch. */
+/**
+ * Formats the replicas, the adding and removing replicas, the ISR, the leader and the leader epoch.
+ */
 function partition(name: string, index = 0): string {
   const found = controller.image().topicsByName.get(name)!.partitions[index]!
   const { replicas, addingReplicas, removingReplicas, isr, leader, leaderEpoch } = found
@@ -36,7 +38,7 @@ function partition(name: string, index = 0): string {
   return `${replicas.join(' ')}${way}, in sync ${isr.join(' ')}, led by ${leader} in ${leaderEpoch}`
 }
 
-/** The leader says who is in sync. */
+/** Sets the ISR as the leader would. */
 function inSync(name: string, ...isr: number[]): number {
   const { topicId, index, leader, leaderEpoch, partitionEpoch } = controller
     .image()
@@ -66,7 +68,7 @@ function moving(topics: { name: string; partitionIndexes: number[] }[] | null = 
   )
 }
 
-test('a partition moves when all its new replicas are in sync, and the old leader is told', () => {
+test('completes when all new replicas are in sync, and notifies the old leader', () => {
   controller.createAssigned('t', [1, 2])
   expect(reassign('t', [3, 4])).toBe('0 null')
   expect(partition('t')).toBe('3 4 1 2 (+3 +4 -1 -2), in sync 1 2, led by 1 in 0')
@@ -78,7 +80,7 @@ test('a partition moves when all its new replicas are in sync, and the old leade
   expect(moving()).toEqual([])
 })
 
-test('a partition of one replica grows to three, and keeps its leader and its epoch', () => {
+test('growing from one replica to three keeps the leader and the leader epoch', () => {
   controller.createAssigned('t', [1])
   reassign('t', [1, 2, 3])
   expect(partition('t')).toBe('1 2 3 (+2 +3), in sync 1, led by 1 in 0')
@@ -86,7 +88,7 @@ test('a partition of one replica grows to three, and keeps its leader and its ep
   expect(partition('t')).toBe('1 2 3, in sync 1 2 3, led by 1 in 0')
 })
 
-test('replicas that only go, or change places, need nobody to catch up', () => {
+test('removing or reordering replicas completes immediately', () => {
   controller.createAssigned('t', [1, 2, 3])
   reassign('t', [2, 1, 3])
   expect(partition('t')).toBe('2 1 3, in sync 1 2 3, led by 1 in 0')
@@ -94,7 +96,7 @@ test('replicas that only go, or change places, need nobody to catch up', () => {
   expect(partition('t')).toBe('2, in sync 2, led by 2 in 1')
 })
 
-test('the directories of the replicas change with them', () => {
+test('the directory list changes together with the replica list', () => {
   controller.createAssigned('t', [1, 2])
   reassign('t', [3, 2])
   const image = controller.image()
@@ -102,7 +104,7 @@ test('the directories of the replicas change with them', () => {
   expect(image.topicsByName.get('t')!.partitions[0]!.directories).toEqual([3, 2, 1].map(ofBroker))
 })
 
-test('a reassignment is taken back, and replaced by another', () => {
+test('a reassignment can be canceled or replaced', () => {
   controller.createAssigned('t', [1, 2])
   reassign('t', [3, 4])
   inSync('t', 1, 2, 3)
@@ -116,7 +118,7 @@ test('a reassignment is taken back, and replaced by another', () => {
   expect(partition('t')).toBe('5 1, in sync 1 5, led by 1 in 2')
 })
 
-test('who asks for all replicas of a reassignment in progress gets all of them', () => {
+test('reassigning to all replicas of a running reassignment keeps all of them', () => {
   controller.createAssigned('t', [1, 2])
   reassign('t', [3, 4])
   reassign('t', [1, 2, 3, 4])
@@ -125,7 +127,7 @@ test('who asks for all replicas of a reassignment in progress gets all of them',
   expect(partition('t')).toBe('1 2 3 4, in sync 1 2 3 4, led by 1 in 0')
 })
 
-test('taking back what only new replicas have is an unclean election, which a topic may refuse', () => {
+test('rejects a cancellation that needs an unclean election if the topic forbids one', () => {
   controller.createAssigned('t', [1])
   reassign('t', [2, 3])
   inSync('t', 1, 2)
@@ -138,7 +140,7 @@ test('taking back what only new replicas have is an unclean election, which a to
   )
 })
 
-test('a move ends also when the last replica that was missing is taken out of it', () => {
+test('completes when the last missing replica is removed from the target', () => {
   controller.createAssigned('t', [1, 2])
   reassign('t', [1, 3])
   reassign('t', [1])
@@ -157,14 +159,14 @@ test.each([
     [1, 1],
     '39 The manual partition assignment includes the broker 1 more than once.',
   ],
-])('an assignment %s is refused', (_what, replicas, answer) => {
+])('rejects an assignment %s', (_what, replicas, answer) => {
   controller.createAssigned('t', [1, 2])
   const before = controller.records.length
   expect(reassign('t', replicas)).toBe(answer)
   expect(controller.records.length).toBe(before)
 })
 
-test('what is not there is not moved, and a changed replication factor may be ruled out', () => {
+test('rejects unknown partitions and a disallowed replication factor change', () => {
   controller.createAssigned('t', [1, 2])
   expect(reassign('u', [1])).toBe('3 Unable to find a topic named u.')
   expect(reassign('t', [1], { partitionIndex: 7 })).toBe('3 Unable to find partition t:7.')
@@ -175,7 +177,7 @@ test('what is not there is not moved, and a changed replication factor may be ru
   expect(reassign('t', [5], { allowReplicationFactorChange })).toBe(refusal)
 })
 
-test('only what is asked for is listed', () => {
+test('lists only the requested partitions', () => {
   controller.createAssigned('t', [1], [1])
   controller.createAssigned('u', [1])
   reassign('t', [2], { partitionIndex: 1 })
@@ -185,7 +187,7 @@ test('only what is asked for is listed', () => {
   expect(moving([{ name: 'nowhere', partitionIndexes: [0] }])).toEqual([])
 })
 
-test('an unclean election takes an old replica before one that has nothing yet', () => {
+test('an unclean election prefers an old replica to an empty new one', () => {
   controller.createAssigned('t', [1, 2])
   const beat = (id: number, wantFence: boolean) =>
     controller.call('brokerHeartbeat', { ...heartbeat(id, epochs[id]!, 999), wantFence })

@@ -59,11 +59,12 @@ test.each([
   '4.5',
   '4.4-',
   '4.4-IV',
-])("'%s' is no release", (release) => {
+])("'%s' is not a supported release", (release) => {
   expect(levelOfRelease(release)).toBeUndefined()
 })
 
-// From the features of Apache Kafka 4.4.0 with the metadata.version at which each level begins.
+// Taken from the features of Apache Kafka 4.4.0, with the metadata.version at which each level
+// starts.
 test.each([
   ['kraft.version', { 20: 0, 21: 1, 33: 1 }],
   ['transaction.version', { 7: 0, 23: 0, 24: 2, 33: 2 }],
@@ -71,7 +72,7 @@ test.each([
   ['eligible.leader.replicas.version', { 25: 0, 26: 1 }],
   ['share.version', { 27: 0, 28: 1, 30: 1, 31: 2 }],
   ['streams.version', { 28: 0, 29: 1 }],
-])('a new cluster has the level of %s that belongs to its release', (feature, levels) => {
+])('a new cluster starts %s at the default level for its release', (feature, levels) => {
   const found = Object.keys(levels).map((release) => [
     release,
     levelAtStart(feature, Number(release)),

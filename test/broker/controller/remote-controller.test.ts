@@ -1,5 +1,5 @@
-// A controller of an older release lacks the newest versions of requests. Ours plays one: it is
-// reached over a link, and names lower ranges.
+// A controller of an older release lacks the newest request versions. These tests imitate one with
+// a remote Samsa controller that advertises lower version ranges.
 import { expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
@@ -30,7 +30,7 @@ function replyTo({ apiKey, apiVersion, correlationId }, draft) {
   return Buffer.concat([head, encode(apiByKey(apiKey)!.response, apiVersion, draft)])
 }
 
-/** `heard` gets the version and the body of each request, that of an Envelope opened. */
+/** `heard` collects the version and body of each request. An Envelope is unwrapped first. */
 async function olderController(api, maxVersion) {
   const clock = new VirtualClock()
   const deadlines = new Deadlines(clock)
@@ -84,19 +84,22 @@ async function olderController(api, maxVersion) {
 test.each([
   [1, null],
   [2, [DIRECTORY]],
-])('a controller whose heartbeat has version %i hears of cordons: %j', async (version, cordons) => {
-  const { clock, controller, heard } = await olderController(BrokerHeartbeat, version)
-  controller.heartbeat({ ...heartbeat(2, 7, 9), cordonedLogDirs: [DIRECTORY] }, () => undefined)
-  clock.advance(100)
-  expect(heard).toMatchObject([[version, { brokerId: 2, cordonedLogDirs: cordons }]])
-})
+])(
+  'a controller with BrokerHeartbeat version %i receives the cordons %j',
+  async (version, cordons) => {
+    const { clock, controller, heard } = await olderController(BrokerHeartbeat, version)
+    controller.heartbeat({ ...heartbeat(2, 7, 9), cordonedLogDirs: [DIRECTORY] }, () => undefined)
+    clock.advance(100)
+    expect(heard).toMatchObject([[version, { brokerId: 2, cordonedLogDirs: cordons }]])
+  },
+)
 
 test.each([
   ['goes on in its own version', 1, 1, true, [1], { errorCode: errors.NONE }],
   ['keeps an older version', 0, 1, true, [0], { errorCode: errors.NONE }],
   ["goes on in the controller's newest version", 1, 0, true, [0], { errorCode: errors.NONE }],
   ['is refused where that lacks a field', 1, 0, false, [], { refused: errors.UNSUPPORTED_VERSION }],
-])("a client's request %s", async (_, version, newest, mayChange, versions, reply) => {
+])('a client request %s', async (_, version, newest, mayChange, versions, reply) => {
   const { clock, controller, heard, lines } = await olderController(
     AlterPartitionReassignments,
     newest,
@@ -111,7 +114,7 @@ test.each([
   expect(lines).toEqual([])
 })
 
-test('any request with a field that the other node lacks fails, and the next one leaves', async () => {
+test('a request with a field that the peer lacks fails, and the next request is sent', async () => {
   const { clock, heard, link } = await olderController(BrokerHeartbeat, 0)
   const results = []
   const beat = { brokerId: 1, brokerEpoch: 1, currentMetadataOffset: 0 }
@@ -127,7 +130,7 @@ test('any request with a field that the other node lacks fails, and the next one
 test.each([
   ['lacks a field', BrokerHeartbeat, /^localhost:9093 .* BrokerHeartbeat .*offlineLogDirs/],
   ['lacks the request', Vote, /^localhost:9093 has no version of BrokerHeartbeat/],
-])('one line tells of a node that %s, however often it is asked', async (_, known, line) => {
+])('logs only once that a node %s', async (_, known, line) => {
   const { clock, controller, heard, lines } = await olderController(known, 0)
   for (let i = 0; i < 5; i++) {
     controller.heartbeat({ ...heartbeat(2, 7, 9), offlineLogDirs: [DIRECTORY] }, () => undefined)
@@ -140,23 +143,26 @@ test.each([
 test.each([
   [false, [1, 2]],
   [true, [1]],
-])('a voter without pre-votes is not asked for one (new disk: %j)', async (isNew, granted) => {
-  const { clock, heard, lines, link } = await olderController(Vote, 1)
-  const role = { name: 'prospective', votes: { granted: [1], refused: [] } }
-  let quorum = { epoch: 3, isNew, role }
-  const driver = {
-    rules: { nodeId: 1, voters: [1, 2, 3, 4, 5], directories: new Map() },
-    linkTo: () => link,
-    step(next) {
-      quorum = next(quorum, { now: 0, chance: 0 })
-      return true
-    },
-  }
-  const request = { kind: 'vote', epoch: 3, isPreVote: true, logEnd: { epoch: 3, offset: 9 } }
-  const question = { clusterId: 'c', directoryId: DIRECTORY, voter: 2, request }
-  const answers = []
-  sendToVoter(driver as never, question as never, (isAnswered) => answers.push(isAnswered))
-  clock.advance(100)
-  expect([heard, answers, lines]).toEqual([[], [true], []])
-  expect(quorum.role.votes.granted).toEqual(granted)
-})
+])(
+  'sends no pre-vote to a voter that does not support it (new disk: %j)',
+  async (isNew, granted) => {
+    const { clock, heard, lines, link } = await olderController(Vote, 1)
+    const role = { name: 'prospective', votes: { granted: [1], refused: [] } }
+    let quorum = { epoch: 3, isNew, role }
+    const driver = {
+      rules: { nodeId: 1, voters: [1, 2, 3, 4, 5], directories: new Map() },
+      linkTo: () => link,
+      step(next) {
+        quorum = next(quorum, { now: 0, chance: 0 })
+        return true
+      },
+    }
+    const request = { kind: 'vote', epoch: 3, isPreVote: true, logEnd: { epoch: 3, offset: 9 } }
+    const question = { clusterId: 'c', directoryId: DIRECTORY, voter: 2, request }
+    const answers = []
+    sendToVoter(driver as never, question as never, (isAnswered) => answers.push(isAnswered))
+    clock.advance(100)
+    expect([heard, answers, lines]).toEqual([[], [true], []])
+    expect(quorum.role.votes.granted).toEqual(granted)
+  },
+)

@@ -1,4 +1,5 @@
-// What the controller knows of the log directories of replicas (KIP-858), and whom it lets lead.
+// Tests how the controller tracks the log directories of replicas (KIP-858) and how they affect
+// leader election.
 import { describe, expect, test } from 'vitest'
 import { ONE_UUID } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -20,7 +21,7 @@ function cluster() {
       const beat = heartbeat(id, epochs.get(id)!, controller.records.length)
       controller.call('brokerHeartbeat', { ...beat, wantFence: true })
     },
-    /** A new process, with the same directory unless told. */
+    /** Registers a new incarnation of the broker, by default with the same directory. */
     restart(id: number, ...directories: string[]): void {
       const known = registration(id)
       const logDirs = directories.length === 0 ? known.logDirs : directories
@@ -31,7 +32,7 @@ function cluster() {
     unfence(id: number): void {
       controller.call('brokerHeartbeat', heartbeat(id, epochs.get(id)!, controller.records.length))
     },
-    /** The error code of the one partition. */
+    /** Assigns one partition to a directory and returns its error code. */
     assign(id: number, directory: string, topicId = partition().topicId, partitionIndex = 0) {
       const topics = [{ topicId, partitions: [{ partitionIndex }] }]
       const { errorCode, directories } = controller.call('assignReplicasToDirs', {
@@ -61,7 +62,7 @@ function cluster() {
   }
 }
 
-describe('the last replica in sync, on a broker with a new disk', () => {
+describe('the last in-sync replica, on a broker with a new disk', () => {
   function lost() {
     const made = cluster()
     made.fence(1)
@@ -71,7 +72,7 @@ describe('the last replica in sync, on a broker with a new disk', () => {
     return made
   }
 
-  test('does not lead, whatever the broker says of its directory', () => {
+  test('is not elected, even after the broker assigns it to the new directory', () => {
     const { unfence, assign, partition } = lost()
     expect(assign(2, NEW_DISK)).toBe(errors.NONE)
     unfence(2)
@@ -80,7 +81,7 @@ describe('the last replica in sync, on a broker with a new disk', () => {
     expect(partition()).toMatchObject({ leader: -1, isr: [2] })
   })
 
-  test('leads when its old directory is back', () => {
+  test('is elected when its old directory returns', () => {
     const { fence, restart, unfence, partition } = lost()
     unfence(2)
     fence(2)
@@ -89,7 +90,7 @@ describe('the last replica in sync, on a broker with a new disk', () => {
     expect(partition()).toMatchObject({ leader: 2, isr: [2] })
   })
 
-  test('may lead after an unclean election of another, once it is in sync again', () => {
+  test('can be elected after rejoining the ISR of an uncleanly elected leader', () => {
     const { controller, unfence, partition, join, fence } = lost()
     unfence(2)
     const topicPartitions = [{ topic: 't', partitions: [0] }]
@@ -101,7 +102,7 @@ describe('the last replica in sync, on a broker with a new disk', () => {
     expect(partition()).toMatchObject({ leader: 2, isr: [2] })
   })
 
-  test('leads by an unclean election where it is the only replica', () => {
+  test('is elected uncleanly if it is the only replica', () => {
     const { controller, fence, restart, unfence, partition } = cluster()
     controller.createAssigned('single', [2])
     fence(2)
@@ -114,7 +115,7 @@ describe('the last replica in sync, on a broker with a new disk', () => {
   })
 })
 
-test('a replica that is not in sync moves to the directory that its broker names', () => {
+test('an out-of-sync replica moves to the directory that its broker reports', () => {
   const { fence, restart, unfence, assign, partition } = cluster()
   fence(2)
   restart(2, NEW_DISK)
@@ -124,14 +125,14 @@ test('a replica that is not in sync moves to the directory that its broker names
   expect(partition().directories[1]).toBe(NEW_DISK)
 })
 
-test('a replica in a directory that is offline leaves the ISR, and another one leads', () => {
+test('a replica in an offline directory leaves the ISR, and another replica is elected', () => {
   const { assign, partition } = cluster()
   expect(assign(1, NEW_DISK)).toBe(errors.NONE)
   expect(partition()).toMatchObject({ leader: 2, isr: [2] })
   expect(partition().directories[0]).toBe(NEW_DISK)
 })
 
-test('what the metadata does not know is refused, partition by partition', () => {
+test('rejects assignments of unknown topics, partitions and replicas individually', () => {
   const { controller, assign, partition } = cluster()
   controller.call('createTopics', createRequest({ ...newTopic('u'), numPartitions: 1 }))
   controller.createAssigned('of-1', [1])
@@ -141,7 +142,7 @@ test('what the metadata does not know is refused, partition by partition', () =>
   expect(assign(2, NEW_DISK, of1)).toBe(errors.NOT_LEADER_OR_FOLLOWER)
 })
 
-test('replicas in a directory that fails lose their leaderships, those in others keep them', () => {
+test('a directory failure moves leadership only for the replicas in that directory', () => {
   const { controller, fence, restart, epochOf, unfence, assign, partition } = cluster()
   fence(1)
   restart(1, NEW_DISK, OTHER_DISK)

@@ -9,7 +9,10 @@ const DIRECTORY = 'hl9TDVcpSVCcOlnyJeZDFA'
 const ENDPOINT = { name: 'PLAINTEXT', host: 'localhost', port: 9092, securityProtocol: 0 }
 const FEATURE = { name: 'metadata.version', minSupportedVersion: 7, maxSupportedVersion: 21 }
 
-/** One of everything that stays, as a directory of Apache Kafka at level 21 may hold it. */
+/**
+ * One record of every type that a snapshot keeps, as an Apache Kafka directory at level 21 could
+ * contain them.
+ */
 const EVERYTHING: MetadataRecord[] = [
   newRecord('FeatureLevelRecord', 0, { name: 'metadata.version', featureLevel: 21 }),
   newRecord('RegisterControllerRecord', 0, {
@@ -108,15 +111,15 @@ function throughBytes(records: readonly MetadataRecord[]): MetadataRecord[] {
   })
 }
 
-test('a snapshot holds everything, in the order in which Apache Kafka writes it', () => {
+test('a snapshot contains all records in the order in which Apache Kafka writes them', () => {
   expect(replayed(EVERYTHING)).toEqual(EVERYTHING)
 })
 
-test('what a snapshot brought back makes the same snapshot', () => {
+test('loading a snapshot and writing it again gives the same records', () => {
   expect(throughBytes(replayed(throughBytes(EVERYTHING)))).toEqual(throughBytes(EVERYTHING))
 })
 
-test('what was removed is not in it', () => {
+test('a snapshot omits removed entries', () => {
   const removals: MetadataRecord[] = [
     newRecord('RemoveTopicRecord', 0, { topicId: TOPIC_ID }),
     newRecord('ConfigRecord', 0, { resourceType: 4, resourceName: '', name: 'x', value: null }),
@@ -141,7 +144,7 @@ test('what was removed is not in it', () => {
   ])
 })
 
-test('a transaction shows when it ends, and not at all when it is aborted', () => {
+test('a metadata transaction is published when it ends, and never if it is aborted', () => {
   const publisher = new MetadataLoader('c')
   const topic = newRecord('TopicRecord', 0, { name: 't', topicId: TOPIC_ID })
   const begin = newRecord('BeginTransactionRecord', 0, { name: 'x' })

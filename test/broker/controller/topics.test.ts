@@ -16,7 +16,7 @@ function errorsOf(
 }
 
 describe('creating topics', () => {
-  test('a first topic is one batch of Topic and Partition records that name our directory', () => {
+  test("writes Topic and Partition records that name the broker's directory in one batch", () => {
     const controller = started()
     const before = controller.records.length
     const reply = controller.call('createTopics', createRequest(newTopic('orders', 2)))
@@ -49,7 +49,7 @@ describe('creating topics', () => {
     })
   })
 
-  test('-1 takes the defaults, and the reply says what they were', () => {
+  test('uses the defaults for -1 and returns them in the response', () => {
     const reply = started().call('createTopics', createRequest(newTopic('t', -1, -1)))
     expect(reply.topics[0]).toMatchObject({ numPartitions: 3, replicationFactor: 1 })
   })
@@ -70,7 +70,7 @@ describe('creating topics', () => {
     ['a null value', { ...newTopic('t'), configs: [{ name: 'a', value: null }] }, 40],
     ['a bad value', { ...newTopic('t'), configs: [{ name: 'retention.ms', value: 'bad' }] }, 40],
     ['the metadata topic', newTopic('__cluster_metadata'), 42],
-  ])('%s is refused', (_what, topic, code) => {
+  ])('rejects %s', (_what, topic, code) => {
     const controller = started()
     controller.call('createTopics', createRequest(newTopic('there'), newTopic('col.lide')))
     const before = controller.records.length
@@ -100,7 +100,7 @@ describe('creating topics', () => {
       ],
       39,
     ],
-  ])('a manual assignment %s is refused', (_what, fields, assignments, code) => {
+  ])('rejects a manual assignment %s', (_what, fields, assignments, code) => {
     const controller = started()
     const epoch = controller.startBroker(2)
     controller.call('brokerHeartbeat', {
@@ -116,7 +116,7 @@ describe('creating topics', () => {
     expect(errorsOf(controller, topic)).toEqual([['t', code]])
   })
 
-  test('a manual assignment keeps its order; the fenced replica is not in the ISR', () => {
+  test('keeps the order of a manual assignment and omits fenced replicas from the ISR', () => {
     const controller = started()
     controller.startBroker(2)
     const assignments = [
@@ -131,7 +131,7 @@ describe('creating topics', () => {
     ])
   })
 
-  test('a name given twice is refused once, the others are created', () => {
+  test('rejects a duplicated name once and creates the other topics', () => {
     const controller = started()
     const reply = errorsOf(controller, newTopic('twice'), newTopic('once'), newTopic('twice'))
     expect(reply).toEqual([
@@ -140,7 +140,7 @@ describe('creating topics', () => {
     ])
   })
 
-  test('validateOnly answers as if it had, and writes nothing', () => {
+  test('validateOnly returns the normal response and writes nothing', () => {
     const controller = started()
     const before = controller.records.length
     const request = { ...createRequest(newTopic('t', 2)), validateOnly: true }
@@ -151,7 +151,7 @@ describe('creating topics', () => {
     expect(controller.records.length).toBe(before)
   })
 
-  test('without an unfenced broker the replication factor is invalid', () => {
+  test('returns INVALID_REPLICATION_FACTOR if no broker is unfenced', () => {
     expect(errorsOf(new ControllerUnderTest(), newTopic('t'))).toEqual([['t', 38]])
   })
 })
@@ -159,7 +159,7 @@ describe('creating topics', () => {
 describe('deleting topics', () => {
   const none = { topicNames: [], topics: [], timeoutMs: 1000 }
 
-  test('by name and by id; configuration goes with the topic', () => {
+  test('deletes by name and by ID, including the topic configuration', () => {
     const controller = started()
     const a = { ...newTopic('a'), configs: [{ name: 'retention.ms', value: '5' }] }
     controller.call('createTopics', createRequest(a, newTopic('b')))
@@ -185,7 +185,7 @@ describe('deleting topics', () => {
     ])
   })
 
-  test('unknown names and ids, doubles, and both or neither of name and id', () => {
+  test('rejects unknown and duplicate topics, and entries with both or neither of name and ID', () => {
     const controller = started()
     controller.call('createTopics', createRequest(newTopic('a')))
     const id = controller.image().topicsByName.get('a')!.id
@@ -210,14 +210,14 @@ describe('deleting topics', () => {
   })
 })
 
-describe('growing topics', () => {
+describe('adding partitions', () => {
   function grow(controller: ControllerUnderTest, name: string, count: number) {
     const topics = [{ name, count, assignments: null }]
     const request = { topics, timeoutMs: 1000, validateOnly: false }
     return controller.call('createPartitions', request).results[0]!.errorCode
   }
 
-  test('partitions are added, never taken away', () => {
+  test('can increase the partition count but not reduce it', () => {
     const controller = started()
     controller.call('createTopics', createRequest(newTopic('t', 2)))
     expect(grow(controller, 'nope', 3)).toBe(3)

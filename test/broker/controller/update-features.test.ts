@@ -1,4 +1,4 @@
-// What UpdateFeatures refuses, in the words of a running Apache Kafka 4.4.0.
+// Tests the errors of UpdateFeatures, with messages recorded from Apache Kafka 4.4.0.
 import { expect, test } from 'vitest'
 import { updateFeatures } from '../../../src/broker/controller/update-features.ts'
 import { newRecord } from '../../../src/broker/controller/records.ts'
@@ -39,7 +39,7 @@ function refusalOf(...given: Parameters<typeof decide>): string | undefined {
   return reply.errorMessage!.slice(FAILED.length)
 }
 
-test('levels are written as records, all or none, and a dry run writes nothing', () => {
+test('writes feature levels atomically, and writes nothing for validateOnly', () => {
   const both: Update[] = [
     ['transaction.version', 2],
     ['metadata.version', 20, SAFE],
@@ -81,7 +81,7 @@ test.each([
   expect(refusalOf([update], { levels: { 'transaction.version': 1 } })).toBe(text)
 })
 
-test('metadata.version is not lowered where records would be lost, forced or not', () => {
+test('rejects a metadata.version downgrade that loses metadata, even an unsafe one', () => {
   expect(refusalOf([['metadata.version', 17, SAFE]])).toBeUndefined()
   expect(refusalOf([['metadata.version', 16, SAFE]])).toBe(
     'Unsupported metadata.version downgrade from 21 to 16. Refusing to perform the requested ' +
@@ -93,7 +93,7 @@ test('metadata.version is not lowered where records would be lost, forced or not
   )
 })
 
-test('every broker and controller has to know the level', () => {
+test('requires every broker and controller to support the new level', () => {
   const range = { name: 'transaction.version', minSupportedVersion: 0, maxSupportedVersion: 1 }
   const id = 'incarnation0000000001A'
   const broker = newRecord('RegisterBrokerRecord', 3, {

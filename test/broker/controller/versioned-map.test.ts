@@ -2,7 +2,7 @@ import { array, assert, constant, integer, oneof, property, record } from 'fast-
 import { expect, test } from 'vitest'
 import { VersionedMap } from '../../../src/broker/controller/versioned-map.ts'
 
-test('every version stays what it was, whatever happens to the map afterwards', () => {
+test('a published version is unaffected by later changes to the map', () => {
   const step = oneof(
     record({ set: integer({ min: 0, max: 5 }), value: integer() }),
     record({ delete: integer({ min: 0, max: 5 }) }),
@@ -37,7 +37,7 @@ test('every version stays what it was, whatever happens to the map afterwards', 
   )
 })
 
-test('an unchanged map gives the same version again', () => {
+test('an unchanged map returns the same version object', () => {
   const map = new VersionedMap<string, number>()
   map.set('a', 1)
   expect(map.version()).toBe(map.version())

@@ -1,5 +1,5 @@
-// The coordinator over logs of real batches: where groups live, when questions are answered, and
-// what a load finds.
+// Tests the group coordinator on logs of real record batches: routing groups to shards, response
+// timing and loading.
 import { expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { seededRandom } from '../../../base/random.ts'
@@ -95,12 +95,12 @@ function join(coordinator: GroupCoordinatorService, groupId: string): number[] {
   return settled
 }
 
-test('a group whose partition is led elsewhere is answered NOT_COORDINATOR', () => {
+test('returns NOT_COORDINATOR for a group whose partition another broker leads', () => {
   const { coordinator } = setUp()
   expect(commit(coordinator, 'g', 1)).toEqual([errors.NOT_COORDINATOR])
 })
 
-test('groups spread over the partitions, and each partition has its own log', () => {
+test('writes each group to the log of its own partition', () => {
   const { coordinator } = setUp()
   const logs = Array.from({ length: COUNT }, () => new MemoryShardLog())
   logs.forEach((log, partition) => coordinator.elect(partition, log))
@@ -110,7 +110,7 @@ test('groups spread over the partitions, and each partition has its own log', ()
   expect(logs.map((log) => log.batches.length)).toEqual([0, 1, 1, 0])
 })
 
-test('an answer waits until its record is committed, and so does a read behind it', () => {
+test('a write, and a read that follows it, wait until the record is committed', () => {
   const { coordinator } = setUp()
   const log = new MemoryShardLog()
   log.committed = 0
@@ -125,7 +125,7 @@ test('an answer waits until its record is committed, and so does a read behind i
   expect(offsetIn(read[0])).toBe(7)
 })
 
-test('what was committed is there after a restart', () => {
+test('committed offsets survive a restart', () => {
   const log = new MemoryShardLog()
   const first = setUp().coordinator
   first.elect(first.partitionOf('g'), log)
@@ -135,7 +135,7 @@ test('what was committed is there after a restart', () => {
   expect(offsetIn(fetch(second, 'g')[0])).toBe(50)
 })
 
-test('a load in the middle of a turn finds what the turn appended', () => {
+test('a reload in the middle of a tick includes records appended in that tick', () => {
   const { coordinator } = setUp()
   const log = new MemoryShardLog()
   log.buffers = true
@@ -146,7 +146,7 @@ test('a load in the middle of a turn finds what the turn appended', () => {
   expect(offsetIn(fetch(coordinator, 'g')[0])).toBe(7)
 })
 
-test('while a shard loads, in slices, it says so', () => {
+test('returns COORDINATOR_LOAD_IN_PROGRESS while a shard loads in slices', () => {
   const { coordinator, clock } = setUp()
   const log = new MemoryShardLog()
   const writer = setUp().coordinator
@@ -172,7 +172,7 @@ test('while a shard loads, in slices, it says so', () => {
   expect(offsetIn(fetch(coordinator, 'g')[0])).toBe(2000)
 })
 
-test('offsets of a topic that is deleted while its shard loads go too', () => {
+test('deletes the offsets of a topic that is deleted while the shard is loading', () => {
   const { coordinator, clock } = setUp()
   const log = new MemoryShardLog()
   const writer = setUp().coordinator
@@ -190,7 +190,7 @@ test('offsets of a topic that is deleted while its shard loads go too', () => {
   expect(fetch(coordinator, 'g')[0]!.reply!.topics).toEqual([])
 })
 
-test('a load of a log that is gone by now does not stop the shard of the next one', () => {
+test('a failed load of a replaced log does not stop the new shard', () => {
   const { coordinator, clock, failures } = setUp()
   const gone = new MemoryShardLog()
   coordinator.elect(coordinator.partitionOf('g'), gone)
@@ -210,7 +210,7 @@ test('a load of a log that is gone by now does not stop the shard of the next on
   expect(commit(coordinator, 'g', 1)).toEqual([errors.NONE])
 })
 
-test('resigning answers whoever waits', () => {
+test('resigning fails pending requests with NOT_COORDINATOR', () => {
   const { coordinator } = setUp({ 'group.initial.rebalance.delay.ms': 3000 })
   coordinator.elect(coordinator.partitionOf('g'), new MemoryShardLog())
   const settled = join(coordinator, 'g')
@@ -219,7 +219,7 @@ test('resigning answers whoever waits', () => {
   expect(settled).toEqual([errors.NOT_COORDINATOR])
 })
 
-test('a failed append answers NOT_COORDINATOR and leaves nothing behind', () => {
+test('a failed append returns NOT_COORDINATOR and changes no state', () => {
   const { coordinator } = setUp()
   const log = new MemoryShardLog()
   coordinator.elect(coordinator.partitionOf('g'), log)
@@ -230,7 +230,7 @@ test('a failed append answers NOT_COORDINATOR and leaves nothing behind', () => 
   expect(offsetIn(fetch(coordinator, 'g')[0])).toBe(1)
 })
 
-test('a shard that holds too many requests refuses more', () => {
+test('a shard with too many pending requests returns COORDINATOR_NOT_AVAILABLE', () => {
   const { coordinator } = setUp({ 'group.initial.rebalance.delay.ms': 3000 })
   coordinator.elect(coordinator.partitionOf('g'), new MemoryShardLog())
   const all = Array.from({ length: 11 }, () => join(coordinator, 'g'))
@@ -238,7 +238,7 @@ test('a shard that holds too many requests refuses more', () => {
   expect(all[10]).toEqual([errors.COORDINATOR_NOT_AVAILABLE])
 })
 
-test('a list gathers the groups of all shards', () => {
+test('ListGroups collects the groups of all shards', () => {
   const { coordinator } = setUp()
   for (let p = 0; p < COUNT; p++) coordinator.elect(p, new MemoryShardLog())
   for (const group of ['a', 'b', 'c', 'd', 'e']) commit(coordinator, group, 1)
@@ -250,7 +250,7 @@ test('a list gathers the groups of all shards', () => {
   expect(listed.sort((a, b) => (a < b ? -1 : 1))).toEqual(['a', 'b', 'c', 'd', 'e'])
 })
 
-test('a closed connection reaches the shards that know it', () => {
+test('a closed connection is reported to the shards that use it', () => {
   const { coordinator, clock } = setUp({ ghostEviction: true })
   const log = new MemoryShardLog()
   coordinator.elect(coordinator.partitionOf('g'), log)
@@ -264,7 +264,7 @@ test('a closed connection reaches the shards that know it', () => {
   expect(log.endOffset()).toBe(before + 1)
 })
 
-test('the offsets of a large deleted topic go in several batches', () => {
+test('offsets of a large deleted topic are removed in several batches', () => {
   const { coordinator, clock } = setUp({ maxBatchBytes: 270_000 })
   const log = new MemoryShardLog()
   coordinator.elect(coordinator.partitionOf('g'), log)
@@ -304,7 +304,7 @@ const TRANSACTION = { producerId: 5, producerEpoch: 0, transactional: true }
 test.each([
   ['commit', CONTROL_TYPES.commit, 2],
   ['abort', CONTROL_TYPES.abort, 1],
-])('offsets of a transaction count when it ends (%s)', (_, type, expected) => {
+])('transactional offsets stay pending until the transaction ends (%s)', (_, type, expected) => {
   const log = new MemoryShardLog()
   log.append(buildBatch([offsetRecord(1)]))
   log.append(buildBatch([offsetRecord(2)], { ...TRANSACTION, baseSequence: 0 }))
@@ -319,7 +319,7 @@ test.each([
   expect(offsetIn(fetch(ended, 'g', true)[0])).toBe(expected)
 })
 
-test('a later commit outside the transaction wins over an earlier one inside', () => {
+test('a later plain commit overrides an earlier transactional commit', () => {
   const log = new MemoryShardLog()
   log.append(buildBatch([offsetRecord(2)], { ...TRANSACTION, baseSequence: 0 }))
   log.append(buildBatch([offsetRecord(9)]))
@@ -330,7 +330,7 @@ test('a later commit outside the transaction wins over an earlier one inside', (
   expect(offsetIn(fetch(coordinator, 'g')[0])).toBe(9)
 })
 
-test('compressed batches and records of the future do not disturb a load', () => {
+test('loads compressed batches and skips unknown record types', () => {
   const log = new MemoryShardLog()
   const codecs = new Codecs()
   log.append(buildBatch([offsetRecord(1), offsetRecord(2)], { codec: 1 }, codecs))
@@ -342,7 +342,7 @@ test('compressed batches and records of the future do not disturb a load', () =>
   expect(offsetIn(fetch(coordinator, 'g')[0])).toBe(3)
 })
 
-test('a damaged log stops the shard and says why', () => {
+test('a corrupt log stops the shard and reports the error', () => {
   const log = new MemoryShardLog()
   const bad = { timestamp: 1, key: Buffer.from([0, 2, 0, 1, 103]), value: Buffer.from([0, 99]) }
   log.append(buildBatch([bad]))

@@ -11,15 +11,15 @@ test.each([
   ['my-group', -1906497762],
   ['grüße', 98768023],
   ['polygenelubricants', -2147483648],
-])('the hash of %j is what Java computes', (text, hash) => {
+])("the hash of %j matches Java's", (text, hash) => {
   expect(javaHashCode(text)).toBe(hash)
 })
 
-test('the one hash without an absolute value counts as zero', () => {
+test('a hash of Integer.MIN_VALUE maps to partition 0', () => {
   expect(partitionFor('polygenelubricants', 50)).toBe(0)
 })
 
-test('a negative hash loses its sign before the division', () => {
+test('takes the absolute value of a negative hash before the modulo', () => {
   expect(partitionFor('my-group', 50)).toBe(12)
   expect(partitionFor('taxi-drivers', 50)).toBe(30)
   expect(partitionFor('hello', 50)).toBe(22)

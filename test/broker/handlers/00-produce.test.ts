@@ -28,7 +28,7 @@ function send(records: Uint8Array | null, version = 9, acks = 1) {
   return produced(link.ask(Produce, version, produceDraft('letters', records, { acks })))
 }
 
-test.each(versionsOf(produce))('version %i stores a batch and answers its offset', (version) => {
+test.each(versionsOf(produce))('version %i stores a batch and returns its offset', (version) => {
   const partitionData = [{ index: 1, records: batchOf(['a', 'b']) }]
   const topicData = [version < 13 ? { name: 'letters', partitionData } : { topicId, partitionData }]
   const draft = { acks: 1, timeoutMs: 1000, topicData } as never
@@ -39,30 +39,30 @@ test.each(versionsOf(produce))('version %i stores a batch and answers its offset
   expect(read(link, 'letters', { partition: 1 })).toEqual(['a', 'b', 'a', 'b'])
 })
 
-test('a partition takes exactly one batch per request', () => {
+test('requires exactly one batch per partition', () => {
   const two = Buffer.concat([batchOf(['a']), batchOf(['b'])])
   expect(send(two)).toMatchObject({ errorCode: errors.INVALID_RECORD, baseOffset: -1 })
   expect(send(Buffer.alloc(0)).errorCode).toBe(errors.INVALID_RECORD)
   expect(read(link, 'letters')).toEqual([])
 })
 
-test('a damaged batch is refused and nothing of it is stored', () => {
+test('rejects a corrupt batch and stores none of it', () => {
   expect(send(simpleBatch(2, { crcError: 1 })).errorCode).toBe(errors.CORRUPT_MESSAGE)
   expect(send(simpleBatch(2, { magic: 1 })).errorCode).toBe(errors.INVALID_RECORD)
   expect(read(link, 'letters')).toEqual([])
 })
 
-test('zstd is taken from version 7 on', () => {
+test('accepts zstd from version 7 on', () => {
   const batch = batchOf(['a'.repeat(100)], { codec: 4 })
   expect(send(batch, 6).errorCode).toBe(errors.UNSUPPORTED_COMPRESSION_TYPE)
   expect(send(batch, 7).errorCode).toBe(errors.NONE)
 })
 
-test('a client may not write control batches', () => {
+test('rejects control batches from clients', () => {
   expect(send(simpleBatch(1, { attributes: 0x20 })).errorCode).toBe(errors.INVALID_RECORD)
 })
 
-test('a compacted topic names each record without a key', () => {
+test('reports each record without a key on a compacted topic', () => {
   createTopic(link, 'keyed', { configs: { 'cleanup.policy': 'compact' } })
   const reply = produced(link.ask(Produce, 9, produceDraft('keyed', batchOf(['a', 'b', 'c']))))
   expect(reply.errorCode).toBe(errors.INVALID_RECORD)
@@ -70,7 +70,7 @@ test('a compacted topic names each record without a key', () => {
   expect(reply.recordErrors.every((error) => error.batchIndexErrorMessage !== null)).toBe(true)
 })
 
-test('a timestamp outside the bounds is told with its record', () => {
+test('reports the record whose timestamp is out of range', () => {
   createTopic(link, 'timed', { configs: { 'message.timestamp.after.max.ms': '1000' } })
   const batch = simpleBatch(3, { baseTimestamp: START_TIME + 990 })
   const reply = produced(link.ask(Produce, 9, produceDraft('timed', batch)))
@@ -78,27 +78,28 @@ test('a timestamp outside the bounds is told with its record', () => {
   expect(reply.recordErrors.map(({ batchIndex }) => batchIndex)).toEqual([2])
 })
 
-test('each of the last five batches of a producer may come again', () => {
+test("deduplicates retries of a producer's last five batches", () => {
   const batch = (sequence: number): Buffer =>
     simpleBatch(2, { producerId: 7, producerEpoch: 0, baseSequence: sequence })
   for (let i = 0; i < 6; i++) expect(send(batch(2 * i)).baseOffset).toBe(2 * i)
   for (let i = 1; i < 6; i++) {
     expect(send(batch(2 * i))).toMatchObject({ errorCode: errors.NONE, baseOffset: 2 * i })
   }
-  // Older than what is remembered: it is not known whether the records are there.
+  // This batch is older than the five cached batches, so the broker cannot tell if it is a
+  // duplicate.
   expect(send(batch(0)).errorCode).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
   expect(send(batch(14)).errorCode).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
   expect(read(link, 'letters')).toHaveLength(12)
 })
 
-test('an older epoch of a producer is fenced', () => {
+test('fences an older producer epoch', () => {
   const batch = (epoch: number): Buffer =>
     simpleBatch(1, { producerId: 7, producerEpoch: epoch, baseSequence: 0 })
   expect(send(batch(1)).errorCode).toBe(errors.NONE)
   expect(send(batch(0)).errorCode).toBe(errors.INVALID_PRODUCER_EPOCH)
 })
 
-test('LogAppendTime stamps the time of the broker', () => {
+test("LogAppendTime uses the broker's time", () => {
   createTopic(link, 'stamped', { configs: { 'message.timestamp.type': 'LogAppendTime' } })
   bench.advance(5000)
   const reply = produced(link.ask(Produce, 9, produceDraft('stamped', batchOf(['a', 'b']))))
@@ -109,13 +110,13 @@ test('LogAppendTime stamps the time of the broker', () => {
   expect(batch!.verifyCrc()).toBe(true)
 })
 
-test('acks=0 is not answered, and stored', () => {
+test('acks=0 stores the batch and sends no response', () => {
   link.sendOnly(Produce, 9, produceDraft('letters', batchOf(['a']), { acks: 0 }))
   expect(read(link, 'letters')).toEqual(['a'])
   expect(link.state()).toBe('open')
 })
 
-test('an acks=0 that fails closes the connection, since nothing else could tell', () => {
+test('closes the connection when an acks=0 request fails', () => {
   const other = bench.link()
   link.sendOnly(Produce, 9, produceDraft('nowhere', batchOf(['a']), { acks: 0 }))
   bench.settle()
@@ -124,13 +125,13 @@ test('an acks=0 that fails closes the connection, since nothing else could tell'
   expect(bench.lines.join('\n')).toContain('acks=0')
 })
 
-test('acks other than -1, 0 and 1 are refused, after the form of the batch', () => {
+test('rejects an invalid acks value, but checks the batch format first', () => {
   expect(send(batchOf(['a']), 9, 2).errorCode).toBe(errors.INVALID_REQUIRED_ACKS)
   expect(send(Buffer.alloc(3), 9, 2).errorCode).toBe(errors.INVALID_RECORD)
   expect(read(link, 'letters')).toEqual([])
 })
 
-test('one replica is enough for acks=all where there is only one, whatever is asked for', () => {
+test('acks=all succeeds with a single replica regardless of min.insync.replicas', () => {
   createTopic(link, 'safe', { configs: { 'min.insync.replicas': '2' } })
   const ask = (acks: number) =>
     produced(link.ask(Produce, 9, produceDraft('safe', batchOf(['a']), { acks })))
@@ -138,12 +139,12 @@ test('one replica is enough for acks=all where there is only one, whatever is as
   expect(ask(1).errorCode).toBe(errors.NONE)
 })
 
-test.each([0, -1])('acks=all with a timeout of %i succeeds where nobody has to follow', (ms) => {
+test.each([0, -1])('acks=all with a timeout of %i succeeds if there are no followers', (ms) => {
   const draft = produceDraft('letters', batchOf(['a']), { acks: -1, timeoutMs: ms })
   expect(produced(link.ask(Produce, 9, draft))).toMatchObject({ errorCode: 0, baseOffset: 0 })
 })
 
-test('one partition that fails does not harm the others of the request', () => {
+test('a failing partition does not affect the others in the request', () => {
   const partitionData = [
     { index: 0, records: batchOf(['a']) },
     { index: 9, records: batchOf(['b']) },
@@ -156,7 +157,7 @@ test('one partition that fails does not harm the others of the request', () => {
   expect(read(link, 'letters')).toEqual(['a'])
 })
 
-/** Each look at the clock takes half a millisecond, so that slices come to their end. */
+/** Advances the clock by half a millisecond on each read, so that time slices expire. */
 function tickAtEachLook(): void {
   const { clock } = bench
   const monotonic = clock.monotonic.bind(clock)
@@ -172,7 +173,7 @@ function wide(round: number, acks = -1) {
   return { acks, timeoutMs: 60_000, topicData: [{ name: 'wide', partitionData }] }
 }
 
-test('hundreds of partitions are appended in slices, before the requests behind them', () => {
+test('appends hundreds of partitions in time slices, ahead of later requests', () => {
   createTopic(link, 'wide', { partitions: 400 })
   tickAtEachLook()
   using appended = vi.spyOn(Partition.prototype, 'append')
@@ -184,7 +185,7 @@ test('hundreds of partitions are appended in slices, before the requests behind 
     more = bench.clock.runTurn()
     most = Math.max(most, appended.mock.calls.length - from)
   }
-  // Two slices may meet in a turn: the end of one request and the beginning of the next.
+  // One tick can contain two slices: the end of one request and the start of the next.
   expect(most).toBeLessThan(40)
   expect(appended).toHaveBeenCalledTimes(1201)
   for (const [round, { reply }] of sent.entries()) {
@@ -200,7 +201,7 @@ test('hundreds of partitions are appended in slices, before the requests behind 
   }
 })
 
-test('of hundreds of partitions each has its own answer', () => {
+test('returns a separate result for each of hundreds of partitions', () => {
   createTopic(link, 'wide', { partitions: 300 })
   tickAtEachLook()
   const reply = link.ask(Produce, 9, wide(0))
@@ -215,7 +216,7 @@ test('of hundreds of partitions each has its own answer', () => {
   expect(unknown).toEqual(Array(400).fill(errors.UNKNOWN_TOPIC_OR_PARTITION))
 })
 
-test('a client that leaves while its partitions are appended stops nothing', () => {
+test('finishes a sliced append after the client disconnects', () => {
   createTopic(link, 'wide', { partitions: 400 })
   tickAtEachLook()
   link.send(Produce, 9, wide(0))
@@ -228,29 +229,32 @@ test('a client that leaves while its partitions are appended stops nothing', () 
   expect(bench.lines.filter((line) => line.startsWith('ERROR'))).toEqual([])
 })
 
-test.each([9, 10])('a partition that is not led here is told as such in version %i', (version) => {
-  using get = vi.spyOn(ReplicaManager.prototype, 'get').mockReturnValue(undefined)
-  const { errorCode, currentLeader } = send(batchOf(['a']), version)
-  expect(get).toHaveBeenCalledWith('letters', 0, expect.any(String))
-  expect(errorCode).toBe(errors.NOT_LEADER_OR_FOLLOWER)
-  // KIP-951: from version 10 on the client learns who leads.
-  expect(currentLeader.leaderId).toBe(version < 10 ? -1 : 1)
-})
+test.each([9, 10])(
+  'version %i returns NOT_LEADER_OR_FOLLOWER for a partition led elsewhere',
+  (version) => {
+    using get = vi.spyOn(ReplicaManager.prototype, 'get').mockReturnValue(undefined)
+    const { errorCode, currentLeader } = send(batchOf(['a']), version)
+    expect(get).toHaveBeenCalledWith('letters', 0, expect.any(String))
+    expect(errorCode).toBe(errors.NOT_LEADER_OR_FOLLOWER)
+    // From version 10 on, the response names the current leader (KIP-951).
+    expect(currentLeader.leaderId).toBe(version < 10 ? -1 : 1)
+  },
+)
 
-test('an unknown topic id is told as such', () => {
+test('returns UNKNOWN_TOPIC_ID for an unknown topic ID', () => {
   const partitionData = [{ index: 0, records: batchOf(['a']) }]
   const topicData = [{ topicId: 'b3JkZXJzLXRvcGljLWlkMQ', partitionData }]
   const reply = link.ask(Produce, 13, { acks: 1, timeoutMs: 1, topicData })
   expect(produced(reply).errorCode).toBe(errors.UNKNOWN_TOPIC_ID)
 })
 
-test('an internal topic is not for clients', () => {
+test('rejects client writes to an internal topic', () => {
   createTopic(link, '__consumer_offsets')
   const draft = produceDraft('__consumer_offsets', batchOf(['a']))
   expect(produced(link.ask(Produce, 9, draft)).errorCode).toBe(errors.INVALID_TOPIC_EXCEPTION)
 })
 
-test('a batch above max.message.bytes is refused', () => {
+test('rejects a batch larger than max.message.bytes', () => {
   createTopic(link, 'small', { configs: { 'max.message.bytes': '200' } })
   const ask = (size: number) =>
     produced(link.ask(Produce, 9, produceDraft('small', batchOf(['x'.repeat(size)]))))
@@ -258,7 +262,7 @@ test('a batch above max.message.bytes is refused', () => {
   expect(ask(200).errorCode).toBe(errors.MESSAGE_TOO_LARGE)
 })
 
-test('a small batch that unfolds to 70 MB is taken', () => {
+test('accepts a small batch that decompresses to 70 MB', () => {
   const record = { timestamp: START_TIME, key: null, value: Buffer.alloc(70_000_000) }
   const batch = buildBatch([record], { codec: 1, level: 1 }, codecs)
   expect(batch.length).toBeLessThan(1_000_000)

@@ -22,7 +22,7 @@ beforeEach(async () => {
   topicId = createTopic(writer, 'letters', { partitions: 3 })
 })
 
-test.each(versionsOf(fetch))('version %i reads what was appended', (version) => {
+test.each(versionsOf(fetch))('version %i returns the appended records', (version) => {
   append(writer, 'letters', ['a', 'b'])
   append(writer, 'letters', ['c'])
   const draft = fetchDraft('letters')
@@ -36,7 +36,7 @@ test.each(versionsOf(fetch))('version %i reads what was appended', (version) => 
   expect(recordsIn(found.records).map(({ offset }) => offset)).toEqual([0, 1, 2])
 })
 
-test('an offset inside a batch is answered with the whole batch', () => {
+test('returns the whole batch for an offset inside it', () => {
   append(writer, 'letters', ['a', 'b', 'c'])
   append(writer, 'letters', ['d'])
   expect(read(link, 'letters', { offset: 1 })).toEqual(['a', 'b', 'c', 'd'])
@@ -56,10 +56,10 @@ test('offsets outside the log are out of range', () => {
   ])
 })
 
-describe('limits of bytes', () => {
+describe('size limits', () => {
   const value = 'x'.repeat(1000)
 
-  test('the first batch is whole even above them, later ones may be cut', () => {
+  test('always return the first batch whole, but may truncate later batches', () => {
     append(writer, 'letters', [value])
     append(writer, 'letters', [value])
     const one = fetched(link.ask(Fetch, 12, fetchDraft('letters', { partitionMaxBytes: 1 })))
@@ -72,7 +72,7 @@ describe('limits of bytes', () => {
     expect(read(link, 'letters', { maxBytes: 1 })).toEqual([value])
   })
 
-  test('only the first partition with records may exceed them', () => {
+  test('can be exceeded only by the first partition that has records', () => {
     for (const partition of [1, 2]) append(writer, 'letters', [value], partition)
     const partitions = [0, 1, 2].map((partition) => ({
       partition,
@@ -85,7 +85,7 @@ describe('limits of bytes', () => {
     expect(sizes).toEqual([0, 1, 0])
   })
 
-  test('fetch.max.bytes of the broker bounds what a client asks for', async () => {
+  test("are capped by the broker's fetch.max.bytes", async () => {
     const small = await BrokerBench.start({ set: ['fetch.max.bytes=1500'] })
     const other = small.link()
     createTopic(other, 'letters')
@@ -99,7 +99,7 @@ describe('limits of bytes', () => {
 describe('long poll', () => {
   const parked = { maxWaitMs: 500 }
 
-  test('waits for an append and is answered in its turn', () => {
+  test('waits for an append and completes in the same tick', () => {
     const poll = sendFetch(link, 'letters', parked)
     bench.advance(100)
     expect(poll.reply).toBeUndefined()
@@ -107,7 +107,7 @@ describe('long poll', () => {
     expect(valuesIn(fetched(poll.reply).records)).toEqual(['a'])
   })
 
-  test('ends after maxWaitMs with nothing', () => {
+  test('returns no records after maxWaitMs', () => {
     const poll = sendFetch(link, 'letters', parked)
     bench.advance(499)
     expect(poll.reply).toBeUndefined()
@@ -116,7 +116,7 @@ describe('long poll', () => {
     expect(fetched(poll.reply).records).toHaveLength(0)
   })
 
-  test('waits until minBytes are there', () => {
+  test('waits until minBytes are available', () => {
     append(writer, 'letters', ['a'])
     const poll = sendFetch(link, 'letters', { ...parked, minBytes: 150 })
     bench.advance(10)
@@ -135,7 +135,7 @@ describe('long poll', () => {
     link.ask(Fetch, 12, fetchDraft('nowhere', { maxWaitMs: 500 }))
   })
 
-  test('does not wait at the end of a segment that others follow', async () => {
+  test('does not wait at the end of a segment that is not the last', async () => {
     append(writer, 'letters', ['a'])
     await bench.settled(bench.broker().logs.roll('letters'))
     append(writer, 'letters', ['b'])
@@ -147,13 +147,13 @@ describe('long poll', () => {
     expect(poll.reply).toBeUndefined()
   })
 
-  test('is answered when its topic is deleted', () => {
+  test('completes when its topic is deleted', () => {
     const poll = sendFetch(link, 'letters', parked)
     deleteTopic(writer, 'letters')
     expect(fetched(poll.reply).errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
   })
 
-  test('by id is answered when its topic is deleted and made again, and reads nothing new', () => {
+  test('by topic ID fails when its topic is recreated, and returns none of the new records', () => {
     const draft = fetchDraft('letters', parked)
     const topics = [{ topicId, partitions: draft.topics[0]!.partitions }]
     const poll = link.send(Fetch, 13, { ...draft, topics })
@@ -161,12 +161,12 @@ describe('long poll', () => {
     const again = createTopic(writer, 'letters', { partitions: 3 })
     append(writer, 'letters', ['new'])
     expect(again).not.toBe(topicId)
-    // As Apache Kafka: the session names the topic, and that name is gone.
+    // As in Apache Kafka, the session refers to the topic by name, and that topic was deleted.
     expect(fetched(poll.reply).errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
     expect(read(link, 'letters')).toEqual(['new'])
   })
 
-  test('is answered when the records that it waits for are deleted', () => {
+  test('completes when the records at its offset are deleted', () => {
     append(writer, 'letters', ['a', 'b'])
     const poll = sendFetch(link, 'letters', { ...parked, minBytes: 1000 })
     const partitions = [{ partitionIndex: 0, offset: 2 }]
@@ -174,14 +174,14 @@ describe('long poll', () => {
     expect(fetched(poll.reply).errorCode).toBe(errors.OFFSET_OUT_OF_RANGE)
   })
 
-  test('is answered when the broker stops', async () => {
+  test('completes when the broker stops', async () => {
     const poll = sendFetch(link, 'letters', { maxWaitMs: 100_000 })
     bench.settle()
     await bench.stop()
     expect(fetched(poll.reply)).toMatchObject({ errorCode: 0, highWatermark: 0 })
   })
 
-  test('leaves nothing behind when its connection closes', () => {
+  test('is cleaned up when its connection closes', () => {
     sendFetch(link, 'letters', parked)
     bench.settle()
     link.close()
@@ -191,8 +191,8 @@ describe('long poll', () => {
   })
 })
 
-describe('what fails, fails alone', () => {
-  test('an unknown id fails its partition only', () => {
+describe('per-partition errors', () => {
+  test('an unknown topic ID fails only its own partitions', () => {
     append(writer, 'letters', ['a'])
     const { partitions } = fetchDraft('letters').topics[0]!
     const unknownId = 'b3JkZXJzLXRvcGljLWlkMQ'
@@ -207,7 +207,7 @@ describe('what fails, fails alone', () => {
     expect(valuesIn(found.get(topicId)!.records)).toEqual(['a'])
   })
 
-  test('leader epochs that are too old or too new are told apart', () => {
+  test("checks the client's current leader epoch", () => {
     const at = (leaderEpoch: number) =>
       fetched(link.ask(Fetch, 12, fetchDraft('letters', { leaderEpoch }))).errorCode
     expect([at(-1), at(0), at(1)]).toEqual([errors.NONE, errors.NONE, errors.UNKNOWN_LEADER_EPOCH])
@@ -228,7 +228,7 @@ describe('sessions', () => {
   const indexes = (reply: ReturnType<typeof ask>): number[] =>
     reply.responses.flatMap(({ partitions }) => partitions.map((one) => one.partitionIndex))
 
-  test('tell a partition again only when there is news', () => {
+  test('return a partition again only when it has changed', () => {
     append(writer, 'letters', ['a'])
     const first = ask(0, 0, [0, 1, 2])
     expect(first.sessionId).not.toBe(0)
@@ -240,7 +240,7 @@ describe('sessions', () => {
     expect(valuesIn(third.responses[0]!.partitions[0]!.records)).toEqual(['b'])
   })
 
-  test('of an unknown id or a wrong epoch are refused as a whole', () => {
+  test('reject the whole request for an unknown session ID or a wrong epoch', () => {
     const { sessionId } = ask(0, 0, [0])
     append(writer, 'letters', ['a'])
     expect(ask(sessionId, 5, [])).toMatchObject({
@@ -262,7 +262,7 @@ describe('sessions', () => {
     expect(indexes(link.ask(Fetch, 12, { ...draft, forgottenTopicsData }))).toEqual([2])
   })
 
-  test('by id notice that their topic was made again', () => {
+  test('that use topic IDs detect a recreated topic', () => {
     append(writer, 'letters', ['old'])
     const { partitions } = fetchDraft('letters').topics[0]!
     const draft = { ...fetchDraft(''), topics: [{ topicId, partitions }], sessionEpoch: 0 }
@@ -276,7 +276,7 @@ describe('sessions', () => {
     expect(found.records).toHaveLength(0)
   })
 
-  test('are not made when the cache is full of young ones', async () => {
+  test('are not created while the cache is full of recent sessions', async () => {
     const small = await BrokerBench.start({ set: ['max.incremental.fetch.session.cache.slots=1'] })
     const other = small.link()
     createTopic(other, 'letters')

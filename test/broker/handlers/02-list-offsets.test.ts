@@ -23,7 +23,7 @@ let link: RawLink
 beforeEach(async () => {
   link = (await BrokerBench.start()).link()
   createTopic(link, 'letters', { partitions: 2 })
-  // Three records each, 10 ms apart: at 0, 10, 20 and, later in the log but earlier, at -5, 5, 15.
+  // Two batches of three records, at relative times 0, 10, 20 and then -5, 5, 15.
   send(simpleBatch(3))
   send(simpleBatch(3, { baseTimestamp: START_TIME - 5 }))
 })
@@ -44,23 +44,26 @@ function ask(version: number, timestamp: number, fields: Record<string, number> 
   return found[0]!.partitions[0]!
 }
 
-test.each(versionsOf(listOffsets))('version %i tells both ends of a log', (version) => {
-  expect(ask(version, LATEST)).toMatchObject({ errorCode: 0, offset: 6, timestamp: -1 })
-  expect(ask(version, EARLIEST)).toMatchObject({ errorCode: 0, offset: 0, timestamp: -1 })
-  expect(ask(version, LATEST).leaderEpoch).toBe(version >= 4 ? 0 : -1)
-})
+test.each(versionsOf(listOffsets))(
+  'version %i returns the earliest and latest offsets',
+  (version) => {
+    expect(ask(version, LATEST)).toMatchObject({ errorCode: 0, offset: 6, timestamp: -1 })
+    expect(ask(version, EARLIEST)).toMatchObject({ errorCode: 0, offset: 0, timestamp: -1 })
+    expect(ask(version, LATEST).leaderEpoch).toBe(version >= 4 ? 0 : -1)
+  },
+)
 
 test.each([
   [MAX_TIMESTAMP, 7, 2, START_TIME + 20],
   [EARLIEST_LOCAL, 8, 0, -1],
   [LATEST_TIERED, 9, -1, -1],
   [EARLIEST_PENDING_UPLOAD, 11, -1, -1],
-])('the place %i is known from version %i on', (place, since, offset, timestamp) => {
+])('supports the special timestamp %i from version %i on', (place, since, offset, timestamp) => {
   expect(ask(since, place)).toMatchObject({ errorCode: errors.NONE, offset, timestamp })
   expect(ask(since - 1, place).errorCode).toBe(errors.UNSUPPORTED_VERSION)
 })
 
-test('a place that no version knows is refused', () => {
+test('rejects an unknown special timestamp', () => {
   expect(ask(11, -7).errorCode).toBe(errors.UNSUPPORTED_VERSION)
 })
 
@@ -71,7 +74,7 @@ test.each([
   [10, 1, 10],
   [11, 2, 20],
   [20, 2, 20],
-])('by time %i inside a batch, the offset is %i', (after, offset, found) => {
+])('a lookup at relative time %i finds offset %i', (after, offset, found) => {
   expect(offsetAt(link, 'letters', START_TIME + after)).toMatchObject({
     errorCode: errors.NONE,
     offset,
@@ -80,19 +83,19 @@ test.each([
   })
 })
 
-test('by a time that no record has reached, nothing is found', () => {
+test('finds nothing for a timestamp after the last record', () => {
   const nothing = { errorCode: errors.NONE, offset: -1, timestamp: -1 }
   expect(offsetAt(link, 'letters', START_TIME + 21)).toMatchObject(nothing)
   expect(offsetAt(link, 'letters', START_TIME, 1)).toMatchObject(nothing)
   expect(offsetAt(link, 'letters', MAX_TIMESTAMP, 1)).toMatchObject(nothing)
 })
 
-test('by time, a compressed batch is looked into as well', () => {
+test('searches inside a compressed batch by timestamp', () => {
   send(simpleBatch(3, { baseTimestamp: START_TIME + 100, attributes: 1 }))
   expect(offsetAt(link, 'letters', START_TIME + 105).offset).toBe(7)
 })
 
-test('deleted records are not found any more', () => {
+test('does not return offsets of deleted records', () => {
   const partitions = [{ partitionIndex: 0, offset: 2 }]
   link.ask(DeleteRecords, 2, { topics: [{ name: 'letters', partitions }], timeoutMs: 1000 })
   expect(offsetAt(link, 'letters', EARLIEST).offset).toBe(2)
@@ -100,7 +103,7 @@ test('deleted records are not found any more', () => {
   expect(offsetAt(link, 'letters', START_TIME).offset).toBeGreaterThanOrEqual(2)
 })
 
-test('what is not there, asked for twice, or of another epoch fails alone', () => {
+test('fails unknown, duplicate and wrong-epoch partitions individually', () => {
   const partitions = [0, 1, 1, 9].map((partitionIndex) => ({ partitionIndex, timestamp: LATEST }))
   const reply = link.ask(ListOffsets, 11, {
     replicaId: -1,

@@ -32,7 +32,7 @@ function namesOf(reply: ReturnType<typeof ask>): string[] {
   return reply.topics.map(({ name }) => name ?? '').toSorted()
 }
 
-test.each(versionsOf(metadata))('version %i describes a topic and who leads it', (version) => {
+test.each(versionsOf(metadata))('version %i describes a topic and its leaders', (version) => {
   const reply = ask(version, ['letters'])
   expect(reply.brokers).toMatchObject([{ nodeId: 1, port: 9092 }])
   expect(reply.controllerId).toBe(version >= 1 ? 1 : -1)
@@ -48,31 +48,34 @@ test.each(versionsOf(metadata))('version %i describes a topic and who leads it',
   }
 })
 
-test('version 0 means all topics by an empty list', () => {
+test('version 0 returns all topics for an empty list', () => {
   expect(namesOf(ask(0, []))).toEqual(['letters', 'numbers'])
 })
 
-test.each(versionsOf(metadata, 1))('version %i: null is all topics, empty is none', (version) => {
-  expect(namesOf(ask(version, null))).toEqual(['letters', 'numbers'])
-  const none = ask(version, [])
-  expect(none.topics).toEqual([])
-  expect(none.brokers).toHaveLength(1)
-})
+test.each(versionsOf(metadata, 1))(
+  'version %i returns all topics for null and none for an empty list',
+  (version) => {
+    expect(namesOf(ask(version, null))).toEqual(['letters', 'numbers'])
+    const none = ask(version, [])
+    expect(none.topics).toEqual([])
+    expect(none.brokers).toHaveLength(1)
+  },
+)
 
-test('a missing topic is made when the client allows it, and answered with its leader', () => {
+test('auto-creates a topic if the client allows it, and returns its leaders', () => {
   const reply = ask(12, ['fresh'], { allowAutoTopicCreation: true })
   expect(reply.topics).toMatchObject([{ errorCode: errors.NONE, name: 'fresh' }])
   expect(reply.topics[0]!.partitions).toMatchObject([{ leaderId: 1 }, { leaderId: 1 }])
 })
 
-test('a missing topic is not made when the client forbids it', () => {
+test('does not auto-create a topic if the client disallows it', () => {
   for (let i = 0; i < 2; i++) {
     const reply = ask(12, ['fresh'], { allowAutoTopicCreation: false })
     expect(reply.topics).toMatchObject([{ errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION }])
   }
 })
 
-test('a missing topic is not made when the broker forbids it', async () => {
+test('does not auto-create a topic if the broker disallows it', async () => {
   const strict = await BrokerBench.start({ set: ['auto.create.topics.enable=false'] })
   const topics = [{ name: 'fresh' }]
   for (let i = 0; i < 2; i++) {
@@ -81,11 +84,11 @@ test('a missing topic is not made when the broker forbids it', async () => {
   }
 })
 
-test('a name that no topic can have is refused', () => {
+test('rejects an invalid topic name', () => {
   expect(ask(12, ['a/b']).topics).toMatchObject([{ errorCode: errors.INVALID_TOPIC_EXCEPTION }])
 })
 
-test('topics are found by id', () => {
+test('looks up topics by ID', () => {
   const byId = (id: string) => link.ask(Metadata, 12, { topics: [{ topicId: id, name: null }] })
   expect(byId(topicId).topics).toMatchObject([{ errorCode: 0, name: 'letters', topicId }])
   deleteTopic(link, 'letters')
@@ -94,14 +97,17 @@ test('topics are found by id', () => {
   ])
 })
 
-test.each(versionsOf(metadata, 8))('version %i tells rights only when asked', (version) => {
-  expect(ask(version, ['letters']).topics[0]!.topicAuthorizedOperations).toBe(NOT_ASKED)
-  const asked = ask(version, ['letters'], { includeTopicAuthorizedOperations: true })
-  expect(asked.topics[0]!.topicAuthorizedOperations).toBeGreaterThan(0)
-  expect(asked.clusterAuthorizedOperations).toBe(NOT_ASKED)
-})
+test.each(versionsOf(metadata, 8))(
+  'version %i returns authorized operations only on request',
+  (version) => {
+    expect(ask(version, ['letters']).topics[0]!.topicAuthorizedOperations).toBe(NOT_ASKED)
+    const asked = ask(version, ['letters'], { includeTopicAuthorizedOperations: true })
+    expect(asked.topics[0]!.topicAuthorizedOperations).toBeGreaterThan(0)
+    expect(asked.clusterAuthorizedOperations).toBe(NOT_ASKED)
+  },
+)
 
-test('the leader epoch is the one that batches are stamped with, also after a restart', async () => {
+test('the leader epoch matches the epoch in the batches, also after a restart', async () => {
   append(link, 'letters', ['a'])
   const before = ask(12, ['letters']).topics[0]!.partitions[0]!.leaderEpoch
   await bench.stop()
@@ -114,12 +120,12 @@ test('the leader epoch is the one that batches are stamped with, also after a re
   expect(batchesIn(records).map((batch) => batch.partitionLeaderEpoch)).toEqual([before, after])
 })
 
-test('__consumer_offsets is told as internal', () => {
+test('marks __consumer_offsets as internal', () => {
   createTopic(link, '__consumer_offsets')
   expect(ask(12, ['__consumer_offsets']).topics[0]!.isInternal).toBe(true)
 })
 
-test('what is told of all topics is told again, and anew when a topic came or went', () => {
+test('the all-topics response is refreshed when a topic is created or deleted', () => {
   const first = ask(9, null)
   expect(ask(9, null)).toEqual(first)
   createTopic(link, 'signs')
@@ -128,7 +134,7 @@ test('what is told of all topics is told again, and anew when a topic came or we
   expect(namesOf(ask(9, null))).toEqual(['numbers', 'signs'])
 })
 
-test('what is told of all topics is what is told of each by its name', () => {
+test('the all-topics response equals the response for the same topics by name', () => {
   for (let round = 0; round < 6; round++) {
     createTopic(link, `round-${round}`, { partitions: round + 1 })
     if (round % 2 === 1) deleteTopic(link, `round-${round - 1}`)
@@ -142,7 +148,7 @@ test('what is told of all topics is what is told of each by its name', () => {
   }
 })
 
-test('what one client asked of all topics is not told to one that asks otherwise', () => {
+test('a cached all-topics response is not reused for other options or versions', () => {
   const operations = (fields: Record<string, boolean>) =>
     ask(9, null, fields).topics.map(({ topicAuthorizedOperations }) => topicAuthorizedOperations)
   const plain = operations({})

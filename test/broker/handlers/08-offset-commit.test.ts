@@ -24,27 +24,33 @@ function commitBody(version: number, partitions: readonly number[], topic = 'ord
   }
 }
 
-test.each(versionsOf(offsetCommit))('version %i commits what exists', (version) => {
-  const bench = new GroupBench()
-  const reply = bench.now(offsetCommit, OffsetCommit, version, commitBody(version, [0, 1, 7]))
-  expect(reply.topics).toHaveLength(1)
-  expect(reply.topics[0]).toMatchObject(
-    version >= 10 ? { topicId: ORDERS_ID } : { name: 'orders', topicId: ZERO_UUID },
-  )
-  expect(reply.topics[0]?.partitions).toEqual([
-    { partitionIndex: 7, errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION },
-    { partitionIndex: 0, errorCode: errors.NONE },
-    { partitionIndex: 1, errorCode: errors.NONE },
-  ])
-  const request = { groupId: 'g', topics: [{ name: 'orders', partitionIndexes: [1] }] }
-  const fetched = bench.now(offsetFetch, OffsetFetch, 7, request)
-  expect(fetched.topics[0]?.partitions[0]).toMatchObject({ committedOffset: 41, metadata: 'note' })
-})
+test.each(versionsOf(offsetCommit))(
+  'version %i commits offsets for existing partitions',
+  (version) => {
+    const bench = new GroupBench()
+    const reply = bench.now(offsetCommit, OffsetCommit, version, commitBody(version, [0, 1, 7]))
+    expect(reply.topics).toHaveLength(1)
+    expect(reply.topics[0]).toMatchObject(
+      version >= 10 ? { topicId: ORDERS_ID } : { name: 'orders', topicId: ZERO_UUID },
+    )
+    expect(reply.topics[0]?.partitions).toEqual([
+      { partitionIndex: 7, errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION },
+      { partitionIndex: 0, errorCode: errors.NONE },
+      { partitionIndex: 1, errorCode: errors.NONE },
+    ])
+    const request = { groupId: 'g', topics: [{ name: 'orders', partitionIndexes: [1] }] }
+    const fetched = bench.now(offsetFetch, OffsetFetch, 7, request)
+    expect(fetched.topics[0]?.partitions[0]).toMatchObject({
+      committedOffset: 41,
+      metadata: 'note',
+    })
+  },
+)
 
 test.each([
   [9, errors.UNKNOWN_TOPIC_OR_PARTITION],
   [10, errors.UNKNOWN_TOPIC_ID],
-])('version %i answers %i for a topic that does not exist', (version, errorCode) => {
+])('version %i returns error %i for an unknown topic', (version, errorCode) => {
   const reply = new GroupBench().now(
     offsetCommit,
     OffsetCommit,
@@ -54,7 +60,7 @@ test.each([
   expect(reply.topics[0]?.partitions).toEqual([{ partitionIndex: 0, errorCode }])
 })
 
-test('without a coordinator every valid partition has its error', () => {
+test('returns NOT_COORDINATOR for each valid partition on another broker', () => {
   const bench = new GroupBench({}, false)
   const reply = bench.now(offsetCommit, OffsetCommit, 9, commitBody(9, [0, 7]))
   expect(reply.topics[0]?.partitions).toEqual([

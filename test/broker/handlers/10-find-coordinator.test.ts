@@ -31,7 +31,7 @@ test.each(versionsOf(findCoordinator))('version %i finds the coordinator of a gr
   expect(ask(version, 'g')).toMatchObject({ errorCode: 0, nodeId: 1, port: 9092 })
 })
 
-test('the first to ask makes __consumer_offsets, as a compacted topic', () => {
+test('the first request creates __consumer_offsets as a compacted topic', () => {
   const topics = [{ name: '__consumer_offsets' }]
   const before = link.ask(Metadata, 12, { topics, allowAutoTopicCreation: false })
   expect(before.topics[0]!.errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
@@ -40,7 +40,7 @@ test('the first to ask makes __consumer_offsets, as a compacted topic', () => {
   expect(after.topics[0]!.partitions).toHaveLength(3)
 })
 
-test('who asks while it is being made is told to ask again, and no line speaks of that', () => {
+test('concurrent requests during the creation of __consumer_offsets log nothing about it', () => {
   const others = [link, bench.link()]
   const asked = others.map((one) => one.send(FindCoordinator, 4, { coordinatorKeys: ['g'] }))
   bench.clock.settle()
@@ -49,7 +49,7 @@ test('who asks while it is being made is told to ask again, and no line speaks o
   expect(bench.lines.filter((line) => line.includes('__consumer_offsets'))).toEqual([])
 })
 
-test('several groups are found at once', () => {
+test('looks up several groups in one request', () => {
   const coordinatorKeys = ['a', 'b', 'a']
   const { coordinators } = link.ask(FindCoordinator, 4, { coordinatorKeys })
   expect(coordinators.map(({ key, errorCode }) => [key, errorCode])).toEqual([
@@ -64,18 +64,18 @@ test.each([1, 4, 6])('version %i finds the coordinator of a transactional id', (
   expect(found).toMatchObject({ errorCode: errors.NONE, nodeId: 1, port: 9092 })
 })
 
-test('the state of a share partition has a coordinator, from version 6 on', () => {
+test('finds the coordinator of a share partition from version 6 on', () => {
   const key = `g:${ZERO_UUID}:0`
   expect(ask(6, key, SHARE)).toMatchObject({ errorCode: errors.NONE, nodeId: 1, port: 9092 })
   expect(ask(5, key, SHARE).errorCode).toBe(errors.INVALID_REQUEST)
   expect(ask(6, 'g:t:0', SHARE).errorCode).toBe(errors.INVALID_REQUEST)
 })
 
-test('other kinds of coordinators do not exist', () => {
+test('rejects an unknown key type', () => {
   expect(ask(4, 'g', 9).errorCode).toBe(errors.INVALID_REQUEST)
 })
 
-test('who may not see a group reads why in the words of Apache Kafka', async () => {
+test("an unauthorized client gets Apache Kafka's error message", async () => {
   const acls = await AclBench.start()
   const reply = acls.as('alice').ask(FindCoordinator, 2, { key: 'g', keyType: 0 })
   expect(reply.errorCode).toBe(errors.GROUP_AUTHORIZATION_FAILED)

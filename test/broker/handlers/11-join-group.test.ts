@@ -5,7 +5,7 @@ import { joinGroup } from '../../../src/broker/handlers/11-join-group.ts'
 import { GroupBench, versionsOf } from './group-bench.ts'
 import { joinBody } from './group-members.ts'
 
-test.each(versionsOf(joinGroup))('version %i leads to a generation', (version) => {
+test.each(versionsOf(joinGroup))('version %i joins a group and starts a generation', (version) => {
   const bench = new GroupBench()
   const first = bench.now(joinGroup, JoinGroup, version, joinBody())
   expect(first.memberId).toMatch(/^app-[0-9a-f-]{36}$/)
@@ -24,7 +24,7 @@ test.each(versionsOf(joinGroup))('version %i leads to a generation', (version) =
   })
 })
 
-test('a client without an id has a member id without a name', () => {
+test('the member ID has an empty prefix if the client has no client ID', () => {
   const reply = new GroupBench().now(joinGroup, JoinGroup, 3, joinBody(), null)
   expect(reply.memberId).toMatch(/^-[0-9a-f]{8}-/)
 })
@@ -33,13 +33,13 @@ test.each([
   [{ groupId: '' }, errors.INVALID_GROUP_ID],
   [{ sessionTimeoutMs: 5_999 }, errors.INVALID_SESSION_TIMEOUT],
   [{ sessionTimeoutMs: 1_800_001 }, errors.INVALID_SESSION_TIMEOUT],
-])('what needs no coordinator is refused first (%j)', (change, errorCode) => {
+])('validates the request before looking up the coordinator (%j)', (change, errorCode) => {
   const bench = new GroupBench({}, false)
   const body = { ...joinBody('me'), ...change }
   expect(bench.now(joinGroup, JoinGroup, 9, body)).toMatchObject({ errorCode, memberId: 'me' })
 })
 
-test('a broker that does not coordinate the group says so', () => {
+test('returns NOT_COORDINATOR on another broker', () => {
   const bench = new GroupBench({}, false)
   const reply = bench.now(joinGroup, JoinGroup, 5, joinBody('me'))
   expect(reply).toMatchObject({
@@ -49,7 +49,7 @@ test('a broker that does not coordinate the group says so', () => {
   })
 })
 
-test('version 0 has no rebalance timeout: its session timeout counts', () => {
+test('version 0 uses the session timeout as the rebalance timeout', () => {
   const bench = new GroupBench({ 'group.initial.rebalance.delay.ms': 3_000 })
   const { rebalanceTimeoutMs: _, ...request } = joinBody()
   const generations: number[] = []
@@ -60,14 +60,14 @@ test('version 0 has no rebalance timeout: its session timeout counts', () => {
   join()
   bench.clock.advance(1_000)
   join()
-  // Who comes in time extends the wait, as far as the rebalance timeout allows.
+  // A member that joins during the delay extends it, up to the rebalance timeout.
   bench.clock.advance(2_500)
   expect(generations).toEqual([])
   bench.clock.advance(3_000)
   expect(generations).toEqual([1, 1])
 })
 
-test('a protocol that a member names twice stops nobody', () => {
+test('accepts a member that lists the same protocol twice', () => {
   const bench = new GroupBench()
   const [protocol] = joinBody().protocols
   const twice = { ...joinBody(), protocols: [protocol!, protocol!] }

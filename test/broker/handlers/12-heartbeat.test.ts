@@ -15,7 +15,7 @@ test.each(versionsOf(heartbeat))('version %i keeps a member alive', (version) =>
   expect(bench.now(heartbeat, Heartbeat, version, other).errorCode).toBe(errors.ILLEGAL_GENERATION)
 })
 
-test('an empty group id is invalid, another broker does not know the group', () => {
+test('rejects an empty group ID, and returns NOT_COORDINATOR on another broker', () => {
   const bench = new GroupBench({}, false)
   const body = { groupId: 'g', generationId: 1, memberId: 'm' }
   expect(bench.now(heartbeat, Heartbeat, 4, body).errorCode).toBe(errors.NOT_COORDINATOR)
@@ -23,11 +23,11 @@ test('an empty group id is invalid, another broker does not know the group', () 
   expect(bench.now(heartbeat, Heartbeat, 4, empty).errorCode).toBe(errors.INVALID_GROUP_ID)
 })
 
-test('while the shard loads, a heartbeat is welcome', () => {
+test('a heartbeat succeeds while the shard is loading', () => {
   const bench = new GroupBench()
   const log = new MemoryShardLog()
   log.endOffset = () => 1
-  // Time runs so fast that the first slice is over before the first read.
+  // Advance time so fast that the first time slice expires before the first read.
   let now = 0
   bench.clock.monotonic = () => (now += 10)
   bench.coordinator.elect(bench.coordinator.partitionOf('g'), log)

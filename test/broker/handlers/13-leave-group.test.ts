@@ -5,13 +5,16 @@ import { leaveGroup } from '../../../src/broker/handlers/13-leave-group.ts'
 import { GroupBench, versionsOf } from './group-bench.ts'
 import { stableGroup } from './group-members.ts'
 
-test.each([0, 1, 2])('version %i names one member and has one error', (version) => {
-  const bench = new GroupBench()
-  const body = { groupId: 'g', memberId: stableGroup(bench) }
-  expect(bench.now(leaveGroup, LeaveGroup, version, body).errorCode).toBe(errors.NONE)
-  const { errorCode } = bench.now(leaveGroup, LeaveGroup, version, body)
-  expect(errorCode).toBe(errors.UNKNOWN_MEMBER_ID)
-})
+test.each([0, 1, 2])(
+  'version %i removes one member and returns a top-level error code',
+  (version) => {
+    const bench = new GroupBench()
+    const body = { groupId: 'g', memberId: stableGroup(bench) }
+    expect(bench.now(leaveGroup, LeaveGroup, version, body).errorCode).toBe(errors.NONE)
+    const { errorCode } = bench.now(leaveGroup, LeaveGroup, version, body)
+    expect(errorCode).toBe(errors.UNKNOWN_MEMBER_ID)
+  },
+)
 
 test.each(versionsOf(leaveGroup, 3))('version %i has a result for each member', (version) => {
   const bench = new GroupBench()
@@ -30,7 +33,7 @@ test.each(versionsOf(leaveGroup, 3))('version %i has a result for each member', 
 test.each([
   ['', errors.INVALID_GROUP_ID],
   ['g', errors.NOT_COORDINATOR],
-])('a request that reaches no group %j has one error', (groupId, errorCode) => {
+])('returns a top-level error if group %j cannot be reached', (groupId, errorCode) => {
   const bench = new GroupBench({}, false)
   const request = { groupId, members: [{ memberId: 'm' }] }
   const reply = bench.now(leaveGroup, LeaveGroup, 5, request)

@@ -20,7 +20,7 @@ test.each([
   [{ protocolName: null, groupId: '' }, errors.INCONSISTENT_GROUP_PROTOCOL],
   [{ groupId: '' }, errors.INVALID_GROUP_ID],
   [{}, errors.NOT_COORDINATOR],
-])('version 5 checks in order (%j)', (change, errorCode) => {
+])('version 5 runs its checks in order (%j)', (change, errorCode) => {
   const bench = new GroupBench({}, false)
   const names = { protocolType: 'consumer', protocolName: 'range' }
   const body = { groupId: 'g', generationId: 1, memberId: 'm', assignments: [], ...names }

@@ -24,7 +24,7 @@ test.each(versionsOf(describeGroups))('version %i describes live and dead groups
   expect(group?.authorizedOperations).toBe(version >= 3 ? operations : -(2 ** 31))
 })
 
-test('groups of another broker have an error each', () => {
+test('returns NOT_COORDINATOR for each group of another broker', () => {
   const bench = new GroupBench({}, false)
   const reply = bench.now(describeGroups, DescribeGroups, 5, { groups: ['a', 'b'] })
   expect(reply.groups).toMatchObject([

@@ -25,7 +25,7 @@ test.each([
   [{ statesFilter: ['Empty'] }, 0],
   [{ typesFilter: ['Classic'] }, 1],
   [{ typesFilter: ['share', 'nonsense'] }, 0],
-])('a filter chooses (%j)', (filter, count) => {
+])('applies the filter %j', (filter, count) => {
   const bench = new GroupBench()
   stableGroup(bench)
   expect(bench.now(listGroups, ListGroups, 5, filter).groups).toHaveLength(count)

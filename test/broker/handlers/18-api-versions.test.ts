@@ -18,18 +18,18 @@ beforeEach(async () => {
   link = bench.link()
 })
 
-test.each(versionsOf(apiVersions))('version %i lists what is served', (version) => {
+test.each(versionsOf(apiVersions))('version %i lists the supported APIs', (version) => {
   const reply = link.ask(ApiVersions, version, SOFTWARE)
   expect(reply.errorCode).toBe(errors.NONE)
   const found = new Map(reply.apiKeys.map((one) => [one.apiKey, one]))
   expect(found.size).toBe(handlers.length)
-  // Produce begins at 0 so that librdkafka compresses.
+  // Produce is advertised from version 0, because librdkafka would otherwise disable compression.
   expect(found.get(0)).toMatchObject({ minVersion: 0, maxVersion: 13 })
   expect(found.get(18)).toMatchObject({ minVersion: 0, maxVersion: 5 })
   expect(found.get(1)).toMatchObject({ minVersion: 4, maxVersion: 18 })
 })
 
-test('features are told from version 3 on, ranges that begin at 0 from version 4 on', () => {
+test('returns features from version 3 on, and ranges that start at 0 from version 4 on', () => {
   const supported = (version: number) =>
     link.ask(ApiVersions, version, SOFTWARE).supportedFeatures.map(({ minVersion }) => minVersion)
   expect(supported(2)).toEqual([])
@@ -51,19 +51,19 @@ test('features are told from version 3 on, ranges that begin at 0 from version 4
   expect(finalizedFeaturesEpoch).toBeGreaterThan(0)
 })
 
-test.each(['', ' ', '-a', 'a-', 'a b', 'a/b', 'é'])('the software name %j is refused', (name) => {
+test.each(['', ' ', '-a', 'a-', 'a b', 'a/b', 'é'])('rejects the software name %j', (name) => {
   const reply = link.ask(ApiVersions, 3, { ...SOFTWARE, clientSoftwareName: name })
   expect(reply).toMatchObject({ errorCode: errors.INVALID_REQUEST, apiKeys: [] })
   const other = link.ask(ApiVersions, 3, { ...SOFTWARE, clientSoftwareVersion: name })
   expect(other.errorCode).toBe(errors.INVALID_REQUEST)
 })
 
-test.each(['a', 'a-b', '3.9.0', 'a..b', 'A1'])('the software name %j is taken', (name) => {
+test.each(['a', 'a-b', '3.9.0', 'a..b', 'A1'])('accepts the software name %j', (name) => {
   const names = { clientSoftwareName: name, clientSoftwareVersion: name }
   expect(link.ask(ApiVersions, 3, names).errorCode).toBe(errors.NONE)
 })
 
-test('version 5 sends a client away that believes to be elsewhere', () => {
+test('version 5 returns REBOOTSTRAP_REQUIRED for a wrong cluster ID or node ID', () => {
   const { clusterId } = bench.broker()
   const at = (place: { clusterId: string | null; nodeId: number }) =>
     link.ask(ApiVersions, 5, { ...SOFTWARE, ...place }).errorCode
@@ -76,14 +76,14 @@ test('version 5 sends a client away that believes to be elsewhere', () => {
 })
 
 test.each([6, 127, -1])(
-  'version %i gets a body of version 0, error 35 and the range',
+  'version %i gets a version 0 response with error 35 and the supported range',
   (version) => {
     const sent = link.sendAny(18, version, Buffer.from('whatever a newer client says'))
     bench.settle()
     const reply = decode(ApiVersions.response, 0, sent.reply!)
     expect(reply.errorCode).toBe(35)
     expect(reply.apiKeys).toEqual([{ apiKey: 18, minVersion: 0, maxVersion: 5 }])
-    // The client steps down on the same connection.
+    // The client retries with a lower version on the same connection.
     expect(link.ask(ApiVersions, 5, SOFTWARE).errorCode).toBe(errors.NONE)
   },
 )

@@ -27,7 +27,7 @@ function partitionsOf(name: string): number {
   return link.ask(Metadata, 12, request).topics[0]!.partitions.length
 }
 
-test.each(versionsOf(CreateTopics))('version %i makes a topic', (version) => {
+test.each(versionsOf(CreateTopics))('version %i creates a topic', (version) => {
   const [topic] = create(version, [newTopic('letters', 3)])
   expect(topic).toMatchObject({ name: 'letters', errorCode: errors.NONE })
   expect(topic!.numPartitions).toBe(version >= 5 ? 3 : -1)
@@ -36,26 +36,26 @@ test.each(versionsOf(CreateTopics))('version %i makes a topic', (version) => {
   expect(partitionsOf('letters')).toBe(3)
 })
 
-test('-1 stands for the defaults of the broker, and the reply says which', () => {
+test('uses the broker defaults for -1 and returns them', () => {
   const [topic] = create(5, [newTopic('letters', -1)])
   expect(topic).toMatchObject({ numPartitions: 2, replicationFactor: 1 })
   expect(partitionsOf('letters')).toBe(2)
 })
 
-test('the reply tells the configuration of the new topic', () => {
+test('returns the configuration of the new topic', () => {
   const [topic] = create(5, [newTopic('letters', 1, { 'retention.ms': '1000' })])
   const configs = new Map(topic!.configs!.map((config) => [config.name, config.value]))
   expect(configs.get('retention.ms')).toBe('1000')
   expect(configs.get('cleanup.policy')).toBe('delete')
 })
 
-test('validateOnly tells what would happen and makes nothing', () => {
+test('validateOnly returns the result without creating the topic', () => {
   const [topic] = create(5, [newTopic('letters', 3)], true)
   expect(topic).toMatchObject({ errorCode: errors.NONE, numPartitions: 3 })
   expect(partitionsOf('letters')).toBe(0)
 })
 
-test('each topic fails by itself', () => {
+test('each topic fails independently', () => {
   const topics = [
     newTopic('good', 1),
     newTopic('a/b', 1),
@@ -76,13 +76,13 @@ test('each topic fails by itself', () => {
   expect(create(7, [newTopic('good', 1)])[0]!.errorCode).toBe(errors.TOPIC_ALREADY_EXISTS)
 })
 
-test('a name that is given twice is refused', () => {
+test('rejects a duplicated topic name', () => {
   const codes = create(7, [newTopic('twice', 1), newTopic('twice', 2)])
   expect(codes.every((topic) => topic.errorCode === errors.INVALID_REQUEST)).toBe(true)
   expect(partitionsOf('twice')).toBe(0)
 })
 
-test('assignments by hand name known brokers', () => {
+test('a manual assignment must name known brokers', () => {
   const assigned = (brokerIds: number[]) => ({
     ...newTopic('letters', -1),
     assignments: [{ partitionIndex: 0, brokerIds }],

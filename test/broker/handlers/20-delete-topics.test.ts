@@ -39,14 +39,14 @@ test.each(versionsOf(deleteTopics))('version %i deletes a topic by name', (versi
   expect(drop(version, 'letters')[0]!.errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
 })
 
-test('a topic is deleted by id, an unknown id is told as such', () => {
+test('deletes a topic by ID and rejects an unknown ID', () => {
   const byId = (id: string) =>
     link.ask(DeleteTopics, 6, { topics: [{ name: null, topicId: id }], timeoutMs: 1000 }).responses
   expect(byId('b3JkZXJzLXRvcGljLWlkMQ')[0]!.errorCode).toBe(errors.UNKNOWN_TOPIC_ID)
   expect(byId(topicId)[0]).toMatchObject({ errorCode: errors.NONE, name: 'letters', topicId })
 })
 
-test('the name is free at once, and the new topic is empty', () => {
+test('the name can be reused immediately, and the new topic is empty', () => {
   append(link, 'letters', ['old'])
   deleteTopic(link, 'letters')
   const again = createTopic(link, 'letters')
@@ -56,7 +56,7 @@ test('the name is free at once, and the new topic is empty', () => {
   expect(read(link, 'letters')).toEqual(['new'])
 })
 
-test('the directories are renamed at once and removed in the background', async () => {
+test('renames the directories immediately and removes them in the background', async () => {
   append(link, 'letters', ['old'])
   const names = () => bench.memory.readdir(DATA).filter((name) => name.startsWith('letters-'))
   expect(names()).toEqual(['letters-0'])
@@ -72,7 +72,7 @@ test('the directories are renamed at once and removed in the background', async 
   expect(names()).toEqual([])
 })
 
-test('a Produce with the old id finds nothing', () => {
+test('a Produce with the old topic ID gets UNKNOWN_TOPIC_ID', () => {
   deleteTopic(link, 'letters')
   createTopic(link, 'letters')
   const topicData = [{ topicId, partitionData: [{ index: 0, records: batchOf(['a']) }] }]
@@ -81,7 +81,7 @@ test('a Produce with the old id finds nothing', () => {
   expect(read(link, 'letters')).toEqual([])
 })
 
-test('a Produce of the turn in which its topic is deleted is answered', () => {
+test('a Produce in the same tick as the deletion gets a response', () => {
   const other = bench.link()
   const draft = produceDraft('letters', batchOf(['a']), { acks: -1 })
   const written = link.send(Produce, 9, draft)
@@ -94,7 +94,7 @@ test('a Produce of the turn in which its topic is deleted is answered', () => {
   expect(codes).toContain(produced(late.reply).errorCode)
 })
 
-test('committed offsets of a deleted topic are gone', () => {
+test("deletes the topic's committed offsets", () => {
   link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })
   const partition = { partitionIndex: 0, committedOffset: 5, committedMetadata: '' }
   const topics = [{ name: 'letters', partitions: [partition] }]
@@ -111,7 +111,7 @@ test('committed offsets of a deleted topic are gone', () => {
   expect(committed()).toBe(-1)
 })
 
-test('several topics are deleted at once, each by itself', () => {
+test('deletes several topics, each with its own result', () => {
   createTopic(link, 'numbers')
   const topicNames = ['letters', 'nowhere', 'numbers']
   const { responses } = link.ask(DeleteTopics, 5, { topicNames, timeoutMs: 1000 })

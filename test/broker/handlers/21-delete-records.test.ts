@@ -23,7 +23,7 @@ function drop(offset: number, { version = 2, topic = 'letters', partitionIndex =
   return link.ask(DeleteRecords, version, { topics, timeoutMs: 1000 }).topics[0]!.partitions[0]!
 }
 
-test.each(versionsOf(deleteRecords))('version %i moves the start of the log', (version) => {
+test.each(versionsOf(deleteRecords))('version %i advances the log start offset', (version) => {
   expect(drop(2, { version })).toEqual({ partitionIndex: 0, errorCode: 0, lowWatermark: 2 })
   expect(read(link, 'letters', { offset: 2 })).toEqual(['c', 'd'])
   const before = fetched(link.ask(Fetch, 12, fetchDraft('letters', { offset: 1 })))
@@ -37,17 +37,17 @@ test('-1 deletes everything up to the high watermark', () => {
   expect(read(link, 'letters', { offset: 4 })).toEqual(['e'])
 })
 
-test('the start never goes back', () => {
+test('the log start offset never decreases', () => {
   drop(3)
   expect(drop(1)).toMatchObject({ errorCode: errors.NONE, lowWatermark: 3 })
 })
 
-test('what is not there yet cannot be deleted', () => {
+test('rejects an out-of-range offset', () => {
   expect(drop(5)).toMatchObject({ errorCode: errors.OFFSET_OUT_OF_RANGE, lowWatermark: -1 })
   expect(drop(-2).errorCode).toBe(errors.OFFSET_OUT_OF_RANGE)
 })
 
-test('unknown partitions, internal topics and compacted topics are refused', () => {
+test('rejects unknown partitions, internal topics and compacted topics', () => {
   expect(drop(0, { partitionIndex: 7 }).errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
   expect(drop(0, { topic: 'nowhere' }).errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
   createTopic(link, '__consumer_offsets')
@@ -56,13 +56,13 @@ test('unknown partitions, internal topics and compacted topics are refused', () 
   expect(drop(0, { topic: 'compacted' }).errorCode).toBe(errors.POLICY_VIOLATION)
 })
 
-test('without any cleanup policy records can be deleted', () => {
+test('deletes records of a topic with an empty cleanup.policy', () => {
   createTopic(link, 'kept', { configs: { 'cleanup.policy': '' } })
   append(link, 'kept', ['a'])
   expect(drop(1, { topic: 'kept' })).toMatchObject({ errorCode: errors.NONE, lowWatermark: 1 })
 })
 
-test('one request moves many partitions and writes their starts down once', () => {
+test('writes the checkpoint once for a request with many partitions', () => {
   createTopic(link, 'wide', { partitions: 5 })
   for (let i = 0; i < 5; i++) append(link, 'wide', ['a', 'b'], i)
   bench.files.operations.length = 0
@@ -76,7 +76,7 @@ test('one request moves many partitions and writes their starts down once', () =
   expect(written).toHaveLength(1)
 })
 
-test('the start is still there after a clean restart', async () => {
+test('the log start offset survives a clean restart', async () => {
   drop(2)
   await bench.stop()
   await bench.start()

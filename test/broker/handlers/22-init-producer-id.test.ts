@@ -20,13 +20,16 @@ function ask(version = 4, fields: Record<string, number | string | null> = {}) {
   return link.ask(InitProducerId, version, draft)
 }
 
-test.each(versionsOf(initProducerId))('version %i gives an id and epoch 0', (version) => {
-  const first = ask(version)
-  expect(first).toMatchObject({ errorCode: errors.NONE, producerEpoch: 0 })
-  expect(ask(version).producerId).toBeGreaterThan(first.producerId)
-})
+test.each(versionsOf(initProducerId))(
+  'version %i returns a new producer ID with epoch 0',
+  (version) => {
+    const first = ask(version)
+    expect(first).toMatchObject({ errorCode: errors.NONE, producerEpoch: 0 })
+    expect(ask(version).producerId).toBeGreaterThan(first.producerId)
+  },
+)
 
-test('an id is given once, also across stops, crashes and more than one block', async () => {
+test('producer IDs are unique across restarts, crashes and blocks', async () => {
   const seen = new Set<number>()
   const take = (count: number): void => {
     const sent = Array.from({ length: count }, () =>
@@ -52,7 +55,7 @@ test('an id is given once, also across stops, crashes and more than one block', 
   expect(seen.size).toBe(1140)
 })
 
-test('many requests that wait for one block all get their own id', () => {
+test('requests that wait for the same block get distinct IDs', () => {
   const links = Array.from({ length: 20 }, () => bench.link())
   const draft = { transactionalId: null, transactionTimeoutMs: 1000 }
   const sent = links.map((one) => one.send(InitProducerId, 4, draft))
@@ -60,13 +63,13 @@ test('many requests that wait for one block all get their own id', () => {
   expect(new Set(sent.map(({ reply }) => reply!.producerId)).size).toBe(20)
 })
 
-test('an id without an epoch, or an empty transactional id, is a wrong request', () => {
+test('rejects a producer ID or epoch given alone, and an empty transactional ID', () => {
   expect(ask(4, { producerId: 5 }).errorCode).toBe(errors.INVALID_REQUEST)
   expect(ask(4, { producerEpoch: 5 }).errorCode).toBe(errors.INVALID_REQUEST)
   expect(ask(4, { transactionalId: '' }).errorCode).toBe(errors.INVALID_REQUEST)
 })
 
-test('a transactional id keeps its producer id, and every producer gets an epoch of its own', () => {
+test('a transactional ID keeps its producer ID and gets a new epoch each time', () => {
   const coordinatorKeys = ['t']
   link.ask(FindCoordinator, 4, { keyType: 1, coordinatorKeys })
   const first = ask(4, { transactionalId: 't' })
@@ -75,7 +78,7 @@ test('a transactional id keeps its producer id, and every producer gets an epoch
   expect(second).toMatchObject({ producerId: first.producerId, producerEpoch: 1 })
 })
 
-test('a transaction timeout of nothing, or above transaction.max.timeout.ms, is refused', () => {
+test('rejects a transaction timeout below 1 or above transaction.max.timeout.ms', () => {
   for (const transactionTimeoutMs of [0, -1, 900_001]) {
     const { errorCode } = ask(4, { transactionalId: 't', transactionTimeoutMs })
     expect(errorCode).toBe(errors.INVALID_TRANSACTION_TIMEOUT)

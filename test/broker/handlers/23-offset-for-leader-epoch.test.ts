@@ -29,13 +29,16 @@ function ask(leaderEpoch: number, fields: Record<string, number> = {}, version =
   return reply.topics[0]!.partitions[0]!
 }
 
-test.each(versionsOf(offsetForLeaderEpoch))('version %i tells where an epoch ends', (version) => {
-  append(link, 'letters', ['a', 'b'])
-  const found = ask(0, {}, version)
-  expect(found).toEqual({ errorCode: 0, partition: 0, leaderEpoch: 0, endOffset: 2 })
-})
+test.each(versionsOf(offsetForLeaderEpoch))(
+  'version %i returns the end offset of an epoch',
+  (version) => {
+    append(link, 'letters', ['a', 'b'])
+    const found = ask(0, {}, version)
+    expect(found).toEqual({ errorCode: 0, partition: 0, leaderEpoch: 0, endOffset: 2 })
+  },
+)
 
-test('each restart begins an epoch, and earlier ones keep their ends', async () => {
+test('each restart starts a new epoch, and earlier epochs keep their end offsets', async () => {
   append(link, 'letters', ['a', 'b'])
   await restart()
   append(link, 'letters', ['c'])
@@ -46,20 +49,20 @@ test('each restart begins an epoch, and earlier ones keep their ends', async () 
   const ends = Array.from({ length: 12 }, (_, epoch) => ask(epoch))
   const known = ends.filter(({ leaderEpoch, endOffset }) => leaderEpoch !== -1 && endOffset !== -1)
   expect(new Set(known.map(({ endOffset }) => endOffset))).toEqual(new Set([2, 3, 4]))
-  // An epoch without records is answered with the one before it.
+  // For an epoch without records, the response names the previous epoch.
   for (const { leaderEpoch, endOffset } of known) expect(ask(leaderEpoch).endOffset).toBe(endOffset)
 })
 
-test('the epoch of the asker is checked', () => {
+test("checks the client's current leader epoch", () => {
   expect(ask(0, { currentLeaderEpoch: 0 }).errorCode).toBe(errors.NONE)
   expect(ask(0, { currentLeaderEpoch: 9 }).errorCode).toBe(errors.UNKNOWN_LEADER_EPOCH)
 })
 
-test('the epoch of before a restart is fenced', async () => {
+test('fences a leader epoch from before a restart', async () => {
   await restart()
   expect(ask(0, { currentLeaderEpoch: 0 }).errorCode).toBe(errors.FENCED_LEADER_EPOCH)
 })
 
-test('what is not there is unknown', () => {
+test('rejects an unknown partition', () => {
   expect(ask(0, { partition: 9 }).errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
 })

@@ -12,10 +12,13 @@ beforeEach(async () => {
   link = (await BrokerBench.start()).link()
 })
 
-test.each(versionsOf(describeAcls))('version %i says that security is disabled', (version) => {
-  const any = { resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1 }
-  const who = { principalFilter: null, hostFilter: null, operation: 1, permissionType: 1 }
-  const reply = link.ask(DescribeAcls, version, { ...any, ...who })
-  expect(reply).toMatchObject({ errorCode: errors.SECURITY_DISABLED, resources: [] })
-  expect(reply.errorMessage).toContain('authorizer')
-})
+test.each(versionsOf(describeAcls))(
+  'version %i returns SECURITY_DISABLED without an authorizer',
+  (version) => {
+    const any = { resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1 }
+    const who = { principalFilter: null, hostFilter: null, operation: 1, permissionType: 1 }
+    const reply = link.ask(DescribeAcls, version, { ...any, ...who })
+    expect(reply).toMatchObject({ errorCode: errors.SECURITY_DISABLED, resources: [] })
+    expect(reply.errorMessage).toContain('authorizer')
+  },
+)

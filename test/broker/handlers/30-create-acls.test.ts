@@ -13,7 +13,7 @@ beforeEach(async () => {
 })
 
 test.each(versionsOf(createAcls))(
-  'version %i tells each ACL that there is no authorizer',
+  'version %i returns SECURITY_DISABLED for each ACL without an authorizer',
   (version) => {
     const what = { resourceType: 2, resourceName: 'letters', operation: 3, permissionType: 3 }
     const creations = ['User:a', 'nobody'].map((principal) => ({ ...what, principal, host: '*' }))

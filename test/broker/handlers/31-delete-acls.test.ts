@@ -13,7 +13,7 @@ beforeEach(async () => {
 })
 
 test.each(versionsOf(deleteAcls))(
-  'version %i tells each filter that there is no authorizer',
+  'version %i returns SECURITY_DISABLED for each filter without an authorizer',
   (version) => {
     const any = { resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1 }
     const who = { principalFilter: null, hostFilter: null, operation: 1, permissionType: 1 }

@@ -26,7 +26,7 @@ beforeEach(async () => {
   createTopic(link, 'letters', { configs: { 'retention.ms': '1000' } })
 })
 
-test.each(versionsOf(describeConfigs))('version %i tells a value and its source', (version) => {
+test.each(versionsOf(describeConfigs))('version %i returns a value and its source', (version) => {
   const reply = describeConfigsOf(link, 'letters', { keys: ['retention.ms'], version })
   expect(reply).toMatchObject({ errorCode: 0, resourceName: 'letters', resourceType: TOPIC })
   expect(reply.configs).toMatchObject([
@@ -34,14 +34,14 @@ test.each(versionsOf(describeConfigs))('version %i tells a value and its source'
   ])
 })
 
-test('no keys, or an empty list of them, means all', () => {
+test('returns all keys for a null or empty key list', () => {
   const all = describeConfigsOf(link, 'letters').configs.map(({ name }) => name)
   expect(all).toContain('cleanup.policy')
   expect(all.length).toBeGreaterThan(20)
   expect(describeConfigsOf(link, 'letters', { keys: [] }).configs).toHaveLength(all.length)
 })
 
-test('synonyms and documentation are told only when asked', () => {
+test('returns synonyms and documentation only on request', () => {
   const keys = ['retention.ms']
   const [plain] = describeConfigsOf(link, 'letters', { keys }).configs
   expect(plain).toMatchObject({ synonyms: [], documentation: null })
@@ -55,7 +55,7 @@ test('synonyms and documentation are told only when asked', () => {
   ])
 })
 
-test('unknown resources are told as such', () => {
+test('rejects unknown and invalid resources', () => {
   expect(describeConfigsOf(link, 'nowhere').errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
   expect(describeConfigsOf(link, 'a/b').errorCode).toBe(errors.INVALID_TOPIC_EXCEPTION)
   expect(describeConfigsOf(link, '9', { type: BROKER }).errorCode).toBe(errors.INVALID_REQUEST)
@@ -63,7 +63,7 @@ test('unknown resources are told as such', () => {
   expect(describeConfigsOf(link, '1', { type: BROKER }).errorCode).toBe(errors.NONE)
 })
 
-test('a broker beats the cluster default, and both beat the default', async () => {
+test('a per-broker value overrides the cluster default, which overrides the default', async () => {
   const key = 'message.max.bytes'
   expect(valueOf(link, '1', key, BROKER).source).toBe(DEFAULT)
   expect(changeConfig(link, '', key, { type: BROKER, text: '5000' })).toBe(errors.NONE)

@@ -19,7 +19,7 @@ beforeEach(async () => {
   append(link, 'letters', ['a', 'b'], 1)
 })
 
-test.each(versionsOf(describeLogDirs))('version %i tells the sizes of partitions', (version) => {
+test.each(versionsOf(describeLogDirs))('version %i returns partition sizes', (version) => {
   const reply = link.ask(DescribeLogDirs, version, { topics: null })
   expect(reply.errorCode).toBe(0)
   expect(reply.results).toHaveLength(1)
@@ -38,12 +38,12 @@ test.each(versionsOf(describeLogDirs))('version %i tells the sizes of partitions
   expect(first).toMatchObject({ offsetLag: 0, isFutureKey: false })
 })
 
-test('of thousands of partitions no turn describes them all', () => {
+test('spreads a response for a thousand partitions over several ticks', () => {
   createTopic(link, 'wide', { partitions: 1000 })
   const { clock } = bench
   const monotonic = clock.monotonic.bind(clock)
   let looked = 0
-  // Each look at the clock takes half a millisecond, so that slices come to their end.
+  // Each clock read advances time by half a millisecond, so that time slices expire.
   vi.spyOn(clock, 'monotonic').mockImplementation(() => monotonic() + (looked += 0.5))
   using described = vi.spyOn(Log.prototype, 'sizeInBytes')
   const sent = link.send(DescribeLogDirs, 4, { topics: null })
@@ -63,7 +63,7 @@ test('of thousands of partitions no turn describes them all', () => {
   expect(wide).toEqual(Array.from({ length: 1000 }, (_, i) => i))
 })
 
-test('only the partitions that were asked for are told', () => {
+test('returns only the requested partitions', () => {
   const ask = (topics: { topic: string; partitions: number[] }[]) =>
     link.ask(DescribeLogDirs, 4, { topics }).results[0]!.topics
   expect(ask([{ topic: 'letters', partitions: [1, 7] }])).toMatchObject([

@@ -33,7 +33,7 @@ test.each(versionsOf(CreatePartitions))('version %i adds partitions', (version) 
   expect(read(link, 'letters', { partition: 2 })).toEqual(['b'])
 })
 
-test('partitions are never taken away, nor added to what is not there', () => {
+test('rejects a count that is not an increase, and an unknown topic', () => {
   expect(grow(1)).toBe(errors.INVALID_PARTITIONS)
   expect(grow(0)).toBe(errors.INVALID_PARTITIONS)
   expect(grow(2, { name: 'nowhere' })).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
@@ -45,7 +45,7 @@ test('validateOnly adds nothing', () => {
   expect(count()).toBe(1)
 })
 
-test('assignments by hand are one for each new partition, on known brokers', () => {
+test('a manual assignment needs one entry per new partition, on known brokers', () => {
   const assigned = (...brokers: number[]) => {
     const assignments = brokers.map((id) => ({ brokerIds: [id] }))
     const topics = [{ name: 'letters', count: 2, assignments }]

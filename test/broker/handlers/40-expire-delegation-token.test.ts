@@ -12,11 +12,14 @@ beforeEach(async () => {
   link = (await BrokerBench.start()).link()
 })
 
-test.each(versionsOf(expireDelegationToken))('version %i is refused', (version) => {
-  const reply = link.ask(ExpireDelegationToken, version, {
-    hmac: Buffer.from('x'),
-    expiryTimePeriodMs: 1000,
-  })
-  const errorCode = errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
-  expect(reply).toMatchObject({ errorCode, expiryTimestampMs: -1 })
-})
+test.each(versionsOf(expireDelegationToken))(
+  'version %i rejects an unauthenticated client',
+  (version) => {
+    const reply = link.ask(ExpireDelegationToken, version, {
+      hmac: Buffer.from('x'),
+      expiryTimePeriodMs: 1000,
+    })
+    const errorCode = errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
+    expect(reply).toMatchObject({ errorCode, expiryTimestampMs: -1 })
+  },
+)

@@ -12,8 +12,11 @@ beforeEach(async () => {
   link = (await BrokerBench.start()).link()
 })
 
-test.each(versionsOf(describeDelegationToken))('version %i is refused', (version) => {
-  const reply = link.ask(DescribeDelegationToken, version, { owners: null })
-  const errorCode = errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
-  expect(reply).toMatchObject({ errorCode, tokens: [] })
-})
+test.each(versionsOf(describeDelegationToken))(
+  'version %i rejects an unauthenticated client',
+  (version) => {
+    const reply = link.ask(DescribeDelegationToken, version, { owners: null })
+    const errorCode = errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
+    expect(reply).toMatchObject({ errorCode, tokens: [] })
+  },
+)

@@ -7,23 +7,26 @@ import { deleteGroups } from '../../../src/broker/handlers/42-delete-groups.ts'
 import { GroupBench, versionsOf } from './group-bench.ts'
 import { stableGroup } from './group-members.ts'
 
-test.each(versionsOf(deleteGroups))('version %i deletes empty groups, once each', (version) => {
-  const bench = new GroupBench()
-  stableGroup(bench)
-  const partitions = [{ partitionIndex: 0, committedOffset: 7, committedMetadata: null }]
-  const topics = [{ name: 'orders', partitions }]
-  bench.now(offsetCommit, OffsetCommit, 9, { groupId: 'simple', topics })
-  const request = { groupsNames: ['simple', 'g', 'none', 'simple'] }
-  const reply = bench.now(deleteGroups, DeleteGroups, version, request)
-  expect(reply.results).toMatchObject([
-    { groupId: 'simple', errorCode: errors.NONE },
-    { groupId: 'g', errorCode: errors.NON_EMPTY_GROUP },
-    { groupId: 'none', errorCode: errors.GROUP_ID_NOT_FOUND },
-  ])
-  expect(reply.results).toHaveLength(3)
-})
+test.each(versionsOf(deleteGroups))(
+  'version %i deletes empty groups and ignores duplicate names',
+  (version) => {
+    const bench = new GroupBench()
+    stableGroup(bench)
+    const partitions = [{ partitionIndex: 0, committedOffset: 7, committedMetadata: null }]
+    const topics = [{ name: 'orders', partitions }]
+    bench.now(offsetCommit, OffsetCommit, 9, { groupId: 'simple', topics })
+    const request = { groupsNames: ['simple', 'g', 'none', 'simple'] }
+    const reply = bench.now(deleteGroups, DeleteGroups, version, request)
+    expect(reply.results).toMatchObject([
+      { groupId: 'simple', errorCode: errors.NONE },
+      { groupId: 'g', errorCode: errors.NON_EMPTY_GROUP },
+      { groupId: 'none', errorCode: errors.GROUP_ID_NOT_FOUND },
+    ])
+    expect(reply.results).toHaveLength(3)
+  },
+)
 
-test('groups of another broker are not deleted here', () => {
+test('returns NOT_COORDINATOR for a group of another broker', () => {
   const bench = new GroupBench({}, false)
   const reply = bench.now(deleteGroups, DeleteGroups, 2, { groupsNames: ['g'] })
   expect(reply.results).toMatchObject([{ groupId: 'g', errorCode: errors.NOT_COORDINATOR }])

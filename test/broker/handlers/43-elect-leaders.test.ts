@@ -29,17 +29,20 @@ function elect(version: number, { electionType = 0, timeoutMs = 1000 } = {}) {
   return [reply.errorCode, ...codes]
 }
 
-test.each(versionsOf(electLeaders))('version %i finds that no election is needed', (version) => {
-  const unknown = UNKNOWN_TOPIC_OR_PARTITION
-  const found = [0, ELECTION_NOT_NEEDED, ELECTION_NOT_NEEDED, unknown, unknown]
-  expect(elect(version)).toEqual(found)
-  if (version > 0) expect(elect(version, { electionType: 1 })).toEqual(found)
-  const type = version === 0 ? {} : { electionType: 0 }
-  const all = link.ask(ElectLeaders, version, { ...type, topicPartitions: null, timeoutMs: 1000 })
-  expect(all.replicaElectionResults).toEqual([{ topic: 'letters', partitionResult: [] }])
-})
+test.each(versionsOf(electLeaders))(
+  'version %i returns ELECTION_NOT_NEEDED on a single broker',
+  (version) => {
+    const unknown = UNKNOWN_TOPIC_OR_PARTITION
+    const found = [0, ELECTION_NOT_NEEDED, ELECTION_NOT_NEEDED, unknown, unknown]
+    expect(elect(version)).toEqual(found)
+    if (version > 0) expect(elect(version, { electionType: 1 })).toEqual(found)
+    const type = version === 0 ? {} : { electionType: 0 }
+    const all = link.ask(ElectLeaders, version, { ...type, topicPartitions: null, timeoutMs: 1000 })
+    expect(all.replicaElectionResults).toEqual([{ topic: 'letters', partitionResult: [] }])
+  },
+)
 
-test('an unknown type and a timeout of 0 refuse everything', () => {
+test('an unknown election type or a timeout of 0 fails every partition', () => {
   expect(new Set(elect(2, { electionType: 7 }))).toEqual(new Set([errors.INVALID_REQUEST]))
   expect(new Set(elect(2, { timeoutMs: 0 }))).toEqual(new Set([REQUEST_TIMED_OUT]))
   expect(new Set(elect(0, { timeoutMs: 0 }))).toEqual(new Set([errors.NONE, REQUEST_TIMED_OUT]))

@@ -37,7 +37,7 @@ test.each(versionsOf(incrementalAlterConfigs))('version %i sets and unsets a val
   expect(valueOf(link, 'letters', 'retention.ms')).toEqual({ value: '604800000', source: DEFAULT })
 })
 
-test('lists can be added to and taken from', () => {
+test('appends to and subtracts from list values', () => {
   expect(
     changeConfig(link, 'letters', 'cleanup.policy', { operation: APPEND, text: 'compact' }),
   ).toBe(0)
@@ -50,7 +50,7 @@ test('lists can be added to and taken from', () => {
   expect(wrong).toBe(errors.INVALID_CONFIG)
 })
 
-test('a value that cannot be is refused, and nothing changes', () => {
+test('rejects an invalid change and keeps the old value', () => {
   expect(changeConfig(link, 'letters', 'retention.ms', { text: 'soon' })).toBe(
     errors.INVALID_CONFIG,
   )

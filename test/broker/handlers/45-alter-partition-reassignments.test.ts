@@ -27,7 +27,7 @@ function reassign(
 }
 
 test.each(versionsOf(alterPartitionReassignments))(
-  'version %i takes an assignment to the broker that has the replica',
+  'version %i accepts an assignment to the broker that already has the replica',
   (version) => {
     const { NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION } = errors
     expect(reassign(version, [[1], null, [1]])).toEqual([
@@ -40,7 +40,7 @@ test.each(versionsOf(alterPartitionReassignments))(
   },
 )
 
-test('an assignment to nobody, to somebody unknown, or twice to one is refused', () => {
+test('rejects an empty replica list, an unknown broker and a duplicate broker', () => {
   const wrong = errors.INVALID_REPLICA_ASSIGNMENT
   expect(reassign(1, [[7], []])).toEqual([0, wrong, wrong])
   expect(
@@ -51,7 +51,7 @@ test('an assignment to nobody, to somebody unknown, or twice to one is refused',
   ).toEqual([0, wrong, wrong])
 })
 
-test('a timeout of 0 refuses everything', () => {
+test('a timeout of 0 fails the whole request', () => {
   const { REQUEST_TIMED_OUT } = errors
   expect(reassign(1, [[1]], { timeoutMs: 0 })).toEqual([REQUEST_TIMED_OUT, REQUEST_TIMED_OUT])
 })

@@ -12,7 +12,7 @@ beforeEach(async () => {
   createTopic(link, 'letters')
 })
 
-test('nothing moves, whatever is asked for', () => {
+test('lists nothing when no reassignment is in progress', () => {
   const ask = (topics: { name: string; partitionIndexes: number[] }[] | null) =>
     link.ask(ListPartitionReassignments, 0, { timeoutMs: 1000, topics })
   const nothing = { errorCode: errors.NONE, errorMessage: null, topics: [] }

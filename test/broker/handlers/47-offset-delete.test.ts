@@ -13,7 +13,7 @@ function deleteBody(groupId: string) {
   return { groupId, topics }
 }
 
-test('partitions that do not exist are told apart from those that do', () => {
+test('returns an error only for partitions that do not exist', () => {
   const bench = new GroupBench()
   const partitions = [{ partitionIndex: 0, committedOffset: 7, committedMetadata: null }]
   const topics = [{ name: 'orders', partitions }]
@@ -41,7 +41,7 @@ test('partitions that do not exist are told apart from those that do', () => {
   })
 })
 
-test('what a live consumer group subscribes to stays', () => {
+test('keeps the offsets of a topic that an active group subscribes to', () => {
   const bench = new GroupBench()
   stableGroup(bench)
   const reply = bench.now(offsetDelete, OffsetDelete, 0, deleteBody('g'))
@@ -55,7 +55,7 @@ test.each([
   ['', true, errors.INVALID_GROUP_ID],
   ['none', true, errors.GROUP_ID_NOT_FOUND],
   ['g', false, errors.NOT_COORDINATOR],
-])('a group that cannot lose offsets (%j) has one error', (groupId, elected, errorCode) => {
+])('returns a top-level error for an unusable group (%j)', (groupId, elected, errorCode) => {
   const bench = new GroupBench({}, elected)
   const reply = bench.now(offsetDelete, OffsetDelete, 0, deleteBody(groupId))
   expect(reply).toMatchObject({ errorCode, topics: [] })

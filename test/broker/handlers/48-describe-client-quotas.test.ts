@@ -13,12 +13,15 @@ beforeEach(async () => {
   link = (await BrokerBench.start()).link()
 })
 
-test.each(versionsOf(describeClientQuotas))('version %i says that there are none', (version) => {
-  const reply = link.ask(DescribeClientQuotas, version, { components: [], strict: false })
-  expect(reply).toMatchObject({ errorCode: errors.NONE, entries: [] })
-})
+test.each(versionsOf(describeClientQuotas))(
+  'version %i returns an empty list if no quotas are set',
+  (version) => {
+    const reply = link.ask(DescribeClientQuotas, version, { components: [], strict: false })
+    expect(reply).toMatchObject({ errorCode: errors.NONE, entries: [] })
+  },
+)
 
-test('what no quota can be of is refused', () => {
+test('rejects an invalid filter', () => {
   const ask = (entityType: string, matchType: number, match: string | null) => {
     const components = [{ entityType, matchType, match }]
     return link.ask(DescribeClientQuotas, 1, { components, strict: false }).errorCode
@@ -30,13 +33,13 @@ test('what no quota can be of is refused', () => {
   expect(ask('planet', 1, null)).toBe(errors.UNSUPPORTED_VERSION)
 })
 
-// As Apache Kafka 4.4.0 answered them.
+// The expected order was recorded from Apache Kafka 4.4.0.
 test.each([
   [['producer_byte_rate', 'consumer_byte_rate', 'controller_mutation_rate', 'request_percentage']],
   [['consumer_byte_rate', 'request_percentage', 'producer_byte_rate']],
   [['controller_mutation_rate', 'request_percentage', 'producer_byte_rate']],
   [['consumer_byte_rate', 'producer_byte_rate']],
-])('parts and values have the order of Apache Kafka: %j', (keys) => {
+])('orders entity components and values as Apache Kafka does: %j', (keys) => {
   const entity = ['user', 'client-id'].map((entityType) => ({ entityType, entityName: 'a' }))
   const ops = keys.toSorted().map((key) => ({ key, value: 100, remove: false }))
   link.ask(AlterClientQuotas, 1, { entries: [{ entity, ops }], validateOnly: false })

@@ -35,18 +35,21 @@ function quotas(): [string, number][] {
   )
 }
 
-test.each(versionsOf(alterClientQuotas))('version %i keeps, changes and removes', (version) => {
-  const rate = (value: number | null) => [
-    entry({ 'client-id': 'a' }, [['producer_byte_rate', value]]),
-  ]
-  expect(alter(rate(1000), version)).toEqual([errors.NONE])
-  expect(alter(rate(5), version, true)).toEqual([errors.NONE])
-  expect(quotas()).toEqual([['a producer_byte_rate', 1000]])
-  expect(alter(rate(2000), version)).toEqual([errors.NONE])
-  expect(quotas()).toEqual([['a producer_byte_rate', 2000]])
-  expect(alter(rate(null), version)).toEqual([errors.NONE])
-  expect(quotas()).toEqual([])
-})
+test.each(versionsOf(alterClientQuotas))(
+  'version %i sets, changes and removes a quota',
+  (version) => {
+    const rate = (value: number | null) => [
+      entry({ 'client-id': 'a' }, [['producer_byte_rate', value]]),
+    ]
+    expect(alter(rate(1000), version)).toEqual([errors.NONE])
+    expect(alter(rate(5), version, true)).toEqual([errors.NONE])
+    expect(quotas()).toEqual([['a producer_byte_rate', 1000]])
+    expect(alter(rate(2000), version)).toEqual([errors.NONE])
+    expect(quotas()).toEqual([['a producer_byte_rate', 2000]])
+    expect(alter(rate(null), version)).toEqual([errors.NONE])
+    expect(quotas()).toEqual([])
+  },
+)
 
 test.each([
   [{}, 'producer_byte_rate', 1],
@@ -58,12 +61,12 @@ test.each([
   [{ ip: null }, 'producer_byte_rate', 5],
   [{ ip: 'no host' }, 'connection_creation_rate', 5],
   [{ ip: '1.2.3.4', user: 'x' }, 'connection_creation_rate', 5],
-] as [Entity, string, number][])('%j may not have %s=%d', (entity, key, value) => {
+] as [Entity, string, number][])('rejects a quota for %j with %s=%d', (entity, key, value) => {
   expect(alter([entry(entity, [[key, value]])])).toEqual([errors.INVALID_REQUEST])
   expect(quotas()).toEqual([])
 })
 
-test('an entity that comes twice is refused, and its first change stays', () => {
+test('a duplicated entity gets an error, but its first change is applied', () => {
   const change = (value: number) => entry({ user: 'a' }, [['consumer_byte_rate', value]])
   expect(alter([change(1), change(2)])).toEqual([errors.INVALID_REQUEST])
   expect(quotas()).toEqual([['a consumer_byte_rate', 1]])

@@ -16,7 +16,7 @@ beforeEach(async () => {
   link = bench.link()
 })
 
-test('nobody has any, and a user is named once', () => {
+test('reports missing credentials and rejects a duplicated user', () => {
   const ask = (names: readonly string[] | null) => {
     const users = names?.map((name) => ({ name })) ?? null
     return link.ask(DescribeUserScramCredentials, 0, { users })
@@ -28,7 +28,7 @@ test('nobody has any, and a user is named once', () => {
   expect(ask(['ann', 'ann']).results).toMatchObject([{ errorCode: errors.DUPLICATE_RESOURCE }])
 })
 
-test('who has some in a directory that Apache Kafka wrote is told without a message', async () => {
+test('describes credentials written by Apache Kafka, without an error message', async () => {
   await bench.stop()
   const secrets = { salt: Buffer.from('s'), storedKey: Buffer.from('k') }
   const credential = { name: 'ann', mechanism: 1, ...secrets, serverKey: Buffer.from('k') }

@@ -5,7 +5,7 @@ import { alterUserScramCredentials } from '../../../src/broker/handlers/51-alter
 import { ANONYMOUS } from '../../../src/net/session.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
 
-test('credentials that were set are described, also after a restart', async () => {
+test('stored credentials can be described after a restart', async () => {
   const bench = await BrokerBench.start()
   const secrets = { salt: Buffer.from('salt'), saltedPassword: Buffer.from('salted') }
   const upsertions = [{ name: 'ann', mechanism: 2, iterations: 8192, ...secrets }]
@@ -18,7 +18,7 @@ test('credentials that were set are described, also after a restart', async () =
   expect(results).toEqual([{ user: 'ann', errorCode: 0, errorMessage: '', credentialInfos }])
 })
 
-test('a controller that is found later gets the bytes that were sent', () => {
+test('a request that waits for a controller keeps its own copy of the secrets', () => {
   const frame = Buffer.from('saltsalted')
   const upsertions = [
     {

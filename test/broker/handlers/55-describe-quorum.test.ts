@@ -12,7 +12,7 @@ beforeEach(async () => {
   link = (await BrokerBench.start()).link()
 })
 
-test.each(versionsOf(describeQuorum))('version %i tells the one voter', (version) => {
+test.each(versionsOf(describeQuorum))('version %i describes the only voter', (version) => {
   const partitions = [{ partitionIndex: 0 }]
   const topics = [{ topicName: '__cluster_metadata', partitions }]
   const reply = link.ask(DescribeQuorum, version, { topics })

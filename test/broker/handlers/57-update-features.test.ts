@@ -12,7 +12,7 @@ beforeEach(async () => {
 })
 
 test.each(versionsOf(UpdateFeatures))(
-  'version %i sets no level above those that are supported',
+  'version %i rejects an unsupported feature level',
   (version) => {
     const place = version === 0 ? { allowDowngrade: false } : { upgradeType: 1 }
     const featureUpdates = [{ feature: 'metadata.version', maxVersionLevel: 99, ...place }]

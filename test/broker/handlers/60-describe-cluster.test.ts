@@ -23,26 +23,29 @@ function ask(version: number, fields: Record<string, number | boolean> = {}) {
   return link.ask(DescribeCluster, version, { ...fenced, ...draft })
 }
 
-test.each(versionsOf(describeCluster))('version %i tells brokers and controller', (version) => {
-  const reply = ask(version)
-  expect(reply).toMatchObject({ errorCode: 0, controllerId: 1, endpointType: 1 })
-  expect(reply.clusterId).toBe(bench.broker().clusterId)
-  expect(reply.clusterAuthorizedOperations).toBe(NOT_ASKED)
-  expect(reply.brokers).toEqual([
-    { brokerId: 1, host: expect.any(String), port: 9092, rack: 'r1', isFenced: false },
-  ])
-  // Metadata tells the same.
-  const { brokers } = link.ask(Metadata, 12, { topics: [] })
-  const { host, port } = reply.brokers[0]!
-  expect(brokers).toMatchObject([{ nodeId: 1, host, port }])
-})
+test.each(versionsOf(describeCluster))(
+  'version %i returns the brokers and the controller',
+  (version) => {
+    const reply = ask(version)
+    expect(reply).toMatchObject({ errorCode: 0, controllerId: 1, endpointType: 1 })
+    expect(reply.clusterId).toBe(bench.broker().clusterId)
+    expect(reply.clusterAuthorizedOperations).toBe(NOT_ASKED)
+    expect(reply.brokers).toEqual([
+      { brokerId: 1, host: expect.any(String), port: 9092, rack: 'r1', isFenced: false },
+    ])
+    // Metadata returns the same address.
+    const { brokers } = link.ask(Metadata, 12, { topics: [] })
+    const { host, port } = reply.brokers[0]!
+    expect(brokers).toMatchObject([{ nodeId: 1, host, port }])
+  },
+)
 
-test('rights are told when asked', () => {
+test('returns authorized operations on request', () => {
   const asked = ask(1, { includeClusterAuthorizedOperations: true })
   expect(asked.clusterAuthorizedOperations).toBeGreaterThan(0)
 })
 
-test('controllers are not told on a listener of brokers', () => {
+test('a broker listener rejects other endpoint types', () => {
   expect(ask(1, { endpointType: 2 }).errorCode).toBe(errors.MISMATCHED_ENDPOINT_TYPE)
   expect(ask(1, { endpointType: 3 }).errorCode).toBe(errors.UNSUPPORTED_ENDPOINT_TYPE)
 })

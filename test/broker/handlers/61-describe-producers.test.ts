@@ -27,7 +27,7 @@ function write(): void {
   expect(produced(link.ask(Produce, 9, produceDraft('letters', batch))).errorCode).toBe(0)
 }
 
-test('who wrote to a partition is told, with the last sequence', () => {
+test("lists a partition's producers with their last sequence numbers", () => {
   expect(producersOf('letters').activeProducers).toEqual([])
   write()
   expect(producersOf('letters').activeProducers).toMatchObject([

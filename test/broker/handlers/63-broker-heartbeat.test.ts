@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { brokerHeartbeat } from '../../../src/broker/handlers/63-broker-heartbeat.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 
-test('what a broker wished over a connection that it has left comes too late', async () => {
+test("rejects a late heartbeat from a broker's older connection", async () => {
   const bench = await ClusterBench.start()
   const { leaderId } = bench.node(1)!.parts!.quorum.raft.quorum
   const brokerId = (leaderId % 3) + 1
@@ -24,7 +24,7 @@ test('what a broker wished over a connection that it has left comes too late', a
   await bench.until(() => bench.metadata!.brokers.get(brokerId)!.fenced)
 })
 
-test('who may not speak for a broker takes no place from it', () => {
+test("an unauthorized heartbeat does not supersede the broker's connection", () => {
   const heard: number[] = []
   const context = {
     rights: { may: () => false },

@@ -6,7 +6,7 @@ import { BrokerBench } from '../../support/broker-bench.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 import { append, createTopic, readAll } from '../../support/requests.ts'
 
-test('a broker that is gone for good is forgotten, and one that never was is unknown', async () => {
+test('unregisters a dead broker and rejects an unregistered broker ID', async () => {
   const bench = await ClusterBench.start()
   await bench.kill(3)
   const unregister = async (brokerId: number): Promise<number> => {
@@ -25,7 +25,7 @@ test('a broker that is gone for good is forgotten, and one that never was is unk
   expect(await unregister(3)).toBe(errors.BROKER_ID_NOT_REGISTERED)
 })
 
-test('the only broker is there again at once, with what it leads', async () => {
+test('the only broker re-registers immediately and keeps leading its partitions', async () => {
   const bench = await BrokerBench.start()
   const link = bench.link()
   createTopic(link, 'letters')

@@ -29,7 +29,7 @@ function list(fields: Record<string, unknown> = {}) {
   return { ...reply, ids }
 }
 
-test('transactional ids of all partitions are listed, with their states', () => {
+test('lists the transactional IDs of all partitions with their states', () => {
   const { ids, transactionStates } = list()
   expect(ids).toEqual(['orders-1', 'orders-2', 'payments'])
   expect(new Set(transactionStates.map(({ transactionState }) => transactionState))).toEqual(
@@ -37,7 +37,7 @@ test('transactional ids of all partitions are listed, with their states', () => 
   )
 })
 
-test('each filter leaves out the others', () => {
+test('filters by state, producer ID and duration', () => {
   const { unknownStateFilters, ids } = list({ stateFilters: ['Ongoing', 'Sleeping'] })
   expect([ids, unknownStateFilters]).toEqual([['orders-1', 'payments'], ['Sleeping']])
   const [first] = list({ transactionalIdPattern: 'payments' }).transactionStates
@@ -46,7 +46,7 @@ test('each filter leaves out the others', () => {
   expect(list({ durationFilter: 6_000, stateFilters: ['Ongoing'] }).ids).toEqual([])
 })
 
-test('the expression is one of RE2', () => {
+test('the pattern uses RE2 syntax', () => {
   expect(list({ transactionalIdPattern: '(?i)ORDERS-[[:digit:]]' }).ids).toHaveLength(2)
   expect(list({ transactionalIdPattern: '\\pL+' }).ids).toEqual(['payments'])
   expect(list({ transactionalIdPattern: '(?!o).*' }).errorCode).toBe(
@@ -54,7 +54,7 @@ test('the expression is one of RE2', () => {
   )
 })
 
-test('a regular expression has to match the whole id', () => {
+test('the pattern must match the whole ID', () => {
   expect(list({ transactionalIdPattern: 'orders-.*' }).ids).toEqual(['orders-1', 'orders-2'])
   expect(list({ transactionalIdPattern: 'order' }).ids).toEqual([])
   expect(list({ transactionalIdPattern: '' }).ids).toHaveLength(3)

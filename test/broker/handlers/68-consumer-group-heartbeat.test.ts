@@ -30,7 +30,7 @@ test.each(versionsOf(consumerGroupHeartbeat))('version %i joins and leaves', (ve
   expect(ask({ memberEpoch: -1 })).toMatchObject({ errorCode: errors.NONE, memberEpoch: -1 })
 })
 
-test('version 0 gives a member id to whoever has none', () => {
+test('version 0 generates a member ID if the request has none', () => {
   const bench = new GroupBench()
   const body = { ...JOIN, memberId: '' }
   const ask = (version: number) =>
@@ -49,7 +49,7 @@ test.each([
   [{ memberEpoch: -2 }, errors.INVALID_REQUEST, "InstanceId can't be null."],
   [{ memberEpoch: -3 }, errors.INVALID_REQUEST, 'MemberEpoch is invalid.'],
   [{ serverAssignor: 'mine' }, errors.UNSUPPORTED_ASSIGNOR, /uniform, range/],
-])('%o is refused with a sentence', (body, errorCode, message) => {
+])('rejects %o with an error message', (body, errorCode, message) => {
   const bench = new GroupBench()
   const request = { ...JOIN, ...body }
   expect(bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, request)).toMatchObject({
@@ -75,7 +75,7 @@ test.each(versionsOf(consumerGroupDescribe))('version %i describes a group', (ve
   ])
 })
 
-test('another broker does not know the group', () => {
+test('returns NOT_COORDINATOR on another broker', () => {
   const bench = new GroupBench({}, false)
   const reply = bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, JOIN)
   expect(reply.errorCode).toBe(errors.NOT_COORDINATOR)

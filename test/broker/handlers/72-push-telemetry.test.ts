@@ -49,13 +49,13 @@ async function kept() {
   })
 }
 
-test('a client is asked for all its metrics, and the newest are kept', async () => {
+test('requests all metrics from a client and keeps the latest push', async () => {
   expect(asked()).toMatchObject({ errorCode: 0, requestedMetrics: ['*'], deltaTemporality: false })
   expect(push()).toBe(errors.NONE)
   expect(await kept()).toEqual([['app-1', 'figures']])
 })
 
-test('subscriptions say which clients push what, and how often', () => {
+test('subscriptions select the clients, the metrics and the push interval', () => {
   subscribe('queues', { metrics: 'a.b,c', match: 'client_id=app-.*', 'interval.ms': '5000' })
   subscribe('others', { metrics: '*', match: 'client_id=app' })
   expect(asked()).toMatchObject({ requestedMetrics: ['a.b', 'c'], pushIntervalMs: 5000 })
@@ -63,7 +63,7 @@ test('subscriptions say which clients push what, and how often', () => {
   expect(asked().requestedMetrics).toEqual(['*'])
 })
 
-test('a push that does not fit its subscription is refused', () => {
+test('rejects a push that does not match its subscription', () => {
   const { clientInstanceId, subscriptionId } = asked()
   expect(asked(clientInstanceId).subscriptionId).toBe(subscriptionId)
   expect(push({ clientInstanceId: ZERO_UUID })).toBe(errors.INVALID_REQUEST)
@@ -72,7 +72,7 @@ test('a push that does not fit its subscription is refused', () => {
   expect(push({ metrics: Buffer.alloc(1_048_577) })).toBe(errors.TELEMETRY_TOO_LARGE)
 })
 
-test('a client that ends is forgotten', async () => {
+test('drops the metrics of a terminating client', async () => {
   const { clientInstanceId, subscriptionId } = asked()
   expect(push({ clientInstanceId, subscriptionId })).toBe(errors.NONE)
   expect(push({ clientInstanceId, subscriptionId, terminating: true })).toBe(errors.NONE)
@@ -90,7 +90,7 @@ test('the APIs are advertised only after a subscription is created', () => {
 })
 
 test.each([{ isWatched: false }, { isWatched: true, set: ['samsa.profile=kafka'] }])(
-  'as in Apache Kafka without a plug-in there is no such request (%j)',
+  'the APIs are not advertised, as in Apache Kafka without a plugin (%j)',
   async (options) => {
     bench = await BrokerBench.start(options)
     link = bench.link()

@@ -19,15 +19,18 @@ beforeEach(async () => {
   createTopic(link, 'letters')
 })
 
-test.each(versionsOf(listConfigResources))('version %i answers', (version) => {
-  const reply = link.ask(ListConfigResources, version, { resourceTypes: [] })
-  expect(reply.errorCode).toBe(errors.NONE)
-  const types = new Set(reply.configResources.map(({ resourceType }) => resourceType))
-  // Version 0 knows client metrics only, and there are none.
-  expect(types).toEqual(version === 0 ? new Set() : new Set([TOPIC, BROKER, BROKER_LOGGER]))
-})
+test.each(versionsOf(listConfigResources))(
+  'version %i lists the resource types that it supports',
+  (version) => {
+    const reply = link.ask(ListConfigResources, version, { resourceTypes: [] })
+    expect(reply.errorCode).toBe(errors.NONE)
+    const types = new Set(reply.configResources.map(({ resourceType }) => resourceType))
+    // Version 0 lists only client metrics resources, and there are none.
+    expect(types).toEqual(version === 0 ? new Set() : new Set([TOPIC, BROKER, BROKER_LOGGER]))
+  },
+)
 
-test('only the types that were asked for are listed', () => {
+test('lists only the requested resource types', () => {
   const ask = (...resourceTypes: number[]) => link.ask(ListConfigResources, 1, { resourceTypes })
   expect(ask(TOPIC).configResources).toEqual([{ resourceName: 'letters', resourceType: TOPIC }])
   expect(ask(BROKER).configResources).toEqual([{ resourceName: '1', resourceType: BROKER }])

@@ -33,7 +33,7 @@ function ask(
   }
 }
 
-test('no names means all topics, in the order of their names', () => {
+test('an empty topic list returns all topics, sorted by name', () => {
   const { found, nextCursor } = ask([])
   expect(found).toEqual(['a-0', 'a-1', 'a-2', 'b-0', 'b-1', 'b-2', 'c-0', 'c-1', 'c-2'])
   expect(nextCursor).toBeNull()
@@ -53,7 +53,7 @@ test('following the cursor gives every partition once', () => {
   expect(all).toEqual(ask([]).found)
 })
 
-test('unknown and impossible names are told as such', () => {
+test('returns errors for unknown and invalid topic names', () => {
   expect(ask(['a', 'nowhere']).codes).toEqual([errors.NONE, errors.UNKNOWN_TOPIC_OR_PARTITION])
   expect(ask(['a/b']).codes).toEqual([errors.INVALID_TOPIC_EXCEPTION])
 })

@@ -4,7 +4,7 @@ import { ZERO_UUID } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
 
-test('the vote of the only controller stays', async () => {
+test('rejects removing a voter from a static quorum', async () => {
   const link = (await BrokerBench.start()).link()
   const voter = { clusterId: null, voterId: 1, voterDirectoryId: 'hl9TDVcpSVCcOlnyJeZDFA' }
   expect(link.ask(RemoveRaftVoter, 0, voter)).toEqual({

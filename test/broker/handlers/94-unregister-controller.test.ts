@@ -4,7 +4,7 @@ import { UnregisterController } from '../../../protocol/api/94-unregister-contro
 import { errors } from '../../../protocol/errors.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 
-test('a controller that is gone for good is forgotten from level 4.4 on', async () => {
+test('unregisters a dead controller from metadata version 4.4 on', async () => {
   const bench = await ClusterBench.start({ set: ['samsa.release.version=3.9'] })
   const ask = async (api, version, draft) => {
     const sent = bench.link(1).send(api, version, draft)

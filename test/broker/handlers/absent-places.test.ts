@@ -1,5 +1,6 @@
-// Every request that can name a topic or a partition is answered at once when there is no such thing. The
-// requests are made from the schemas, so an API is asked as soon as it is served.
+// Every request that can name a topic or partition must get an immediate response if it does not
+// exist. The requests are generated from the schemas, so a new API is covered as soon as it is
+// served.
 import { beforeAll, describe, expect, test } from 'vitest'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
@@ -40,7 +41,7 @@ let orders: Place
 let common: Fields
 
 beforeAll(async () => {
-  // With two nodes one of them has to pass questions on.
+  // With two nodes, one of them has to forward requests.
   cluster = new Cluster({ nodes: NODES.length, set: shortSettingsOf(1, NODES.length) })
   for (const id of NODES) cluster.boot(id)
   await cluster.pass(3000)
@@ -68,7 +69,7 @@ beforeAll(async () => {
   }
 })
 
-/** The reply, or undefined where none comes before any timer could fire. */
+/** Returns the response, or undefined if none arrives before any timer could fire. */
 async function ask(port: number, api: Api, version: number, draft: Fields) {
   const link = new RawLink(cluster.clock, cluster.wires.shared, { port })
   await cluster.settle()
@@ -78,7 +79,7 @@ async function ask(port: number, api: Api, version: number, draft: Fields) {
   return sent.reply as Fields | undefined
 }
 
-/** Of the node that is the coordinator. */
+/** Returns the response of the node that is the coordinator. */
 async function accepted(api: Api, version: number, draft: Fields) {
   for (const id of NODES) {
     const reply = await ask(clientPort(id), api, version, draft)
@@ -87,7 +88,10 @@ async function accepted(api: Api, version: number, draft: Fields) {
   throw new Error(`no node accepts ${api.name}`)
 }
 
-/** What the API needs to get as far as its topics: each entry is a request of its own. */
+/**
+ * Returns the fields that the API needs before it looks at its topics. Each entry is a separate
+ * request.
+ */
 async function waysOf({ name }: Api, place: Place): Promise<Fields[]> {
   const memberId = `member-${cluster.clock.monotonic()}`
   switch (name) {
@@ -156,27 +160,30 @@ describe.each([
     .map(({ api, min, max }) => ({ api: apiByKey(api.key)!, versions: new Set([min, max]) }))
     .filter(({ api }) => whatItNames(api).topic)
 
-  test.each(asked)('answers $api.name about what is not there', async ({ api, versions }) => {
-    const unanswered: string[] = []
-    for (const place of placesOf(api)) {
-      for (const port of ports()) {
-        for (const version of versions) {
-          for (const way of await waysOf(api, place)) {
-            const draft = requestAbout(api, version, place, { ...common, ...way })
-            if ((await ask(port, api, version, draft)) !== undefined) continue
-            unanswered.push(`v${version} ${place.topic} ${place.partition} at ${port}`)
+  test.each(asked)(
+    'responds to $api.name for an unknown topic or partition',
+    async ({ api, versions }) => {
+      const unanswered: string[] = []
+      for (const place of placesOf(api)) {
+        for (const port of ports()) {
+          for (const version of versions) {
+            for (const way of await waysOf(api, place)) {
+              const draft = requestAbout(api, version, place, { ...common, ...way })
+              if ((await ask(port, api, version, draft)) !== undefined) continue
+              unanswered.push(`v${version} ${place.topic} ${place.partition} at ${port}`)
+            }
           }
         }
       }
-    }
-    expect(unanswered).toEqual([])
-    expect(cluster.lines.splice(0).filter((line) => / error /i.test(line))).toEqual([])
-    expect(cluster.failures).toEqual([])
-  })
+      expect(unanswered).toEqual([])
+      expect(cluster.lines.splice(0).filter((line) => / error /i.test(line))).toEqual([])
+      expect(cluster.failures).toEqual([])
+    },
+  )
 })
 
 test.each([Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch])(
-  '$name about another partition of the metadata is refused',
+  'rejects $name for a nonexistent metadata partition',
   async (api) => {
     const { max } = api.versions
     const draft = requestAbout(api, max, { ...METADATA, partition: 1 }, {})
@@ -186,7 +193,7 @@ test.each([Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch])(
   },
 )
 
-test('another partition of the metadata has no snapshot', async () => {
+test('FetchSnapshot rejects a nonexistent metadata partition', async () => {
   const draft = requestAbout(FetchSnapshot, 1, { ...METADATA, partition: 1 }, {})
   expect(await ask(activeController(), FetchSnapshot, 1, draft)).toMatchObject({
     topics: [{ partitions: [{ index: 1, errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION }] }],
@@ -199,7 +206,7 @@ test.each([
   [EndQuorumEpoch, 0],
   [FetchSnapshot, 0],
   [Fetch, 12],
-])('the oldest version of request %# of the quorum is answered', async (api, version) => {
+])('serves the oldest version of quorum request %#', async (api, version) => {
   const draft = requestAbout(api, version, { ...METADATA, partition: 0 }, { currentLeaderEpoch: 0 })
   expect(await ask(activeController(), api, version, draft)).toMatchObject({
     errorCode: errors.NONE,

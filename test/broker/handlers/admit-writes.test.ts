@@ -1,4 +1,4 @@
-// Writes that wait for their transaction coordinator, which is on another broker.
+// Tests writes that wait for verification by a transaction coordinator on another broker.
 import { describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
@@ -14,9 +14,11 @@ import { Links } from '../../support/txn-client.ts'
 
 const [GROUPS, TRANSACTIONS] = [0, 1]
 
-/** `leader` has topic t and the group g; `coordinator` has the transactional id. */
+/**
+ * `leader` leads topic t and coordinates group g. `coordinator` coordinates the transactional ID.
+ */
 async function setUp() {
-  // Without followers the coordinator goes on while it is cut off.
+  // Without followers, the coordinator keeps working while it is cut off.
   const log = ['num.partitions=3', 'replication.factor=1', 'min.isr=1']
   const bench = await ClusterBench.start({ set: log.map((one) => `transaction.state.log.${one}`) })
   const links = new Links(bench, new Set([1, 2, 3]))
@@ -49,7 +51,9 @@ async function setUp() {
   return { bench, links, leader, coordinator, nextEpoch, asked }
 }
 
-/** Each sends on a connection of its own, and returns how to read the answer. */
+/**
+ * Each function sends a write on its own connection and returns a function that reads the result.
+ */
 const WRITES = {
   Produce(link, { transactionalId, ...producer }) {
     const batch = batchOf(['one'], { ...producer, baseSequence: 0, transactional: true })
@@ -65,7 +69,7 @@ const WRITES = {
 }
 
 describe.each(Object.entries(WRITES))('%s', (_name, write) => {
-  test('of two epochs that wait, the older is refused at once and the newer written', async () => {
+  test('of two waiting producer epochs, rejects the older immediately and writes the newer', async () => {
     const { bench, leader, coordinator, nextEpoch, asked } = await setUp()
     const old = await nextEpoch()
     bench.wires.cut(leader, coordinator)
@@ -84,7 +88,7 @@ describe.each(Object.entries(WRITES))('%s', (_name, write) => {
     expect(bench.failures).toEqual([])
   })
 
-  test('an epoch that the coordinator never gave does not fence the producer', async () => {
+  test('an epoch that the coordinator never issued does not fence the producer', async () => {
     const { bench, leader, nextEpoch } = await setUp()
     const producer = await nextEpoch()
     const invented = write(bench.link(leader), { ...producer, producerEpoch: 7 })
@@ -95,7 +99,7 @@ describe.each(Object.entries(WRITES))('%s', (_name, write) => {
   })
 })
 
-test('a coordinator that is gone is asked once for a write, also when a marker came', async () => {
+test('asks an unreachable coordinator only once per write, even if a marker arrives', async () => {
   const { bench, leader, coordinator, nextEpoch, asked } = await setUp()
   const producer = await nextEpoch()
   bench.wires.cut(leader, coordinator)
@@ -110,7 +114,9 @@ test('a coordinator that is gone is asked once for a write, also when a marker c
   expect(asked).toHaveLength(1)
 })
 
-/** One transactional batch for each partition of t. Returns how to read their errors. */
+/**
+ * Sends one transactional batch per entry to topic t. Returns a function that reads their errors.
+ */
 function produceTo(link, version, transactionalId, batches) {
   const partitionData = batches.map(({ index, ...fields }) => ({
     index,
@@ -121,7 +127,7 @@ function produceTo(link, version, transactionalId, batches) {
   return () => sent.reply?.responses[0].partitionResponses.map((one) => errorName(one.errorCode))
 }
 
-describe('a write of the older transaction protocol, whose epoch stays the same', () => {
+describe('a write with the older transaction protocol, which keeps its epoch', () => {
   async function begin() {
     const cluster = await setUp()
     const { bench, links, leader, coordinator } = cluster
@@ -159,7 +165,7 @@ describe('a write of the older transaction protocol, whose epoch stays the same'
     ])
   })
 
-  // It would open a transaction that nobody ends.
+  // It would open a transaction that is never ended.
   test('is rejected if its transaction ends while another partition is being verified', async () => {
     const { bench, leader, coordinator, write, abortInPartition0 } = await begin()
     write({ index: 0 })

@@ -1,4 +1,4 @@
-// Deadlines that have passed, with the answers of Apache Kafka 4.4.0.
+// Tests requests whose timeout has already expired, with the responses of Apache Kafka 4.4.0.
 import { beforeEach, expect, test } from 'vitest'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
@@ -28,7 +28,7 @@ function codes(found: readonly { readonly errorCode: number }[]): number[] {
   return found.map(({ errorCode }) => errorCode)
 }
 
-test.each([0, -1])('CreateTopics with a timeout of %i makes nothing', (timeoutMs) => {
+test.each([0, -1])('CreateTopics with a timeout of %i creates nothing', (timeoutMs) => {
   const topics = [newTopic('new', 1), newTopic('a/b', 1)]
   for (const version of [2, 7]) {
     for (const validateOnly of [false, true]) {
@@ -39,7 +39,7 @@ test.each([0, -1])('CreateTopics with a timeout of %i makes nothing', (timeoutMs
   expect(partitionsOf('new')).toBe(0)
 })
 
-test('what could not be done anyway is told before the time is looked at', () => {
+test('reports invalid requests before checking the timeout', () => {
   const topics = [newTopic('twice', 1), newTopic('twice', 1), newTopic('__cluster_metadata', 1)]
   const ask = (some: typeof topics) =>
     codes(link.ask(CreateTopics, 7, { topics: some, timeoutMs: 0 }).topics)

@@ -17,7 +17,7 @@ function topic(name: string, id = name): TopicImage {
 
 function imageOf(topics: readonly TopicImage[]): MetadataImage {
   const topicsByName = new Map(topics.map((one) => [one.name, one]))
-  // Nothing else is looked at.
+  // The cache reads no other field.
   return { topicsByName } as unknown as MetadataImage
 }
 
@@ -37,12 +37,12 @@ function bytesOf(items: EncodedItems): Buffer {
   return Buffer.concat(items.parts.parts.filter((part) => part instanceof Uint8Array))
 }
 
-/** Each topic encoded by itself. */
+/** Encodes each topic separately, without the cache. */
 function expected(topics: readonly TopicImage[], describe = draftOf('')): Buffer {
   return Buffer.concat(topics.map((one) => encode(MetadataTopic, VERSION, describe(one))))
 }
 
-test('an image that was asked for before gives the same items', () => {
+test('returns the cached items for the same image', () => {
   const kept = new EncodedTopicCache()
   const image = imageOf([topic('a'), topic('b')])
   const first = kept.of(asked(image))
@@ -51,7 +51,7 @@ test('an image that was asked for before gives the same items', () => {
   expect(kept.of(asked(image))).toBe(first)
 })
 
-test('a new image costs the description of what changed', () => {
+test('re-encodes only the changed topics for a new image', () => {
   const kept = new EncodedTopicCache()
   const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((name) => topic(name))
   kept.of(asked(imageOf([a!, b!, c!])))
@@ -62,7 +62,7 @@ test('a new image costs the description of what changed', () => {
   expect(bytesOf(items)).toEqual(expected([a!, changed, d!]))
 })
 
-test('cacheKey that changed make everything anew', () => {
+test('re-encodes all topics for a different cache key', () => {
   const kept = new EncodedTopicCache()
   const image = imageOf([topic('a')])
   kept.of(asked(image))
@@ -71,7 +71,7 @@ test('cacheKey that changed make everything anew', () => {
   expect(bytesOf(kept.of(asked(image)))).toEqual(expected([topic('a')]))
 })
 
-test('of many ways to ask only the last four are kept', () => {
+test('keeps only the four most recent cache keys', () => {
   const kept = new EncodedTopicCache()
   const image = imageOf([topic('a')])
   const first = kept.of(asked(image))
@@ -81,7 +81,7 @@ test('of many ways to ask only the last four are kept', () => {
   expect(kept.of(asked(image))).not.toBe(first)
 })
 
-test('whatever comes, goes, changes or moves, the bytes are those of each topic by itself', () => {
+test('matches uncached encoding after random topic changes', () => {
   const random = seededRandom(20_261_121)
   const kept = new EncodedTopicCache()
   let topics: TopicImage[] = []
@@ -98,7 +98,7 @@ test('whatever comes, goes, changes or moves, the bytes are those of each topic 
   }
 })
 
-test('hidden topics are left out, and all others are the same bytes', () => {
+test('omits hidden topics and leaves the bytes of the others unchanged', () => {
   const kept = new EncodedTopicCache()
   const all = ['a', 'b', 'c', 'd', 'e'].map((name) => topic(name))
   const image = imageOf(all)

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { nodeEndpoint } from '../../../src/broker/handlers/endpoints.ts'
 import type { RequestContext } from '../../../src/broker/handlers/handler.ts'
 
-/** The address that a client at `remote` is told by a container at 172.17.0.2. */
+/** Returns the address that a container at 172.17.0.2 advertises to a client at `remote`. */
 function told(remote: string, containerHost: string | null): unknown {
   const registered = { name: 'PLAINTEXT', host: '127.0.0.1', port: 9092, securityProtocol: 0 }
   const broker = {
@@ -33,12 +33,12 @@ function told(remote: string, containerHost: string | null): unknown {
   return [`${host}:${port}`, ...notices]
 }
 
-test('a container tells its host localhost, and other containers its own address', () => {
+test('a container advertises localhost to its host and its own address to other containers', () => {
   expect(told('::ffff:172.17.0.1', '172.17.0.1')).toEqual(['localhost:9092'])
   expect(told('172.17.0.2', '172.17.0.1')).toEqual(['localhost:9092'])
   expect(told('172.17.0.3', '172.17.0.1')).toEqual(['172.17.0.2:9092'])
 })
 
-test('elsewhere a client of another machine is told the address it reached, with a warning', () => {
+test('outside a container, a remote client gets the address it connected to, with a warning', () => {
   expect(told('172.17.0.1', null)).toEqual(['172.17.0.2:9092', 'warned'])
 })

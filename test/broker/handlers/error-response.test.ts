@@ -7,7 +7,7 @@ import { goldenCases } from '../../protocol/golden.ts'
 const WHY = { errorCode: 34, errorMessage: 'no' }
 
 test.each(handlersWithMetrics.map((handler) => [handler.api.name, handler] as const))(
-  '%s can be refused in each version, and its reply holds the error',
+  '%s has an error response in every version',
   (name, { api, min, max }) => {
     const cases = goldenCases(`${name}Request`).filter(({ version }) => {
       return version >= min && version <= max
@@ -21,7 +21,7 @@ test.each(handlersWithMetrics.map((handler) => [handler.api.name, handler] as co
   },
 )
 
-test('lists of names and numbers are answered one by one', () => {
+test('returns an error entry for each name or number in a request list', () => {
   const refused = (name, version, request) => {
     const { api } = handlersWithMetrics.find((handler) => handler.api.name === name)!
     return errorResponseFor(api, version, request, WHY)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { javaHost } from '../../../src/broker/handlers/group-caller.ts'
 
-// Right: what java.net.InetAddress.toString prints for the address.
+// The second column is what java.net.InetAddress.toString prints for the address.
 test.each([
   ['127.0.0.1', '/127.0.0.1'],
   ['::ffff:10.0.0.7', '/10.0.0.7'],

@@ -5,7 +5,7 @@ import { describeConfigsOf, TOPIC_CONFIG } from '../../support/configs.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic } from '../../support/requests.ts'
 
-/** What Apache Kafka 4.4.0 gives each of them, whoever asks first. */
+/** The settings that Apache Kafka 4.4.0 gives each internal topic, whichever request creates it. */
 const OWN_SETTINGS = {
   __consumer_offsets: {
     'cleanup.policy': 'compact',
@@ -40,7 +40,7 @@ function partitionsOf(link: RawLink, topic: string): number {
 }
 
 test.each(Object.entries(OWN_SETTINGS))(
-  'a client that only looks at %s makes it with the settings of a coordinator',
+  "a Metadata request creates %s with the coordinator's settings",
   async (topic, settings) => {
     const bench = await BrokerBench.start({ set: ['offsets.topic.num.partitions=50'] })
     const link = bench.link()
@@ -50,7 +50,7 @@ test.each(Object.entries(OWN_SETTINGS))(
 )
 
 test.each(Object.entries(OWN_SETTINGS))(
-  'a start gives %s the settings that it was made without, once',
+  'startup adds the missing settings to %s once',
   async (topic, settings) => {
     const bench = await BrokerBench.start()
     createTopic(bench.link(), topic, { configs: { 'flush.messages': '5' } })
@@ -65,7 +65,7 @@ test.each(Object.entries(OWN_SETTINGS))(
   },
 )
 
-test('a start leaves an internal topic alone whose cleanup.policy somebody chose', async () => {
+test('startup leaves an internal topic with an explicit cleanup.policy unchanged', async () => {
   const bench = await BrokerBench.start()
   const configs = { 'cleanup.policy': 'compact,delete' }
   createTopic(bench.link(), '__consumer_offsets', { configs })

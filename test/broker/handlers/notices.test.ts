@@ -8,7 +8,7 @@ function bench() {
   return { clock, lines, notices: new Notices(clock, (line) => lines.push(line)) }
 }
 
-test('a line is said once, and at most a thousand different ones', () => {
+test('logs each notice once, and at most 1000 distinct notices', () => {
   const { lines, notices } = bench()
   for (let i = 0; i < 3; i++) notices.once('again')
   for (let i = 0; i < 2000; i++) notices.once(`line ${i}`)
@@ -16,7 +16,7 @@ test('a line is said once, and at most a thousand different ones', () => {
   expect(lines).toHaveLength(1000)
 })
 
-test('a topic that a client brings back within five seconds is named with that client', () => {
+test('warns and names the client if a deleted topic is recreated within five seconds', () => {
   const { clock, lines, notices } = bench()
   notices.topicDeleted('orders')
   clock.advance(4000)
@@ -26,7 +26,7 @@ test('a topic that a client brings back within five seconds is named with that c
   expect(lines[0]).toMatch(/^recreating topic orders, .* 4000 ms ago.* client stale-consumer req/)
 })
 
-test('a topic that comes back later, or was never deleted, is nothing to talk about', () => {
+test('does not warn about a topic that is recreated later or was never deleted', () => {
   const { clock, lines, notices } = bench()
   notices.topicDeleted('orders')
   clock.advance(6000)

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { controllerRequests, PAGE, servedRequests } from '../../interop/matrix/page.ts'
 
-test('the page on compatibility lists the requests that are served, with their versions', () => {
+test('the compatibility page lists the served requests and their versions', () => {
   const head = '| API key | Request | Versions |\n| ---: | --- | --- |\n'
   const [, ...tables] = readFileSync(PAGE, 'utf8').split(head)
   const rows = tables.map((text) => text.split('\n\n')[0].split('\n'))

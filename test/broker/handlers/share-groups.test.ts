@@ -1,4 +1,4 @@
-// Share groups on a whole broker: both coordinators, and what administrators ask.
+// Tests share groups on a complete broker: the group and share coordinators, and the admin APIs.
 import { beforeEach, expect, test } from 'vitest'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
@@ -32,7 +32,7 @@ function beat(memberEpoch: number) {
   return link.ask(ShareGroupHeartbeat, 1, draft)
 }
 
-/** Until the member has its partitions. */
+/** Sends heartbeats until the member has its partitions. */
 function join(): void {
   let { memberEpoch } = beat(0)
   for (let i = 0; i < 5; i++) {
@@ -49,7 +49,7 @@ function offsets(topics: { topicName: string; partitions: number[] }[] | null = 
   return reply.groups[0]!
 }
 
-/** The first one waits until there is a share coordinator. */
+/** Alters the start offsets. The first call waits until the share coordinator exists. */
 function alter(startOffset: number) {
   const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, startOffset }))
   const topics = [{ topicName: 't', partitions }]
@@ -58,7 +58,7 @@ function alter(startOffset: number) {
   return asked.reply!
 }
 
-test('a member gets its partitions, and a state for each of them', () => {
+test('a member gets its partitions, each with initialized share state', () => {
   join()
   const { groups } = link.ask(ShareGroupDescribe, 1, {
     groupIds: ['g', 'x'],
@@ -77,7 +77,7 @@ test('a member gets its partitions, and a state for each of them', () => {
   ])
 })
 
-test('a group without members starts where it is told to, and has the rest to read', () => {
+test("an empty group's start offsets can be altered, and its lag follows", () => {
   append(link, 't', ['a', 'b', 'c'])
   join()
   expect(alter(1).errorCode).toBe(errors.NON_EMPTY_GROUP)
@@ -93,7 +93,7 @@ test('a group without members starts where it is told to, and has the rest to re
   })
 })
 
-test('offsets and groups are deleted with the states of their partitions', () => {
+test('deleting offsets or a group also deletes the share state', () => {
   alter(1)
   const remove = (topicName: string) => {
     const reply = link.ask(DeleteShareGroupOffsets, 0, { groupId: 'g', topics: [{ topicName }] })
@@ -112,7 +112,7 @@ test('offsets and groups are deleted with the states of their partitions', () =>
   expect(groups).toEqual([])
 })
 
-test('a deleted topic takes its states along', () => {
+test('deleting a topic deletes its share state', () => {
   alter(1)
   deleteTopic(link, 't')
   bench.advance(1_000)
@@ -120,7 +120,7 @@ test('a deleted topic takes its states along', () => {
   expect(offsets().topics).toEqual([])
 })
 
-test('without share.version there are no share groups', async () => {
+test('share groups are unsupported without share.version', async () => {
   const plain = await BrokerBench.start({ set: ['samsa.release.version=4.1'] })
   const draft = { groupId: 'g', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['t'] }
   const reply = plain.link().ask(ShareGroupHeartbeat, 1, draft)
@@ -128,7 +128,7 @@ test('without share.version there are no share groups', async () => {
   await plain.stop()
 })
 
-test('a share group has no committed offsets, which is no error', () => {
+test('OffsetFetch returns no offsets and no error for a share group', () => {
   join()
   const named = [{ name: 't', partitionIndexes: [0] }]
   const groups = [null, named].map((topics) => ({ groupId: 'g', topics }))
@@ -158,7 +158,7 @@ test('a negative partition fails the whole group, and changes nothing', () => {
   expect(offsets().topics).toEqual([])
 })
 
-test('offsets for a partition beyond the end of a topic make an empty group', () => {
+test('altering the offset of a nonexistent partition creates an empty group', () => {
   const topics = [{ topicName: 't', partitions: [{ partitionIndex: 2, startOffset: 0 }] }]
   link.ask(AlterShareGroupOffsets, 0, { groupId: 'g', topics })
   expect(

@@ -5,7 +5,7 @@ import type { Partition } from '../../../src/broker/partition/partition.ts'
 const partition = { name: 't-0' } as Partition
 const write = (producerId, epoch = 0) => ({ producerId, epoch, supportsEpochBump: true })
 
-test('checks that wait are all kept, and of the failed ones the newest 10,000', () => {
+test('keeps all pending verifications and the newest 10,000 failed ones', () => {
   const verifications = new Verifications()
   const writes = Array.from({ length: 10_001 }, (_, id) => ({ ...write(id), fenced() {} }))
   const checks = writes.map((one) => verifications.begin(partition, one, 0))
@@ -14,7 +14,7 @@ test('checks that wait are all kept, and of the failed ones the newest 10,000', 
   expect(checks.filter((check) => !verifications.holds(check))).toEqual([checks[0]])
 })
 
-test('a later batch does not overtake one whose check failed, whatever an older epoch sends', () => {
+test('a batch cannot overtake one that failed verification, whatever an older epoch sends', () => {
   const verifications = new Verifications()
   const ask = (epoch, baseSequence) => {
     const one = { ...write(1, epoch), fenced() {} }

@@ -6,7 +6,7 @@ import { StateMachineHost, type RejectionReason } from '../../../src/broker/mach
 import type { StateMachine } from '../../../src/broker/machine/machine.ts'
 import { conformanceSuite } from './conformance.ts'
 
-// A bank of counters: enough of a machine to show what the host promises.
+// Tests the host's guarantees with a minimal state machine: a set of counters.
 interface Counters {
   readonly sums: Map<string, number>
   readonly parked: string[]
@@ -121,7 +121,7 @@ function start(maxOpenRequests = 10) {
 }
 
 describe('the machine host', () => {
-  test('holds a write until it is committed, and a read that saw it too', () => {
+  test("delays a write's response, and any read that saw the write, until it is committed", () => {
     const { log, said, host } = start()
     host.lead()
     host.submit({ kind: 'add', name: 'a', by: 2, token: 'w' }, 'w')
@@ -134,7 +134,7 @@ describe('the machine host', () => {
     expect(said.at(-1)).toBe('r2=2')
   })
 
-  test('refuses an answer whose record is not committed in time, and goes on', () => {
+  test('times out a response whose record is not committed in time, and continues', () => {
     const { log, clock, said, host } = start()
     host.lead()
     host.submit({ kind: 'add', name: 'a', by: 2, token: 'w' }, 'w')
@@ -150,7 +150,7 @@ describe('the machine host', () => {
     expect(said.at(-1)).toBe('r2=2')
   })
 
-  test('refuses what it held and rebuilds when an append fails', () => {
+  test('fails pending responses and rebuilds its state when an append fails', () => {
     const { log, said, host } = start()
     host.lead()
     host.submit({ kind: 'add', name: 'a', by: 2, token: 'w' }, 'w')
@@ -160,7 +160,7 @@ describe('the machine host', () => {
     expect(host.state().sums.get('a')).toBe(2)
   })
 
-  test('refuses requests before it leads, when it is full, and after it resigned', () => {
+  test('rejects requests before it leads, when it is full and after it resigns', () => {
     const { said, host } = start(1)
     host.submit({ kind: 'read', name: 'a', token: 'early' }, 'early')
     host.lead()
@@ -170,7 +170,7 @@ describe('the machine host', () => {
     expect(said).toEqual(['early: not-leader', 'q: full', 'p: not-leader'])
   })
 
-  test('an answer that nobody can take is told, and the machine goes on', () => {
+  test('reports a response that cannot be delivered, and continues', () => {
     const { log, said, host } = start()
     host.lead()
     for (const token of ['x', 'deaf', 'y']) {
@@ -185,7 +185,7 @@ describe('the machine host', () => {
     expect(host.phase()).toBe('leading')
   })
 
-  test('a moved leader epoch refuses what is held', () => {
+  test('fails pending responses when the leader epoch changes', () => {
     const { log, said, host } = start()
     host.lead()
     host.submit({ kind: 'add', name: 'a', by: 1, token: 'w' }, 'w')
@@ -194,7 +194,7 @@ describe('the machine host', () => {
     expect(said).toEqual(['w: not-leader', 'x: not-leader'])
   })
 
-  test('a fired timer is an input; timers of an earlier build do nothing', () => {
+  test('delivers fired timers as inputs and ignores timers from before a rebuild', () => {
     const { clock, said, host } = start()
     host.lead()
     host.submit({ kind: 'park', token: 'p' }, 'p')
@@ -206,7 +206,7 @@ describe('the machine host', () => {
     expect(said).toEqual(['p=-1', 'q: not-leader'])
   })
 
-  test('a broken invariant stops it and refuses everything', () => {
+  test('stops and rejects all requests after an invariant violation', () => {
     const { said, host } = start()
     host.lead()
     host.submit({ kind: 'park', token: 'p' }, 'p')
@@ -230,7 +230,7 @@ conformanceSuite<CounterTypes>('counters', {
   hard: (state) => new Map(state.sums),
 })
 
-test('a message leaves when its records are committed, and never after the host started over', () => {
+test('sends a message once its records are committed, but never after a rebuild', () => {
   const log = new ListLog()
   const clock = new VirtualClock()
   const sent: string[] = []

@@ -1,4 +1,4 @@
-// What two users may ask of the controller, with the codes of Apache Kafka 4.4.
+// Tests authorization of admin requests for two users, with the error codes of Apache Kafka 4.4.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
@@ -47,7 +47,7 @@ test('CreateTopics needs CREATE on the cluster or on the topic', () => {
   expect(codesOf(create('a'))).toEqual([TOPIC_AUTHORIZATION_FAILED])
   bench.allow('alice', ['CREATE', 'TOPIC', 'a'])
   const [made, refused] = create('a', 'b')
-  // Nothing is said of the configuration to those who may not see it.
+  // The response omits the configuration if the client may not describe it.
   expect(made).toMatchObject({ errorCode: NONE, numPartitions: -1, replicationFactor: -1 })
   expect(made.topicConfigErrorCode).toBe(TOPIC_AUTHORIZATION_FAILED)
   expect(refused).toMatchObject({ name: 'b', errorCode: TOPIC_AUTHORIZATION_FAILED })
@@ -57,7 +57,7 @@ test('CreateTopics needs CREATE on the cluster or on the topic', () => {
   ])
 })
 
-test('DeleteTopics says nothing of topics that one may not see', () => {
+test('DeleteTopics reveals nothing about topics that the client may not describe', () => {
   const topicId = createTopic(bench.broker.link(), 'secret')
   const erase = (...topics) =>
     alice.ask(DeleteTopics, 6, { topics, timeoutMs: 1000 }).responses.map((each) => ({ ...each }))
@@ -85,7 +85,7 @@ test('CreatePartitions needs ALTER on the topic', () => {
   expect(grow()).toEqual([NONE])
 })
 
-test('configurations need ALTER_CONFIGS on what they belong to', () => {
+test('altering a configuration needs ALTER_CONFIGS on the resource', () => {
   createTopic(bench.broker.link(), 'a')
   const config = (name, value) => [{ name, configOperation: 0, value }]
   const resources = [
@@ -113,7 +113,7 @@ const CLUSTER = ['CLUSTER', 'kafka-cluster']
 const QUORUM = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
 const partitions = [{ topic: 'a', partitions: [0] }]
 
-/** Each request, and the right on the cluster that it needs. */
+/** Each request, and the cluster permission that it needs. */
 test.each([
   [DescribeLogDirs, { topics: null }, 'DESCRIBE'],
   [ElectLeaders, { electionType: 0, topicPartitions: partitions, timeoutMs: 1000 }, 'ALTER'],
@@ -126,7 +126,7 @@ test.each([
   [UpdateFeatures, { featureUpdates: [], timeoutMs: 1000, validateOnly: true }, 'ALTER'],
   [UnregisterBroker, { brokerId: 99 }, 'ALTER'],
   [ListConfigResources, { resourceTypes: [] }, 'DESCRIBE_CONFIGS'],
-])('$name needs a right on the cluster', (api, request, operation) => {
+])('$name needs a permission on the cluster', (api, request, operation) => {
   const codeOf = () => alice.ask(api, api.versions.max, request).errorCode
   bench.allow('alice', ['CLUSTER_ACTION', ...CLUSTER])
   expect(codeOf()).toBe(CLUSTER_AUTHORIZATION_FAILED)
@@ -134,7 +134,7 @@ test.each([
   expect(codeOf()).not.toBe(CLUSTER_AUTHORIZATION_FAILED)
 })
 
-test('quotas and credentials are refused one by one', () => {
+test('unauthorized quota and credential changes get an error per entry', () => {
   const entity = [{ entityType: 'user', entityName: 'bob' }]
   const entries = [{ entity, ops: [{ key: 'producer_byte_rate', value: 1, remove: false }] }]
   const quotas = () =>
@@ -150,7 +150,7 @@ test('quotas and credentials are refused one by one', () => {
   expect([quotas(), credentials()]).toEqual([[NONE], [errors.RESOURCE_NOT_FOUND]])
 })
 
-test('DescribeConfigs tells first what one may see', () => {
+test('DescribeConfigs lists the authorized resources first', () => {
   createTopic(bench.broker.link(), 'a')
   const resources = [
     { resourceType: 4, resourceName: '1', configurationKeys: null },
@@ -162,7 +162,7 @@ test('DescribeConfigs tells first what one may see', () => {
   expect(describe()).toEqual([NONE, CLUSTER_AUTHORIZATION_FAILED])
 })
 
-test('DescribeCluster tells everybody where brokers are, and some what they may do', () => {
+test('DescribeCluster returns brokers to everyone and authorized operations per ACL', () => {
   const describe = () =>
     alice.ask(DescribeCluster, 2, { includeClusterAuthorizedOperations: true, endpointType: 1 })
   expect(describe()).toMatchObject({ errorCode: NONE, clusterAuthorizedOperations: 0 })
@@ -182,7 +182,7 @@ const ANY = {
   permissionType: 1,
 }
 
-test('ACLs are seen with DESCRIBE and changed with ALTER on the cluster', () => {
+test('listing ACLs needs DESCRIBE and changing them needs ALTER on the cluster', () => {
   bench.allow('bob', ['READ', 'TOPIC', 'a'])
   const creations = [
     {
@@ -209,7 +209,7 @@ test('ACLs are seen with DESCRIBE and changed with ALTER on the cluster', () => 
   expect(alice.ask(DescribeAcls, 3, ANY).errorCode).toBe(errorCode)
 })
 
-test('a request with an unknown kind of ACL closes the connection', () => {
+test('a request with an unknown ACL operation closes the connection', () => {
   alice.send(DescribeAcls, 3, { ...ANY, operation: 0 })
   bench.broker.settle()
   expect(alice.state()).toBe('closed')

@@ -1,5 +1,5 @@
-// Limits of addresses on a whole broker: they hold however the address is spelled, and for names.
-// Every client here comes from 127.0.0.1.
+// Tests that per-address limits apply to any spelling of an address and to host names. Every client
+// connects from 127.0.0.1.
 import { describe, expect, test } from 'vitest'
 import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -21,7 +21,7 @@ async function start(set: string[] = []) {
       reply.entries.map((one) => [one.entity[0]!.entityName, one.errorCode]),
     )
   }
-  /** How many of so many new connections stay. */
+  /** Opens `count` connections and returns how many stay open. */
   const staying = (count) => {
     const links = Array.from({ length: count }, () => bench.link())
     bench.advance(1010)
@@ -31,31 +31,31 @@ async function start(set: string[] = []) {
 }
 
 describe('max.connections.per.ip.overrides', () => {
-  test.each(SPELLINGS)('holds for %s', async (host) => {
+  test.each(SPELLINGS)('applies to %s', async (host) => {
     const { staying } = await start([`max.connections.per.ip.overrides=${host}:4`])
     expect(staying(6)).toBe(3)
   })
 
-  test('an address counts before a name, and those of others do not count', async () => {
+  test('prefers an address to a host name, and ignores other addresses', async () => {
     const { staying } = await start(['max.connections.per.ip.overrides=127.1:3,localhost:5,::1:1'])
     expect(staying(6)).toBe(2)
   })
 
-  test('a name without an address is said once, and holds when it has got one', async () => {
+  test('logs an unresolvable name once, and applies it once it resolves', async () => {
     const { bench, names, staying } = await start([
       'max.connections.per.ip.overrides=new.example:4',
     ])
     bench.advance(60_000)
     expect(staying(4)).toBe(4)
-    expect(bench.lines.filter((line) => line.includes('cannot resolve host name new.example'))).toHaveLength(
-      1,
-    )
+    expect(
+      bench.lines.filter((line) => line.includes('cannot resolve host name new.example')),
+    ).toHaveLength(1)
     names.set('new.example', ['127.0.0.1'])
     bench.advance(60_000)
-    // The first one makes the broker ask again.
+    // The first connection makes the broker resolve the name again.
     staying(1)
     expect(staying(2)).toBe(0)
-    // It keeps its addresses while no name server answers.
+    // The broker keeps the resolved addresses while DNS lookups fail.
     names.clear()
     bench.advance(60_000)
     expect([staying(1), staying(1)]).toEqual([0, 0])
@@ -63,7 +63,7 @@ describe('max.connections.per.ip.overrides', () => {
 })
 
 describe('connection_creation_rate', () => {
-  test.each(SPELLINGS)('holds for %s, before the default', async (host) => {
+  test.each(SPELLINGS)('applies to %s and overrides the default', async (host) => {
     const { limit, staying } = await start()
     limit([host, 1], [null, 1000])
     expect(staying(12)).toBe(10)
@@ -71,7 +71,7 @@ describe('connection_creation_rate', () => {
     expect(staying(12)).toBe(12)
   })
 
-  test('holds for a name from the first connection after a restart', async () => {
+  test('applies to a host name from the first connection after a restart', async () => {
     const { bench, limit, staying } = await start()
     limit(['office.example', 1])
     await bench.stop()
@@ -79,7 +79,7 @@ describe('connection_creation_rate', () => {
     expect(staying(12)).toBe(10)
   })
 
-  test('is refused for what has no address, and can be removed from it', async () => {
+  test('cannot be set for an unresolvable host, but can be removed from one', async () => {
     const { limit, names } = await start()
     expect(limit(['nowhere.example', 1], ['office.example', 1], ['1:::2', 1])).toEqual({
       'nowhere.example': errors.INVALID_REQUEST,
@@ -91,7 +91,7 @@ describe('connection_creation_rate', () => {
   })
 })
 
-test('connections that a creation rate would hold up for minutes are refused', async () => {
+test('rejects connections that the creation rate limit would delay for minutes', async () => {
   const { bench, staying } = await start(['max.connection.creation.rate=1'])
   expect(staying(100)).toBeLessThan(50)
   expect(bench.lines.join()).toContain('waiting because max.connection.creation.rate is 1')

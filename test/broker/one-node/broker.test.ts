@@ -1,4 +1,4 @@
-// One whole broker on memory seams: a virtual clock, files and connections in memory.
+// Tests a complete broker with a virtual clock, an in-memory file system and in-memory connections.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
@@ -28,7 +28,7 @@ function seamsOn(clock: VirtualClock, fs: MemoryFileSystem): HostInterfaces {
   return { clock, random: seededRandom(7), fs, network: memoryNetwork(clock) }
 }
 
-/** Lets turns and promises run until `promise` settles; time does not move. */
+/** Runs ticks and promises until `promise` settles, without advancing time. */
 async function settled<Value>(clock: VirtualClock, promise: Promise<Value>): Promise<Value> {
   const state = { done: false }
   const finish = (): void => {
@@ -53,7 +53,7 @@ function client(clock: VirtualClock, { network }: HostInterfaces): Promise<Clien
   return settled(clock, connectClient({ network, clock, bootstrap, clientId: 'test' }))
 }
 
-test('what is produced is consumed, and is there after a restart and after kill -9', async () => {
+test('produced records can be consumed, also after a restart and after kill -9', async () => {
   const clock = new VirtualClock()
   const fs = memoryFiles(clock)
   const seams = seamsOn(clock, fs)
@@ -67,7 +67,7 @@ test('what is produced is consumed, and is there after a restart and after kill 
   expect(await letters(clock, seams)).toEqual(['a', 'b', 'c'])
   await send(clock, seams, ['d'])
 
-  // The process is gone, and the machine lives: what was written is in its page cache.
+  // The process dies but the machine stays up, so written data survives in the page cache.
   fs.crash(() => 'written')
   const reborn = seamsOn(clock, fs)
   await start(clock, reborn)

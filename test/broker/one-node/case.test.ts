@@ -1,4 +1,4 @@
-// A data directory whose file system takes 'Orders' and 'orders' for one name, as on macOS.
+// Tests a data directory on a case-insensitive file system, as on macOS.
 import { expect, test } from 'vitest'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
@@ -8,7 +8,7 @@ import { append, createTopic, deleteTopic, newTopic, read } from '../../support/
 
 const WHY = '(the file system of the data directory ignores case)'
 
-test('a topic whose name differs from another by case alone is refused, and harms it not', async () => {
+test('rejects a topic name that differs only in case, and leaves the existing topic intact', async () => {
   const bench = await BrokerBench.start({ ignoresCase: true })
   let link = bench.link()
   createTopic(link, 'orders')
@@ -27,7 +27,7 @@ test('a topic whose name differs from another by case alone is refused, and harm
   expect(read(link, 'orders')).toEqual(['first', 'second'])
 })
 
-test('a producer is told at once that its topic cannot be made, and the log says why', async () => {
+test('auto-creation of a colliding name fails immediately and logs the reason', async () => {
   const bench = await BrokerBench.start({ ignoresCase: true })
   const link = bench.link()
   createTopic(link, 'orders')
@@ -42,7 +42,7 @@ test('a producer is told at once that its topic cannot be made, and the log says
   )
 })
 
-test('the other spelling is free when the topic is deleted, also through a restart', async () => {
+test('a name in different case can be used after deletion, and survives a restart', async () => {
   const bench = await BrokerBench.start({ ignoresCase: true })
   let link = bench.link()
   createTopic(link, 'orders')
@@ -57,7 +57,7 @@ test('the other spelling is free when the topic is deleted, also through a resta
   expect(read(link, 'Orders')).toEqual(['new'])
 })
 
-test('where case counts, both topics are made', async () => {
+test('creates both topics on a case-sensitive file system', async () => {
   const bench = await BrokerBench.start()
   const link = bench.link()
   for (const name of ['orders', 'Orders']) {

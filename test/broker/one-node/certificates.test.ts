@@ -1,4 +1,5 @@
-// Which stores a running broker takes from AlterConfigs and from its files, and with which it starts.
+// Tests which key stores and trust stores a broker accepts at startup, from AlterConfigs and from
+// changed files.
 import { describe, expect, test } from 'vitest'
 import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import { AlterConfigs } from '../../../protocol/api/33-alter-configs.ts'
@@ -26,7 +27,7 @@ async function start({ own = OWN.store, stores = undefined } = {}, set = []) {
 
 const keyOf = ({ store, chain }) => store.replace(chain, '')
 
-test('a key store that serves as a trust store trusts the authorities in its chain', async () => {
+test('a key store used as a trust store trusts the CAs in its chain', async () => {
   const stores = ['ssl.keystore.location=/own.pem', 'ssl.truststore.location=/own.pem']
   const bench = await start({ own: OWN.store + AUTHORITY.certificate, stores })
   const trusted = bench.served.get(PORT).trusted.map((pem) => pem.trim())
@@ -58,7 +59,7 @@ describe('a broker without an authorizer, whose controller has one,', () => {
   }
   const [CLUSTER_ACTION, ALTER_CONFIGS] = [9, 11]
 
-  test('tells nothing of its files to a client without the right', async () => {
+  test('reveals nothing about its files to an unauthorized client', async () => {
     const bench = await startBoth(CLUSTER_ACTION)
     for (const path of ['/own.pem', '/new.pem', '/none.pem']) {
       const { errorCode, errorMessage } = await bench.alter(2, { [KEY_STORE]: path })
@@ -75,7 +76,7 @@ describe('a broker without an authorizer, whose controller has one,', () => {
     expect(sent.reply.responses[0].errorMessage).not.toMatch(/secret|pem/)
   })
 
-  test('tells a client with the right what is wrong, and changes nothing', async () => {
+  test('reports the problem to an authorized client and changes nothing', async () => {
     const bench = await startBoth(CLUSTER_ACTION, ALTER_CONFIGS)
     await bench.alter(2, { 'log.cleaner.threads': '2' })
     const configs = [{ name: KEY_STORE, value: '/new.pem' }]
@@ -163,7 +164,7 @@ describe('AlterConfigs', () => {
       { 'listener.name.plaintext.ssl.cipher.suites': 'NONE' },
       'no supported cipher suite',
     ],
-  ])('refuses a store that %s', async (_, text, values, sentence) => {
+  ])('rejects a store that %s', async (_, text, values, sentence) => {
     const bench = await start()
     bench.put(1, { '/new.pem': text, '/other.pem': OTHER.certificate })
     const { errorCode, errorMessage } = await bench.alter(1, values)
@@ -179,14 +180,14 @@ describe('AlterConfigs', () => {
     ['an authority between', ours({ by: ours({ isAuthority: true }, 'between') }), []],
     ['another name, if allowed', ours({}, 'other'), ['ssl.allow.dn.changes=true']],
     ['fewer hosts, if allowed', ours({ hosts }), ['ssl.allow.san.changes=true']],
-  ])('takes a certificate with %s', async (_, issued, set) => {
+  ])('accepts a certificate with %s', async (_, issued, set) => {
     const bench = await start({}, set)
     bench.put(1, { '/new.pem': issued.store })
     expect((await bench.alter(1, NEW_KEY)).errorMessage).toBeNull()
     expect(bench.shown(PORT)).toBe(issued.certificate)
   })
 
-  test('takes any authority for a listener that only clients use', async () => {
+  test('accepts any CA for a client-only listener', async () => {
     const bench = await start({}, [
       'listeners=PLAINTEXT://127.0.0.1:9001,CONTROLLER://127.0.0.1:9501,OUT://127.0.0.1:9700',
       'listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:SSL,OUT:SSL',
@@ -204,13 +205,13 @@ describe('AlterConfigs', () => {
     expect(bench.shown(PORT)).toBe(RENEWED.certificate)
   })
 
-  test('adds no trust store to a listener without one', async () => {
+  test('cannot add a trust store to a listener that started without one', async () => {
     const bench = await start({ stores: ['ssl.keystore.location=/own.pem'] })
     const { errorMessage } = await bench.alter(1, { [TRUST_STORE]: '/trust.pem' })
     expect(errorMessage).toMatch('started without a trust store')
   })
 
-  test('that only validates checks the store and leaves the certificate', async () => {
+  test('with validateOnly checks the store and keeps the current certificate', async () => {
     const bench = await start()
     const validate = () => bench.alter(1, NEW_KEY, { validateOnly: true })
     expect((await validate()).errorCode).toBe(errors.INVALID_REQUEST)
@@ -219,7 +220,7 @@ describe('AlterConfigs', () => {
     expect(bench.shown(PORT)).toBe(OWN.certificate)
   })
 
-  test('checks the store to which a deleted value falls back, in both forms', async () => {
+  test('validates the fallback store when a value is deleted, through both APIs', async () => {
     const bench = await start()
     bench.put(1, { '/new.pem': RENEWED.store })
     await bench.alter(1, NEW_KEY)
@@ -235,7 +236,7 @@ describe('AlterConfigs', () => {
     expect(bench.shown(PORT)).toBe(OWN.certificate)
   })
 
-  test('tells nothing of files to a client without the right', async () => {
+  test('reveals nothing about files to an unauthorized client', async () => {
     const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
     const bench = await start({}, [`authorizer.class.name=${authorizer}`])
     const { errorCode } = await bench.alter(1, NEW_KEY)
@@ -243,7 +244,7 @@ describe('AlterConfigs', () => {
   })
 })
 
-test('a broker whose altered store is gone starts with the configured one, and says so', async () => {
+test('falls back to the static store at startup if the altered one is missing, and logs it', async () => {
   const bench = await start()
   bench.put(1, { '/new.pem': RENEWED.store })
   await bench.alter(1, NEW_KEY)
@@ -261,7 +262,7 @@ test('a broker whose altered store is gone starts with the configured one, and s
   expect(bench.shown(PORT)).toBe(RENEWED.certificate)
 })
 
-test('a key store that is gone brings back no authority that was taken out', async () => {
+test('a missing key store does not restore a CA that was removed from the trust store', async () => {
   const bench = await start()
   const both = AUTHORITY.certificate + OTHER.certificate
   bench.put(1, { '/trust.pem': both, '/new.pem': RENEWED.store, '/one.pem': AUTHORITY.certificate })
@@ -274,7 +275,7 @@ test('a key store that is gone brings back no authority that was taken out', asy
   expect(bench.served.get(PORT).trusted).toEqual([AUTHORITY.certificate.trim()])
 })
 
-test('a file that is half written changes nothing, and holds up no other change', async () => {
+test('a partially written store is ignored and does not block other changes', async () => {
   const bench = await start()
   bench.put(1, { '/own.pem': RENEWED.store.slice(0, -100) })
   await bench.pass(5000)
@@ -295,7 +296,7 @@ test.each([
   expect(bench.failures).toEqual([])
 })
 
-test('a certificate that has expired is named once, at the start and when it expires', async () => {
+test('logs an expired certificate once, at startup or when it expires', async () => {
   const lapses = ({ lines }) => lines.filter((line) => line.includes('PLAINTEXT presents'))
   const early = await start({ own: ours({ untilMs: Date.UTC(2021, 0) }).store })
   expect(lapses(early)).toEqual([expect.stringMatching(/CN=node.* to Jan  1 00:00:00 2021/)])
@@ -307,7 +308,7 @@ test('a certificate that has expired is named once, at the start and when it exp
   expect(lapses(bench)).toHaveLength(1)
 })
 
-test('a key store that OpenSSL would refuse ends the start with a sentence', async () => {
+test('startup fails with a clear error if the certificate does not match its key', async () => {
   const { failures } = await start({ own: keyOf(OWN) + RENEWED.chain })
   expect(failures).toMatchObject([
     { name: 'StartFailure', message: expect.stringContaining('does not match its private key') },
@@ -318,17 +319,20 @@ test.each([
   [[], 'none', 1],
   [['listener.name.out.ssl.client.auth=required'], 'required', 0],
   [['listener.name.out.ssl.client.auth=none'], 'none', 0],
-])('ssl.client.auth=required and %j: SASL_SSL asks for %s', async (set, asked, warnings) => {
-  const bench = await start({}, [
-    'listeners=PLAINTEXT://127.0.0.1:9001,CONTROLLER://127.0.0.1:9501,OUT://127.0.0.1:9700',
-    'listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:SSL,OUT:SASL_SSL',
-    'sasl.enabled.mechanisms=PLAIN',
-    'listener.name.out.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b";',
-    ...set,
-  ])
-  expect(bench.served.get(9700).clientCertificate).toBe(asked)
-  expect(bench.served.get(PORT).clientCertificate).toBe('required')
-  expect(bench.lines.filter((line) => line.includes('only to SSL listeners'))).toHaveLength(
-    warnings,
-  )
-})
+])(
+  'with ssl.client.auth=required and %j, SASL_SSL uses client auth %s',
+  async (set, asked, warnings) => {
+    const bench = await start({}, [
+      'listeners=PLAINTEXT://127.0.0.1:9001,CONTROLLER://127.0.0.1:9501,OUT://127.0.0.1:9700',
+      'listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:SSL,OUT:SASL_SSL',
+      'sasl.enabled.mechanisms=PLAIN',
+      'listener.name.out.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b";',
+      ...set,
+    ])
+    expect(bench.served.get(9700).clientCertificate).toBe(asked)
+    expect(bench.served.get(PORT).clientCertificate).toBe('required')
+    expect(bench.lines.filter((line) => line.includes('only to SSL listeners'))).toHaveLength(
+      warnings,
+    )
+  },
+)

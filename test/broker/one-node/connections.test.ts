@@ -1,4 +1,4 @@
-// What a connection may rely on, and what it may not do, against a whole broker.
+// Tests request ordering and the handling of invalid requests on connections to a complete broker.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -47,7 +47,7 @@ describe('pipelined requests', () => {
   const offsetIn = (sent: Sent<ResponseOf<typeof ListOffsets>>): number =>
     sent.reply!.topics[0]!.partitions[0]!.offset
 
-  /** Sends eleven requests and gives what checks their replies. */
+  /** Sends eleven requests and returns a function that checks their responses. */
   function round(i: number): () => void {
     const topic = `round-${i}`
     const created = link.send(CreateTopics, 5, { topics: [newTopic(topic, 1)], timeoutMs: 1000 })
@@ -81,7 +81,7 @@ describe('pipelined requests', () => {
     }
   }
 
-  test('over a hundred, each reading what the one before wrote, are answered in order', () => {
+  test('a long chain of dependent requests gets its responses in order', () => {
     createTopic(link, 'letters')
     link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })
     // The link fails when a reply comes out of order.
@@ -90,7 +90,7 @@ describe('pipelined requests', () => {
     for (const check of checks) check()
   })
 
-  test('a hundred Produces get ascending offsets, and a Fetch behind them sees them all', () => {
+  test('100 Produce requests get ascending offsets, and a following Fetch sees them all', () => {
     createTopic(link, 'letters')
     const values = Array.from({ length: 100 }, (_, i) => String(i))
     const sent = values.map((value, i) =>
@@ -103,8 +103,8 @@ describe('pipelined requests', () => {
   })
 })
 
-describe('a parked request holds what is behind it', () => {
-  test('a Fetch, until records come from elsewhere', () => {
+describe('a waiting request blocks later requests on its connection', () => {
+  test('a Fetch blocks them until another connection produces records', () => {
     createTopic(link, 'letters')
     const poll = sendFetch(link, 'letters', { maxWaitMs: 5000 })
     const behind = link.send(Metadata, 9, { topics: [] })
@@ -115,7 +115,7 @@ describe('a parked request holds what is behind it', () => {
     expect(behind.reply).toBeDefined()
   })
 
-  test('a Produce behind a Fetch is not appended before its turn', () => {
+  test('a Produce after a Fetch is not appended until the Fetch completes', () => {
     createTopic(link, 'letters')
     const poll = sendFetch(link, 'letters', { maxWaitMs: 1000 })
     const written = link.send(Produce, 9, produceDraft('letters', batchOf(['a'])))
@@ -126,7 +126,7 @@ describe('a parked request holds what is behind it', () => {
     expect(produced(written.reply).baseOffset).toBe(0)
   })
 
-  test('a JoinGroup, until the rebalance ends', () => {
+  test('a JoinGroup blocks them until the rebalance ends', () => {
     link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })
     const protocols = [{ name: 'range', metadata: Buffer.from('m') }]
     const draft = (memberId: string) => ({
@@ -142,7 +142,7 @@ describe('a parked request holds what is behind it', () => {
     const first = join(link, memberId)
     bench.advance(100)
     expect(first.reply!.generationId).toBe(1)
-    // A second member waits for the first to join again, and so does what is behind it.
+    // A second member waits for the first to rejoin, and so do its later requests.
     const other = bench.link()
     const { memberId: otherId } = other.ask(JoinGroup, 5, draft(''))
     const second = join(other, otherId)
@@ -157,7 +157,7 @@ describe('a parked request holds what is behind it', () => {
   })
 })
 
-describe('what cannot be served closes that connection only, with a log line', () => {
+describe('an invalid request is logged and closes only its own connection', () => {
   let other: RawLink
 
   beforeEach(() => {
@@ -177,7 +177,7 @@ describe('what cannot be served closes that connection only, with a log line', (
     expect(bench.failures).toEqual([])
   }
 
-  test.each([4, 52, 59, 999, -1])('the key %i, which is not advertised', (key) => {
+  test.each([4, 52, 59, 999, -1])('the unadvertised API key %i', (key) => {
     expect(handlers.some(({ api }) => api.key === key)).toBe(false)
     link.sendAny(key, 0, Buffer.alloc(20))
     expectClosed(`API key ${key}`)
@@ -191,12 +191,15 @@ describe('what cannot be served closes that connection only, with a log line', (
     },
   )
 
-  test.each([0, 1, 2])('Produce %i, which is advertised for old librdkafka only', (version) => {
-    link.sendAny(0, version, Buffer.alloc(20))
-    expectClosed('Produce')
-  })
+  test.each([0, 1, 2])(
+    'Produce v%i, which is advertised only for old librdkafka versions',
+    (version) => {
+      link.sendAny(0, version, Buffer.alloc(20))
+      expectClosed('Produce')
+    },
+  )
 
-  test('a body that ends too early', () => {
+  test('a truncated body', () => {
     link.exchange(Metadata, 9, Buffer.from([5, 1]))
     expectClosed('Metadata')
   })
@@ -223,17 +226,17 @@ describe('what cannot be served closes that connection only, with a log line', (
     expectClosed('header')
   })
 
-  test('an HTTP request, which is named as such', () => {
+  test('an HTTP request, which the log identifies as HTTP', () => {
     link.bytes(Buffer.from('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n'))
     expectClosed('HTTP')
   })
 
-  test('a TLS hello, which is named as such', () => {
+  test('a TLS ClientHello, which the log identifies as TLS', () => {
     link.bytes(Buffer.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3]))
     expectClosed('TLS')
   })
 
-  test('replies of requests before it still arrive', () => {
+  test('responses to earlier requests still arrive', () => {
     const before = link.send(Metadata, 9, { topics: [] })
     link.sendAny(999, 0, Buffer.alloc(4))
     const behind = link.send(Metadata, 9, { topics: [] })
@@ -243,8 +246,8 @@ describe('what cannot be served closes that connection only, with a log line', (
   })
 })
 
-describe('bytes behind the body of a request are not looked at, as with Apache Kafka', () => {
-  test('ApiVersions 0 with one', () => {
+describe('trailing bytes after a request body are ignored, as in Apache Kafka', () => {
+  test('ApiVersions v0 with one trailing byte', () => {
     const sent = link.exchange(ApiVersions, 0, Buffer.alloc(1))
     bench.settle()
     expect(sent.reply!.errorCode).toBe(errors.NONE)
@@ -261,7 +264,7 @@ describe('bytes behind the body of a request are not looked at, as with Apache K
   })
 })
 
-test('a request that comes byte by byte is answered', () => {
+test('serves a request that arrives one byte at a time', () => {
   createTopic(link, 'letters')
   append(link, 'letters', ['a'])
   const slow = bench.link()

@@ -1,4 +1,4 @@
-// kill -9 at many moments of a mixed workload, and power failures.
+// Tests kill -9 and power failures at many points of a mixed workload.
 import { expect, test } from 'vitest'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
@@ -10,14 +10,14 @@ import { seedsOf } from '../../support/seeds.ts'
 const SEEDS = seedsOf(1, 5)
 const ROUNDS = 20
 
-test.each(SEEDS)('seed %i: nothing acknowledged is gone after any of many kills', async (seed) => {
+test.each(SEEDS)('seed %i: repeated kills lose no acknowledged data', async (seed) => {
   const model = await CrashModel.start(seed, 'kill')
   for (let round = 0; round < ROUNDS; round++) await model.round()
   expect(model.crashes).toBeGreaterThanOrEqual(ROUNDS)
 })
 
 test.each(SEEDS)(
-  'seed %i: no power failure takes a topic, or opens a hole in a log',
+  'seed %i: power failures lose no topic and leave no gap in a log',
   async (seed) => {
     const model = await CrashModel.start(seed, 'power failure')
     for (let round = 0; round < ROUNDS; round++) await model.round()
@@ -25,7 +25,7 @@ test.each(SEEDS)(
   },
 )
 
-test('a power failure leaves the topics that were acknowledged, and logs that open', async () => {
+test('a power failure keeps acknowledged topics and leaves usable logs', async () => {
   const bench = await BrokerBench.start()
   let link = bench.link()
   createTopic(link, 'letters')
@@ -37,21 +37,22 @@ test('a power failure leaves the topics that were acknowledged, and logs that op
   link = bench.link()
   const { topics } = link.ask(Metadata, 12, { topics: null })
   expect(topics.map(({ name }) => name)).toEqual(['letters'])
-  // Records wait for the page cache, as in Apache Kafka: all of them, or none from some point on.
+  // As in Apache Kafka, unsynced records are only in the page cache, so the end of the log may be
+  // lost.
   expect([[], ['a', 'b']]).toContainEqual(read(link, 'letters'))
   append(link, 'letters', ['c'])
   expect(read(link, 'letters').at(-1)).toBe('c')
 })
 
 test.each(['written', 'synced', 'torn'] as const)(
-  'a deleted topic leaves nothing behind wherever the process ends (%s bytes are left)',
+  'a deleted topic leaves no files wherever the process dies (%s bytes survive)',
   async (survival) => {
     let died = true
     let deletions = 0
     for (let at = 0; died; at++) {
       const bench = await BrokerBench.start()
       const link = bench.link()
-      // Its directories and identities are on the disk.
+      // Make sure that the topic's directories and IDs are on disk.
       createTopic(link, 'gone', { partitions: 4, configs: { 'flush.messages': '1' } })
       for (const partition of [0, 1, 2, 3]) append(link, 'gone', ['a'], partition)
       const from = bench.files.operations.length
@@ -75,7 +76,7 @@ test.each(['written', 'synced', 'torn'] as const)(
   },
 )
 
-test('a power failure that tears the last writes is survived', async () => {
+test('recovers from a power failure that tears the last writes', async () => {
   const bench = await BrokerBench.start()
   for (let round = 0; round < 5; round++) {
     const link = bench.link()

@@ -23,7 +23,7 @@ const RECORDS = 12
 const EARLIEST = -2
 const LATEST = -1
 
-/** Ten records are in the closed segment. After the restart none is served from memory. */
+/** Writes ten records to a closed segment, then restarts so that none is served from memory. */
 async function withClosedSegment() {
   const bench = await BrokerBench.start({
     set: ['share.coordinator.state.topic.num.partitions=1'],
@@ -44,7 +44,7 @@ function damage(bench, change, path = SEGMENT) {
   file.close()
 }
 
-/** Fetches one batch at a time, and returns how the reading ended. */
+/** Fetches one batch at a time and returns the final outcome. */
 function consume(bench) {
   for (let offset = 0; offset < RECORDS;) {
     const draft = fetchDraft('t', { offset, partitionMaxBytes: 1 })
@@ -103,7 +103,7 @@ describe('a closed segment that is damaged while the broker runs', () => {
     expect(errorName(fetched(reply).errorCode)).toBe('CORRUPT_MESSAGE')
   })
 
-  test('a fetch that spans the cut end of the file fails before anything is sent', async () => {
+  test('a fetch across the truncated end of the file fails before anything is sent', async () => {
     const bench = await withClosedSegment()
     damage(bench, (bytes) => bytes.subarray(0, 550_000))
     const { errorCode } = fetched(bench.link().ask(Fetch, 12, fetchDraft('t')))

@@ -1,5 +1,5 @@
-// Delegation tokens from their creation to their end: who gets one, who may change it, and what a
-// login with it is worth.
+// Tests the life cycle of delegation tokens: who may create and change them, and what a client
+// authenticated with one may do.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { SaslHandshake } from '../../../protocol/api/17-sasl-handshake.ts'
@@ -48,7 +48,7 @@ function as(name) {
   return link
 }
 
-/** The last answer of the broker to a login with a token. */
+/** Authenticates with a token and returns the connection and the broker's last response. */
 function withToken({ tokenId, hmac }, mechanism: ScramMechanism = 'SCRAM-SHA-256', isToken = true) {
   const link = new RawLink(bench.clock, bench.network, { port: 9094 })
   const login = { user: tokenId, password: hmac.toString('base64'), isToken }
@@ -82,7 +82,7 @@ const describeTokens = (link, owners = null) =>
     owners: owners?.map((principalName) => ({ principalType: 'User', principalName })) ?? null,
   })
 
-test('a token is made for a day, and lives a week at most', () => {
+test('a token expires after a day by default and has a maximum lifetime of a week', () => {
   const now = bench.clock.now()
   const token = create(as('alice'), { renewers: ['bob'] })
   expect(token).toMatchObject({
@@ -99,14 +99,14 @@ test('a token is made for a day, and lives a week at most', () => {
   expect(short.expiryTimestampMs).toBe(now + 1000)
 })
 
-describe('a login with a token', () => {
+describe('token authentication', () => {
   test.each(['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const)(
-    'is that of its owner (%s)',
+    "authenticates as the token's owner (%s)",
     (mechanism) => {
       const token = create(as('alice'))
       const { link, reply } = withToken(token, mechanism)
       expect(reply).toMatchObject({ errorCode: errors.NONE, sessionLifetimeMs: DAY_MS })
-      // It gets no further tokens, or nobody could ever end it.
+      // A token cannot be used to create more tokens, or access could be extended forever.
       expect(create(link)).toMatchObject({
         errorCode: errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED,
         principalName: 'alice',
@@ -116,7 +116,7 @@ describe('a login with a token', () => {
     },
   )
 
-  test('needs its secret, and the word that it is one', () => {
+  test("requires the token's HMAC and the tokenauth extension", () => {
     const token = create(as('alice'))
     const wrong = { ...token, hmac: Buffer.alloc(64) }
     const message =
@@ -134,7 +134,7 @@ describe('a login with a token', () => {
     expect(bench.lines.join('\n')).not.toContain(token.hmac.toString('base64'))
   })
 
-  test('still works after a restart, and not after the end of the token', async () => {
+  test('works after a restart, but not after the token expires', async () => {
     const token = create(as('alice'))
     await bench.stop()
     await bench.start()
@@ -144,7 +144,7 @@ describe('a login with a token', () => {
   })
 })
 
-test('owner and renewers prolong a token, others do not', () => {
+test('only the owner and the renewers can renew a token', () => {
   const alice = as('alice')
   const token = create(alice, { renewers: ['bob'] })
   bench.advance(3_600_000)
@@ -162,7 +162,7 @@ test('owner and renewers prolong a token, others do not', () => {
   expect(renew(as('bob'), { hmac: NO_HMAC }).errorCode).toBe(errors.DELEGATION_TOKEN_NOT_FOUND)
 })
 
-test('a token that is over is refused, and removed by the next sweep', () => {
+test('an expired token is rejected, and removed by the next expiry check', () => {
   const token = create(as('alice'), { maxLifetimeMs: 1000 })
   const other = create(as('alice'))
   bench.advance(1001)
@@ -197,7 +197,7 @@ test('tokens are described by owner, requester and renewer', () => {
   ])
 })
 
-test('only users renew, and clients in clear text get nothing', () => {
+test('rejects renewers that are not users, and unauthenticated clients', () => {
   const renewers = [{ principalType: 'Group', principalName: 'x' }]
   const request = { ownerPrincipalType: null, ownerPrincipalName: null, renewers, maxLifetimeMs: 1 }
   const answer = as('alice').ask(CreateDelegationToken, 3, request)
@@ -205,7 +205,7 @@ test('only users renew, and clients in clear text get nothing', () => {
   expect(create(bench.link()).errorCode).toBe(errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED)
 })
 
-test('without a secret key there are no tokens', async () => {
+test('tokens are disabled without a secret key', async () => {
   await bench.stop()
   bench = await BrokerBench.start({ set: SASL })
   const alice = as('alice')

@@ -1,5 +1,5 @@
-// What the answers of a whole broker are worth when the machine loses power: the rows of
-// docs/durability.md that are about acknowledgements, commits and topics.
+// Tests the guarantees in docs/durability.md for acknowledgements, offset commits and topics when a
+// single broker loses power.
 import { describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
@@ -15,10 +15,10 @@ import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic, fetched, newTopic, produceDraft, produced } from '../../support/requests.ts'
 import { readAll, sendFetch } from '../../support/requests.ts'
 
-/** Only what was synced is left; the data directory itself was there before. */
+/** Only synced data survives. The data directory itself already existed. */
 const POWER_LOSS = (path: string): Survival => (path === '' ? 'written' : 'synced')
 
-/** Plays `scene`, and again with the power going at each operation that it made, in turn. */
+/** Runs `scene` once, then repeats it with a power loss at each of its file operations. */
 async function everywhere(
   prepare: () => Promise<BrokerBench>,
   scene: (bench: BrokerBench) => () => Promise<void>,
@@ -57,7 +57,7 @@ describe.each([1, -1])('with flush.messages=1 and acks=%i', (acks) => {
     return bench
   }
 
-  test('a power loss at any operation takes nothing acknowledged and nothing read', async () => {
+  test('a power loss at any operation keeps all acknowledged and consumed records', async () => {
     let most = 0
     await everywhere(prepare, (bench) => {
       const link = bench.link()
@@ -88,7 +88,7 @@ describe.each([1, -1])('with flush.messages=1 and acks=%i', (acks) => {
     expect(most).toBe(6)
   })
 
-  test('a sync that fails answers KAFKA_STORAGE_ERROR, and who reads never saw the record', async () => {
+  test('a failed sync returns KAFKA_STORAGE_ERROR and does not expose the record to consumers', async () => {
     const bench = await prepare()
     const link = bench.link()
     const draft = produceDraft('letters', batchOf(['a']), { acks })
@@ -105,18 +105,18 @@ describe.each([1, -1])('with flush.messages=1 and acks=%i', (acks) => {
     bench.advance(120_000)
     expect(produced(link.ask(Produce, 9, lost)).errorCode).toBe(errors.KAFKA_STORAGE_ERROR)
     expect(bench.lines.filter((line) => line.includes('letters-0 is fenced'))).toHaveLength(1)
-    // Whoever knows that the disk is well says so.
+    // The operator reopens the partition once the disk is healthy.
     const { logs } = bench.broker()
     expect(await bench.settled(logs.reopen('letters'))).toEqual({ partitions: 1 })
     expect(await bench.settled(logs.reopen('letters'))).toEqual({ partitions: 0 })
     bench.settle()
     expect(produced(link.ask(Produce, 9, lost)).errorCode).toBe(errors.NONE)
-    // What the failed sync left in the file is whole, so it is there as well.
+    // The batch whose sync failed is complete in the file, so it is recovered too.
     expect(readAll(bench.link(), 'letters')).toEqual(['a', 'b', 'b'])
   })
 })
 
-test('with log.flush.interval.messages=1 no power loss takes a committed offset back', async () => {
+test('with log.flush.interval.messages=1, committed offsets survive any power loss', async () => {
   let most = 0
   const prepare = async (): Promise<BrokerBench> => {
     const bench = await BrokerBench.start({ set: ['log.flush.interval.messages=1'] })
@@ -141,7 +141,7 @@ test('with log.flush.interval.messages=1 no power loss takes a committed offset 
   expect(most).toBe(3)
 })
 
-test('a topic that was created is there after any power loss, whatever the flush settings', async () => {
+test('a created topic survives any power loss, regardless of the flush settings', async () => {
   let most = 0
   await everywhere(
     () => BrokerBench.start(),
@@ -166,7 +166,7 @@ test('a topic that was created is there after any power loss, whatever the flush
   expect(most).toBe(2)
 })
 
-test('the offset checkpoints are written as often as the shortest of their intervals says', async () => {
+test('offset checkpoints are written at the shortest of their configured intervals', async () => {
   const writes = async (set: string[]): Promise<number> => {
     const bench = await BrokerBench.start({ set })
     const link = bench.link()

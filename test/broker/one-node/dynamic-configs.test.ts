@@ -22,7 +22,7 @@ test('max.connections.per.ip takes effect while the broker runs', async () => {
   expect(isServed(bench.link())).toBe(true)
 })
 
-test('a listener with max.connections of its own is full while others take connections', async () => {
+test("a listener's max.connections does not limit other listeners", async () => {
   const bench = await BrokerBench.start({
     set: [
       'listeners=PLAINTEXT://127.0.0.1:9092,SMALL://127.0.0.1:9095',
@@ -45,7 +45,7 @@ test('a listener with max.connections of its own is full while others take conne
   expect(areServed()).toEqual([true, true, true])
 })
 
-test('only in a container the address that clients are told can be altered', async () => {
+test('advertised.listeners can be altered only in a container', async () => {
   const listeners = 'BROKER://0.0.0.0:9092,PLAINTEXT://0.0.0.0:9093'
   const map = 'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,BROKER:PLAINTEXT'
   const set = [`listeners=${listeners}`, map, 'inter.broker.listener.name=BROKER']
@@ -66,7 +66,7 @@ test('only in a container the address that clients are told can be altered', asy
   expect(await told([])).toEqual([errors.INVALID_REQUEST, 9093])
 })
 
-test.each(['', '1'])('a retention of nothing is refused by broker "%s"', async (name) => {
+test.each(['', '1'])('rejects log.retention.ms=0 for broker "%s"', async (name) => {
   const link = (await BrokerBench.start()).link()
   const alter = (text: string): number =>
     changeConfig(link, name, 'log.retention.ms', { type: BROKER, text })

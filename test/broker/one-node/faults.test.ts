@@ -1,4 +1,5 @@
-// A whole broker on a disk that fails: what is refused, what goes on, and what is there afterwards.
+// Tests a complete broker on a failing disk: which requests fail, what keeps working and which data
+// survives.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -42,14 +43,14 @@ function codeOfFetch(version: number): number {
   return fetched(link.ask(Fetch, version, fetchDraft('letters'))).errorCode
 }
 
-describe.each<FsErrorCode>(['EIO', 'ENOSPC'])('a write of records that fails with %s', (code) => {
+describe.each<FsErrorCode>(['EIO', 'ENOSPC'])('a record write that fails with %s', (code) => {
   beforeEach(() => fail('letters-0/', 'write', code))
 
-  test.each([1, -1])('is answered with KAFKA_STORAGE_ERROR (acks=%i)', (acks) => {
+  test.each([1, -1])('returns KAFKA_STORAGE_ERROR (acks=%i)', (acks) => {
     expect(write(0, acks)).toBe(errors.KAFKA_STORAGE_ERROR)
   })
 
-  test('fences its partition and no other, also when the disk is well again', () => {
+  test('fences only its own partition, which stays fenced after the disk recovers', () => {
     write(0)
     bench.files.decide(() => undefined)
     expect(write(0)).toBe(errors.KAFKA_STORAGE_ERROR)
@@ -66,19 +67,19 @@ describe.each<FsErrorCode>(['EIO', 'ENOSPC'])('a write of records that fails wit
     expect(link.state()).toBe('closed')
   })
 
-  test('answers the Fetch that waits there', () => {
+  test('fails a Fetch that is waiting on the partition', () => {
     const poll = sendFetch(bench.link(), 'letters', { offset: 1, maxWaitMs: 60_000 })
     bench.settle()
     write(0)
     expect(fetched(poll.reply).errorCode).toBe(errors.KAFKA_STORAGE_ERROR)
   })
 
-  test('says so in the log', () => {
+  test('is logged', () => {
     write(0)
     expect(bench.lines.filter((line) => line.includes('letters-0')).length).toBeGreaterThan(0)
   })
 
-  test('is forgotten by a restart, and what was acknowledged is there', async () => {
+  test('is cleared by a restart, which keeps the acknowledged records', async () => {
     write(0)
     bench.files.decide(() => undefined)
     await bench.stop()
@@ -91,14 +92,14 @@ describe.each<FsErrorCode>(['EIO', 'ENOSPC'])('a write of records that fails wit
   })
 })
 
-test('clients of Fetch 5 and below do not know KAFKA_STORAGE_ERROR and are told to look again', () => {
+test('Fetch v5 and older get NOT_LEADER_OR_FOLLOWER instead of KAFKA_STORAGE_ERROR', () => {
   fail('letters-0/', 'write')
   write(0)
   expect(codeOfFetch(5)).toBe(errors.NOT_LEADER_OR_FOLLOWER)
   expect(codeOfFetch(6)).toBe(errors.KAFKA_STORAGE_ERROR)
 })
 
-test('half of a batch that was written is not there after a crash', async () => {
+test('a partially written batch is discarded after a crash', async () => {
   bench.files.decide(({ kind, path }) =>
     kind === 'write' && path.includes('letters-0/')
       ? { kind: 'tear', bytes: 30, code: 'EIO' }
@@ -112,7 +113,7 @@ test('half of a batch that was written is not there after a crash', async () => 
   expect(write(0)).toBe(errors.NONE)
 })
 
-describe('a write of metadata that fails', () => {
+describe('a failed metadata write', () => {
   async function play(kind: OperationKind): Promise<void> {
     fail('__cluster_metadata-0/', kind)
     const other = bench.link()
@@ -133,7 +134,7 @@ describe('a write of metadata that fails', () => {
   })
 
   test.each<OperationKind>(['write', 'sync'])(
-    '(%s) leaves a directory that starts',
+    '(%s) leaves a directory from which the broker can restart',
     async (kind) => {
       await play(kind)
       await bench.stop()
@@ -146,7 +147,7 @@ describe('a write of metadata that fails', () => {
   )
 })
 
-test('a commit of offsets that fails is not answered with success, and others go on', async () => {
+test('a failed offset commit returns an error, and producing still works', async () => {
   link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })
   const commit = (offset: number, groupId = 'g'): number => {
     const partition = { partitionIndex: 0, committedOffset: offset, committedMetadata: '' }
@@ -168,7 +169,7 @@ test('a commit of offsets that fails is not answered with success, and others go
   expect(found[0]!.topics[0]!.partitions[0]!.committedOffset).toBe(1)
 })
 
-test('a read that fails harms its partition only', () => {
+test('a failed read affects only its own partition', () => {
   append(link, 'letters', ['z'], 1)
   fail('letters-0/', 'read')
   const partitions = [0, 1].map((partition) => ({
@@ -179,12 +180,12 @@ test('a read that fails harms its partition only', () => {
   const draft = { ...fetchDraft('letters'), topics: [{ topic: 'letters', partitions }] }
   const { responses } = link.ask(Fetch, 12, draft)
   const [first, second] = responses[0]!.partitions
-  // Records of the tail are in memory still.
+  // The newest records may still be cached in memory.
   expect([errors.NONE, errors.KAFKA_STORAGE_ERROR]).toContain(first!.errorCode)
   expect(valuesIn(second!.records)).toEqual(['z'])
 })
 
-test('a stop whose clean marker cannot be written gives the directory back, unclean', async () => {
+test('shutdown releases the directory even if the clean shutdown marker cannot be written', async () => {
   const bench = await BrokerBench.start()
   createTopic(bench.link(), 'letters')
   append(bench.link(), 'letters', ['a'])
@@ -200,7 +201,7 @@ test('a stop whose clean marker cannot be written gives the directory back, uncl
   expect(read(bench.link(), 'letters')).toEqual(['a'])
 })
 
-test('producers that are silent for longer than configured are forgotten', async () => {
+test('producer state expires after producer.id.expiration.ms', async () => {
   const bench = await BrokerBench.start({ set: ['producer.id.expiration.ms=60000'] })
   createTopic(bench.link(), 'letters')
   const first = batchOf(['a'], { producerId: 5, producerEpoch: 0, baseSequence: 0 })
@@ -210,11 +211,11 @@ test('producers that are silent for longer than configured are forgotten', async
   bench.advance(500_000)
   expect(send()).toBe(0)
   bench.advance(700_000)
-  // Nobody remembers that it was sent before.
+  // The producer state has expired, so the duplicate is not detected.
   expect(send()).toBe(1)
 })
 
-describe('one operation that fails', () => {
+describe('a single failed file operation', () => {
   /** A broker with records, a group coordinator and a deleted topic. */
   async function prepared(): Promise<BrokerBench> {
     const fresh = await BrokerBench.start()
@@ -228,7 +229,10 @@ describe('one operation that fails', () => {
     return fresh
   }
 
-  /** The operation `after` the next one fails; tells whether it came to that. */
+  /**
+   * Fails one file operation, after skipping `after` operations. Returns a function that reports
+   * whether it was reached.
+   */
   function failOne(on: BrokerBench, after: number): () => boolean {
     const index = on.files.operations.length + after
     on.files.decide((operation) =>
@@ -251,12 +255,12 @@ describe('one operation that fails', () => {
     await on.stop()
   }
 
-  /** Every operation is some test's; together they would take longer than one test may. */
+  /** The operations are split among several tests, because one test would time out. */
   const FIRST = [0, 1, 2, 3]
   const STEP = FIRST.length
 
   test.each(FIRST)(
-    'while starting is told or survived, nothing open or lost (%i)',
+    'during startup is reported or tolerated, with no leaked files or lost data (%i)',
     async (first) => {
       let wasReached = true
       for (let after = first; wasReached; after += STEP) {
@@ -274,7 +278,7 @@ describe('one operation that fails', () => {
     },
   )
 
-  test.each(FIRST)('while stopping lets the broker stop, and loses nothing (%i)', async (first) => {
+  test.each(FIRST)('during shutdown does not prevent it and loses nothing (%i)', async (first) => {
     let wasReached = true
     for (let after = first; wasReached; after += STEP) {
       const on = await prepared()

@@ -1,5 +1,5 @@
-// A whole broker on a disk that is full, or out of descriptors, and has room again: nothing that was
-// acknowledged is lost, nothing comes twice, and nobody has to start it anew.
+// Tests a broker that runs out of disk space or file descriptors and then gets them back. It must
+// lose no acknowledged record, duplicate none, and recover without a restart.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
@@ -30,7 +30,7 @@ beforeEach(async () => {
   append(link, 'letters', ['a'])
 })
 
-/** From now on nothing finds room, or no more than `spare` bytes. */
+/** Fills the disk, leaving `spare` bytes free. */
 function fill(spare = 0): void {
   const plenty = 2 ** 40
   bench.files.limit(DATA, plenty)
@@ -38,7 +38,7 @@ function fill(spare = 0): void {
   bench.files.limit(DATA, used + spare)
 }
 
-/** As fill, and what was put by for the metadata is used up too. */
+/** Like `fill`, but also uses up the space reserved for metadata. */
 function fillAll(): void {
   fill()
   expect(create('never')).toBe(errors.KAFKA_STORAGE_ERROR)
@@ -88,7 +88,7 @@ function linesWith(text: string): string[] {
 }
 
 describe('records', () => {
-  test('are refused while there is no room and taken when there is some, without a start', () => {
+  test('are rejected while the disk is full and accepted again without a restart', () => {
     fill()
     expect([write('b'), write('c', 1)]).toEqual([56, 56])
     bench.advance(60_000)
@@ -100,7 +100,7 @@ describe('records', () => {
     expect(bench.failures).toEqual([])
   })
 
-  test('that were acknowledged are read from the same connection and session as before', () => {
+  test('can be fetched on the same connection and session after recovery', () => {
     const poll = sendFetch(bench.link(), 'letters', { offset: 1, maxWaitMs: 60_000 })
     fill()
     write('b')
@@ -114,7 +114,7 @@ describe('records', () => {
     expect(read(link, 'letters')).toEqual(['a', 'c'])
   })
 
-  test('are taken again when topics were deleted to make room', () => {
+  test('are accepted again after deleting a topic frees space', () => {
     createTopic(link, 'ballast')
     append(link, 'ballast', ['x'.repeat(1_000_000)])
     append(link, 'ballast', ['x'.repeat(1_000_000)])
@@ -127,7 +127,7 @@ describe('records', () => {
     expect(readAll(link, 'letters')).toEqual(['a', 'b'])
   })
 
-  test('are taken again when retention made room, in the fenced partition itself too', async () => {
+  test('are accepted again after retention frees space in the fenced partition', async () => {
     const configs = {
       'internal.segment.bytes': '300000',
       'retention.bytes': '1000',
@@ -146,7 +146,7 @@ describe('records', () => {
     expect(bench.failures).toEqual([])
   })
 
-  test('make room when all have had their time, though the active segment cannot be ended', async () => {
+  test('are deleted when all have expired, even if the active segment cannot be rolled', async () => {
     const configs = {
       'internal.segment.bytes': '300000',
       'retention.ms': '1000',
@@ -166,7 +166,7 @@ describe('records', () => {
     expect([linesWith('is fenced'), bench.failures]).toEqual([[], []])
   })
 
-  test('survive a kill while the disk is full, and the next start goes on', async () => {
+  test('survive a kill while the disk is full', async () => {
     fill()
     write('b')
     bench.crash()
@@ -176,7 +176,7 @@ describe('records', () => {
     expect(write('c')).toBe(errors.NONE)
   })
 
-  test('go on when the process may open files again', () => {
+  test('are accepted again when file descriptors become available', () => {
     bench.files.decide(({ kind, path }) =>
       kind === 'open' && (path.includes('letters-1/') || path.includes('probe'))
         ? { kind: 'fail', code: 'EMFILE' }
@@ -192,7 +192,7 @@ describe('records', () => {
     expect(readAll(link, 'letters', 1)).toEqual(['d'])
   })
 
-  test('of a topic that was deleted while it was fenced do not come back with its name', () => {
+  test('of a topic deleted while fenced do not reappear when it is recreated', () => {
     fill()
     write('b')
     makeRoom()
@@ -205,7 +205,7 @@ describe('records', () => {
   })
 })
 
-test('the log says once that the disk is full, where and what to do, and once that it goes on', () => {
+test('logs the full disk once, with its path and advice, and logs the recovery once', () => {
   fill()
   write('b')
   write('c', 1)
@@ -225,7 +225,7 @@ test('the log says once that the disk is full, where and what to do, and once th
   expect(bench.lines.slice(after)).toEqual([])
 })
 
-test('a disk that is full again at once is looked at less and less often', () => {
+test('backs off probing a disk that keeps filling up again', () => {
   const looks = (): number =>
     bench.files.operations.filter(({ kind, path }) => kind === 'unlink' && path.includes('probe'))
       .length
@@ -249,7 +249,7 @@ describe('committed offsets', () => {
     expect(commit(1)).toBe(errors.NONE)
   })
 
-  test('are refused on a full disk, and the coordinator goes on from its log', () => {
+  test('are rejected on a full disk, and the coordinator then reloads its log', () => {
     fill()
     expect([commit(2), commit(3)]).toEqual([errors.NOT_COORDINATOR, errors.NOT_COORDINATOR])
     makeRoom()
@@ -261,7 +261,7 @@ describe('committed offsets', () => {
 })
 
 describe('metadata', () => {
-  test('cannot be changed on a full disk: every change is refused, reads go on', () => {
+  test('is read-only while the disk is full', () => {
     fillAll()
     expect([create('x'), create('y')]).toEqual([56, 56])
     const more = { topics: [{ name: 'letters', count: 5, assignments: null }], timeoutMs: 1000 }
@@ -282,7 +282,7 @@ describe('metadata', () => {
     expect(bench.failures).toEqual([])
   })
 
-  test('can be deleted on a full disk, out of a reserve that is put by again', () => {
+  test('can be deleted on a full disk using reserved space, which is then restored', () => {
     createTopic(link, 'ballast')
     append(link, 'ballast', ['x'.repeat(1_000_000)])
     append(link, 'ballast', ['x'.repeat(1_000_000)])
@@ -296,7 +296,7 @@ describe('metadata', () => {
     expect(bench.failures).toEqual([])
   })
 
-  test('can be changed again when there is room, without a start and after one', async () => {
+  test('can be changed again once there is space, and the changes survive a restart', async () => {
     fillAll()
     create('lost')
     makeRoom()
@@ -312,7 +312,7 @@ describe('metadata', () => {
     expect(read(link, 'found')).toEqual(['b'])
   })
 
-  test('keeps what was written before the disk was full, though its answer was an error', () => {
+  test('stays consistent if the disk fills while a change is in flight', () => {
     const other = bench.link()
     const first = other.send(CreateTopics, 7, { topics: [newTopic('x', 1)], timeoutMs: 1000 })
     bench.clock.runTurn()
@@ -326,7 +326,7 @@ describe('metadata', () => {
     append(link, 'x', ['b'])
   })
 
-  test('is as the log says wherever in a change the disk fills', async () => {
+  test('matches the log wherever in a change the disk fills', async () => {
     let wasReached = true
     for (let after = 0; wasReached; after++) {
       bench = await BrokerBench.start()
@@ -359,7 +359,7 @@ describe('metadata', () => {
   })
 })
 
-test('a snapshot of the metadata that finds no room is written later', async () => {
+test('a metadata snapshot that fails for lack of space is written later', async () => {
   bench = await BrokerBench.start({ set: ['metadata.log.max.record.bytes.between.snapshots=2000'] })
   link = bench.link()
   const snapshots = (): string[] =>
@@ -378,8 +378,8 @@ test('a snapshot of the metadata that finds no room is written later', async () 
   expect(bench.failures).toEqual([])
 })
 
-describe('a stop and a start', () => {
-  test('on a full disk a stop ends, unclean, and nothing is lost', async () => {
+describe('shutdown and startup', () => {
+  test('shutdown on a full disk completes uncleanly and loses nothing', async () => {
     fill()
     write('b')
     create('x')
@@ -391,7 +391,7 @@ describe('a stop and a start', () => {
     expect([readAll(link, 'letters'), topicNames()]).toEqual([['a'], ['letters']])
   })
 
-  test('a start on a full disk goes on with what was put by, and serves what is there', async () => {
+  test('startup on a full disk uses the reserved space and serves existing records', async () => {
     fill()
     write('b')
     bench.crash()
@@ -406,7 +406,7 @@ describe('a stop and a start', () => {
     expect(readAll(link, 'letters')).toEqual(['a', 'd'])
   })
 
-  test('a start that finds no room says so in a sentence, at every operation', async () => {
+  test('startup reports a full disk clearly, at whichever operation it occurs', async () => {
     let wasReached = true
     for (let after = 0; wasReached; after++) {
       bench = await BrokerBench.start()
@@ -432,16 +432,16 @@ describe('a stop and a start', () => {
   })
 })
 
-/** What a producer knows of one partition. */
+/** A producer's view of one partition. */
 interface Ledger {
   readonly acknowledged: string[]
-  /** The batch that is on its way; it is sent again until it is acknowledged. */
+  /** The in-flight batch, which is retried until it is acknowledged. */
   open: { readonly value: string; readonly sequence: number } | undefined
   sent: number
 }
 
 test.each(seedsOf(1, 6))(
-  'seed %i: with room that comes and goes every acknowledged record is there exactly once',
+  'seed %i: acknowledged records are stored exactly once while the disk fills and empties',
   async (seed) => {
     const random = seededRandom(seed)
     bench = await BrokerBench.start({ seed })

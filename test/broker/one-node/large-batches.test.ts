@@ -1,5 +1,5 @@
-// Large batches through a whole broker, over real sockets and files: one consumer is up to date and reads
-// from memory, another one starts late and reads from the files.
+// Sends large batches through a complete broker with real sockets and files. One consumer keeps up
+// and reads from memory, and another starts late and reads from the files.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -17,7 +17,7 @@ afterAll(() => rmSync(dataDir, { recursive: true, force: true }))
 const ROUNDS = 40
 const codecs = new Codecs()
 
-test('what was received in one piece reaches early and late consumers unchanged', async () => {
+test('large batches reach both early and late consumers unchanged', async () => {
   const config = { 'samsa.tail.cache.bytes': '3000000', 'log.segment.bytes': '6000000' }
   const broker = await startBroker({ port: 0, dataDir, config })
   const connect = () =>

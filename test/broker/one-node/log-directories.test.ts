@@ -1,5 +1,5 @@
-// A broker with several log directories: how they are filled, moves between them, and one that
-// fails.
+// Tests a broker with several log directories: partition placement, moves between directories, and
+// directory failures.
 import { describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
@@ -32,7 +32,7 @@ function described(bench) {
   return bench.link().ask(DescribeLogDirs, 5, { topics: null }).results
 }
 
-/** By directory: its partitions, or its error. */
+/** Returns the partitions or the error of each directory. */
 function layout(bench) {
   const rows = described(bench).map(({ logDir, errorCode, topics }) => {
     const names = topics.flatMap(({ name, partitions }) =>
@@ -87,8 +87,8 @@ async function filled() {
   return bench
 }
 
-describe('placing', () => {
-  test('fills the emptiest directory, tells the controller, and holds over restarts', async () => {
+describe('partition placement', () => {
+  test('picks the emptiest directory, reports it to the controller and survives restarts', async () => {
     const bench = await filled()
     createTopic(bench.link(), 'u', { partitions: 2 })
     const expected = { '/data': ['t-0', 'u-0'], '/b': ['t-1', 'u-1'], '/c': ['t-2'] }
@@ -99,7 +99,7 @@ describe('placing', () => {
     await bench.start()
     expect(bench.memory.stat('/c/.kafka_cleanshutdown')).toBeUndefined()
     bench.crash()
-    // The metadata log is found in the last of them too.
+    // The metadata log is also found when its directory is listed last.
     await bench.start(['log.dirs=/c,/b,/data'])
     expect(layout(bench)).toEqual(expected)
     expect(readAll(bench.link(), 't', 2)).toEqual(['v2'])
@@ -118,7 +118,7 @@ describe('placing', () => {
     expect(layout(bench)).toEqual({ '/data': ['t-0', 't-1'], '/b': ['u-0', 'u-1'] })
   })
 
-  test('a cordoned directory gets nothing, and once it is empty it can go', async () => {
+  test('a cordoned directory gets no partitions and can be removed once empty', async () => {
     const bench = await filled()
     configure(bench, 'cordoned.log.dirs', '/b')
     expect(described(bench).map(({ isCordoned }) => isCordoned)).toEqual([false, true, false])
@@ -133,7 +133,7 @@ describe('placing', () => {
     configure(bench, THROTTLE, '100000')
   })
 
-  test('a directory is known by any spelling of its path', async () => {
+  test('recognizes a directory by any spelling of its path', async () => {
     const bench = await start(['log.dirs=/data/,/b//,/c', 'cordoned.log.dirs=/c/'])
     createTopic(bench.link(), 't')
     expect([move(bench, '/c'), move(bench, '/b')]).toEqual(['INVALID_REPLICA_ASSIGNMENT', 'NONE'])
@@ -141,7 +141,7 @@ describe('placing', () => {
     expect(layout(bench)).toEqual({ '/data': [], '/b': ['t-0'], '/c': [] })
   })
 
-  test('relative directories are described by their absolute paths, and known by both', async () => {
+  test('describes relative directories by absolute path and accepts both forms', async () => {
     const bench = await start(['log.dirs=./data,b,c/'])
     createTopic(bench.link(), 't', { partitions: 2 })
     expect([move(bench, '/c'), move(bench, './c', 't', 1)]).toEqual(['NONE', 'NONE'])
@@ -163,7 +163,7 @@ describe('placing', () => {
     },
   )
 
-  test('metadata.log.dir has the metadata log and no partition', async () => {
+  test('metadata.log.dir holds the metadata log and no other partition', async () => {
     const bench = await start(['metadata.log.dir=/meta'])
     createTopic(bench.link(), 't')
     append(bench.link(), 't', ['a'])
@@ -186,13 +186,13 @@ describe('placing', () => {
   })
 })
 
-describe('a start is refused', () => {
+describe('startup fails', () => {
   const changed = (bench, path, change) => {
     const file = `${path}/meta.properties`
     writeFile(bench.memory, file, Buffer.from(change(readFile(bench.memory, file)!.toString())))
   }
 
-  test('for a directory of another node, and for a copy of one', async () => {
+  test("for another node's directory and for a copied directory", async () => {
     const bench = await filled()
     await bench.stop()
     changed(bench, '/c', (text) => text.replace('node.id=1', 'node.id=2'))
@@ -201,12 +201,12 @@ describe('a start is refused', () => {
     await expect(bench.start()).rejects.toThrow('/b and /c have the same directory ID')
   })
 
-  test('for a directory inside another, and for one that is named twice', async () => {
+  test('for nested directories and for a directory listed twice', async () => {
     await expect(start(['log.dirs=/b/disk-2,/b'])).rejects.toThrow('must not be nested')
     await expect(start(['log.dirs=/b,/b/'])).rejects.toThrow('the same directory twice')
   })
 
-  test('without the directory of the metadata log, and with that one alone', async () => {
+  test("if the metadata log's directory is missing, or is the only one left", async () => {
     const bench = await filled()
     await bench.stop()
     await expect(bench.start(['log.dirs=/b,/c'])).rejects.toThrow('but no __cluster_metadata-0')
@@ -217,10 +217,10 @@ describe('a start is refused', () => {
   })
 })
 
-describe('a move', () => {
+describe('a move between directories', () => {
   const LARGE = Array.from({ length: 12 }, (_, i) => `${i}`.padEnd(100_000, '.'))
 
-  /** Of t-0, from /data to /b; it would take twelve seconds. */
+  /** Starts moving t-0 from /data to /b, which takes twelve seconds. */
   async function underWay() {
     const bench = await start()
     createTopic(bench.link(), 't', { configs: { 'segment.bytes': '1048576' } })
@@ -233,7 +233,7 @@ describe('a move', () => {
   const isWhole = (bench, more: string[] = []) =>
     readAll(bench.link(), 't').join() === [...LARGE, ...more].join()
 
-  test('keeps to its throttle, shows its lag, and takes what is written meanwhile', async () => {
+  test('respects its throttle, reports its lag and includes concurrent writes', async () => {
     const bench = await underWay()
     append(bench.link(), 't', ['late'])
     bench.advance(5000)
@@ -248,7 +248,7 @@ describe('a move', () => {
     expect(isWhole(bench, ['late', 'later'])).toBe(true)
   })
 
-  test('ends when the partition is to stay, to go elsewhere, or is deleted', async () => {
+  test('is canceled by a move back, by a move elsewhere and by topic deletion', async () => {
     const bench = await underWay()
     expect(move(bench, '/c')).toBe('NONE')
     expect(layout(bench)).toEqual({ '/data': ['t-0'], '/b': [], '/c': ['t-0 future'] })
@@ -260,7 +260,7 @@ describe('a move', () => {
     expect(['/data', '/b', '/c'].flatMap((path) => onDisk(bench, path))).toEqual([])
   })
 
-  test('is taken up by the next start', async () => {
+  test('resumes after a restart', async () => {
     const bench = await underWay()
     await bench.stop()
     await bench.start()
@@ -270,7 +270,7 @@ describe('a move', () => {
     expect(isWhole(bench)).toBe(true)
   })
 
-  test('brings no deleted record back, and no sequence of a producer', async () => {
+  test('keeps the log start offset and the producer state', async () => {
     const bench = await start()
     createTopic(bench.link(), 't')
     const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
@@ -289,7 +289,7 @@ describe('a move', () => {
     expect(read(bench.link(), 't', { offset: 1 }).at(-1)).toBe('b')
   })
 
-  test('of a partition without records, and of one that is not here yet', async () => {
+  test('works for an empty partition and for one that does not exist yet', async () => {
     const bench = await start()
     createTopic(bench.link(), 't')
     expect([move(bench, '/c'), move(bench, '/c', 'u'), move(bench, '/d')]).toEqual([
@@ -305,7 +305,7 @@ describe('a move', () => {
   })
 
   test.each(['synced', 'written'] as const)(
-    'loses nothing when the power goes at any operation, with %s bytes left',
+    'loses nothing in a power loss at any operation (%s bytes survive)',
     async (survival) => {
       let ended = 0
       for (let at = 0; ended === 0; at++) {
@@ -346,7 +346,7 @@ describe('a move', () => {
     expect([isWhole(bench), assigned(bench)]).toEqual([true, '/data'])
   })
 
-  test('whose target fails when the metadata names it already leaves a leader', async () => {
+  test('keeps a leader if the target fails after the metadata already names it', async () => {
     const bench = await filled()
     move(bench, '/b')
     while (assigned(bench) !== '/b') bench.advance(1)
@@ -361,7 +361,10 @@ describe('a move', () => {
     expect(bench.failures).toEqual([])
   })
 
-  /** The metadata names /c for t-1, whose copy there lacks the last record. /b is not mounted. */
+  /**
+   * Sets up t-1 so that the metadata names /c, but the copy there lacks the last record. /b is not
+   * mounted.
+   */
   async function withoutSource(end: string, starts: number) {
     const bench = await filled()
     move(bench, '/c', 't', 1)
@@ -382,16 +385,19 @@ describe('a move', () => {
     ['crash', 1],
     ['crash', 2],
     ['stop', 1],
-  ])('a copy that may lag waits for its former disk: %s, %i starts', async (end, starts) => {
-    const bench = await withoutSource(end, starts)
-    await bench.stop()
-    await bench.start()
-    bench.advance(1000)
-    expect(leaders(bench)).toEqual([1, 1, 1])
-    expect(readAll(bench.link(), 't', 1)).toEqual(['v1', 'last'])
-  })
+  ])(
+    'keeps a possibly incomplete copy offline until the source returns: %s, %i starts',
+    async (end, starts) => {
+      const bench = await withoutSource(end, starts)
+      await bench.stop()
+      await bench.start()
+      bench.advance(1000)
+      expect(leaders(bench)).toEqual([1, 1, 1])
+      expect(readAll(bench.link(), 't', 1)).toEqual(['v1', 'last'])
+    },
+  )
 
-  test('a copy that may lag leads after the steps that the log names', async () => {
+  test('serves a possibly incomplete copy after the logged recovery steps are followed', async () => {
     const bench = await withoutSource('crash', 1)
     await bench.stop()
     bench.memory.unlink(/t-1 is offline: .* remove (\S+),/.exec(bench.lines.join('\n'))![1]!)
@@ -402,7 +408,7 @@ describe('a move', () => {
     expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])
   })
 
-  test('of a partition without files goes on after a crash', async () => {
+  test('of a partition without files resumes after a crash', async () => {
     const bench = await start()
     createTopic(bench.link(), 't')
     move(bench, '/b')
@@ -413,7 +419,7 @@ describe('a move', () => {
     expect([write(bench, 0), layout(bench)['/b']]).toEqual(['NONE', ['t-0']])
   })
 
-  test('takes a partition from a full disk, and it serves again', async () => {
+  test('off a full disk makes the partition writable again', async () => {
     const bench = await filled()
     breakDisk(bench, '/b', 'ENOSPC')
     expect([write(bench, 1), move(bench, '/c', 't', 1)]).toEqual(['KAFKA_STORAGE_ERROR', 'NONE'])
@@ -423,8 +429,8 @@ describe('a move', () => {
   })
 })
 
-describe('a directory that fails', () => {
-  test('takes its partitions along and no others, until a start finds it whole', async () => {
+describe('a failed directory', () => {
+  test('takes only its own partitions offline, until a restart finds it healthy', async () => {
     const bench = await filled()
     createTopic(bench.link(), 'idle', { partitions: 3 })
     breakDisk(bench, '/b')
@@ -461,14 +467,14 @@ describe('a directory that fails', () => {
     expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])
   })
 
-  test('is noticed by its checkpoints where nobody writes to it', async () => {
+  test('is detected by checkpoint writes even if no client writes to it', async () => {
     const bench = await filled()
     breakDisk(bench, '/c')
     bench.advance(120_000)
     expect(leaders(bench)).toEqual([1, 1, -1])
   })
 
-  test('one that was removed is offline, although a new partition has made it again', async () => {
+  test('is offline after its removal, even if a new partition recreates it', async () => {
     const bench = await start()
     createTopic(bench.link(), 't', { partitions: 3 })
     for (const name of bench.memory.readdir('/b')) bench.memory.unlink(`/b/${name}`)
@@ -478,7 +484,7 @@ describe('a directory that fails', () => {
     expect(leaders(bench)).toEqual([1, -1, 1])
   })
 
-  test('a full one is not offline, and goes on when there is room', async () => {
+  test('stays online if it is only full, and recovers when there is space', async () => {
     const bench = await filled()
     breakDisk(bench, '/b', 'ENOSPC')
     expect([write(bench, 1), write(bench, 2)]).toEqual(['KAFKA_STORAGE_ERROR', 'NONE'])
@@ -489,7 +495,7 @@ describe('a directory that fails', () => {
     expect(write(bench, 1)).toBe('NONE')
   })
 
-  test('an empty one in its place leads nothing, and the old one can come back', async () => {
+  test('replaced by an empty one leaves its partitions leaderless until it returns', async () => {
     const bench = await filled()
     await bench.stop()
     await bench.start(['log.dirs=/data,/new,/c'])

@@ -1,4 +1,5 @@
-// Logging in at a broker: what a listener with SASL takes before, and what clients are told.
+// Tests SASL authentication: which requests a listener accepts beforehand, and the responses that
+// clients get.
 import { afterEach, describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
@@ -59,8 +60,8 @@ const isServed = (link) => {
   return sent.reply !== undefined
 }
 
-describe('before its login', () => {
-  test('a client may ask for versions, and for nothing else', async () => {
+describe('before authentication', () => {
+  test('serves ApiVersions but closes the connection on a Metadata request', async () => {
     await start()
     const link = client()
     expect(link.ask(ApiVersions, 3, VERSIONS).errorCode).toBe(errors.NONE)
@@ -69,7 +70,7 @@ describe('before its login', () => {
     expect(bench.lines.join('\n')).toContain('API key 3 before SASL authentication.')
   })
 
-  test('a client is closed when it takes too long or sends too much', async () => {
+  test('closes a connection that takes too long or sends too much', async () => {
     await start('samsa.login.timeout.ms=5000', 'sasl.server.max.receive.size=1000')
     const slow = client()
     const large = client()
@@ -94,13 +95,13 @@ test('a user with the right password is served', async () => {
   const { reply } = logIn(link, plainToken('alice', 'secret'))
   expect(reply).toMatchObject({ errorCode: 0, errorMessage: null, sessionLifetimeMs: 0 })
   expect(isServed(link)).toBe(true)
-  // A second login has nothing to renew.
+  // Re-authentication is rejected because the session does not expire.
   expect(link.ask(SaslHandshake, 1, { mechanism: 'PLAIN' }).errorCode).toBe(
     errors.ILLEGAL_SASL_STATE,
   )
 })
 
-test('a wrong password is told after a delay, and the connection closes', async () => {
+test('reports a wrong password after a delay and closes the connection', async () => {
   await start()
   const link = client()
   const sent = logIn(link, plainToken('alice', 'wrong'))
@@ -114,7 +115,7 @@ test('a wrong password is told after a delay, and the connection closes', async 
   expect(bench.lines.join('\n')).not.toContain('wrong')
 })
 
-test('an unknown mechanism is answered with those that there are', async () => {
+test('returns the enabled mechanisms for an unsupported mechanism', async () => {
   await start()
   const link = client()
   const sent = link.send(SaslHandshake, 1, { mechanism: 'GSSAPI' })
@@ -125,7 +126,7 @@ test('an unknown mechanism is answered with those that there are', async () => {
   })
 })
 
-test('users of the metadata log come in with SCRAM', async () => {
+test('users stored in the metadata log can authenticate with SCRAM', async () => {
   await start()
   const salt = Buffer.from('a salt of some bytes')
   const salted = saltedPassword('SCRAM-SHA-256', 'geheim', salt, 4096)
@@ -147,32 +148,35 @@ test.each([
   ['PLAIN', 'alice', 'secret'],
   ['PLAIN', 'alice', 'wrong'],
   ['GSSAPI', 'alice', 'secret'],
-])('our own clients log in with %s as %s:%s, or say why not', async (mechanism, user, password) => {
-  await start()
-  const login = { mechanism, user, password, isToken: false }
-  const around = { clock: bench.clock, random: seededRandom(5) }
-  const network = securedNetwork(bench.network, { tls: undefined, login }, around)
-  const bootstrap = [{ host: 'localhost', port: 9094 }]
-  const connecting = connectClient({ network, clock: bench.clock, bootstrap, clientId: 'c' })
-  connecting.catch(() => undefined)
-  for (let turn = 0; turn < 50; turn++) {
-    await Promise.resolve()
-    bench.advance(10)
-  }
-  if (mechanism === 'PLAIN' && password === 'secret') {
-    const client = await connecting
-    expect((await bench.settled(client.metadata([]))).brokers).toHaveLength(1)
-  } else {
-    const why =
-      mechanism === 'PLAIN' ? 'Invalid username or password' : 'mechanisms: PLAIN, SCRAM-SHA-256'
-    await expect(connecting).rejects.toMatchObject({
-      code: 'LOGIN_REFUSED',
-      message: expect.stringContaining(why),
-    })
-  }
-})
+])(
+  "Samsa's client authenticates with %s as %s:%s, or reports the failure",
+  async (mechanism, user, password) => {
+    await start()
+    const login = { mechanism, user, password, isToken: false }
+    const around = { clock: bench.clock, random: seededRandom(5) }
+    const network = securedNetwork(bench.network, { tls: undefined, login }, around)
+    const bootstrap = [{ host: 'localhost', port: 9094 }]
+    const connecting = connectClient({ network, clock: bench.clock, bootstrap, clientId: 'c' })
+    connecting.catch(() => undefined)
+    for (let turn = 0; turn < 50; turn++) {
+      await Promise.resolve()
+      bench.advance(10)
+    }
+    if (mechanism === 'PLAIN' && password === 'secret') {
+      const client = await connecting
+      expect((await bench.settled(client.metadata([]))).brokers).toHaveLength(1)
+    } else {
+      const why =
+        mechanism === 'PLAIN' ? 'Invalid username or password' : 'mechanisms: PLAIN, SCRAM-SHA-256'
+      await expect(connecting).rejects.toMatchObject({
+        code: 'LOGIN_REFUSED',
+        message: expect.stringContaining(why),
+      })
+    }
+  },
+)
 
-test('a session that has an end is renewed by the same user, or it ends', async () => {
+test('an expiring session is closed unless the same user re-authenticates', async () => {
   await start('connections.max.reauth.ms=60000')
   const [renewed, other, idle] = [client(), client(), client()]
   for (const link of [renewed, other, idle]) {
@@ -190,7 +194,7 @@ test('a session that has an end is renewed by the same user, or it ends', async 
   expect(idle.state()).toBe('closed')
 })
 
-describe('a request within a login', () => {
+describe('a regular request during the SASL exchange', () => {
   const TOKENS = [
     'sasl.enabled.mechanisms=OAUTHBEARER,PLAIN',
     `listener.name.clients.oauthbearer.sasl.jaas.config=${OAUTH} required;`,
@@ -199,7 +203,7 @@ describe('a request within a login', () => {
   const topics = [{ name: 't', topicId: ZERO_UUID }]
   const produced = { responses: [{ name: 't', partitionResponses: [{ index: 0, errorCode }] }] }
 
-  test('gets no reply where that would cost much: anybody can send it', async () => {
+  test('gets no response if the response would be expensive to build', async () => {
     await start(...TOKENS)
     const link = client()
     link.ask(SaslHandshake, 1, { mechanism: 'PLAIN' })
@@ -215,7 +219,7 @@ describe('a request within a login', () => {
     [Produce, 9, produceDraft('t', batchOf(['a'])), produced],
     [SaslHandshake, 1, { mechanism: 'PLAIN' }, { errorCode, mechanisms: [] }],
     [ApiVersions, 3, VERSIONS, { errorCode, apiKeys: [] }],
-  ])('%# is refused in its own reply, and the connection closes', async (...row) => {
+  ])('gets an error response, and the connection closes (case %#)', async (...row) => {
     const [api, version, draft, refusal] = row
     await start(...TOKENS)
     const link = client()
@@ -231,7 +235,7 @@ describe('a request within a login', () => {
     expect(bench.parts.metadata.image().topicsByName.size).toBe(0)
   })
 
-  test('does not cost a wrong password its reply', async () => {
+  test('does not suppress the response to a wrong password', async () => {
     await start()
     const link = client()
     link.ask(SaslHandshake, 1, { mechanism: 'PLAIN' })
@@ -243,7 +247,7 @@ describe('a request within a login', () => {
   })
 })
 
-describe('the settings of a listener', () => {
+describe('listener settings', () => {
   async function startWithFile(modules, ...set) {
     const text = Buffer.from(`KafkaServer { ${modules} };`)
     bench = await BrokerBench.start({
@@ -258,7 +262,7 @@ describe('the settings of a listener', () => {
   }
   const offered = () => client().ask(SaslHandshake, 1, { mechanism: 'PLAIN' }).mechanisms
 
-  test('unsecured tokens are taken only where their module is named', async () => {
+  test('unsecured tokens are accepted only on listeners that configure their login module', async () => {
     await startWithFile(
       `${PLAIN} required user_alice="secret";`,
       'listeners=TOKENS://localhost:9092,CLIENTS://localhost:9094',
@@ -275,7 +279,7 @@ describe('the settings of a listener', () => {
     expect(bench.lines.join('\n')).toContain('CLIENTS does not accept unsecured OAUTHBEARER tokens')
   })
 
-  test('a section serves every mechanism, and all its modules count', async () => {
+  test('a JAAS section serves every mechanism, and all its modules are used', async () => {
     await startWithFile(
       `${PLAIN} required user_alice="secret"; ${PLAIN} required user_alice="old" user_bob="b";`,
       'sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512',
@@ -288,21 +292,24 @@ describe('the settings of a listener', () => {
   test.each([
     ['has the mechanism', `${PLAIN} required user_alice="secret";`, [true, false]],
     ['lacks it', `${SCRAM} required;`, [false, true]],
-  ])('a module without a mechanism in its key, where the file %s', async (_, modules, areIn) => {
-    const bare = `sasl.jaas.config=${PLAIN} required user_bob="b";`
-    await startWithFile(modules, 'sasl.enabled.mechanisms=PLAIN', bare)
-    expect([comesIn('alice', 'secret'), comesIn('bob', 'b')]).toEqual(areIn)
-  })
+  ])(
+    'sasl.jaas.config without a mechanism prefix, when the JAAS file %s',
+    async (_, modules, areIn) => {
+      const bare = `sasl.jaas.config=${PLAIN} required user_bob="b";`
+      await startWithFile(modules, 'sasl.enabled.mechanisms=PLAIN', bare)
+      expect([comesIn('alice', 'secret'), comesIn('bob', 'b')]).toEqual(areIn)
+    },
+  )
 
   test.each([
     'listener.name.clients.plain.sasl.server.callback.handler.class=org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler',
     'listener.name.clients.sasl.server.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler',
-  ])('passwords are checked as ever with %s', async (setting) => {
+  ])('passwords are still checked with %s', async (setting) => {
     await start(setting)
     expect([comesIn('alice', 'secret'), comesIn('alice', 'wrong')]).toEqual([true, false])
   })
 
-  test('a listener has its own limit for the requests of a login', async () => {
+  test('sasl.server.max.receive.size can be set per listener', async () => {
     await start('listener.name.clients.sasl.server.max.receive.size=1000')
     const link = client()
     link.send(SaslHandshake, 1, { mechanism: 'x'.repeat(2000) })

@@ -63,7 +63,7 @@ function startSlowMove(bench) {
   bench.advance(1000)
 }
 
-/** Keeps rolling segments, so that the cleaner has work again and again. */
+/** Keeps rolling segments, so that the cleaner always has work. */
 function keepWriting(bench, seconds) {
   for (let i = 0; i < seconds * 2; i++) {
     write(bench, 'tick', 'x')
@@ -124,7 +124,7 @@ test('compaction resumes when the move is cancelled', async () => {
 })
 
 test.each([1, 8])(
-  'DeleteRecords up to offset %i during the move holds after it',
+  'DeleteRecords up to offset %i during the move still applies afterwards',
   async (offset) => {
     const bench = await start('delete')
     startSlowMove(bench)

@@ -1,5 +1,5 @@
-// Quotas of a whole broker, on virtual time: what a client is told, and when its next request is
-// served.
+// Tests quotas on a complete broker in virtual time: the throttle time in responses, and when the
+// next request is served.
 import { beforeEach, expect, test } from 'vitest'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
@@ -40,7 +40,7 @@ function limit(values, entity: object = { 'client-id': 'shop' }) {
 const versions = { clientSoftwareName: 'shop', clientSoftwareVersion: '1' }
 const kilobytes = (count) => batchOf(['x'.repeat(count * 1000)])
 
-test('who produces too much is answered, and then held up', () => {
+test('a producer over its quota gets its response and is then throttled', () => {
   createTopic(admin, 'orders')
   limit({ producer_byte_rate: 1000 })
   const shop = bench.link({ clientId: 'shop' })
@@ -48,7 +48,7 @@ test('who produces too much is answered, and then held up', () => {
   expect(within.throttleTimeMs).toBe(0)
   const beyond = shop.ask(Produce, 9, produceDraft('orders', kilobytes(5)))
   expect(beyond.responses[0].partitionResponses[0]).toMatchObject({ errorCode: 0, baseOffset: 1 })
-  // 14 KB and their frames at 1 KB a second, of which 10 seconds have passed without any.
+  // 14 KB plus framing at 1 KB per second, minus the 10 idle seconds of the quota window.
   expect(beyond.throttleTimeMs).toBeGreaterThan(4000)
   expect(beyond.throttleTimeMs).toBeLessThan(4500)
 
@@ -60,7 +60,7 @@ test('who produces too much is answered, and then held up', () => {
   expect(next.reply.errorCode).toBe(errors.NONE)
 })
 
-test('produce requests that are sent at once are served one after the other', () => {
+test('pipelined Produce requests are throttled one after another', () => {
   createTopic(admin, 'orders')
   limit({ producer_byte_rate: 1000 })
   const shop = bench.link({ clientId: 'shop' })
@@ -72,12 +72,12 @@ test('produce requests that are sent at once are served one after the other', ()
   expect(answered()).toBe(1)
   bench.advance(sent[0].reply.throttleTimeMs + 10)
   expect(answered()).toBe(2)
-  // No request is lost, whatever the client does meanwhile.
+  // Throttling drops no request.
   bench.advance(60_000)
   expect(answered()).toBe(3)
 })
 
-test('who wants no answer is held up too', () => {
+test('a producer with acks=0 is throttled too', () => {
   createTopic(admin, 'orders')
   limit({ producer_byte_rate: 1000 })
   const shop = bench.link({ clientId: 'shop' })
@@ -89,14 +89,14 @@ test('who wants no answer is held up too', () => {
   expect(next.reply.errorCode).toBe(errors.NONE)
 })
 
-test('who reads too much gets nothing, and asks again later', () => {
+test('a consumer over its quota gets an empty response and a throttle time', () => {
   createTopic(admin, 'orders')
   for (let i = 0; i < 4; i++) append(admin, 'orders', ['x'.repeat(5000)])
   limit({ consumer_byte_rate: 1000 })
   const shop = bench.link({ clientId: 'shop' })
   const ask = (offset, session = {}) =>
     shop.ask(Fetch, 12, { ...fetchDraft('orders', { offset }), ...session })
-  // Of 20 KB no more than fits into an empty window.
+  // Of the 20 KB, the response holds only as much as fits in an empty quota window.
   const first = ask(0, { sessionEpoch: 0 })
   expect(first.throttleTimeMs).toBe(0)
   expect(first.responses[0].partitions[0].records).toHaveLength(10_000)
@@ -105,14 +105,14 @@ test('who reads too much gets nothing, and asks again later', () => {
   const { sessionId } = first
   const second = ask(1, { sessionId, sessionEpoch: 1 })
   expect(second).toMatchObject({ errorCode: errors.NONE, sessionId, responses: [] })
-  // 20 KB where 10 seconds had room for 10.
+  // 20 KB against an allowance of 10 KB for the 10-second window.
   expect(second.throttleTimeMs).toBe(10_000)
   bench.advance(second.throttleTimeMs + 10)
   const third = ask(1, { sessionId, sessionEpoch: 2 })
   expect(third.responses[0].partitions[0].records.length).toBeGreaterThan(5000)
 })
 
-test('a quota counts from its next request on, and ends as soon', () => {
+test('setting or removing a quota takes effect with the next request', () => {
   createTopic(admin, 'orders')
   const shop = bench.link({ clientId: 'shop' })
   const produce = () => shop.ask(Produce, 9, produceDraft('orders', kilobytes(20))).throttleTimeMs
@@ -125,7 +125,7 @@ test('a quota counts from its next request on, and ends as soon', () => {
   expect(produce()).toBe(0)
 })
 
-test('topics that are created by their first use count too', () => {
+test('auto-created topics count toward controller_mutation_rate', () => {
   limit({ controller_mutation_rate: 1 }, { user: 'ANONYMOUS', 'client-id': 'shop' })
   const shop = bench.link({ clientId: 'shop' })
   const exists = (allowAutoTopicCreation) => {
@@ -140,7 +140,7 @@ test('topics that are created by their first use count too', () => {
   expect(exists(false)).toBe(true)
 })
 
-test('topics that are created or deleted too quickly', () => {
+test('controller_mutation_rate throttles topic creation and deletion', () => {
   limit({ controller_mutation_rate: 1 }, { user: 'ANONYMOUS', 'client-id': 'shop' })
   const shop = bench.link({ clientId: 'shop' })
   const create = (name, partitions, version = 7) => {
@@ -148,7 +148,8 @@ test('topics that are created or deleted too quickly', () => {
     const { throttleTimeMs, topics } = shop.ask(CreateTopics, version, request)
     return [topics[0].errorCode, throttleTimeMs]
   }
-  // 11 may come at once. More are not refused either: the next ones wait for them.
+  // The burst allowance is 11. A larger request is still accepted, and later requests wait for the
+  // excess.
   expect(create('a', 13)).toEqual([errors.NONE, 0])
   expect(create('b', 1)).toEqual([errors.THROTTLING_QUOTA_EXCEEDED, 2000])
   bench.advance(2010)
@@ -165,13 +166,13 @@ test('topics that are created or deleted too quickly', () => {
   }
   expect(shop.ask(CreatePartitions, 3, more).results[0].errorCode).toBe(errors.NONE)
   expect(shop.ask(CreatePartitions, 3, more)).toMatchObject({ results: [{ errorCode: 37 }] })
-  // Older clients do not know the error, and only wait.
+  // Older clients do not know THROTTLING_QUOTA_EXCEEDED, so they are only delayed.
   const [errorCode, throttleTimeMs] = create('c', 5, 5)
   expect(errorCode).toBe(errors.NONE)
   expect(throttleTimeMs).toBeGreaterThan(5000)
 })
 
-test('an address that connects too often is not served', () => {
+test('closes connections from an address that exceeds connection_creation_rate', () => {
   const connect = () => {
     const link = bench.link({ clientId: 'shop' })
     const asked = link.send(ApiVersions, 3, versions)
@@ -192,7 +193,7 @@ test('an address that connects too often is not served', () => {
   expect(connect().asked.reply.errorCode).toBe(errors.NONE)
 })
 
-test('new connections of a busy broker are served one after the other', async () => {
+test('max.connection.creation.rate delays new connections', async () => {
   await bench.stop()
   bench = await BrokerBench.start({ set: ['max.connection.creation.rate=2'] })
   const sent = Array.from({ length: 24 }, () =>

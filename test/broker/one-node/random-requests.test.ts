@@ -1,6 +1,6 @@
-// Requests that make no sense: of every API and version, from a printed seed, whole and damaged.
-// Each is answered or its connection closed for a reason, and nothing that was not expected
-// happens.
+// Sends seeded random requests, both well-formed and corrupted, for every API and version. Each
+// must get a response or have its connection closed with a reason, and none may cause an internal
+// error.
 import { expect, test } from 'vitest'
 import { below, type Random, seededRandom } from '../../../base/random.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
@@ -19,10 +19,10 @@ import { seedsOf } from '../../support/seeds.ts'
 
 const ROUNDS = 6
 const MIXED_ROUNDS = 400
-/** As they fit into the smallest integer of the protocol. */
+/** The extremes of int8, the protocol's smallest integer type. */
 const EXTREMES = [127, -128]
 const UUID_LENGTH = 22
-/** What the broker says when the fault is its own. */
+/** Matches the log lines that indicate a bug in the broker. */
 const FAULTS = /^ERROR|error occurred while handling the request|could not be (written|encoded)/
 
 interface Known {
@@ -30,7 +30,10 @@ interface Known {
   readonly topicId: string
 }
 
-/** Puts known names, small numbers and true batches in some of the places, so that more happens. */
+/**
+ * Substitutes known names, small numbers and valid batches into some fields, so that requests reach
+ * more code.
+ */
 class Sense {
   readonly #random: Random
   readonly #known: Known
@@ -78,7 +81,7 @@ class Sense {
   }
 }
 
-/** A broker with a topic and a group, and a way to send it anything. */
+/** A broker with a topic and a group, to which arbitrary requests can be sent. */
 class Trial {
   readonly bench: BrokerBench
   readonly #random: Random
@@ -108,7 +111,7 @@ class Trial {
     this.play(handler, versions[below(this.#random, versions.length)]!)
   }
 
-  /** A request with bytes changed, left out or added somewhere in its body. */
+  /** Sends a request with bytes changed, removed or inserted in its body. */
   mangled(): void {
     const random = this.#random
     const { api, min, max } = handlers[below(random, handlers.length)]!
@@ -143,7 +146,7 @@ class Trial {
     const sent = this.#link.exchange(api, version, body)
     this.bench.advance(1500)
     if (sent.reply === undefined) {
-      // A parked join, a Produce with acks=0, or a refusal.
+      // The request was a waiting JoinGroup, a Produce with acks=0, or rejected.
       this.#link.close()
       this.#link = this.bench.link()
     }
@@ -152,7 +155,7 @@ class Trial {
     expect(this.bench.failures).toEqual([])
   }
 
-  /** The broker serves, and starts again on what all that left. */
+  /** Checks that the broker still serves requests and can restart from the resulting state. */
   async check(): Promise<void> {
     const { bench } = this
     let link = bench.link()
@@ -167,7 +170,7 @@ class Trial {
   }
 }
 
-test.each(handlers)('$api.name takes anything', async (handler) => {
+test.each(handlers)('$api.name survives random requests', async (handler) => {
   const trial = await Trial.start(handler.api.key + 1)
   for (const version of versionsOf(handler)) {
     for (let round = 0; round < ROUNDS; round++) trial.play(handler, version)
@@ -175,14 +178,17 @@ test.each(handlers)('$api.name takes anything', async (handler) => {
   await trial.check()
 })
 
-test.each(seedsOf(1, 5))('seed %i: all of them mixed leave a broker that serves', async (seed) => {
+test.each(seedsOf(1, 5))('seed %i: the broker survives a mix of random requests', async (seed) => {
   const trial = await Trial.start(seed)
   for (let round = 0; round < MIXED_ROUNDS; round++) trial.any()
   await trial.check()
 })
 
-test.each(seedsOf(1, 3))('seed %i: requests with damaged bytes harm nobody', async (seed) => {
-  const trial = await Trial.start(seed)
-  for (let round = 0; round < MIXED_ROUNDS; round++) trial.mangled()
-  await trial.check()
-})
+test.each(seedsOf(1, 3))(
+  'seed %i: the broker survives requests with corrupted bytes',
+  async (seed) => {
+    const trial = await Trial.start(seed)
+    for (let round = 0; round < MIXED_ROUNDS; round++) trial.mangled()
+    await trial.check()
+  },
+)

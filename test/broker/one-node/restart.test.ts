@@ -1,4 +1,4 @@
-// What a stop leaves, and what a start finds.
+// Tests the state that shutdown leaves behind and that startup recovers.
 import { expect, test } from 'vitest'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
@@ -20,7 +20,7 @@ async function restart(bench: BrokerBench): Promise<RawLink> {
   return bench.link()
 }
 
-test('a thousand partitions are there after a clean stop and after kill -9', async () => {
+test('1000 partitions survive a clean shutdown and a kill -9', async () => {
   const bench = await BrokerBench.start()
   let link = bench.link()
   const topics = Array.from({ length: 10 }, (_, i) => newTopic(`t${i}`, 100))
@@ -50,7 +50,7 @@ test('a thousand partitions are there after a clean stop and after kill -9', asy
   check(second)
 })
 
-test('a stop says that it was clean, and lets go of everything', async () => {
+test('shutdown writes the clean shutdown marker and releases all resources', async () => {
   const bench = await BrokerBench.start()
   const link = bench.link()
   createTopic(link, 'letters')
@@ -73,7 +73,7 @@ test('a stop says that it was clean, and lets go of everything', async () => {
   expect(bench.memory.readdir(DATA)).toContain('.kafka_cleanshutdown')
   const { operations } = bench.files
   expect(bench.files.openPaths()).toEqual([])
-  // Nothing is left that would act later, and nobody waits for the end of a turn.
+  // No timer or end-of-tick callback is left.
   const before = operations.length
   for (let i = 0; bench.clock.nextAlarm() !== undefined; i++) {
     expect(i).toBeLessThan(5)
@@ -83,7 +83,7 @@ test('a stop says that it was clean, and lets go of everything', async () => {
   expect(bench.clock.runTurn()).toBe(false)
 })
 
-test('a start that fails lets go of everything, and the next one finds the directory free', async () => {
+test('a failed startup releases all resources, including the directory lock', async () => {
   const bench = await BrokerBench.start()
   await bench.stop()
   const { files } = bench
@@ -100,13 +100,13 @@ test('a start that fails lets go of everything, and the next one finds the direc
   createTopic(bench.link(), 'letters')
 })
 
-test('a second broker is kept out of the directory of the first', async () => {
+test('a second broker cannot use a directory that is in use', async () => {
   const bench = await BrokerBench.start()
   await expect(bench.start()).rejects.toThrow(/in use/)
   createTopic(bench.link(), 'letters')
 })
 
-test('each restart raises the leader epoch, and committed offsets and times stay', async () => {
+test('each restart bumps the leader epoch and keeps committed offsets and timestamps', async () => {
   const bench = await BrokerBench.start()
   let link = bench.link()
   createTopic(link, 'letters')
@@ -138,7 +138,7 @@ test('each restart raises the leader epoch, and committed offsets and times stay
   expect(read(link, 'letters')).toEqual(['0', '1', '2', '3'])
 })
 
-test('the cluster id stays, and the node id of the directory is kept', async () => {
+test('the cluster ID and the node ID survive restarts', async () => {
   const bench = await BrokerBench.start()
   const { clusterId } = bench.broker()
   await restart(bench)
@@ -176,7 +176,7 @@ test.each(['kill -9', 'stop'])('a group, its members and assignments survive a %
   const { groups } = link.ask(DescribeGroups, 5, { groups: ['g'] })
   expect(groups).toMatchObject([{ errorCode: 0, groupState: 'Stable', protocolData: 'range' }])
   expect(groups[0]!.members).toMatchObject([{ memberId, memberAssignment: Buffer.from('mine') }])
-  // Its session runs on: without a heartbeat it ends.
+  // The member's session continues, and expires without a heartbeat.
   bench.advance(10_500)
   expect(link.ask(Heartbeat, 3, member).errorCode).toBe(errors.UNKNOWN_MEMBER_ID)
 })

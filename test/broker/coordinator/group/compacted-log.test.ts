@@ -1,6 +1,7 @@
-// Groups of one name that follow each other, in every log that compaction can leave of them. The
-// last record of a key stays. Any other may be gone or not: a cleaner stops between segments, and a
-// follower has old records of its own before those that it fetches from a compacted leader.
+// Tests successive groups with the same ID against every log that compaction can produce from their
+// records. The last record of each key always remains. Any other record may or may not remain,
+// because the cleaner can stop between segments, and a follower keeps its own old records in front
+// of those that it fetches from a compacted leader.
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
 import { ZERO_UUID } from '../../../../base/uuid.ts'
@@ -10,7 +11,7 @@ import type { GroupRecord } from '../../../../src/broker/coordinator/group/recor
 import { ShardBench } from './shard-bench.ts'
 
 const groupId = 'app'
-/** simple: it has offsets and no record of its own. */
+/** A simple group has offsets but no group record. */
 const KINDS = ['simple', 'classic', 'consumer', 'share', 'streams'] as const
 type Kind = (typeof KINDS)[number]
 
@@ -34,7 +35,7 @@ const CLASSIC: GroupRecord = {
 }
 const epoch = { epoch: 3, metadataHash: 0 }
 const assigned = { assignmentEpoch: 3, assignmentTimestamp: 0 }
-/** Of groups without members, in the order of their tombstones. */
+/** The records of an empty group of each type, in the order of their tombstones. */
 const RECORDS: Record<Kind, GroupRecord[]> = {
   simple: [],
   classic: [CLASSIC],
@@ -68,7 +69,7 @@ const RECORDS: Record<Kind, GroupRecord[]> = {
   ],
 }
 
-/** Who takes the place of an empty group, and its offsets. */
+/** The group types that can replace an empty group and inherit its offsets. */
 const HEIRS: Record<Kind, Kind[]> = {
   simple: ['classic', 'consumer', 'streams'],
   classic: ['consumer', 'streams'],
@@ -89,7 +90,7 @@ function tombstones(kind: Kind, { ofOffsets }: { ofOffsets: boolean }): Batch {
   return all.map((record) => ({ ...record, value: null }) as GroupRecord)
 }
 
-/** Each group but the last is deleted, or gives way to the next. */
+/** Returns the histories in which each group except the last is deleted or replaced by the next. */
 function histories([kind, ...later]: readonly Kind[]): Batch[][] {
   if (later.length === 0) return [life(kind!)]
   const ends = HEIRS[kind!].includes(later[0]!) ? [true, false] : [true]
@@ -102,7 +103,7 @@ function keyOf(record: GroupRecord): string {
   return record.kind === 'protocol' ? record.name : record.kind
 }
 
-/** Each batch as it was written, or without the records that have a later one of their key. */
+/** Returns every log in which each batch is either intact or stripped of its superseded records. */
 function compactions(history: readonly Batch[]): GroupRecord[][] {
   const later = new Set<string>()
   let logs: GroupRecord[][] = [[]]
@@ -119,10 +120,13 @@ function textOf(log: Batch): string {
   return log.map((one) => `${'value' in one && one.value ? '' : '-'}${keyOf(one)}`).join(' ')
 }
 
-/** Of all histories that end with a group of this kind, and then with `end`. */
+/**
+ * Returns the compacted logs of all histories that end with a group of this type, followed by
+ * `end`.
+ */
 function logsOf(kind: Kind, end: Batch): Map<string, Batch> {
   const orders = [[kind], ...KINDS.map((other) => [other, kind])]
-  // The tombstones of the first group go only when a third one has its keys.
+  // The first group's tombstones are compacted away only if a third group reuses its keys.
   for (const other of KINDS) if (other !== kind) orders.push([kind, other, kind])
   const logs = orders.flatMap(histories).flatMap((history) => compactions([...history, end]))
   return new Map(logs.map((log) => [textOf(log), log]))
@@ -134,7 +138,7 @@ function load(bench: ShardBench, log: Batch): ShardBench {
   return bench
 }
 
-/** What administrators see of the name. */
+/** Returns what the admin APIs report for the group ID. */
 function seen(bench: ShardBench) {
   const groups = [groupId]
   const descriptions = {
@@ -162,15 +166,15 @@ function only(kind: Kind) {
   return { listed: [`${type} ${protocolType}`], described: [type], hasOffsets: kind !== 'share' }
 }
 
-test('a streams group whose offset comes first in the log is gone when it is deleted', () => {
+test('a streams group can be deleted when its offset precedes its group records', () => {
   const bench = load(new ShardBench(), [OFFSET, ...RECORDS.streams])
   expect(bench.now('delete', { groups: [groupId] })[0]!.errorCode).toBe(errors.NONE)
   expect(bench.now('list', { statesFilter: [], typesFilter: [] })).toEqual([])
 })
 
-test.each(KINDS)('a %s group is loaded as itself, and is gone once deleted', (kind) => {
+test.each(KINDS)('a %s group loads with the right type and can be deleted', (kind) => {
   const bench = new ShardBench()
-  // It writes its records again after the offset, as at each new epoch.
+  // The group rewrites its records after the offset, as it does at each new epoch.
   for (const [text, log] of logsOf(kind, RECORDS[kind])) {
     assert.deepEqual([text, seen(load(bench, log))], [text, only(kind)])
     bench.now('delete', { groups: [groupId] })
@@ -178,7 +182,7 @@ test.each(KINDS)('a %s group is loaded as itself, and is gone once deleted', (ki
   }
 })
 
-test.each(KINDS)('a %s group expires with its offsets, if it can have any', (kind) => {
+test.each(KINDS)('a %s group expires with its offsets, if it can have offsets', (kind) => {
   const bench = new ShardBench({ 'offsets.retention.check.interval.ms': 100 })
   for (const [text, log] of logsOf(kind, RECORDS[kind])) {
     load(bench, log).clock.advance(200)
@@ -186,7 +190,7 @@ test.each(KINDS)('a %s group expires with its offsets, if it can have any', (kin
   }
 })
 
-test.each(KINDS)('a deleted %s group does not come back with a load', (kind) => {
+test.each(KINDS)('a deleted %s group stays deleted after a reload', (kind) => {
   const bench = new ShardBench()
   for (const [text, log] of logsOf(kind, tombstones(kind, { ofOffsets: true }))) {
     assert.deepEqual([text, seen(load(bench, log))], [text, NOTHING])

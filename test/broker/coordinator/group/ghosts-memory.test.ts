@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { errors } from '../../../../protocol/errors.ts'
 import { ShardBench } from './shard-bench.ts'
 
-test('members that come and go over one connection leave nothing behind', () => {
+test('members that come and go on one connection do not leak memory', () => {
   const bench = new ShardBench({ ghostEviction: true })
   for (let i = 0; i < 1000; i++) {
     const { errorCode, memberId } = bench.now('join', {

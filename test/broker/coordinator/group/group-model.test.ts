@@ -1,6 +1,6 @@
-// Model clients on a random schedule: they join, sync, heartbeat, commit, crash and leave as
-// a consumer does. Whatever happens: assignments of a generation are disjoint and complete, a
-// committed offset never goes back, every request is answered, and the log gives the state back.
+// Runs model consumers that join, sync, heartbeat, commit, crash and leave on a random schedule.
+// Checks that each generation's assignments are disjoint and complete, that committed offsets never
+// decrease, that every request gets a response, and that replaying the log restores the state.
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
 import { ZERO_UUID } from '../../../../base/uuid.ts'
@@ -20,7 +20,7 @@ class Consumer {
   generation = -1
   partitions: number[] = []
   assignments: { memberId: string; assignment: Buffer }[] = []
-  /** Answers to requests of an earlier life mean nothing to this one. */
+  /** Counts incarnations, so that responses to an earlier incarnation are ignored. */
   life = 0
   readonly instance: string | null
   readonly #bench: ShardBench
@@ -190,7 +190,7 @@ class World {
     for (const partition of partitions) {
       const key = `${generation}/${partition}`
       const owner = this.#owners.get(key) ?? memberId
-      // A static member may take over from itself under a new id, within a generation.
+      // A static member may rejoin with a new member ID within the same generation.
       const isSame = owner === memberId || (isStatic(owner) && isStatic(memberId))
       assert.equal(isSame, true, `${key} has one owner`)
       this.#owners.set(key, memberId)

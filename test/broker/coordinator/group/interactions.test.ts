@@ -1,4 +1,5 @@
-// Every file in interactions/ is a dialogue with a group shard: commands, and what they caused.
+// Each file in interactions/ is a script of commands for a group shard, with their expected
+// results.
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -7,7 +8,7 @@ import { playScript } from './shard-script.ts'
 const folder = join(import.meta.dirname, 'interactions')
 
 for (const file of readdirSync(folder)) {
-  test(`the dialogue ${file} goes as written`, async () => {
+  test(`the script ${file} produces its recorded output`, async () => {
     const path = join(folder, file)
     await expect(playScript(readFileSync(path, 'utf8'))).toMatchFileSnapshot(path)
   })

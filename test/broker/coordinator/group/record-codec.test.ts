@@ -1,4 +1,4 @@
-// Bytes written by Apache Kafka's own classes are read, and written again the same.
+// Decodes bytes written by Apache Kafka's own classes and checks that they re-encode identically.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -25,7 +25,7 @@ function golden(message: string): GoldenLine[] {
     .map((line) => JSON.parse(line) as GoldenLine)
 }
 
-/** A record as it lies in the log: an int16 in front of either body. */
+/** Returns a key or value as it is stored in the log, with an int16 prefix. */
 function prefixed(prefix: number, line: GoldenLine): Buffer {
   const head = Buffer.alloc(2)
   head.writeInt16BE(prefix)
@@ -74,13 +74,13 @@ test.each(casesOf('GroupMetadataValue', 3))(
     const record = decodeGroupRecord(key, value, -1)
     expect(record).toMatchObject({ kind: 'group', ...groupKeys[0]!.value })
     const members = line.value['members'] as { rebalanceTimeout: number }[]
-    // Without a rebalance timeout the session's counts, and is what we would write.
+    // A missing rebalance timeout is replaced by the session timeout, so the bytes would differ.
     if (members.some(({ rebalanceTimeout }) => rebalanceTimeout === -1)) return
     expect(encodeGroupRecord(record as WrittenRecord)).toEqual({ key, value })
   },
 )
 
-test.each([0, 1, 2, 3, 4])('a group of version %i is understood', (version) => {
+test.each([0, 1, 2, 3, 4])('decodes a group of version %i', (version) => {
   for (const [, line] of casesOf('GroupMetadataValue', version)) {
     const record = decodeGroupRecord(prefixed(2, groupKeys[0]!), prefixed(version, line), -1)
     expect(record).toMatchObject({
@@ -89,7 +89,7 @@ test.each([0, 1, 2, 3, 4])('a group of version %i is understood', (version) => {
   }
 })
 
-test.each([0, 1, 2, 3, 4])('an offset of version %i is understood', (version) => {
+test.each([0, 1, 2, 3, 4])('decodes an offset of version %i', (version) => {
   for (const [name, line] of casesOf('OffsetCommitValue', version)) {
     if (name === 'edge') continue
     const record = decodeGroupRecord(prefixed(1, offsetKeys[0]!), prefixed(version, line), 7)
@@ -98,7 +98,7 @@ test.each([0, 1, 2, 3, 4])('an offset of version %i is understood', (version) =>
   }
 })
 
-test('tombstones of both types are understood and written', () => {
+test('round-trips offset and group tombstones', () => {
   const offset = prefixed(1, offsetKeys[0]!)
   const group = prefixed(2, groupKeys[0]!)
   for (const key of [offset, group]) {
@@ -112,7 +112,7 @@ test.each([
   [3, 'ConsumerGroupMetadata'],
   [11, 'ShareGroupMetadata'],
   [17, 'StreamsGroupMetadata'],
-])('record type %i is a record of another protocol', (type, name) => {
+])('decodes record type %i as a record of a newer group protocol', (type, name) => {
   const key = prefixed(type, golden(`${name}Key`)[0]!)
   const value = prefixed(0, golden(`${name}Value`)[0]!)
   expect(decodeGroupRecord(key, value, -1)).toMatchObject({
@@ -123,11 +123,11 @@ test.each([
   expect(decodeGroupRecord(key, null, -1)).toMatchObject({ name, value: null })
 })
 
-test('record types of the future are passed over', () => {
+test('skips unknown record types', () => {
   expect(decodeGroupRecord(Buffer.from([0x7f, 0xff, 1, 2]), Buffer.from([0, 9]), -1)).toBeNull()
 })
 
-test('a value version of the future is an error, not a guess', () => {
+test('rejects an unknown value version', () => {
   const key = prefixed(2, groupKeys[0]!)
   expect(() => decodeGroupRecord(key, Buffer.from([0, 9]), -1)).toThrow(MalformedFrame)
 })

@@ -1,5 +1,5 @@
-// The group shard keeps the machine contract: random requests under failing appends, lagging
-// commits and lost tails.
+// Checks the group shard against the state machine contract, using random requests with failed
+// appends, delayed commits and lost log tails.
 import { ZERO_UUID } from '../../../../base/uuid.ts'
 import { type Random, below } from '../../../../base/random.ts'
 import type { GroupRequest } from '../../../../src/broker/coordinator/group/messages.ts'

@@ -1,5 +1,5 @@
-// The share shard keeps the machine contract: random requests under failing appends, lagging commits
-// and lost tails.
+// Checks the share shard against the state machine contract, using random requests with failed
+// appends, delayed commits and lost log tails.
 import { below, type Random } from '../../../../base/random.ts'
 import type { TopicImage } from '../../../../src/broker/controller/image.ts'
 import type { ShareRequest } from '../../../../src/broker/coordinator/share/messages.ts'

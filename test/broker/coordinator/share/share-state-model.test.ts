@@ -1,6 +1,6 @@
-// A whole broker against a model that keeps each record by itself. Whatever the snapshots, pruned
-// logs, crashes and restarts in between: a state that is read is what was written, and a leader or a
-// state of the past changes nothing.
+// Compares a complete broker with a model that tracks each record individually. Reads must return
+// the written state across snapshots, log pruning, crashes and restarts, and requests with a stale
+// leader epoch or state epoch must change nothing.
 import { expect, test } from 'vitest'
 import { below, type Random, seededRandom } from '../../../../base/random.ts'
 import { FindCoordinator } from '../../../../protocol/api/10-find-coordinator.ts'
@@ -13,7 +13,7 @@ import { ShareStates } from '../../../support/share-states.ts'
 
 interface Model {
   stateEpoch: number
-  /** Of the leader that read last; the others are of the past. */
+  /** The epoch of the leader that last read the state. Earlier epochs are stale. */
   leaderEpoch: number
   startOffset: number
   readonly records: Map<number, string>
@@ -26,7 +26,7 @@ const SETTINGS = [
   'share.coordinator.cold.partition.snapshot.interval.ms=2500',
 ]
 
-test.each(seedsOf(1, 12))('what is read is what was written (seed %i)', async (seed) => {
+test.each(seedsOf(1, 12))('reads return the state that was written (seed %i)', async (seed) => {
   const random = seededRandom(seed)
   const bench = await BrokerBench.start({ seed, set: SETTINGS })
   let link = bench.link()
@@ -51,7 +51,7 @@ test.each(seedsOf(1, 12))('what is read is what was written (seed %i)', async (s
   await bench.stop()
 })
 
-test('a first request that comes again takes nothing back', async () => {
+test('a repeated initialization does not undo later writes', async () => {
   const bench = await BrokerBench.start({ set: SETTINGS })
   const link = bench.link()
   const topicId = createTopic(link, 't')
@@ -101,7 +101,7 @@ function play({ random, states, models, partition }: Scene): void {
   } else write({ random, states, models, partition }, model)
 }
 
-/** As a reset of the group's offsets: the leader reads the new state before it goes on. */
+/** Reinitializes the state, as an offset reset does. The leader then reads the new state. */
 function initialize(states: ShareStates, models: Map<number, Model>, partition: number): void {
   const before = models.get(partition)
   const stateEpoch = (before?.stateEpoch ?? 0) + 1
@@ -135,7 +135,10 @@ function check(states: ShareStates, models: Map<number, Model>, partition: numbe
   expect(records).toEqual(model.records)
 }
 
-/** Delivery counts and states of one digit: text compares them as the coordinator does. */
+/**
+ * Applies a batch to the model. Delivery counts and states have one digit, so string comparison
+ * orders them as the coordinator does.
+ */
 function lay(records: Map<number, string>, batch: StateBatch): void {
   const { firstOffset, lastOffset, deliveryState, deliveryCount } = batch
   const state = `${deliveryCount} ${deliveryState}`

@@ -1,4 +1,4 @@
-// Overlapping ranges against a model that keeps each record by itself.
+// Compares the merging of overlapping ranges with a model that tracks each record individually.
 import { expect, test } from 'vitest'
 import { below, type Random, seededRandom } from '../../../../base/random.ts'
 import {
@@ -18,12 +18,12 @@ function batch(
   return { firstOffset, lastOffset, deliveryState, deliveryCount }
 }
 
-test('an acknowledgement cuts a released range in three', () => {
+test('an acknowledgement splits a released range into three', () => {
   const combined = combineBatches([batch(10, 19, 0, 1)], [batch(13, 14, 2, 1)], 10)
   expect(combined).toEqual([batch(10, 12, 0, 1), batch(13, 14, 2, 1), batch(15, 19, 0, 1)])
 })
 
-test('what lies before the start goes, and a range around it is cut', () => {
+test('drops ranges before the start offset and trims a range that spans it', () => {
   expect(combineBatches([batch(0, 4, 2, 1), batch(5, 9, 0, 1)], [], 7)).toEqual([batch(7, 9, 0, 1)])
   expect(combineBatches([batch(0, 4, 2, 1)], [], 5)).toEqual([])
 })
@@ -32,7 +32,7 @@ test('an empty range changes nothing', () => {
   expect(combineBatches([batch(0, 4, 2, 1)], [batch(3, 2, 0, 9)], -1)).toEqual([batch(0, 4, 2, 1)])
 })
 
-test.each(seedsOf(1, 60))('ranges say of each record what was said last (seed %i)', (seed) => {
+test.each(seedsOf(1, 60))('combined ranges match the per-record model (seed %i)', (seed) => {
   const random = seededRandom(seed)
   const model = new Map<number, { state: number; count: number }>()
   let combined: readonly StateBatch[] = []
@@ -71,7 +71,7 @@ function recordsOf(batches: readonly StateBatch[]) {
   return records
 }
 
-/** In order, without overlaps, and no two neighbours that could be one. */
+/** Checks that the ranges are sorted, do not overlap and have no mergeable neighbors. */
 function expectTidy(batches: readonly StateBatch[]): void {
   for (const [i, one] of batches.entries()) {
     expect(one.lastOffset).toBeGreaterThanOrEqual(one.firstOffset)

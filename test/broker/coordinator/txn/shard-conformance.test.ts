@@ -1,5 +1,5 @@
-// The transaction shard keeps the machine contract: random requests under failing appends, lagging
-// commits and lost tails.
+// Checks the transaction shard against the state machine contract, using random requests with
+// failed appends, delayed commits and lost log tails.
 import { below, type Random } from '../../../../base/random.ts'
 import type { TxnRequest } from '../../../../src/broker/coordinator/txn/messages.ts'
 import type { TxnState } from '../../../../src/broker/coordinator/txn/shard-state.ts'

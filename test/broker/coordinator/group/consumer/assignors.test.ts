@@ -22,19 +22,19 @@ function shown(assignments: ReadonlyMap<string, Assignment>): Record<string, str
 }
 
 describe('range', () => {
-  test('equal topics are cut alike, and the first members get what is left', () => {
+  test('splits equal-sized topics identically and gives the remainder to the first members', () => {
     const members = [candidate('b', 'xy'), candidate('a', 'xy')]
     const assigned = assignRanges({ members, partitionCount: () => 3 })
     expect(shown(assigned)).toEqual({ a: 'x01 y01', b: 'x2 y2' })
   })
 
-  test('static members come first, by the name that outlives them', () => {
+  test('sorts static members first, by instance ID', () => {
     const members = [candidate('a', 'x'), candidate('z', 'x', 'two'), candidate('y', 'x', 'one')]
     const assigned = assignRanges({ members, partitionCount: () => 3 })
     expect(shown(assigned)).toEqual({ y: 'x0', z: 'x1', a: 'x2' })
   })
 
-  test('more members than partitions: some get nothing', () => {
+  test('leaves some members without a partition if there are too few', () => {
     const members = [candidate('a', 'x'), candidate('b', 'x'), candidate('c', 'xy')]
     const assigned = assignRanges({ members, partitionCount: () => 2 })
     expect(shown(assigned)).toEqual({ a: 'x0', b: 'x1', c: 'y01' })
@@ -50,7 +50,10 @@ const SOME_COUNTS = fc.record({
   y: fc.nat(9),
 })
 
-/** Every partition of a subscribed topic has one owner, who subscribes to it. */
+/**
+ * Checks that each partition of a subscribed topic has exactly one owner, and that the owner
+ * subscribes to the topic.
+ */
 function check(
   members: readonly MemberSpec[],
   counts: Record<string, number>,
@@ -85,7 +88,7 @@ function kept(before: Assignment, after: Assignment): number {
 }
 
 describe('uniform', () => {
-  test('equal subscriptions: sizes differ by one at most, and nothing moves without need', () => {
+  test('is balanced and sticky with identical subscriptions', () => {
     fc.assert(
       fc.property(SOME_TOPICS, SOME_COUNTS, fc.integer({ min: 1, max: 7 }), (topics, counts, n) => {
         const partitionCount = (id: string): number => counts[id as 'u']
@@ -96,7 +99,7 @@ describe('uniform', () => {
         expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1)
         const again = members.map((one) => ({ ...one, assignment: first.get(one.memberId)! }))
         expect(shown(assignUniformly({ members: again, partitionCount }))).toEqual(shown(first))
-        // One more member: the others give up what it gets, and nothing else.
+        // Add a member. Only the partitions that it receives may move.
         const more = [...again, candidate('m0', topics.join(''))]
         const second = assignUniformly({ members: more, partitionCount })
         check(more, counts, second)
@@ -110,7 +113,7 @@ describe('uniform', () => {
     )
   })
 
-  test('different subscriptions: who could take a partition from another has not much less', () => {
+  test('is as balanced as different subscriptions allow', () => {
     fc.assert(
       fc.property(
         fc.array(SOME_TOPICS, { minLength: 1, maxLength: 6 }),
@@ -132,7 +135,7 @@ describe('uniform', () => {
     )
   })
 
-  test('partitions that are gone, or that two members claim, are no obstacle', () => {
+  test('tolerates partitions that no longer exist or that two members claim', () => {
     const claims: Assignment = new Map([['x', new Set([0, 1, 9])]])
     const members = ['a', 'b'].map((name) => ({ ...candidate(name, 'x'), assignment: claims }))
     const assigned = assignUniformly({ members, partitionCount: () => 4 })

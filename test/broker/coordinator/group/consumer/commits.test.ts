@@ -32,7 +32,7 @@ function commit(memberId: string, epoch: number, partition = 0, apiVersion = 10)
   return bench.now('offset-commit', request, { apiVersion })[0]!.partitions[0]!.errorCode
 }
 
-test('members commit with their epoch, others do not', () => {
+test('accepts a commit only from a member with its current epoch', () => {
   expect(commit('a', member.epoch)).toBe(errors.NONE)
   expect(commit('a', member.epoch + 1)).toBe(errors.STALE_MEMBER_EPOCH)
   expect(commit('a', member.epoch, 0, 8)).toBe(errors.UNSUPPORTED_VERSION)
@@ -40,7 +40,7 @@ test('members commit with their epoch, others do not', () => {
   expect(commit('', -1)).toBe(errors.UNKNOWN_MEMBER_ID)
 })
 
-test('a commit of the epoch before counts for partitions that the member still has', () => {
+test('accepts a commit with the previous epoch for partitions that the member still owns', () => {
   const before = member.epoch
   bench.clock.advance(1_000)
   settle(bench, [member, new ConsumerClient(bench, 'b')])
@@ -49,12 +49,12 @@ test('a commit of the epoch before counts for partitions that the member still h
   expect(commit('a', before, 3)).toBe(errors.STALE_MEMBER_EPOCH)
 })
 
-test('administrators commit when nobody is in the group', () => {
+test('accepts an admin commit when the group is empty', () => {
   member.leave()
   expect(commit('', -1)).toBe(errors.NONE)
 })
 
-test('a fetch of offsets has to be of the member epoch, or of nobody', () => {
+test('OffsetFetch requires the current member epoch or no member ID', () => {
   commit('a', member.epoch)
   const fetch = (memberId: string | null, memberEpoch: number) =>
     bench.now('offset-fetch', {
@@ -73,7 +73,7 @@ test('a fetch of offsets has to be of the member epoch, or of nobody', () => {
   expect(fetch('b', 1).errorCode).toBe(errors.UNKNOWN_MEMBER_ID)
 })
 
-test('a transaction commits for a member or for nobody', () => {
+test('TxnOffsetCommit requires the current member epoch or no member ID', () => {
   const ask = (memberId: string, epoch: number, apiVersion = 6) => {
     const request = {
       transactionalId: 't',
@@ -95,7 +95,7 @@ test('a transaction commits for a member or for nobody', () => {
   expect(ask('b', 1)).toBe(errors.UNKNOWN_MEMBER_ID)
 })
 
-test('offsets of subscribed topics are not deleted, and do not expire', () => {
+test('offsets of subscribed topics cannot be deleted and do not expire', () => {
   commit('a', member.epoch)
   const request = {
     groupId: 'g',

@@ -1,7 +1,7 @@
-// Consumers of both protocols on a random schedule: heartbeats and answers get lost, members crash,
-// leave and come back, topics change, the coordinator starts over. No partition is ever read by two of
-// them, epochs never go back, the log gives the state back, and once all is quiet every partition is
-// read by somebody.
+// Runs consumers of both protocols on a random schedule. Heartbeats and responses are lost, members
+// crash, leave and return, topics change, and the coordinator restarts. Checks that no partition
+// has two owners, that epochs never decrease, that replaying the log restores the state, and that
+// every partition has an owner once the faults stop.
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
 import { type Random, below, seededRandom } from '../../../../../base/random.ts'
@@ -16,11 +16,11 @@ import { clusterOf, topicId } from './topics.ts'
 
 const SESSION_MS = 45_000
 
-/** One process after the other under the same name. */
+/** A succession of consumer processes with the same name. */
 class Seat {
   client: ConsumerClient | ClassicClient
   #lives = 0
-  /** When the coordinator heard of it last. */
+  /** The time at which the coordinator last heard from this member. */
   heardAt = 0
   readonly #bench: ShardBench
   readonly #name: string
@@ -43,7 +43,7 @@ class Seat {
     else this.client.heartbeat(isLost)
   }
 
-  /** The next process starts with another member id. */
+  /** Starts a new process with a different member ID. */
   restart(): void {
     this.client.forget()
     this.client = this.#make(`${this.#name}-${++this.#lives}`)
@@ -56,7 +56,7 @@ class Seat {
     this.restart()
   }
 
-  /** A consumer that hears nothing for so long stops by itself. */
+  /** Stops the consumer if it has been out of contact with the coordinator for too long. */
   tire(): void {
     const limitMs = this.client instanceof ClassicClient ? 10_000 : SESSION_MS
     if (this.#bench.clock.monotonic() - this.heardAt >= limitMs) this.client.forget()
@@ -104,7 +104,7 @@ class Epochs {
     assert.ok(group.epoch >= group.assignmentEpoch, 'no assignment is ahead of its group')
     this.#group = group.epoch
     for (const { memberId, epoch } of group.members.values()) {
-      // A static member that is away has epoch -2.
+      // A static member that has left temporarily has epoch -2.
       const last = this.#members.get(memberId) ?? 0
       if (epoch >= 0) assert.ok(epoch >= last, 'a member epoch never falls')
       this.#members.set(memberId, epoch)
@@ -112,7 +112,7 @@ class Epochs {
   }
 }
 
-/** Without what is only counted when it is asked for. */
+/** Returns the hard state without lazily computed values. */
 function hardState({ hard }: ShardState) {
   const groups = Array.from(hard.groups, ([id, group]) => [id, { ...group, soft: null }])
   return { ...hard, groups }
@@ -126,7 +126,7 @@ function changeTopics(bench: ShardBench, random: Random): void {
 }
 
 for (const seed of seedsOf(1, 60)) {
-  test(`a partition has one reader, and each finds one (seed ${seed})`, () => {
+  test(`partitions never have two owners and are all assigned in the end (seed ${seed})`, () => {
     const random = seededRandom(seed)
     const bench = new ShardBench({}, seed)
     bench.cluster = clusterOf({ orders: CLASSIC_PARTITIONS, payments: 2 })

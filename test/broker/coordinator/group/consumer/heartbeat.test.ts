@@ -16,7 +16,7 @@ function describe(groupId = 'g') {
   return bench.now('consumer-describe', { groups: [groupId] })[0]!
 }
 
-test('the first member gets every partition with its first answer', () => {
+test('the first member gets all partitions in its first response', () => {
   const alone = new ConsumerClient(bench, 'a')
   expect(alone.heartbeat()).toEqual({
     throttleTimeMs: 0,
@@ -30,12 +30,12 @@ test('the first member gets every partition with its first answer', () => {
   expect(alone.heartbeat()).toMatchObject({ memberEpoch: 2, assignment: null })
 })
 
-test('a second member gets its half when the first one has given it up', () => {
+test('a second member gets its half after the first member revokes it', () => {
   const [first, second] = [new ConsumerClient(bench, 'a'), new ConsumerClient(bench, 'b')]
   first.heartbeat()
   bench.clock.advance(1_000)
   expect(second.heartbeat()).toMatchObject({ memberEpoch: 3, assignment: { topicPartitions: [] } })
-  // It keeps its epoch while it has partitions to give up.
+  // The member keeps its epoch while it has partitions to revoke.
   expect(first.heartbeat()).toMatchObject({
     memberEpoch: 2,
     assignment: { topicPartitions: [{ partitions: [0, 1] }] },
@@ -49,7 +49,7 @@ test('a second member gets its half when the first one has given it up', () => {
   expect(describe().groupState).toBe('Stable')
 })
 
-test('members who come together cause one assignment', () => {
+test('members that join together trigger a single assignment', () => {
   const consumers = ['a', 'b', 'c', 'd'].map((name) => new ConsumerClient(bench, name))
   for (const consumer of consumers) consumer.heartbeat()
   expect(describe()).toMatchObject({ groupEpoch: 5, assignmentEpoch: 2, groupState: 'Assigning' })
@@ -58,7 +58,7 @@ test('members who come together cause one assignment', () => {
   expect(consumers.map(({ owned }) => owned.size)).toEqual([1, 1, 1, 1])
 })
 
-test('a member that says nothing for too long is out, and starts over', () => {
+test('a member whose session expires is removed and can rejoin', () => {
   const [first, second] = [new ConsumerClient(bench, 'a'), new ConsumerClient(bench, 'b')]
   settle(bench, [first, second])
   bench.clock.advance(40_000)
@@ -70,7 +70,7 @@ test('a member that says nothing for too long is out, and starts over', () => {
   expect(second.heartbeat()).toMatchObject({ errorCode: errors.NONE })
 })
 
-test('a member that does not give up its partitions in time is out', () => {
+test('a member that does not revoke its partitions in time is removed', () => {
   const first = new ConsumerClient(bench, 'a', { isPrompt: false, rebalanceTimeoutMs: 10_000 })
   const second = new ConsumerClient(bench, 'b')
   first.heartbeat()
@@ -80,7 +80,7 @@ test('a member that does not give up its partitions in time is out', () => {
   expect(second.owned.size).toBeGreaterThan(0)
 })
 
-test('a member whose process is gone need not hold up its group', () => {
+test('ghost eviction removes a disconnected member without waiting for its session', () => {
   bench.configure({ ghostEviction: true })
   const [first, second] = [new ConsumerClient(bench, 'a'), new ConsumerClient(bench, 'b')]
   settle(bench, [first, second])
@@ -91,14 +91,14 @@ test('a member whose process is gone need not hold up its group', () => {
   expect(second.owned.size).toBe(4)
 })
 
-test('when the process slept, members have their time again', () => {
+test('sessions do not expire because the broker process was suspended', () => {
   const alone = new ConsumerClient(bench, 'a')
   alone.heartbeat()
   bench.clock.suspend(3_600_000)
   expect(alone.heartbeat()).toMatchObject({ errorCode: errors.NONE, memberEpoch: 2 })
 })
 
-test('an answer that got lost does not cost the member its place', () => {
+test('a member is not fenced after a lost response', () => {
   const [first, second] = [new ConsumerClient(bench, 'a'), new ConsumerClient(bench, 'b')]
   first.heartbeat()
   bench.clock.advance(1_000)
@@ -109,7 +109,7 @@ test('an answer that got lost does not cost the member its place', () => {
   expect(first.heartbeat()).toMatchObject({ errorCode: errors.NONE, memberEpoch: 3 })
 })
 
-test('an epoch from nowhere is fenced', () => {
+test('an unknown member epoch is fenced', () => {
   const alone = new ConsumerClient(bench, 'a')
   alone.heartbeat()
   alone.epoch = 7
@@ -117,7 +117,7 @@ test('an epoch from nowhere is fenced', () => {
   expect(alone.epoch).toBe(0)
 })
 
-test('a static member that is back within its session has its partitions again', () => {
+test('a static member that returns within its session keeps its partitions', () => {
   const consumers = ['one', 'two'].map(
     (instanceId) => new ConsumerClient(bench, instanceId, { instanceId }),
   )
@@ -132,18 +132,18 @@ test('a static member that is back within its session has its partitions again',
   next.heartbeat()
   expect(next.owned).toEqual(before)
   expect(describe().groupEpoch).toBe(groupEpoch)
-  // Its last life is over for good.
+  // The previous incarnation is permanently fenced.
   first!.epoch = groupEpoch
   expect(first!.heartbeat()).toMatchObject({ errorCode: errors.FENCED_INSTANCE_ID })
 })
 
-test('an instance id that somebody uses is refused to others', () => {
+test('rejects an instance ID that another member is using', () => {
   new ConsumerClient(bench, 'a', { instanceId: 'one' }).heartbeat()
   const other = new ConsumerClient(bench, 'b', { instanceId: 'one' })
   expect(other.heartbeat()).toMatchObject({ errorCode: errors.UNRELEASED_INSTANCE_ID })
 })
 
-test('a topic that grows or is deleted is assigned anew', () => {
+test('reassigns partitions when a topic grows or is deleted', () => {
   const consumers = ['a', 'b'].map((name) => new ConsumerClient(bench, name))
   settle(bench, consumers)
   bench.cluster = clusterOf({ orders: 7 }, 2)
@@ -154,7 +154,7 @@ test('a topic that grows or is deleted is assigned anew', () => {
   expect(consumers.map(({ owned }) => owned.size)).toEqual([0, 0])
 })
 
-test('a subscription that changes takes its partitions with it at once', () => {
+test('a subscription change immediately drops the partitions of removed topics', () => {
   const alone = new ConsumerClient(bench, 'a', { topics: ['orders', 'payments'] })
   alone.heartbeat()
   expect(alone.owned.size).toBe(6)
@@ -163,7 +163,7 @@ test('a subscription that changes takes its partitions with it at once', () => {
   expect([...alone.owned].every((one) => one.startsWith(topicId('payments')))).toBe(true)
 })
 
-test('a group that is full takes nobody else', () => {
+test('a full group rejects new members', () => {
   bench.configure({ 'group.consumer.max.size': 1 })
   const [first, second] = [new ConsumerClient(bench, 'a'), new ConsumerClient(bench, 'b')]
   first.heartbeat()
@@ -171,7 +171,7 @@ test('a group that is full takes nobody else', () => {
   expect(first.heartbeat()).toMatchObject({ errorCode: errors.NONE })
 })
 
-test('an application that starts again at once does not wait for its partitions', () => {
+test('an application that restarts immediately gets its partitions without delay', () => {
   new ConsumerClient(bench, 'a').heartbeat()
   const next = new ConsumerClient(bench, 'b')
   bench.now('consumer-describe', { groups: ['g'] })
@@ -182,7 +182,7 @@ test('an application that starts again at once does not wait for its partitions'
   expect(next.owned.size).toBe(4)
 })
 
-test('the assignor that most members ask for makes the next assignment', () => {
+test('uses the assignor that most members request', () => {
   const consumers = ['a', 'b', 'c'].map(
     (name) => new ConsumerClient(bench, name, { assignor: name === 'a' ? 'uniform' : 'range' }),
   )
@@ -191,14 +191,14 @@ test('the assignor that most members ask for makes the next assignment', () => {
   expect(consumers.map(({ owned }) => owned.size)).toEqual([2, 1, 1])
 })
 
-test('what does not fit in one batch changes nothing', () => {
+test('a change that does not fit in one batch fails and writes nothing', () => {
   bench.configure({ maxBatchBytes: 200 })
   const alone = new ConsumerClient(bench, 'a')
   expect(alone.heartbeat()).toMatchObject({ errorCode: errors.UNKNOWN_SERVER_ERROR })
   expect(bench.records).toEqual([])
 })
 
-test('a new coordinator knows the group from its log', () => {
+test('a new coordinator restores the group from the log', () => {
   const consumers = ['a', 'b'].map((name) => new ConsumerClient(bench, name))
   settle(bench, consumers)
   const before = describe()
@@ -207,7 +207,7 @@ test('a new coordinator knows the group from its log', () => {
   expect(consumers[0]!.heartbeat()).toMatchObject({ errorCode: errors.NONE, assignment: null })
 })
 
-test('a group without members is listed, deleted, and gone', () => {
+test('an empty group is listed and can be deleted', () => {
   const alone = new ConsumerClient(bench, 'a')
   alone.heartbeat()
   expect(bench.now('delete', { groups: ['g'] })[0]!.errorCode).toBe(errors.NON_EMPTY_GROUP)

@@ -14,7 +14,7 @@ beforeEach(() => {
 
 type Client = ClassicClient | ConsumerClient
 
-/** Half a minute in which everybody does its work; nobody has what another one has. */
+/** Runs all clients for 30 seconds and checks that no partition has two owners. */
 function run(clients: readonly Client[]): void {
   for (let round = 0; round < 60; round++) {
     for (const client of clients) {
@@ -35,24 +35,27 @@ function typeOfGroup(): string | undefined {
   return bench.now('list', { statesFilter: [], typesFilter: [] })[0]?.groupType
 }
 
-test.each([true, false])('a rolling change there and back (eager: %s)', (isEager) => {
-  const old = [new ClassicClient(bench, { isEager }), new ClassicClient(bench, { isEager })]
-  run(old)
-  expect([typeOfGroup(), ...sizes(old)]).toEqual(['classic', 3, 3])
-  const first = new ConsumerClient(bench, 'first')
-  run([...old, first])
-  expect([typeOfGroup(), ...sizes([...old, first])]).toEqual(['consumer', 2, 2, 2])
-  old[0]!.leave()
-  const second = new ConsumerClient(bench, 'second')
-  run([old[1]!, first, second])
-  expect(sizes([old[1]!, first, second])).toEqual([2, 2, 2])
-  first.leave()
-  second.leave()
-  run([old[1]!])
-  expect([typeOfGroup(), ...sizes([old[1]!])]).toEqual(['classic', 6])
-})
+test.each([true, false])(
+  'a rolling upgrade and downgrade keeps partitions assigned (eager: %s)',
+  (isEager) => {
+    const old = [new ClassicClient(bench, { isEager }), new ClassicClient(bench, { isEager })]
+    run(old)
+    expect([typeOfGroup(), ...sizes(old)]).toEqual(['classic', 3, 3])
+    const first = new ConsumerClient(bench, 'first')
+    run([...old, first])
+    expect([typeOfGroup(), ...sizes([...old, first])]).toEqual(['consumer', 2, 2, 2])
+    old[0]!.leave()
+    const second = new ConsumerClient(bench, 'second')
+    run([old[1]!, first, second])
+    expect(sizes([old[1]!, first, second])).toEqual([2, 2, 2])
+    first.leave()
+    second.leave()
+    run([old[1]!])
+    expect([typeOfGroup(), ...sizes([old[1]!])]).toEqual(['classic', 6])
+  },
+)
 
-test('partitions that a classic leader has invented end with the upgrade', () => {
+test('an upgrade drops nonexistent partitions that a classic leader assigned', () => {
   const old = new ClassicClient(bench, { invented: [-2, -1, CLASSIC_PARTITIONS] })
   run([old])
   expect(sizes([old])).toEqual([9])
@@ -63,7 +66,7 @@ test('partitions that a classic leader has invented end with the upgrade', () =>
   expect(sizes([old, member])).toEqual([3, 3])
 })
 
-test('a new member of the classic protocol joins a consumer group', () => {
+test('a new classic member can join a consumer group', () => {
   const member = new ConsumerClient(bench, 'a')
   run([member])
   const old = new ClassicClient(bench)
@@ -71,7 +74,7 @@ test('a new member of the classic protocol joins a consumer group', () => {
   expect([typeOfGroup(), ...sizes([member, old])]).toEqual(['consumer', 3, 3])
 })
 
-test('a member whose JoinGroup has no rebalance timeout has its session timeout for that', () => {
+test('the session timeout is used if a JoinGroup has no rebalance timeout', () => {
   const member = new ConsumerClient(bench, 'a')
   run([member])
   const old = new ClassicClient(bench, { isOldest: true })
@@ -95,7 +98,7 @@ test.each([
   expect(eager.owned.size).toBe(6)
 })
 
-test('offsets stay when a group changes its protocol', () => {
+test('offsets survive a change of group protocol', () => {
   const commit = {
     groupId: 'g',
     generationIdOrMemberEpoch: -1,
@@ -130,7 +133,7 @@ test('offsets stay when a group changes its protocol', () => {
   ])
 })
 
-test('an empty consumer group makes room for a classic one', () => {
+test('a classic group replaces an empty consumer group', () => {
   const member = new ConsumerClient(bench, 'a')
   member.heartbeat()
   member.leave()
@@ -141,7 +144,7 @@ test('an empty consumer group makes room for a classic one', () => {
   expect(typeOfGroup()).toBe('classic')
 })
 
-test('a policy against it keeps a running group as it is', () => {
+test('a disabled migration policy prevents the upgrade of a non-empty group', () => {
   bench.configure({ 'group.consumer.migration.policy': 'disabled' })
   const old = new ClassicClient(bench)
   run([old])
@@ -152,7 +155,7 @@ test('a policy against it keeps a running group as it is', () => {
   expect(member.heartbeat()).toMatchObject({ errorCode: errors.NONE })
 })
 
-test('a static member takes its partitions along', () => {
+test('a static member keeps its partitions when it changes protocol', () => {
   const old = [1, 2].map((i) => new ClassicClient(bench, { instanceId: `i${i}` }))
   run(old)
   const before = new Set(old[0]!.owned)
@@ -164,7 +167,10 @@ test('a static member takes its partitions along', () => {
   expect(sizes([old[1]!, next])).toEqual([3, 3])
 })
 
-/** Two classic members and one of the consumer protocol, with two partitions each. */
+/**
+ * Creates a group of two classic members and one consumer protocol member, with two partitions
+ * each.
+ */
 function mixedGroup(options: { isEager?: boolean; instanceId?: string } = {}) {
   const { isEager = false, ...ofCanary } = options
   const old = [new ClassicClient(bench, { isEager }), new ClassicClient(bench, { isEager })]
@@ -179,7 +185,7 @@ describe.each([
   ['bidirectional', true],
   ['downgrade', true],
   ['upgrade', false],
-])('the last member of the consumer protocol under the policy %s', (policy, mayDowngrade) => {
+])('the last consumer protocol member, with migration policy %s', (policy, mayDowngrade) => {
   const ways = [true, false].flatMap((isEager) =>
     [true, false].flatMap((crashes) =>
       [true, false].map((restarts) => ({ isEager, crashes, restarts })),
@@ -205,7 +211,7 @@ function isMember(id: string): boolean {
   return group!.members.some(({ memberId }) => memberId === id)
 }
 
-test('a classic group that has rebalanced since its downgrade is not disturbed by a restart', () => {
+test('a restart does not rebalance a group that has rebalanced since its downgrade', () => {
   const { old, canary } = mixedGroup()
   canary.leave()
   run(old)
@@ -215,7 +221,7 @@ test('a classic group that has rebalanced since its downgrade is not disturbed b
   expect(old.map(({ generation }) => generation)).toEqual(generations)
 })
 
-describe('a consumer group of classic members alone', () => {
+describe('a consumer group with only classic members', () => {
   test('assigns new partitions', () => {
     bench.configure({ 'group.consumer.migration.policy': 'upgrade' })
     const { old, canary } = mixedGroup()
@@ -226,7 +232,7 @@ describe('a consumer group of classic members alone', () => {
     expect(sizes(old)).toEqual([4, 4])
   })
 
-  test('assigns to a member that joined right after the last assignment', () => {
+  test('assigns partitions to a member that joined right after the last assignment', () => {
     bench.configure({ 'group.consumer.migration.policy': 'upgrade' })
     const { old, canary } = mixedGroup()
     canary.leave()
@@ -237,7 +243,7 @@ describe('a consumer group of classic members alone', () => {
   })
 })
 
-test('a downgrade that does not fit into a batch leaves a consumer group that works', () => {
+test('a downgrade that does not fit in a batch leaves a working consumer group', () => {
   const { old, canary } = mixedGroup()
   bench.configure({ maxBatchBytes: 1200 })
   expect(canary.leave().errorCode).toBe(errors.NONE)
@@ -245,7 +251,7 @@ test('a downgrade that does not fit into a batch leaves a consumer group that wo
   expect([typeOfGroup(), ...sizes(old)]).toEqual(['consumer', 3, 3])
 })
 
-test('a member that waits for partitions gets them after a static member went back', () => {
+test('a waiting member gets partitions after a static member reverts to the classic protocol', () => {
   const canary = new ConsumerClient(bench, 'canary', { instanceId: 'i1' })
   run([canary])
   const old = new ClassicClient(bench)
@@ -258,7 +264,7 @@ test('a member that waits for partitions gets them after a static member went ba
 })
 
 describe('an upgrade in the middle of a rebalance', () => {
-  test('finds an owner for the partitions of a member that has left', () => {
+  test('reassigns the partitions of a member that has left', () => {
     const old = [1, 2].map((i) => new ClassicClient(bench, { instanceId: `i${i}` }))
     run(old)
     old[0]!.leave()
@@ -268,7 +274,7 @@ describe('an upgrade in the middle of a rebalance', () => {
     expect(next.owned.size).toBe(6)
   })
 
-  test('gives away nothing that a member has read since before a downgrade', () => {
+  test('does not hand out partitions that a member has owned since before a downgrade', () => {
     const old = new ClassicClient(bench, { isEager: true })
     run([old])
     const canary = new ConsumerClient(bench, 'canary')
@@ -279,11 +285,11 @@ describe('an upgrade in the middle of a rebalance', () => {
     expect(sizes([next, old])).toEqual([3, 3])
   })
 
-  test('gives away nothing that a cooperative member still reads', () => {
+  test('does not hand out partitions that a cooperative member still owns', () => {
     const [first, second] = [new ClassicClient(bench), new ClassicClient(bench)]
     run([first])
     second.step()
-    // The leader rejoins and the generation is complete, but nobody asks for its assignment.
+    // The leader rejoins and completes the generation, but no member sends SyncGroup.
     first.step()
     first.step()
     second.leave()
@@ -293,7 +299,7 @@ describe('an upgrade in the middle of a rebalance', () => {
   })
 })
 
-test('a static member that comes back finds owners for what its last life was to give up', () => {
+test('partitions that a static member was revoking are reassigned after it restarts', () => {
   const [first, second] = [new ClassicClient(bench, { instanceId: 'i1' }), new ClassicClient(bench)]
   run([first])
   second.step()
@@ -305,7 +311,7 @@ test('a static member that comes back finds owners for what its last life was to
   expect(sizes([first, second])).toEqual([3, 3])
 })
 
-describe('where ghosts are evicted, a classic member of a consumer group', () => {
+describe('a classic member of a consumer group, with ghost eviction', () => {
   function onOwnConnection() {
     bench.configure({ ghostEviction: true })
     const old = new ClassicClient(bench)
@@ -342,7 +348,7 @@ describe('where ghosts are evicted, a classic member of a consumer group', () =>
     ['sync', inState('joined')],
     ['commit', (old) => bench.now('offset-commit', commit(old), { connection: 8 })],
     ['fetch of offsets', (old) => bench.now('offset-fetch', fetch(old), { connection: 8 })],
-  ])('stays after a %s over a new connection', (_, speak) => {
+  ])('is kept after a %s on a new connection', (_, speak) => {
     const { old } = onOwnConnection()
     bench.tell({ kind: 'connection-closed', connection: 7 })
     old.connection = 8
@@ -354,7 +360,7 @@ describe('where ghosts are evicted, a classic member of a consumer group', () =>
     expect(isMember(old.memberId)).toBe(false)
   })
 
-  test('goes with the connection over which it joined', () => {
+  test('is evicted when the connection on which it joined closes', () => {
     const { old } = onOwnConnection()
     const late = new ClassicClient(bench)
     late.connection = 9
@@ -365,7 +371,7 @@ describe('where ghosts are evicted, a classic member of a consumer group', () =>
   })
 })
 
-test('a member that joins again over a new connection is no ghost of its old one', () => {
+test('a member that rejoins on a new connection is not evicted when the old one closes', () => {
   bench.configure({ ghostEviction: true })
   const member = new ConsumerClient(bench, 'a')
   run([member])

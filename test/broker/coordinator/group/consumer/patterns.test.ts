@@ -20,14 +20,14 @@ function topicsOf(consumer: ConsumerClient): string[] {
   return names.filter((name) => consumer.owned.has(`${topicId(name)}:0`))
 }
 
-test('a pattern stands for the topics whose whole name it matches', () => {
+test('a pattern must match the whole topic name', () => {
   const alone = new ConsumerClient(bench, 'a', { pattern: 'orders.*' })
   expect(alone.heartbeat()).toMatchObject({ errorCode: errors.NONE, memberEpoch: 1 })
   settle(bench, [alone])
   expect(topicsOf(alone)).toEqual(['orders', 'orders-eu'])
 })
 
-test('a new topic is found when ten seconds have passed since the last look', () => {
+test('a new topic is matched once ten seconds have passed since the last refresh', () => {
   const alone = new ConsumerClient(bench, 'a', { pattern: 'orders.*' })
   alone.heartbeat()
   bench.clock.advance(1_000)
@@ -40,7 +40,7 @@ test('a new topic is found when ten seconds have passed since the last look', ()
   expect(topicsOf(alone)).toEqual(['orders', 'orders-us'])
 })
 
-test('a pattern that nobody uses any more is forgotten', () => {
+test('an unused pattern is deleted', () => {
   const [first, second] = [
     new ConsumerClient(bench, 'a', { pattern: 'orders.*' }),
     new ConsumerClient(bench, 'b', { topics: ['payments'] }),
@@ -56,7 +56,7 @@ test('a pattern that nobody uses any more is forgotten', () => {
   expect(records.at(-1)).toMatchObject({ value: null })
 })
 
-test('a malformed pattern is refused with a sentence', () => {
+test('rejects a malformed pattern with an error message', () => {
   const alone = new ConsumerClient(bench, 'a', { pattern: 'orders(' })
   expect(alone.heartbeat()).toMatchObject({
     errorCode: errors.INVALID_REGULAR_EXPRESSION,
@@ -65,7 +65,7 @@ test('a malformed pattern is refused with a sentence', () => {
   expect(bench.records).toEqual([])
 })
 
-test('no pattern takes more than a known number of steps', () => {
+test('bounds the cost of matching and rejects oversized patterns', () => {
   expect(topicPattern('(x+x+)+y').matches('x'.repeat(249))).toBe(false)
   expect(topicPattern('a{1000}').matches('a')).toBe(false)
   const large = [

@@ -5,7 +5,7 @@ import { clusterOf } from '../consumer/topics.ts'
 const NAMES = ['orders', 'payments']
 const before = topicsHash(clusterOf({ orders: 2, payments: 1 }), NAMES)
 
-test('is the same for the same topics, in whatever order they are named', () => {
+test('does not depend on the order of the topics', () => {
   const again = clusterOf({ payments: 1, orders: 2, others: 5 }, 7)
   expect(topicsHash(again, [...NAMES, 'orders'].reverse())).toBe(before)
 })
@@ -18,7 +18,7 @@ test.each([
   expect(topicsHash(cluster, NAMES)).not.toBe(before)
 })
 
-test('is 0 without a topic, and else a number that a record holds exactly', () => {
+test('is 0 without topics, and otherwise a positive safe integer', () => {
   expect(topicsHash(clusterOf({}), NAMES)).toBe(0)
   expect(Number.isSafeInteger(before)).toBe(true)
   expect(before).toBeGreaterThan(0)

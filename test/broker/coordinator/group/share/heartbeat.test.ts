@@ -18,7 +18,7 @@ function beat(memberId: string, memberEpoch: number, topics: string[] | null = n
   return bench.now('share-heartbeat', request)
 }
 
-/** As the share coordinator does it. */
+/** Initializes the share state as the share coordinator would. */
 function make(toMake: StatesToInitialize): void {
   const made = toMake.map(({ topicId: id, partitions }) => {
     return { topicId: id, partitions: partitions.map(({ partition }) => partition) }
@@ -30,7 +30,7 @@ function describe() {
   return bench.now('share-describe', { groupId: 'g' })
 }
 
-test('partitions are assigned when they have a state', () => {
+test('assigns partitions once their share state is initialized', () => {
   const first = beat('a', 0)
   expect(first.response).toMatchObject({ errorCode: 0, memberEpoch: 2, heartbeatIntervalMs: 5000 })
   expect(first.response.assignment).toEqual({ topicPartitions: [] })
@@ -42,7 +42,7 @@ test('partitions are assigned when they have a state', () => {
       }),
     },
   ])
-  // Nobody makes them a second time meanwhile.
+  // Initialization is not requested again while it is pending.
   expect(beat('a', 2).toInitialize).toEqual([])
   make(first.toInitialize)
   bench.clock.advance(1_000)
@@ -55,7 +55,7 @@ test('partitions are assigned when they have a state', () => {
   expect(describe()).toMatchObject({ groupState: 'Stable', groupEpoch: 3, assignorName: 'simple' })
 })
 
-test('states that were not made are made again: at once after an error, else after a while', () => {
+test('retries state initialization immediately after an error, otherwise after a timeout', () => {
   const { toInitialize: toMake } = beat('a', 0)
   const failed = [{ topicId: ORDERS, partitions: [0, 1, 2, 3] }]
   bench.now('share-states-initialized', { groupId: 'g', made: [], failed })
@@ -65,14 +65,14 @@ test('states that were not made are made again: at once after an error, else aft
   expect(beat('a', 2).toInitialize).toEqual(toMake)
 })
 
-test('who reads a topic misses nothing of its new partitions', () => {
+test('new partitions of a subscribed topic start at offset 0', () => {
   make(beat('a', 0).toInitialize)
   bench.cluster = clusterOf({ orders: 5 }, 2)
   const { toInitialize: toMake } = beat('a', 2)
   expect(toMake[0]!.partitions).toEqual([{ partition: 4, stateEpoch: 3, startOffset: 0 }])
 })
 
-test('a member that says nothing for too long is out of the group', () => {
+test('a member whose session expires is removed', () => {
   make(beat('a', 0).toInitialize)
   bench.clock.advance(30_000)
   beat('b', 0)
@@ -81,7 +81,7 @@ test('a member that says nothing for too long is out of the group', () => {
   expect(beat('a', 2).response.errorCode).toBe(errors.UNKNOWN_MEMBER_ID)
 })
 
-test('the last one who leaves leaves an empty group', () => {
+test('the group becomes empty when the last member leaves', () => {
   make(beat('a', 0).toInitialize)
   expect(beat('a', -1).response).toMatchObject({ errorCode: 0, memberId: 'a', memberEpoch: -1 })
   expect(describe()).toMatchObject({ groupState: 'Empty', groupEpoch: 3, assignmentEpoch: 3 })
@@ -89,13 +89,13 @@ test('the last one who leaves leaves an empty group', () => {
   expect(listed).toMatchObject({ groupId: 'g', groupType: 'share', groupState: 'Empty' })
 })
 
-test('a member of an earlier life has to join again', () => {
+test('rejects a wrong member epoch and an unknown member', () => {
   beat('a', 0)
   expect(beat('a', 7).response.errorCode).toBe(errors.FENCED_MEMBER_EPOCH)
   expect(beat('x', 2).response.errorCode).toBe(errors.UNKNOWN_MEMBER_ID)
 })
 
-test('the group is the same after a restart', () => {
+test('the group is unchanged after a restart', () => {
   make(beat('a', 0).toInitialize)
   bench.clock.advance(1_000)
   beat('a', 2)
@@ -105,7 +105,7 @@ test('the group is the same after a restart', () => {
   expect(beat('a', 3).response).toMatchObject({ errorCode: 0, memberEpoch: 3, assignment: null })
 })
 
-test('offsets are altered and deleted in an empty group only', () => {
+test('offsets can be altered and deleted only in an empty group', () => {
   make(beat('a', 0).toInitialize)
   const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 7 }] }]
   const alter = () => bench.now('share-offsets-alter', { groupId: 'g', topics })
@@ -123,7 +123,7 @@ test('offsets are altered and deleted in an empty group only', () => {
   expect(remove().response.responses[0]!.errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
 })
 
-test('nothing is left of a deleted group, also not after a restart', () => {
+test('a deleted group stays deleted after a restart', () => {
   make(beat('a', 0).toInitialize)
   expect(bench.now('share-group-delete', { groupId: 'g' }).errorCode).toBe(errors.NON_EMPTY_GROUP)
   beat('a', -1)

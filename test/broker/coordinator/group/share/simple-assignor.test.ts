@@ -20,7 +20,7 @@ function placesOf(assignment: Assignment | undefined): string[] {
   )
 }
 
-test('more members than partitions share these', () => {
+test('members share partitions if there are more members than partitions', () => {
   const members = ['a', 'b', 'c', 'd', 'e'].map((id) => member(id, ['t']))
   const assigned = assignSimple(members, () => [0, 1])
   const places = members.map(({ memberId }) => placesOf(assigned.get(memberId)))
@@ -29,7 +29,7 @@ test('more members than partitions share these', () => {
   expect(places.every(({ length }) => length >= 1)).toBe(true)
 })
 
-test('a member keeps what it has when another one comes', () => {
+test('keeps existing assignments where possible when a member joins', () => {
   const first = assignSimple([member('a', ['t'])], () => [0, 1, 2, 3])
   expect(placesOf(first.get('a'))).toHaveLength(4)
   const members = [member('a', ['t'], first.get('a')), member('b', ['t'])]
@@ -43,7 +43,7 @@ test('a member keeps what it has when another one comes', () => {
   expect(again).toEqual(second)
 })
 
-test.each(seedsOf(1, 60))('no partition is left out, and none given away (seed %i)', (seed) => {
+test.each(seedsOf(1, 60))('assigns every partition, and only to subscribers (seed %i)', (seed) => {
   const random = seededRandom(seed)
   const isSame = below(random, 2) === 0
   const count = 1 + below(random, 8)

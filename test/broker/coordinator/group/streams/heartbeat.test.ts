@@ -36,7 +36,7 @@ test('the first assignment waits for more members', () => {
   expect(describe()).toMatchObject({ groupState: 'Stable', groupEpoch: 3, assignmentEpoch: 3 })
 })
 
-test('a task moves when its owner has given it up', () => {
+test('a task moves after its owner has revoked it', () => {
   const [a, b] = [new StreamsClient(bench, 'a'), new StreamsClient(bench, 'b')]
   settle(bench, [a])
   expect(a.active).toHaveLength(4)
@@ -51,7 +51,7 @@ test('a task moves when its owner has given it up', () => {
   expect(b.active).toHaveLength(2)
 })
 
-test('a member that missed the news is told again', () => {
+test('resends the assignment after a lost response', () => {
   const [a, b] = [new StreamsClient(bench, 'a'), new StreamsClient(bench, 'b')]
   settle(bench, [a])
   b.heartbeat()
@@ -60,7 +60,7 @@ test('a member that missed the news is told again', () => {
   expect(a.active).toHaveLength(2)
 })
 
-test('standby tasks are in other processes, and take over', () => {
+test('standby tasks run in other processes and take over', () => {
   bench.configure({ 'streams.num.standby.replicas': 1 })
   const clients = ['a', 'b'].map((name) => new StreamsClient(bench, name))
   settle(bench, clients)
@@ -72,7 +72,7 @@ test('standby tasks are in other processes, and take over', () => {
   expect(b.active).toEqual(['0_0', '0_1', '1_0', '1_1'])
 })
 
-test('more standby replicas bring a new assignment once the assignment interval has passed', () => {
+test('raising the standby replica count reassigns tasks after the assignment interval', () => {
   const clients = ['a', 'b'].map((name) => new StreamsClient(bench, name))
   const [a, b] = clients as [StreamsClient, StreamsClient]
   for (const client of clients) client.heartbeat()
@@ -86,7 +86,7 @@ test('more standby replicas bring a new assignment once the assignment interval 
   expect([a.standby, b.standby]).toEqual([['1_1'], ['1_0']])
 })
 
-test('a static member comes back to its tasks, and the others keep theirs', () => {
+test('a returning static member gets its tasks back without a rebalance', () => {
   const [a, b] = [
     new StreamsClient(bench, 'a', { instanceId: 'one', processId: 'p' }),
     new StreamsClient(bench, 'b'),
@@ -103,7 +103,7 @@ test('a static member comes back to its tasks, and the others keep theirs', () =
   expect(a.heartbeat().response.errorCode).toBe(errors.UNRELEASED_INSTANCE_ID)
 })
 
-test('a member without heartbeats, or with tasks that it does not give up, is out', () => {
+test('removes a member that stops heartbeating or does not revoke its tasks', () => {
   const [a, b] = [
     new StreamsClient(bench, 'a', { rebalanceTimeoutMs: 10_000 }),
     new StreamsClient(bench, 'b'),
@@ -119,7 +119,7 @@ test('a member without heartbeats, or with tasks that it does not give up, is ou
   expect(describe()).toMatchObject({ groupState: 'Empty', members: [] })
 })
 
-test('one member ends the whole application', () => {
+test('one member can shut down the whole application', () => {
   const [a, b] = [new StreamsClient(bench, 'a'), new StreamsClient(bench, 'b')]
   settle(bench, [a, b])
   a.heartbeat({ shutdownApplication: true })
@@ -130,7 +130,7 @@ test('one member ends the whole application', () => {
   expect(statusOf(a)).toEqual([])
 })
 
-test('members learn who answers queries for which partitions', () => {
+test('members learn which endpoint serves queries for each partition', () => {
   const a = new StreamsClient(bench, 'a', { endpoint: { host: 'a', port: 1 } })
   const b = new StreamsClient(bench, 'b')
   settle(bench, [a, b])
@@ -148,7 +148,7 @@ test('members learn who answers queries for which partitions', () => {
   expect(b.heartbeat().response.partitionsByUserEndpoint).toBeUndefined()
 })
 
-test('task offsets are kept between reports, and described', () => {
+test('task offsets are kept between reports and can be described', () => {
   const a = new StreamsClient(bench, 'a')
   settle(bench, [a])
   const offset = { subtopologyId: '1', partition: 0, offset: 7 }
@@ -160,7 +160,7 @@ test('task offsets are kept between reports, and described', () => {
   expect(twice.response.errorCode).toBe(errors.INVALID_REQUEST)
 })
 
-test('another topology is refused, an older one is told to be stale', () => {
+test('rejects a different topology and reports an older one as stale', () => {
   const other = { ...WORD_COUNT, epoch: 1 }
   const a = new StreamsClient(bench, 'a', { topology: other })
   settle(bench, [a])
@@ -173,7 +173,7 @@ test('another topology is refused, an older one is told to be stale', () => {
   expect(statusOf(c)).toContain(STATUS.STALE_TOPOLOGY)
 })
 
-test('members are told which client tags the group wants', () => {
+test('reports missing client tags to the member', () => {
   bench.configure({ 'streams.rack.aware.assignment.tags': ['zone'] })
   const a = new StreamsClient(bench, 'a')
   settle(bench, [a])
@@ -184,7 +184,7 @@ test('members are told which client tags the group wants', () => {
   expect(statusOf(a)).not.toContain(STATUS.MISSING_CLIENT_TAGS)
 })
 
-test('an empty classic group makes room and keeps its offsets', () => {
+test('a streams group replaces an empty classic group and keeps its offsets', () => {
   const partition = { partitionIndex: 0, committedOffset: 5, committedLeaderEpoch: -1 }
   const topics = [
     { name: 'lines', topicId: '', partitions: [{ ...partition, committedMetadata: '' }] },

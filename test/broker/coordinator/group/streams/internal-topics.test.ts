@@ -17,7 +17,7 @@ function configure(topology: Topology, topics: Record<string, number>) {
   }
 }
 
-test('internal topics have as many partitions as the largest topic that is read before them', () => {
+test('internal topics get the partition count of their largest upstream topic', () => {
   const missing = { words: 6, counts: 6 }
   const status = STATUS.MISSING_INTERNAL_TOPICS
   expect(configure(WORD_COUNT, { lines: 6 })).toEqual({ status, missing, tasks: '0:6 1:6' })
@@ -25,7 +25,7 @@ test('internal topics have as many partitions as the largest topic that is read 
   expect(configure(WORD_COUNT, all)).toEqual({ status: null, missing: {}, tasks: '0:6 1:6' })
 })
 
-test('a topic is made with the settings of the application', () => {
+test("internal topics are created with the application's settings", () => {
   const changelog = {
     ...internal('counts'),
     replicationFactor: 3,
@@ -44,12 +44,12 @@ test('a topic is made with the settings of the application', () => {
   })
 })
 
-test('without its source topics a group has no tasks, and makes no topics', () => {
+test('a group with missing source topics gets no tasks and creates no topics', () => {
   const status = STATUS.MISSING_SOURCE_TOPICS
   expect(configure(WORD_COUNT, { words: 6 })).toEqual({ status, missing: {}, tasks: '' })
 })
 
-test('an internal topic of another size is not used', () => {
+test('reports an internal topic with the wrong partition count', () => {
   const status = STATUS.INCORRECTLY_PARTITIONED_TOPICS
   expect(configure(WORD_COUNT, { lines: 6, counts: 5 })).toMatchObject({ status, missing: {} })
 })
@@ -67,14 +67,14 @@ function joined(partitions: number): Topology {
   )
 }
 
-test('a repartition topic follows the topic that it is joined with', () => {
+test('a repartition topic gets the partition count of its copartitioned topic', () => {
   expect(configure(joined(0), { lines: 6, users: 4 })).toMatchObject({ missing: { words: 4 } })
   expect(configure(joined(4), { lines: 6, users: 4 })).toMatchObject({ missing: { words: 4 } })
   const status = STATUS.INCORRECTLY_PARTITIONED_TOPICS
   expect(configure(joined(5), { lines: 6, users: 4 })).toMatchObject({ status, missing: {} })
 })
 
-test('source topics that are joined are of one size', () => {
+test('copartitioned source topics must have the same partition count', () => {
   const both = subtopology('0', {
     sourceTopics: ['lines', 'users'],
     copartitionGroups: [{ ...JOIN, sourceTopics: [0, 1], repartitionSourceTopics: [] }],
@@ -98,7 +98,7 @@ test.each([
     'joins what it has not',
     subtopology('0', { sourceTopics: ['lines'], copartitionGroups: [JOIN] }),
   ],
-])('a subtopology that %s is refused', (_, one) => {
+])('rejects a subtopology that %s', (_, one) => {
   const refusal = { errorCode: errors.STREAMS_INVALID_TOPOLOGY }
   expect(configure(topologyOf(one), { lines: 1 })).toMatchObject(refusal)
 })

@@ -14,7 +14,9 @@ function candidate(memberId: string, processId = memberId, assigned: Tasks = NO_
   return { memberId, processId, assigned, taskOffsets: new Map() }
 }
 
-/** Subtopologies by id with their tasks; those in `stateful` keep state. */
+/**
+ * Runs the assignor on task counts by subtopology ID. The subtopologies in `stateful` have state.
+ */
 function assign(
   members: MemberSpec[],
   tasks: Record<string, number>,
@@ -44,13 +46,13 @@ test('tasks are spread over processes first, then over their threads', () => {
   expect(shown(assign(members, { 0: 6 }))).toEqual({ a1: '0_0 0_3', a2: '0_2 0_5', b1: '0_1 0_4' })
 })
 
-test('a member keeps its tasks when another one comes', () => {
+test('keeps existing tasks where possible when a member joins', () => {
   const before = assign([candidate('a')], { 0: 4 })
   const after = assign([candidate('a', 'a', before.get('a')), candidate('b')], { 0: 4 })
   expect(shown(after)).toEqual({ a: '0_0 0_1', b: '0_2 0_3' })
 })
 
-test('a standby task is in another process, and takes over', () => {
+test('a standby task runs in another process and takes over', () => {
   const members = [candidate('a'), candidate('b')]
   const options = { stateful: '0', standbyReplicas: 1 }
   const both = assign(members, { 0: 2 }, options)
@@ -60,7 +62,7 @@ test('a standby task is in another process, and takes over', () => {
   })
 })
 
-test('a task goes where most of its state is', () => {
+test('assigns a task to the member with the most up-to-date state', () => {
   const some = { ...candidate('some'), taskOffsets: new Map([['0_0', 10]]) }
   const most = { ...candidate('most'), taskOffsets: new Map([['0_0', 99]]) }
   expect(shown(assign([candidate('none'), some, most], { 0: 1 }))).toMatchObject({ most: '0_0' })
@@ -73,7 +75,7 @@ const WORLD = fc.record({
   standbyReplicas: fc.nat(2),
 })
 
-test('each task runs once, copies are in other processes, and members have equal loads', () => {
+test('assigns each task once, places standbys in other processes and balances load', () => {
   fc.assert(
     fc.property(WORLD, ({ tasks, processes, left, standbyReplicas }) => {
       const options = { stateful: 'xy', standbyReplicas }

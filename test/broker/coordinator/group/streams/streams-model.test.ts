@@ -1,7 +1,7 @@
-// Threads of a streams application on a random schedule: heartbeats and answers get lost, threads
-// crash, leave and come back, topics come late, the coordinator starts over. No active task ever
-// has two owners, no process has a task twice, the log gives the state back, and once all is quiet
-// every task is done by somebody.
+// Runs the threads of a streams application on a random schedule. Heartbeats and responses are
+// lost, threads crash, leave and return, topics appear late, and the coordinator restarts. Checks
+// that no active task has two owners, that no process has a task twice, that replaying the log
+// restores the state, and that every task has an owner once the faults stop.
 import { expect, test } from 'vitest'
 import { type Random, below, seededRandom } from '../../../../../base/random.ts'
 import { groupMachine } from '../../../../../src/broker/coordinator/group/shard.ts'
@@ -14,7 +14,7 @@ import { StreamsClient, type StreamsOptions } from './streams-client.ts'
 const SESSION_MS = 45_000
 const TASKS = 4
 
-/** One thread after the other under the same name. */
+/** A succession of stream threads with the same name. */
 class Seat {
   client: StreamsClient
   heardAt = 0
@@ -46,7 +46,7 @@ class Seat {
     this.restart()
   }
 
-  /** A thread that hears nothing for so long stops by itself. */
+  /** Stops the thread if it has been out of contact with the coordinator for too long. */
   tire(): void {
     if (this.#bench.clock.monotonic() - this.heardAt >= SESSION_MS) this.client.forget()
   }
@@ -73,7 +73,7 @@ function checkOwners(seats: readonly Seat[]): void {
 }
 
 for (const seed of seedsOf(1, 20)) {
-  test(`an active task has one owner, and each finds one (seed ${seed})`, () => {
+  test(`active tasks never have two owners and are all assigned in the end (seed ${seed})`, () => {
     const random = seededRandom(seed)
     const bench = new ShardBench({}, seed)
     const replicas = below(random, 3)
