@@ -24,7 +24,7 @@ const CLOSED: readonly (readonly [pattern: RegExp, advice: string])[] = [
       'instead.',
   ],
   [
-    /\bTLS\b|\bSSL\b/,
+    /\bTLS client hello\b/,
     'This port does not use TLS. Set security.protocol to PLAINTEXT, or connect to a TLS port.',
   ],
   [

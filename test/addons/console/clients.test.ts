@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { adviceFor } from '../../../src/addons/console/advice.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
@@ -77,6 +78,13 @@ test('a closed connection is a refusal with its reason', async () => {
       advice: expect.stringContaining('console'),
     },
   ])
+})
+
+test.each([
+  ['a TLS client hello (this listener is plaintext)', 'does not use TLS'],
+  ['the client disconnected during the TLS handshake', 'truststore'],
+])('the advice for the close reason "%s" mentions "%s"', (message, advice) => {
+  expect(adviceFor({ error: null, message } as never)).toContain(advice)
 })
 
 test('of other clusters nothing is known', async () => {
