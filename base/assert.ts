@@ -3,7 +3,7 @@ export class BrokenInvariant extends Error {
   override readonly name = 'BrokenInvariant'
 }
 
-/** Assertions stay on in production (docs/architecture.md, Errors). */
+/** Assertions stay on in production (see docs/internals.md). */
 export function assert(condition: boolean, what: string): asserts condition {
   if (!condition) throw new BrokenInvariant(what)
 }

@@ -47,7 +47,7 @@ export function writerText(message: Message, version: number): string {
 }
 
 function compileFunction(body: string, name: string): unknown {
-  // oxlint-disable-next-line typescript/no-implied-eval -- the one place: docs/architecture.md
+  // oxlint-disable-next-line typescript/no-implied-eval -- codecs are compiled at first use
   const factory = new Function(`'use strict'\n${body}\n//# sourceURL=samsa:${name}.js`)
   return (factory as () => unknown)()
 }

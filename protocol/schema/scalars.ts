@@ -1,5 +1,5 @@
 // The fixed-size field types: bool, the integers, float64 and uuid. An int64 is a JavaScript
-// number, and values beyond +-2^53 become +-Infinity (docs/architecture.md).
+// number, and values beyond +-2^53 become +-Infinity.
 import { ZERO_UUID } from '../../base/uuid.ts'
 import type { Reader } from '../wire/reader.ts'
 import type { Writer } from '../wire/writer.ts'

@@ -1,5 +1,5 @@
 // Runs one replicated state machine on its log, like Apache Kafka's CoordinatorRuntime (see
-// docs/architecture.md). The records from each `decide` call are appended as one atomic batch and
+// docs/internals.md). The records from each `decide` call are appended as one atomic batch and
 // applied immediately. Every response, even to a read, is held until the high watermark has passed
 // all records that its `decide` call saw. If an append fails or the leader epoch changes, the held
 // responses fail and the state is rebuilt from the log.

@@ -1,4 +1,4 @@
-// What every machine owes (docs/architecture.md, Machines), run on any of them: under random
+// What every machine owes (docs/internals.md, Machines), run on any of them: under random
 // failing appends, delayed commits and lost tails, the hard state always equals the replay of the
 // log, no answer leaves before what its decide saw is committed, and no token is forgotten.
 import { describe, expect, test } from 'vitest'
