@@ -1,6 +1,7 @@
-// Under which MQTT topics subscribers of our own port see a record: the one that it came with,
-// those of the routes out of its Kafka topic, and else kafka/TOPIC. Also the other way round: which
-// Kafka topics stand behind a filter.
+// Maps Kafka records to the MQTT topics under which subscribers of the MQTT port receive them: the
+// topic that the message was published to, the topics of the outbound routes, or kafka/TOPIC if
+// there is no other. Also maps in reverse, from a topic filter to the Kafka topics that it can
+// match.
 import type { DecodedRecord } from '../../../protocol/records/index.ts'
 import { COPY, headerText, qosOf, TOPIC_HEADER } from './headers.ts'
 import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
@@ -17,22 +18,28 @@ import { invalidTopicName, matchTopic, MAX_TEXT_BYTES, overlap } from './topic-f
 
 export interface AppearancesOptions {
   readonly routes: readonly AnyRoute[]
-  /** Its records appear under kafka/TOPIC, whatever their header says. */
+  /**
+   * Records of the dead-letter topic are not delivered under the MQTT topic in their header, but
+   * under kafka/TOPIC.
+   */
   readonly deadLetterTopic: string
-  /** The Kafka topic that takes the messages of an MQTT topic. */
+  /** Returns the Kafka topic that the messages of an MQTT topic are written to. */
   readonly topicOf: (mqttTopic: string) => string
-  /** A route finds no MQTT topic for a record. */
+  /** Called when an outbound route cannot build an MQTT topic for a record. */
   readonly unplaced: (route: OutwardRoute, reason: string) => void
 }
 
 export interface Appearance {
   readonly topic: string
   readonly qos: Qos
-  /** The route that has made the topic; null where the record has brought it or has none. */
+  /**
+   * The outbound route that produced the topic. Null if the topic comes from the record's header or
+   * is kafka/TOPIC.
+   */
   readonly route: OutwardRoute | null
 }
 
-/** Where records appear that have no other MQTT topic. */
+/** The MQTT topic prefix for records that have no other MQTT topic. */
 export const KAFKA_PREFIX = 'kafka/'
 
 export class Appearances {
@@ -47,12 +54,12 @@ export class Appearances {
     this.#readers = outward(routes)
   }
 
-  /** The Kafka topics whose records are retained. */
+  /** Returns the Kafka topics that have an outbound route with the `retain` option. */
   retainedTopics(): Set<string> {
     return new Set(this.#readers.filter(({ retain }) => retain).map((route) => route.kafkaTopic))
   }
 
-  /** A function for the records of one Kafka topic. */
+  /** Returns a function that lists the MQTT topics of a record from `kafkaTopic`. */
   of(kafkaTopic: string): (record: DecodedRecord) => Appearance[] {
     const isRouted = this.#filtersInto(kafkaTopic).length > 0
     const routes = this.#readers.filter((route) => route.kafkaTopic === kafkaTopic)
@@ -75,7 +82,7 @@ export class Appearances {
     }
   }
 
-  /** Whether one of the filters may match records of a Kafka topic. */
+  /** Returns true if any of the filters can match records of the Kafka topic. */
   isWanted(kafkaTopic: string, filters: Iterable<string>): boolean {
     if (kafkaTopic === RETAINED_TOPIC || kafkaTopic === SESSIONS_TOPIC) return false
     const routed = [
@@ -84,7 +91,8 @@ export class Appearances {
     ]
     const own = `${KAFKA_PREFIX}${kafkaTopic}`.split('/')
     for (const filter of filters) {
-      // A start asks this for every topic and the filters of all kept sessions.
+      // Skip the full match when possible: at startup this runs for every topic and every filter of
+      // the persistent sessions.
       const mayBeOwn = /^(kafka|\+|#)/.test(filter)
       if (mayBeOwn && matchTopic(filter.split('/'), own) !== undefined) return true
       if (routed.some((other) => overlap(other, filter))) return true
@@ -92,32 +100,32 @@ export class Appearances {
     return false
   }
 
-  /** The Kafka topic that an MQTT topic leads to, or names. */
+  /** Returns the Kafka topic that an MQTT topic is routed to, or TOPIC for kafka/TOPIC. */
   topicBehind(topic: string): string {
     return topic.startsWith(KAFKA_PREFIX)
       ? topic.slice(KAFKA_PREFIX.length)
       : this.#options.topicOf(topic)
   }
 
-  /** Every Kafka topic whose records may appear under an MQTT topic. */
+  /** Returns every Kafka topic whose records can be delivered under an MQTT topic. */
   topicsBehind(topic: string): string[] {
     const routes = this.#readers.filter(({ filter }) => overlap(filter, topic))
     return [this.topicBehind(topic), ...routes.map(({ kafkaTopic }) => kafkaTopic)]
   }
 
-  /** The filters of the routes that can write to a topic. */
+  /** Returns the filters of the inbound routes that can write to a Kafka topic. */
   #filtersInto(kafkaTopic: string): string[] {
     if (kafkaTopic === this.#options.deadLetterTopic) return []
     return this.#writers.filter(({ topic }) => topic.test(kafkaTopic)).map(({ filter }) => filter)
   }
 }
 
-/** Any client of Kafka can write the header. */
+/** Validates an MQTT topic from a record header, which any Kafka client could have written. */
 function isSendable(topic: string): boolean {
   return invalidTopicName(topic) === undefined && Buffer.byteLength(topic) <= MAX_TEXT_BYTES
 }
 
-/** The Kafka topics that a route can write to. */
+/** Returns a pattern that matches every Kafka topic that a route's topic template can produce. */
 function patternOf(template: Route['topic']): RegExp {
   const pieces = template.map((piece) =>
     typeof piece === 'string' ? piece.replaceAll('.', '\\.') : '.*',

@@ -1,11 +1,12 @@
-// Finds the message for which an MQTT broker closes the connection (too many levels, too large, not
-// allowed), and which would be sent again for ever. The broker does not say which one it was, and
-// connections end for other reasons too. So messages go on trial: alone, and on a connection that
-// has lasted for a while without them.
+// Detects a poison message: one that makes the remote MQTT broker close the connection (too many
+// topic levels, too large, not authorized) and that would otherwise be resent forever. The broker
+// does not say which message it was, and connections also close for other reasons. A suspect is
+// therefore tested in a trial: it is sent alone, on a connection that has stayed open for a while
+// without it.
 
-/** A connection has to last so long before a message on trial is sent. */
+/** How long a new connection must stay open before the suspect message is sent. */
 export const QUIET_MS = 1000
-/** An end that comes later is not the broker's answer to the message. */
+/** A disconnect that comes later than this after a message is not attributed to that message. */
 const ANSWER_MS = 5000
 const BREAKS_BEFORE_TRIAL = 2
 const FAILED_TRIALS = 3
@@ -19,8 +20,10 @@ export class Breaks<Message> {
     return this.#isOnTrial
   }
 
-  /** A connection has ended `ageMs` after its last message, and `oldest` is the first without an
-   * acknowledgement. True: that one is the reason. */
+  /**
+   * Records a disconnect that happened `ageMs` after the last message was sent. `oldest` is the
+   * oldest unacknowledged message. Returns true once that message is confirmed as the cause.
+   */
   isCausedBy(oldest: Message, ageMs: number): boolean {
     if (oldest !== this.#oldest || ageMs > ANSWER_MS) this.#count = 0
     this.#oldest = oldest
@@ -34,7 +37,7 @@ export class Breaks<Message> {
     return false
   }
 
-  /** No message is without an acknowledgement. */
+  /** Ends the trial. Called when no unacknowledged messages remain. */
   endTrial(): void {
     this.#isOnTrial = false
     this.#oldest = undefined

@@ -1,5 +1,5 @@
-// Between an MQTT broker that is there already and any Kafka: joins the two sides and stops them in
-// order.
+// The bridge between an existing MQTT broker and any Kafka cluster. Connects the MQTT side to the
+// Kafka side and stops them in the right order.
 import type { Address, Network } from '../../net/network.ts'
 import { Echoes } from './echoes.ts'
 import type { Traffic } from './forwarder.ts'
@@ -19,22 +19,25 @@ export interface BridgeOptions extends KafkaSideOptions {
     readonly clientId: string
     readonly username?: string
     readonly password?: string
-    /** Default: 5 where the broker speaks it. */
+    /** The MQTT protocol level to use. Default: 5 if the broker supports it, otherwise 3.1.1. */
     readonly version?: Version | undefined
   }
-  /** The MQTT broker refuses what trying again does not change. Told once. */
+  /** Called once if the MQTT broker rejects the bridge for a reason that retrying cannot fix. */
   readonly failed: (sentence: string) => void
 }
 
 export interface RunningBridge {
   traffic(): Traffic
-  /** Acknowledges what was read, then disconnects. Ends the waiting for Kafka, too. */
+  /**
+   * Acknowledges the messages already received, then disconnects. Also stops waiting for Kafka to
+   * become reachable.
+   */
   stop(): Promise<void>
 }
 
 const STOP_PATIENCE_MS = 5000
 
-/** Connects to the MQTT broker when Kafka answers. */
+/** Starts the bridge. It connects to the MQTT broker only after Kafka is reachable. */
 export function startBridge(options: BridgeOptions): RunningBridge {
   const { clock, say, routes, mqtt, failed } = options
   const format = loadPacketFormat()
@@ -90,8 +93,10 @@ export function startBridge(options: BridgeOptions): RunningBridge {
   }
 }
 
-/** What to subscribe to. A broker may send a message once for each subscription that it matches, so
- * those inside others are left out. */
+/**
+ * Returns the filters to subscribe to. Filters covered by a wider filter are omitted, because a
+ * broker may send a message once for each matching subscription.
+ */
 function filtersOf(routes: readonly Route[], say: Say): string[] {
   const all = [...new Map(routes.map((route) => [route.share + route.filter, route])).values()]
   const isInside = (one: Route, other: Route): boolean =>

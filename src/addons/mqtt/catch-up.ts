@@ -1,6 +1,7 @@
-// Reads records again for subscribers that had no room for them, or were away over a restart, until
-// they have reached the feed. Each partition is swept from lower to higher offsets, so that one
-// reading serves all that are behind in it, and none of them waits for more than one sweep.
+// Rereads records from Kafka for subscribers whose queue was full, or that were offline across a
+// restart, until they catch up with the live feed. Each partition is swept from lower to higher
+// offsets. One fetch thus serves all subscribers that lag in that partition, and none of them waits
+// for more than one sweep.
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { Backoff } from '../../client/backoff.ts'
@@ -17,11 +18,11 @@ export interface CatchUpOptions extends Audience {
   readonly client: Client
   /** Called when reading from Kafka keeps failing. */
   readonly trouble?: (error: Error) => void
-  /** Retention has deleted records that subscribers had not got. */
+  /** Called when retention has deleted records before they were delivered to a subscriber. */
   readonly missed: (source: Source, from: number, to: number) => void
 }
 
-/** All records of a partition from one offset to another. */
+/** All records of a partition from offset `from` (inclusive) to offset `to` (exclusive). */
 interface Stretch {
   readonly from: number
   readonly to: number
@@ -30,14 +31,14 @@ interface Stretch {
 
 const FETCH_BYTES = 256 * 1024
 const LIMITS = { maxWaitMs: 0, maxBytes: FETCH_BYTES, partitionMaxBytes: FETCH_BYTES }
-/** Of the records that one fetch may unfold to. */
+/** The limit on the decompressed size of the records taken from one fetch. */
 const DECODED_BYTES = 4 * 1024 * 1024
 const RETRY_MS = 100
 
 export class CatchUp {
   readonly #options: CatchUpOptions
   readonly #codecs = new Codecs()
-  /** The subscribers of each partition that is being swept. */
+  /** The lagging subscribers of each partition that is being swept. */
   readonly #sweeps = new Map<Source, Set<Subscriber>>()
   #isClosed = false
 
@@ -45,7 +46,7 @@ export class CatchUp {
     this.#options = options
   }
 
-  /** A subscriber has room for records that it has left in Kafka. */
+  /** Starts rereading for a subscriber that has room again for the records it skipped. */
   feed(subscriber: Subscriber): void {
     for (const source of subscriber.inbox.unread.keys()) {
       const others = this.#sweeps.get(source)
@@ -58,7 +59,9 @@ export class CatchUp {
     this.#isClosed = true
   }
 
-  /** Never rejects. */
+  /**
+   * Reads a partition until none of its lagging subscribers can take more records. Never rejects.
+   */
   async #sweep(source: Source, hungry: Set<Subscriber>): Promise<void> {
     const { client } = this.#options
     this.#sweeps.set(source, hungry)
@@ -75,7 +78,8 @@ export class CatchUp {
         return null
       })
       if (stretch === null) {
-        // Whatever it was (a connection, a leader that moved), asking again finds the way.
+        // Refreshing the metadata and retrying recovers from both a lost connection and a leader
+        // change.
         client.forget(source.topic)
         await client.sleep(delayMs)
       } else {
@@ -87,11 +91,14 @@ export class CatchUp {
     this.#sweeps.delete(source)
   }
 
-  /** null: there is nothing yet. Rejects with KafkaError, PeerError, ClientError. */
+  /**
+   * Fetches records from offset `from`. Returns null if none are available yet. Rejects with
+   * KafkaError, PeerError or ClientError.
+   */
   async #read(source: Source, from: number): Promise<Stretch | null> {
     const { client, missed } = this.#options
     const { partition } = source
-    // The feed does not know yet whether it is still the topic of the last run.
+    // The feed has not yet checked whether this is still the same topic as before the restart.
     if (!source.isGone && source.liveFrom === Infinity) return null
     if (source.isGone || from >= source.next) return { from, to: Infinity, records: [] }
     const topic = await client.topicInService(source.topic)
@@ -113,12 +120,15 @@ export class CatchUp {
     return fetched.place.offset > from ? { from, to: fetched.place.offset, records } : null
   }
 
-  /** Synchronous: the feed offers nothing in between, so each subscriber joins it without a gap. */
+  /**
+   * Delivers fetched records to the lagging subscribers. It is synchronous, so the live feed cannot
+   * offer a record in between and each subscriber rejoins the feed without a gap.
+   */
   #hand(source: Source, stretch: Stretch, places: ReadonlyMap<Subscriber, number>): void {
     const isInside = (offset: number): boolean => offset >= stretch.from && offset < stretch.to
     const rereaders = new Map([...places].filter(([, offset]) => isInside(offset)))
     const to = source.isGone ? Infinity : Math.min(stretch.to, source.next)
-    // An inbox that runs full notes by itself where it has stopped.
+    // If an inbox fills up again, it records the offset at which it stopped.
     for (const { inbox } of rereaders.keys()) inbox.unread.delete(source)
     const offer = offering(this.#options, source, rereaders)
     for (const record of stretch.records) if (record.offset < to) offer(record)
@@ -130,7 +140,10 @@ export class CatchUp {
   }
 }
 
-/** Where the subscribers stand in a partition. Removes those that want nothing of it now. */
+/**
+ * Returns each subscriber's next unread offset in a partition. Removes from the set the subscribers
+ * that cannot take records from it now.
+ */
 function placesOf(source: Source, hungry: Set<Subscriber>): Map<Subscriber, number> {
   const places = new Map<Subscriber, number>()
   for (const subscriber of hungry) {

@@ -1,4 +1,4 @@
-// The compacted topics in which the port keeps its own state: making one, and reading it whole.
+// Creates and reads the compacted topics in which the MQTT port stores its state.
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
 import { createTopics } from '../../client/admin.ts'
@@ -6,8 +6,11 @@ import { type Client, consume, KafkaError } from '../../client/index.ts'
 
 const READ_AGAIN_MS = 200
 
-/** False: it was there. Without `replicationFactor` the cluster's default counts.
- * Rejects with KafkaError, PeerError, ClientError. */
+/**
+ * Creates a compacted topic with one partition. Returns false if it already exists.
+ * `replicationFactor` defaults to the cluster's default. Rejects with KafkaError, PeerError or
+ * ClientError.
+ */
 export async function createCompacted(
   client: Client,
   name: string,
@@ -26,8 +29,11 @@ export async function createCompacted(
   throw new KafkaError(errorCode, `create ${name}`)
 }
 
-/** In a cluster a node hears of a new topic a moment after the controller has made it. Rejects
- * with KafkaError, PeerError, ClientError. */
+/**
+ * Waits, up to the request timeout, until a new topic appears in the metadata. In a cluster, a
+ * broker learns of a topic shortly after the controller creates it. Rejects with KafkaError,
+ * PeerError or ClientError.
+ */
 export async function untilKnown(client: Client, name: string): Promise<void> {
   const { clock } = client
   const deadline = clock.monotonic() + client.requestTimeoutMs
@@ -38,15 +44,18 @@ export async function untilKnown(client: Client, name: string): Promise<void> {
   }
 }
 
-/** After a failure it begins again, so `take` may see a record twice. Rejects with KafkaError,
- * PeerError, ClientError. */
+/**
+ * Reads a whole topic. It starts over after a retriable failure, so the callback may see a record
+ * twice. Rejects with KafkaError, PeerError or ClientError.
+ */
 export async function readCompacted(
   client: Client,
   name: string,
   take: (record: DecodedRecord) => void,
 ): Promise<void> {
   const { clock } = client
-  // In a cluster the topic may be a moment old, or its leader may still be starting.
+  // Retry for a while: in a cluster, the topic may have just been created or its leader may still
+  // be starting.
   const deadline = clock.monotonic() + client.requestTimeoutMs
   for (;;) {
     try {

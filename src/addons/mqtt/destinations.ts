@@ -1,5 +1,5 @@
-// Where the messages of an MQTT topic go: worked out once for each topic, since devices send to
-// few. Takes key and value out of a payload too.
+// Resolves an MQTT topic to its Kafka destinations. Results are cached, because devices publish to
+// few topics. Also extracts the record key and value from a payload.
 import { isError } from '../../../base/built-in-types.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { COPY, TOPIC_HEADER } from './headers.ts'
@@ -7,11 +7,11 @@ import { fieldText } from './json-text.ts'
 import { MAX_REMEMBERED_TOPICS } from './limits.ts'
 import { fillTemplate, findRoutes, refusesMessages, type Route, type RouteMatch } from './routes.ts'
 
-/** Why a message that no route matches becomes a dead letter. */
+/** The dead-letter reason for a message that matches no route. */
 export const NO_ROUTE = 'no route matches the MQTT topic'
 
 export interface Destination {
-  /** null: there is none, for this reason. */
+  /** The Kafka topic, or null if there is none. In that case `reason` says why. */
   readonly topic: string | null
   readonly reason: string
   readonly key: Buffer
@@ -31,7 +31,7 @@ export class Destinations {
     this.#deadLetterTopic = deadLetterTopic
   }
 
-  /** At least one. */
+  /** Returns the destinations of an MQTT topic. There is always at least one. */
   of(mqttTopic: string): readonly Destination[] {
     const known = this.#known.get(mqttTopic)
     if (known !== undefined) return known
@@ -66,14 +66,20 @@ export class Destinations {
     return { topic, reason: '', key, keyField, headers, field, isEmptyNull }
   }
 
-  /** Only the owner of the routes sends messages there, by its name. */
+  /**
+   * Rejects a route that reaches the dead-letter topic through a placeholder, which would let
+   * devices forge dead letters. Only a route that names that topic literally may write to it.
+   */
   #refusesForged(topic: string, route: Route): string | undefined {
     const isNamed = route.topic.length === 1 && route.topic[0] === topic
     return topic !== this.#deadLetterTopic || isNamed ? undefined : 'holds the refused messages'
   }
 }
 
-/** Key and value that the route of a message asks for, or why its payload does not have them. */
+/**
+ * Returns the record key and value that the route extracts from a payload, or an error message if
+ * the payload does not contain them.
+ */
 export function readPayload(
   payload: Buffer,
   { key, keyField, field, isEmptyNull }: Destination,
@@ -92,7 +98,7 @@ export function readPayload(
   return typeof value === 'string' ? value : { key: foundKey, value }
 }
 
-/** The bytes of a field, or why there are none. */
+/** Returns the bytes of a JSON field, or an error message if the field is missing. */
 function fieldOf(json: string, field: readonly string[]): Buffer | string {
   const found = fieldText(json, field)
   if (typeof found === 'string') return Buffer.from(found)

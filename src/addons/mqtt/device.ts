@@ -1,5 +1,6 @@
-// One connection of a device or subscriber to our own MQTT port: the server's side of MQTT. A
-// message is acknowledged when Kafka has it; what a client subscribes to comes by its session.
+// The server side of one MQTT connection to the MQTT port, from a device or a subscriber. A
+// published message is acknowledged once it is written to Kafka. Messages for the client's
+// subscriptions are sent by its session.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { CountedConnection } from '../../net/connection-limiter.ts'
@@ -28,7 +29,7 @@ import type { Session } from './session.ts'
 import type { Opened, Sessions, SessionWish, Will } from './sessions.ts'
 import { violationOf } from './violations.ts'
 
-/** What the connections of a port share. */
+/** The services that all connections of an MQTT port share. */
 export interface Surroundings {
   readonly clock: Clock
   readonly deadlines: Deadlines
@@ -38,31 +39,39 @@ export interface Surroundings {
   readonly sessions: Sessions
   readonly appearances: Appearances
   readonly retained: RetainedMessages
-  /** undefined: everybody may connect. */
+  /** Authenticates and authorizes clients. If undefined, any client may connect. */
   readonly guard: Guard | undefined
-  /** The session of a client, which any other connection with its id loses. undefined: the id
-   * belongs to another user. */
+  /**
+   * Opens the client's session and disconnects any other connection with the same client ID.
+   * Returns undefined if the client ID belongs to another user.
+   */
   readonly open: (device: Device, clientId: string, wish: SessionWish) => Opened | undefined
-  /** It does not hold its client id any more. */
+  /** Called when the connection releases its client ID. */
   readonly left: (device: Device) => void
   readonly closed: (device: Device) => void
-  /** Something about a client that its owner should know. */
+  /**
+   * Logs an event about a client. `line` continues a sentence that starts with the client's ID and
+   * address.
+   */
   readonly note: (device: Device, line: string) => void
 }
 
 const CONNECT_TIMEOUT_MS = 10_000
-/** A device that has left is not seen while it waits. A Kafka client is closed as idle by then. */
+/**
+ * The longest throttle time. A disconnect goes unnoticed while a device is throttled, so this
+ * matches the time after which an idle Kafka client is disconnected.
+ */
 const LONGEST_WAIT_MS = 600_000
-/** The return codes of CONNACK in MQTT 3.1.1, by the reason codes of MQTT 5. */
+/** Maps MQTT 5 reason codes to the CONNACK return codes of MQTT 3.1.1. */
 const RETURN_CODES: Readonly<Record<number, number>> = {
   [REASONS.UNSUPPORTED_PROTOCOL_VERSION]: 1,
   [REASONS.CLIENT_IDENTIFIER_NOT_VALID]: 2,
   [REASONS.BAD_USER_NAME_OR_PASSWORD]: 4,
   [REASONS.NOT_AUTHORIZED]: 5,
 }
-/** Who tries passwords gets no further this way than at the other listeners. */
+/** Delays a rejection so that guessing passwords is no faster here than on the other listeners. */
 const REFUSAL_DELAY_MS = 100
-/** What a client of MQTT 5 is told of the port. */
+/** The limits that CONNACK announces to an MQTT 5 client. */
 const LIMITS = {
   receiveMaximum: MAX_WAITING_MESSAGES,
   maximumPacketSize: MAX_PACKET_BYTES,
@@ -74,29 +83,39 @@ export class Device implements CountedConnection {
   readonly host: string
   clientId: string | null = null
   session: Session | null = null
-  /** Who has logged in. */
+  /** The authenticated user. */
   principal: Principal = ANONYMOUS
   rights: TopicRights = ALL_RIGHTS
-  /** Monotonic time of its last packet. */
+  /** The monotonic time at which the last packet was received. */
   lastActiveMs: number
   readonly link: PacketLink
   readonly #around: Surroundings
   readonly #intake: Intake
   readonly #socket: Socket
-  /** 'refused': it is told so after a while. 'gone': it has no session any more. */
+  /**
+   * In the state 'refused', the rejection is sent after a delay. In the state 'gone', the
+   * connection has released its session.
+   */
   #state: 'new' | 'refused' | 'connected' | 'gone' = 'new'
   #will: Will | undefined
   #isBridge = false
   #keepAliveMs = 0
-  /** For CONNECT, for the answer to a refused one, or for the keep-alive. */
+  /**
+   * The current timer: the CONNECT timeout, the delay before a rejection, or the keep-alive check.
+   */
   #deadline: Deadline | undefined
   #loginEnd: Deadline | undefined
   #meter: Meter | undefined
   /** Set while a quota is exceeded. */
   #throttle: { readonly untilMs: number; readonly end: Deadline } | undefined
-  /** Kafka topics whose creation was counted, until they are there. */
+  /**
+   * Kafka topics that do not exist yet and whose creation has already been charged to the quota.
+   */
   readonly #creating = new Set<string>()
-  /** Packets that it has sent since its socket is full, and that are answered. */
+  /**
+   * The number of packets requiring a response that the client has sent since its send buffer
+   * filled up.
+   */
   #untaken = 0
   readonly #elapsedMs = (): number => this.#around.clock.monotonic() - this.lastActiveMs
 
@@ -121,7 +140,7 @@ export class Device implements CountedConnection {
     })
     this.#intake = new Intake(this.link, around.forwarder, REASONS.NO_MATCHING_SUBSCRIBERS)
     this.lastActiveMs = around.clock.monotonic()
-    // A TLS handshake has a time of its own.
+    // The TLS handshake has its own timeout, so the CONNECT timeout starts after it.
     if (socket.whenSecured === undefined) this.#awaitConnect()
     else socket.whenSecured(() => this.#awaitConnect())
     this.link.attach(socket)
@@ -145,12 +164,15 @@ export class Device implements CountedConnection {
     this.#disconnect(REASONS.SERVER_BUSY, reason)
   }
 
-  /** Another connection has taken the client id over. */
+  /** Disconnects the client because another connection has taken over its client ID. */
   replace(): void {
     this.#disconnect(REASONS.SESSION_TAKEN_OVER, 'another connection has the same client id')
   }
 
-  /** Ends the connection. Only in MQTT 5, and only behind CONNACK, the client can be told why. */
+  /**
+   * Closes the connection. The reason can be sent to the client only in MQTT 5, and only after
+   * CONNACK.
+   */
   #disconnect(reasonCode: number, reason: string): void {
     if (this.link.version === 5 && this.#state === 'connected' && !this.link.isClosed()) {
       this.link.endWith('disconnect', reasonCode, reason)
@@ -168,9 +190,10 @@ export class Device implements CountedConnection {
     this.#sendRefusal(reasonCode, message)
   }
 
-  /** Acknowledges what was read, then closes. */
+  /** Acknowledges the messages already received, then closes the connection. */
   drain(): Promise<void> {
-    // The device has not failed: its will is not due.
+    // The server is closing the connection and the device has not failed, so its will message is
+    // not published.
     this.#will = undefined
     return new Promise((resolve) =>
       this.#intake.drain(() => {
@@ -205,7 +228,7 @@ export class Device implements CountedConnection {
     this.#wait(this.#meter?.served(this.#elapsedMs))
   }
 
-  /** Nothing more is read for so long: MQTT has no other way to slow a device down. */
+  /** Stops reading from the connection for `ms`. MQTT has no other way to throttle a client. */
   #wait(ms = 0): void {
     if (ms === 0 || this.link.isClosed()) return
     const { clock, deadlines } = this.#around
@@ -216,7 +239,8 @@ export class Device implements CountedConnection {
     }
     const end = deadlines.set(untilMs, () => {
       this.#throttle = undefined
-      // Its packets have waited in the socket.
+      // The client's packets were waiting in the socket, so the pause does not count against the
+      // keep-alive.
       this.lastActiveMs = clock.monotonic()
       this.#intake.throttle(false)
     })
@@ -318,14 +342,15 @@ export class Device implements CountedConnection {
     this.link.send({ cmd: 'connack', ...codes, properties: { ...LIMITS, ...assigned } })
     this.#meter = this.#around.guard?.meterOf?.(this.principal, clientId)
     session.connect(this.link, this.rights, this.#meter)
-    // A new connection is no way round what the ones before have used up.
+    // Apply any throttle left from earlier connections, so that reconnecting does not bypass the
+    // quota.
     this.#wait(this.#meter?.produced(0))
   }
 
   #willOf({ will, ofWill = NO_PROPERTIES }: ConnectPacket): Will | undefined {
     if (will === undefined) return undefined
     const { topic, qos = 0, retain = false } = will
-    // The payload is a view of what arrived.
+    // Copy the payload, because it is a view of the receive buffer.
     const payload = Buffer.from(will.payload)
     const { mayCreate } = this.#intake
     const message = { topic, payload, qos, retain, headers: headersOf(ofWill), mayCreate }
@@ -339,7 +364,10 @@ export class Device implements CountedConnection {
     return { delaySeconds: ofWill.willDelaySeconds ?? 0, publish }
   }
 
-  /** Its messages go through Kafka, and only a header tells them from those of others. */
+  /**
+   * Adds the client ID as a header to this client's messages while it has a No Local subscription.
+   * Messages pass through Kafka, so only a header can identify their publisher.
+   */
   #nameIfNoLocal({ subscriptions, clientId }: Session): void {
     const isNamed = [...subscriptions.values()].some(({ noLocal }) => noLocal)
     this.#intake.publisher = isNamed
@@ -347,7 +375,7 @@ export class Device implements CountedConnection {
       : undefined
   }
 
-  /** False: it is refused. */
+  /** Authenticates the client. Returns false if it was rejected. */
   #logIn({ username, password, clientId }: ConnectPacket): boolean {
     const { guard } = this.#around
     if (guard === undefined) return true
@@ -397,7 +425,8 @@ export class Device implements CountedConnection {
     if (this.#keepAliveMs === 0) return
     const { clock, deadlines } = this.#around
     this.#deadline = deadlines.set(this.lastActiveMs + this.#keepAliveMs, () => {
-      // While it is not read its packets wait in the socket.
+      // While reading is paused, the client's packets wait in the socket, so it does not count as
+      // idle.
       if (this.#intake.isPaused()) this.lastActiveMs = clock.monotonic()
       if (clock.monotonic() - this.lastActiveMs < this.#keepAliveMs) this.#watch()
       else
@@ -409,7 +438,8 @@ export class Device implements CountedConnection {
     const missing = this.#admit(packet, packet.ofFive)
     if (missing !== undefined) {
       const why = `it may not ${missing} the topic behind ${packet.topic}`
-      // Without a reason code only a false acknowledgement is left [MQTT-3.3.5-2].
+      // Without a reason code, the only alternative to disconnecting is a false acknowledgement
+      // [MQTT-3.3.5-2].
       if (this.link.version === 4 || packet.qos === 0)
         return this.#disconnect(REASONS.NOT_AUTHORIZED, why)
       this.#around.note(this, `was refused a message: ${why}`)
@@ -419,12 +449,16 @@ export class Device implements CountedConnection {
     else this.#intake.take(packet)
   }
 
-  /** Receive Maximum is not enforced: MQTT.js ignores it, and after a disconnect it would publish
-   * everything again. The 65,535 packet identifiers limit `session.unreleased`. */
+  /**
+   * Receives a QoS 2 message and ignores its duplicates. Receive Maximum is not enforced: MQTT.js
+   * ignores it, and after a disconnect it would publish everything again. The 65,535 packet
+   * identifiers limit `session.unreleased`.
+   */
   #takeOnce(packet: Publish, session: Session): void {
     const { messageId } = packet
     const repeat = (): void => this.link.acknowledge(messageId, 2)
-    // The device has not seen PUBREC: the message is in Kafka already, or on its way.
+    // A known identifier means that the device missed the PUBREC. The message is already in Kafka
+    // or is being written.
     const known = session.unreleased.get(messageId)
     if (known === 'in Kafka') repeat()
     else if (known !== undefined) known.push(repeat)
@@ -438,7 +472,10 @@ export class Device implements CountedConnection {
     }
   }
 
-  /** Counts a message against the quotas, or returns the right that is missing for it. */
+  /**
+   * Authorizes a message and charges it to the quotas. Returns the missing permission if the client
+   * is not authorized.
+   */
   #admit(
     message: Pick<MqttMessage, 'topic' | 'payload' | 'retain'>,
     properties: Properties,
@@ -455,10 +492,13 @@ export class Device implements CountedConnection {
     return undefined
   }
 
-  /** Counts a topic that is not there yet against the quota. False: it may not be created. */
+  /**
+   * Charges the creation of a missing topic to the quota. Returns false if the client may not
+   * create it.
+   */
   #admitCreation(topic: string): boolean {
     const { guard, forwarder } = this.#around
-    // The topic of dead letters is the port's own.
+    // The dead-letter topic belongs to the port, so its creation is not charged to the client.
     const partitions = forwarder.isOfDeadLetters(topic)
       ? 0
       : (guard?.partitionsToCreate?.(topic) ?? 0)
@@ -472,7 +512,10 @@ export class Device implements CountedConnection {
     return true
   }
 
-  /** Never rejects. SUBACK comes when nothing more is missed; retained messages follow it. */
+  /**
+   * Handles SUBSCRIBE. SUBACK is sent once no matching message can be missed, and retained messages
+   * follow it. Never rejects.
+   */
   async #subscribe(packet: SubscribePacket, session: Session): Promise<void> {
     const { appearances, sessions, note } = this.#around
     const { granted, codes } = grantsOf(packet, session, {
@@ -483,13 +526,13 @@ export class Device implements CountedConnection {
     const subscribed = sessions.subscribe(session, granted)
     this.#nameIfNoLocal(session)
     await subscribed
-    // MQTT 3.1.1 has one code for all refusals.
+    // MQTT 3.1.1 has a single return code for all failures.
     const told = codes.map((code) => (this.link.version === 4 && isFailure(code) ? 0x80 : code))
     this.link.send({ cmd: 'suback', messageId: packet.messageId!, granted: told })
     session.progress()
   }
 
-  /** Never rejects. */
+  /** Handles UNSUBSCRIBE. Never rejects. */
   async #unsubscribe(messageId: number, filters: string[], session: Session): Promise<void> {
     const ended = new Set<string>()
     const granted = filters.map((filter) => {
@@ -502,8 +545,11 @@ export class Device implements CountedConnection {
     this.link.send({ cmd: 'unsuback', messageId, granted })
   }
 
-  /** Gives up session and client id. The socket may take longer to close, and a will that came then
-   * would follow the messages of the client's next connection. */
+  /**
+   * Releases the session and the client ID without waiting for the socket to close. If the will
+   * message waited for that, it could be published after the messages of the client's next
+   * connection.
+   */
   #leave(): void {
     if (this.#state !== 'connected') return
     const session = this.session!
@@ -519,7 +565,7 @@ export class Device implements CountedConnection {
       if (deadline !== undefined) deadlines.cancel(deadline)
     }
     this.#leave()
-    // A health check connects and leaves.
+    // Do not log health checks, which connect and close without sending anything.
     if (reason !== null && !this.link.hasLeftSilently()) note(this, `was disconnected: ${reason}`)
     closed(this)
   }

@@ -1,5 +1,5 @@
-// Tells the messages that the bridge has published itself from others, when its subscriptions bring
-// them back. It remembers nothing, so it is right after a restart too.
+// Recognizes messages that the bridge published itself when its own subscriptions deliver them
+// back. It keeps no state, so it also works after a restart.
 import { createHash } from 'node:crypto'
 import type { OutwardRoute } from './outward-routes.ts'
 import type { UserProperty } from './properties.ts'
@@ -14,7 +14,7 @@ export class Echoes {
   readonly #subscribed: readonly (readonly string[])[]
   /** Filters of the topics that the bridge publishes to. */
   readonly #published: readonly (readonly string[])[]
-  /** Those of them that it also subscribes to. */
+  /** The filters of the outbound routes that overlap with the bridge's subscriptions. */
   readonly crossing: readonly string[]
 
   constructor(clientId: string, routesIn: readonly Route[], routesOut: readonly OutwardRoute[]) {
@@ -25,12 +25,19 @@ export class Echoes {
     this.crossing = filters.filter((out) => routesIn.some(({ filter }) => overlap(filter, out)))
   }
 
-  /** No Local does not hold for retained messages and shared subscriptions. */
+  /**
+   * Returns the user property that marks a message as the bridge's own, if the bridge subscribes to
+   * its topic. No Local is not enough, because it does not apply to retained messages and shared
+   * subscriptions.
+   */
   markOf(topic: string): UserProperty | undefined {
     return matchesOne(this.#subscribed, topic) ? [MARK, this.#markValue(topic)] : undefined
   }
 
-  /** MQTT 3.1.1 has no place for a mark: everything on the topics of the routes counts as ours. */
+  /**
+   * Returns true if the bridge published this message. MQTT 3.1.1 has no user properties, so in
+   * that version every message on a topic of an outbound route counts as an echo.
+   */
   isEcho({ topic, ofFive }: Publish, version: Version): boolean {
     if (version === 4) return matchesOne(this.#published, topic)
     const isOurs = ([name, value]: UserProperty): boolean =>
@@ -38,7 +45,10 @@ export class Echoes {
     return ofFive.user?.some(isOurs) === true
   }
 
-  /** With the topic: a device may copy the properties of a command into its answer. */
+  /**
+   * The marker depends on the topic, because a device may copy the properties of a command into its
+   * response.
+   */
   #markValue(topic: string): string {
     return createHash('sha256').update(`${this.#clientId}\0${topic}`).digest('hex').slice(0, 16)
   }

@@ -1,5 +1,6 @@
-// From Kafka to the subscribers of our own port: reads the committed records of the topics that
-// somebody has subscribed to, and offers each of them once. Owns how far each partition is read.
+// The live feed from Kafka to the subscribers of the MQTT port. Reads the committed records of the
+// subscribed topics, offers each record to the subscribers once, and tracks the position in each
+// partition.
 import { pushAll, replaceRange } from '../../../base/arrays.ts'
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -23,19 +24,25 @@ export interface FeedOptions extends Audience {
   readonly trouble?: (error: Error) => void
 }
 
-/** How far a topic has been offered: the next offset of each partition. */
+/** The feed's position in a topic: the next offset to offer in each partition. */
 export interface Progress {
   readonly topicId: string
   readonly offsets: Readonly<Record<number, number>>
 }
 
-/** A topic that is read, or is going to be. */
+/** The state of a topic that the feed is reading or is about to read. */
 interface Reading {
   readonly topicId: string
   readonly sources: Map<number, Source>
-  /** From the last metadata response. `sources` can have more entries: they are created on demand. */
+  /**
+   * The partition count in the last metadata response. `sources` can have more entries, because
+   * they are created on demand.
+   */
   partitionCount?: number
-  /** 'restored': it was read in an earlier run, and its end of today is not known yet. */
+  /**
+   * 'restored' means that the topic was read before the restart and its current end offsets are not
+   * known yet.
+   */
   state: 'restored' | 'waiting' | 'followed'
 }
 
@@ -46,17 +53,20 @@ export class Feed {
   readonly #follower: Follower
   /** Reports topic lookups that keep failing. They are repeated at a fixed interval. */
   readonly #backoff: Backoff
-  /** Read whether somebody subscribes or not. */
+  /** Topics with a retaining route. They are read even if they have no subscribers. */
   readonly #retainedTopics: ReadonlySet<string>
-  /** Topics are read until nobody subscribes to anything. */
+  /** The topics being read, by name. A topic stays here until no subscriptions remain at all. */
   readonly #readings = new Map<string, Reading>()
-  /** Topics that were there at the last look: others are new, and read from their beginning. */
+  /**
+   * The topics that existed at the last refresh. Any other topic is new and is read from its
+   * beginning.
+   */
   #known: ReadonlySet<string> | null = null
-  /** Filters that the known topics have not been compared with. */
+  /** Filters that have not yet been matched against the known topics. */
   #newFilters: string[] = []
-  /** Of an earlier run, until the first look. */
+  /** The filters of the restored sessions. Cleared after the first refresh. */
   #restoredFilters: readonly string[] = []
-  /** The look at the topics that is under way; false when Kafka did not answer. */
+  /** The topic refresh in progress. It resolves to false if Kafka did not respond. */
   #looking: Promise<boolean> | null = null
   #alarm: Alarm | null = null
   readonly #full = new Set<Subscriber>()
@@ -74,14 +84,14 @@ export class Feed {
       trouble: options.trouble,
       take: (partition, records) => this.#take(partition, records),
       gone: (topic) => {
-        // The next look finds out whether it was deleted.
+        // The next refresh finds out whether the topic was deleted.
         const reading = this.#readings.get(topic)
         if (reading !== undefined) reading.state = 'waiting'
       },
     })
   }
 
-  /** Takes over how far an earlier run has read a topic. Before `start`. */
+  /** Restores the position in a topic from before the restart. Must be called before `start`. */
   restore(topic: string, { topicId, offsets }: Progress): void {
     this.#readings.set(topic, { topicId, sources: new Map(), state: 'restored' })
     for (const [partition, next] of Object.entries(offsets)) {
@@ -89,13 +99,13 @@ export class Feed {
     }
   }
 
-  /** Goes on reading for the subscriptions that are there by now, and for retained messages. */
+  /** Resumes reading for the restored subscriptions and for the retaining routes. */
   start(): void {
     this.#restoredFilters = [...this.#options.subscriptions.filters()]
     void this.#look()
   }
 
-  /** undefined: its topic is not read. */
+  /** Returns the state of a partition, or undefined if its topic is not being read. */
   source({ topic, partition }: TopicPartition): Source | undefined {
     const reading = this.#readings.get(topic)
     if (reading === undefined) return undefined
@@ -108,7 +118,10 @@ export class Feed {
     return source
   }
 
-  /** By topic. `isForSessions`: of all that are read, not only of those that are retained. */
+  /**
+   * Returns the position in each topic that has a retaining route. If `isForSessions` is true,
+   * includes all other topics being read as well.
+   */
   progress(isForSessions: boolean): [string, Progress][] {
     return [...this.#readings]
       .filter(([topic]) => isForSessions || this.#retainedTopics.has(topic))
@@ -118,23 +131,26 @@ export class Feed {
       })
   }
 
-  /** Settles when nothing more is missed of what these filters match. */
+  /**
+   * Resolves once the feed reads every topic that these filters match, so that no later record is
+   * missed.
+   */
   async subscribed(filters: readonly string[]): Promise<void> {
     pushAll(this.#newFilters, filters)
-    // A look that has begun may not have seen the newest subscription.
+    // A refresh that has already started may not include the newest subscription.
     await this.#looking
     while (!(await this.#look()) && !this.#isClosed) {
       await this.#options.asking.sleep(LOOK_AGAIN_MS)
     }
   }
 
-  /** Messages have been written to a topic: it may be new. */
+  /** Called after messages are written to a topic. Triggers a refresh if the topic is new. */
   written(topic: string): void {
     if (this.#known === null || this.#known.has(topic)) return
     void this.#look()
   }
 
-  /** A subscriber cannot take more for now, or can again. */
+  /** Records whether a subscriber is full. The feed pauses while any subscriber is full. */
   fullness(subscriber: Subscriber, isFull: boolean): void {
     if (isFull) this.#full.add(subscriber)
     else this.#full.delete(subscriber)
@@ -152,9 +168,13 @@ export class Feed {
     return this.#options.subscriptions.isEmpty() && this.#retainedTopics.size === 0
   }
 
-  /** Compares topics and subscriptions; callers during one look share it. Never rejects. */
+  /**
+   * Refreshes the topic list and matches it against the subscriptions. Concurrent callers share one
+   * refresh. Never rejects.
+   */
   #look(): Promise<boolean> {
-    // Cleared by a callback: a look without subscribers is over before its promise is assigned.
+    // The field is cleared in a callback, because a refresh without subscribers finishes before its
+    // promise is assigned.
     this.#looking ??= this.#lookOnce().finally(() => (this.#looking = null))
     return this.#looking
   }
@@ -200,12 +220,15 @@ export class Feed {
     const results = await Promise.allSettled(wanted.map((topic) => this.#follow(topic)))
     const failure = results.find((result) => result.status === 'rejected')
     if (failure === undefined) return this.#backoff.succeeded()
-    // The next look tries them again.
+    // Keep the new filters so that the next refresh retries them.
     replaceRange(this.#newFilters, 0, 0, newFilters)
     if (!this.#isClosed) this.#backoff.failed(asError(failure.reason))
   }
 
-  /** The reading of a topic as the cluster has it now. A new one begins at its first record. */
+  /**
+   * Reconciles a topic's state with the cluster metadata and returns it, if the topic is being
+   * read. A newly created topic is read from its first record.
+   */
   #compare({ name, topicId, partitions }: TopicMetadata): Reading | undefined {
     const { appearances, subscriptions } = this.#options
     const topic = name!
@@ -228,7 +251,7 @@ export class Feed {
     return this.#readings.get(topic)
   }
 
-  /** Rejects with KafkaError, PeerError, ClientError. */
+  /** Starts reading a topic. Rejects with KafkaError, PeerError or ClientError. */
   async #follow({ name, topicId, partitions }: TopicMetadata): Promise<void> {
     const topic = name!
     const numbers = partitions.map(({ partitionIndex }) => partitionIndex)
@@ -239,7 +262,8 @@ export class Feed {
     const positions = new Map<number, number>()
     for (const [partition, end] of ends) {
       const source = this.source({ topic, partition })!
-      // A log may have lost its end, and new records have those offsets then.
+      // If the log was truncated, new records reuse the lost offsets, so do not start after its
+      // end.
       source.next = known === undefined ? end : Math.min(source.next, end)
       source.liveFrom = Math.min(source.liveFrom, end)
       positions.set(partition, source.next)
@@ -258,7 +282,7 @@ export class Feed {
   async #take(partition: TopicPartition, records: readonly DecodedRecord[]): Promise<void> {
     const source = this.source(partition)
     if (source === undefined) return
-    // First, because a restart goes on behind the records that were offered.
+    // Retain first, because after a restart the feed resumes after the last record that it offered.
     if (this.#retainedTopics.has(source.topic)) await this.#retain(source, records)
     const offer = offering(this.#options, source)
     for (const record of records) {
@@ -269,7 +293,7 @@ export class Feed {
     }
   }
 
-  /** Keeps the last record of each MQTT topic of the routes that ask for it. */
+  /** Retains the last record for each MQTT topic of the routes that have the `retain` option. */
   async #retain(source: Source, records: readonly DecodedRecord[]): Promise<void> {
     const { appearances, retained, clock } = this.#options
     const { topic: kafkaTopic, partition } = source

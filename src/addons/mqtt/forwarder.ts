@@ -1,6 +1,6 @@
-// From an MQTT message to a Kafka record: finds the route, makes key and value, and says when Kafka
-// has the record. A message that cannot become one goes to the dead-letter topic with the reason.
-// Counts what came, went and was refused, and how much is on its way.
+// Writes MQTT messages to Kafka. Finds the route, builds the key and value, and reports when Kafka
+// has acknowledged the record. A message that cannot become a record goes to the dead-letter topic
+// together with the reason. Also counts received, delivered, rejected and pending messages.
 import type { Clock } from '../../../base/clock.ts'
 import type { DecodedRecord, RecordHeader } from '../../../protocol/records/index.ts'
 import { ClientError, KafkaError, type Producer, type ProducerRecord } from '../../client/index.ts'
@@ -16,13 +16,16 @@ const ERROR_HEADER = 'mqtt.error'
 
 export interface MqttMessage {
   readonly topic: string
-  /** Borrowed during the call. */
+  /** The payload is valid only during the call. */
   readonly payload: Uint8Array
   readonly qos: 0 | 1 | 2
   readonly retain: boolean
-  /** Its properties, and whatever else the record gets behind the headers of every message. */
+  /**
+   * The message's properties and any other headers. They are appended after the standard headers of
+   * the record.
+   */
   readonly headers: readonly RecordHeader[]
-  /** Whether its Kafka topic may be created for it; without this it may. */
+  /** Decides whether a missing Kafka topic may be created for the message. If omitted, it may. */
   readonly mayCreate?: ProducerRecord['mayCreate']
 }
 
@@ -31,13 +34,13 @@ export interface ForwarderOptions {
   readonly producer: Producer
   readonly routes: readonly Route[]
   readonly deadLetterTopic: string
-  /** Told of each message that goes to the dead-letter topic. */
+  /** Called for each message that goes to the dead-letter topic. */
   readonly refused: (topic: string, reason: string) => void
-  /** Told of the topic of each message that no route matches. */
+  /** Called with the MQTT topic of each message that matches no route. */
   readonly unrouted?: (topic: string) => void
   /** Announces a retained message, which is kept for later subscribers once it is in Kafka. */
   readonly retain?: (topic: string) => FinishRetain | undefined
-  /** Told of the Kafka topic of each message that is in it. */
+  /** Called with the Kafka topic after each successful write. */
   readonly written?: (topic: string) => void
 }
 
@@ -45,12 +48,14 @@ export interface Traffic {
   readonly received: number
   readonly delivered: number
   readonly refused: number
-  /** Received, and neither in Kafka nor given up. */
+  /**
+   * Messages that were received but are not yet written to their topic or to the dead-letter topic.
+   */
   readonly waiting: number
 }
 
 interface DeadLetter {
-  /** For the log, and the key where there is no other. */
+  /** The origin of the message. It appears in the log and is the default record key. */
   readonly topic: string
   readonly key?: Uint8Array | null
   readonly payload: Buffer
@@ -73,7 +78,7 @@ export class Forwarder {
   #delivered = 0
   #refused = 0
   #waitingBytes = 0
-  /** Who reads again when there is room. */
+  /** Callbacks of paused connections, which resume reading when buffer space is free. */
   #whenRoom: (() => void)[] = []
 
   constructor(options: ForwarderOptions) {
@@ -86,12 +91,12 @@ export class Forwarder {
     return { received, delivered, refused, waiting: received - delivered - refused }
   }
 
-  /** The Kafka topic that takes the messages of an MQTT topic; of several, the first. */
+  /** Returns the Kafka topic for an MQTT topic, or the first one if there are several. */
   topicOf(mqttTopic: string): string {
     return this.#destinations.of(mqttTopic)[0]!.topic ?? this.#options.deadLetterTopic
   }
 
-  /** All Kafka topics that take them. */
+  /** Returns all Kafka topics that the messages of an MQTT topic are written to. */
   topicsOf(mqttTopic: string): string[] {
     return this.#destinations
       .of(mqttTopic)
@@ -102,7 +107,10 @@ export class Forwarder {
     return topic === this.#options.deadLetterTopic
   }
 
-  /** False: nothing more may be read until `whenRoom` calls. */
+  /**
+   * Returns false if the buffer is full. The caller must then stop reading until its `whenRoom`
+   * callback runs.
+   */
   hasRoom(): boolean {
     return this.#waitingBytes < MAX_WAITING_BYTES
   }
@@ -111,7 +119,10 @@ export class Forwarder {
     this.#whenRoom.push(run)
   }
 
-  /** `done` is called once Kafka has the message, in each of its topics or as a dead letter. */
+  /**
+   * Writes a message to Kafka. `done` is called once each of its records is in its topic or in the
+   * dead-letter topic.
+   */
   forward(message: MqttMessage, done: (isDeadLetter: boolean) => void): void {
     const payload = Buffer.from(message.payload)
     const bytes = payload.length + weightOf(message.headers)
@@ -155,7 +166,10 @@ export class Forwarder {
     return { topic, qos, headers, payload: value ?? payload, timestamp, position, publisher }
   }
 
-  /** Calls `finish` with the record when Kafka has it, or with null for a dead letter. */
+  /**
+   * Writes the record for one destination. Calls `finish` with the record once Kafka has
+   * acknowledged it, or with null if it became a dead letter.
+   */
   #write(
     message: MqttMessage,
     payload: Buffer,
@@ -189,13 +203,16 @@ export class Forwarder {
     })
   }
 
-  /** A record that cannot be published becomes a dead letter; `done` is called when it is one. */
+  /**
+   * Writes a Kafka record that cannot be published over MQTT to the dead-letter topic, then calls
+   * `done`.
+   */
   buryRecord(
     { kafkaTopic, place, record }: { kafkaTopic: string; place: string; record: DecodedRecord },
     reason: string,
     done: () => void,
   ): void {
-    // It is one already, and would come back for ever.
+    // The record is already a dead letter. Writing it to that topic again would loop forever.
     if (this.isOfDeadLetters(kafkaTopic)) return done()
     this.#received++
     const { key, value, headers } = record
@@ -203,8 +220,10 @@ export class Forwarder {
     this.#bury(letter, `${reason} (${place})`, done)
   }
 
-  /** The dead-letter topic takes everything: a message is acknowledged only when it is
-   * somewhere. */
+  /**
+   * Writes a dead letter and retries until that succeeds, because a message is acknowledged only
+   * after it is stored somewhere.
+   */
   #bury(from: DeadLetter, reason: string, finish: () => void): void {
     const { producer, deadLetterTopic, refused, clock } = this.#options
     const { topic, payload, key = Buffer.from(topic) } = from
@@ -220,7 +239,8 @@ export class Forwarder {
           finish()
         } else if (isTooLarge(error) && value === payload) {
           headers = headers.filter((header) => header.key === TOPIC_HEADER)
-          // It could be sent again for ever: its beginning and its length are worth more.
+          // Retrying an oversized message would never succeed, so store its first bytes and its
+          // length instead.
           const cut = `${why}; the first ${KEPT_OF_LARGE_BYTES} of ${value.length} bytes are kept`
           send(value.subarray(0, KEPT_OF_LARGE_BYTES), cut)
         } else if (!isClosed(error)) {

@@ -1,4 +1,5 @@
-// What a client gets of the subscriptions that it asks for, and the code that tells it so.
+// Decides which subscriptions of a SUBSCRIBE packet are granted, and computes the reason codes for
+// SUBACK.
 import type { Appearances } from './appearances.ts'
 import type { TopicRights } from './guard.ts'
 import type { SubscriptionOptions } from './inbox.ts'
@@ -9,14 +10,17 @@ import type { Session } from './session.ts'
 import { invalidSubscription, isOfSystem, isShared, withoutShare } from './topic-filter.ts'
 
 export interface Grant extends SubscriptionOptions {
-  /** Retained messages are sent: 0 always, 1 if the subscription is new, 2 never. */
+  /**
+   * The Retain Handling option: 0 always sends retained messages, 1 sends them only for a new
+   * subscription, and 2 never sends them.
+   */
   readonly retainHandling: number
 }
 
 export interface Grants {
-  /** By filter. */
+  /** The granted subscriptions, by topic filter. */
   readonly granted: ReadonlyMap<string, Grant>
-  /** For each filter of the packet its QoS, or a reason code of MQTT 5. */
+  /** One entry for each filter in the packet: the granted QoS, or an MQTT 5 failure reason code. */
   readonly codes: readonly number[]
 }
 
@@ -60,7 +64,7 @@ export function grantsOf(
 
 function mayRead(filter: string, rights: TopicRights, appearances: Appearances): boolean {
   if (isOfSystem(filter)) return rights.maySeeStatistics?.() ?? true
-  // With a wildcard each record is looked at when it comes.
+  // For a wildcard filter, each record is authorized when it is delivered.
   if (/[+#]/.test(filter)) return true
   return appearances.topicsBehind(filter).some((topic) => rights.mayRead(topic))
 }

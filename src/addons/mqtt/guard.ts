@@ -1,64 +1,74 @@
-// Who may use the MQTT port, and how much. The port asks, and knows nothing of certificates, users,
-// rights and quotas.
+// The interface through which the MQTT port authenticates clients and enforces permissions and
+// quotas. The port itself knows nothing about certificates, users, ACLs or quota settings.
 import type { GateOptions } from '../../net/gate.ts'
 import type { Principal } from '../../net/session.ts'
 import type { TlsListening } from '../../net/tls-server.ts'
 
-/** What a device says of itself when it connects. */
+/** The credentials that a device presents when it connects. */
 export interface DeviceLogin {
   readonly username: string | undefined
   readonly password: string | undefined
-  /** In DER. */
+  /** The client's TLS certificate in DER format. */
   readonly peerCertificate: Uint8Array | undefined
 }
 
-/** What somebody may do with Kafka topics. Each call goes by the rights of that moment. */
+/** A user's permissions on Kafka topics. Each call checks the current ACLs. */
 export interface TopicRights {
   mayWrite(topic: string): boolean
   mayRead(topic: string): boolean
-  /** The numbers under $SYS. Without it they may be read. */
+  /** Whether the user may read the statistics under $SYS. If omitted, the user may. */
   maySeeStatistics?(): boolean
-  /** A topic that is not there, by writing to it. */
+  /** Whether the user may create a missing topic by writing to it. */
   readonly mayCreate: (topic: string) => boolean
 }
 
-/** The quotas of one device. Each method counts something and returns the milliseconds for which
- * the device has to wait then. */
+/**
+ * The quotas of one device. Each method records usage and returns the throttle time in
+ * milliseconds.
+ */
 export interface Meter {
   produced(bytes: number): number
   fetched(bytes: number): number
-  /** `elapsedMs` tells how long one of its packets has taken. */
+  /** Records request time. `elapsedMs` returns how long the packet took to process. */
   served(elapsedMs: () => number): number
   created(partitions: number): number
 }
 
 export interface Guard {
-  /** undefined: devices connect without TLS. */
+  /** The TLS settings of the listener, or undefined if devices connect without TLS. */
   readonly tls: TlsListening | undefined
-  /** undefined: it is refused. */
+  /** Authenticates a device. Returns undefined if it is rejected. */
   identify(login: DeviceLogin): Principal | undefined
-  /** Whether a user with this name can log in. Absent where certificates make the names. */
+  /**
+   * Returns true if a user with this name can authenticate. Omitted if user names come from
+   * certificates.
+   */
   readonly knows?: (name: string) => boolean
-  /** `host` is the address of the device. */
+  /** Returns the permissions of a user who connects from the address `host`. */
   rightsOf(principal: Principal, host: string): TopicRights
-  /** The last word on a topic that is about to be created for a device, which may be another
-   * node's. Rejects with KafkaError. Without it `TopicRights.mayCreate` has the last word. */
+  /**
+   * Returns the final authorization check for creating a topic on behalf of a device. The check may
+   * ask another node, and rejects with KafkaError. If omitted, `TopicRights.mayCreate` decides.
+   */
   creatorOf?(
     principal: Principal,
     host: string,
     clientId: string,
   ): (topic: string) => Promise<boolean>
-  /** How long a login lasts; without it as long as its connection. */
+  /** How long an authentication stays valid. If omitted, it lasts as long as the connection. */
   readonly loginMs?: number
-  /** Without it there are no quotas. */
+  /** Returns the quotas of a client. If omitted, there are no quotas. */
   meterOf?(principal: Principal, clientId: string): Meter
-  /** How many partitions a message to this topic would create: 0 where it is there. */
+  /**
+   * Returns how many partitions a message to this topic would create, which is 0 if the topic
+   * exists.
+   */
   partitionsToCreate?(topic: string): number
-  /** The limits of connections that the port shares with a broker. */
+  /** Returns the connection limits that the port shares with the broker. */
   gate?(): GateOptions
 }
 
-/** Where nobody asks for rights. */
+/** The permissions of every client when authorization is disabled. */
 export const ALL_RIGHTS: TopicRights = {
   mayWrite: () => true,
   mayRead: () => true,

@@ -1,23 +1,29 @@
-// The headers of a record and what they are in MQTT: its topic, QoS and retain flag, and the
-// properties of a message of MQTT 5. Any other header is a user property.
+// Converts between Kafka record headers and MQTT message metadata: the topic, the QoS, the retain
+// flag and the MQTT 5 properties. Any other header corresponds to a user property.
 import { isUtf8 } from 'node:buffer'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { NO_PROPERTIES, type Properties } from './properties.ts'
 import type { Qos } from './publish.ts'
 import { hasControlCharacter, invalidTopicName, MAX_TEXT_BYTES, textOf } from './topic-filter.ts'
 
-/** Of each record that came by MQTT: its MQTT topic. */
+/** Holds the MQTT topic of every record that was published over MQTT. */
 export const TOPIC_HEADER = 'mqtt.topic'
 /** The QoS with which a message was published. Omitted for QoS 1. */
 const QOS_HEADER = 'mqtt.qos'
 const QOS_0: RecordHeader = { key: QOS_HEADER, value: Buffer.from('0') }
 const QOS_2: RecordHeader = { key: QOS_HEADER, value: Buffer.from('2') }
 export const RETAINED: RecordHeader = { key: 'mqtt.retain', value: Buffer.from('1') }
-/** Of the further records of a message that has several routes: subscribers get the first. */
+/**
+ * Marks the additional records of a message that matches several routes. Subscribers receive only
+ * the first record under the original MQTT topic.
+ */
 export const COPY: RecordHeader = { key: 'mqtt.copy', value: Buffer.from('1') }
-/** Of a record whose publisher does not want it back (No Local): its client id. */
+/** Holds the client ID of a publisher that has a No Local subscription. */
 export const PUBLISHER_HEADER = 'mqtt.client-id'
-/** Of a retained message that a route has made: the Kafka topic whose ACLs count for it. */
+/**
+ * Holds the source Kafka topic of a retained message created by an outbound route. That topic's
+ * ACLs apply to the message.
+ */
 export const SOURCE_HEADER = 'mqtt.source'
 
 const FORMAT = 'mqtt.payload-format'
@@ -26,7 +32,10 @@ const CONTENT_TYPE = 'mqtt.content-type'
 const RESPONSE_TOPIC = 'mqtt.response-topic'
 const CORRELATION = 'mqtt.correlation-data'
 const OWN_PREFIX = 'mqtt.'
-/** Before a user property whose name begins as ours do: no device writes a header of ours. */
+/**
+ * Prepended to a user property whose name starts with `mqtt.`, so that a device cannot forge a
+ * reserved header.
+ */
 const USER_PREFIX = 'mqtt.user.'
 const NO_PROPERTY: ReadonlySet<string> = new Set([
   TOPIC_HEADER,
@@ -52,7 +61,7 @@ export function withQos(headers: readonly RecordHeader[], qos: Qos): readonly Re
   return qos === 1 ? headers : [...headers, qos === 0 ? QOS_0 : QOS_2]
 }
 
-/** The first header of this name. */
+/** Returns the value of the first header with this name, as text. */
 export function headerText(headers: readonly RecordHeader[], name: string): string | undefined {
   const value = headers.find(({ key }) => key === name)?.value
   return value ? textOf(value) : undefined
@@ -64,7 +73,7 @@ export function bytesOf(headers: readonly RecordHeader[]): number {
   return bytes
 }
 
-/** What they take in memory, roughly: empty ones take some too. */
+/** Estimates the memory that the headers use, including a fixed overhead for each header. */
 export function weightOf(headers: readonly RecordHeader[]): number {
   return bytesOf(headers) + headers.length * HEADER_WEIGHT
 }
@@ -87,8 +96,10 @@ export function headersOf(properties: Readonly<Properties>): readonly RecordHead
   return headers
 }
 
-/** Leaves out the headers for which a receiver may close its connection. Nothing in the result is a
- * view. */
+/**
+ * Converts headers to MQTT 5 properties. Omits headers that could make a receiver close its
+ * connection. All buffers in the result are copies.
+ */
 export function propertiesOf(headers: readonly RecordHeader[]): Readonly<Properties> {
   let found: Properties | undefined
   for (const { key, value } of headers) {
@@ -120,13 +131,19 @@ export function hasExpiry(headers: readonly RecordHeader[]): boolean {
   return headers.some(({ key }) => key === EXPIRY)
 }
 
-/** `ageMs` is the time since the timestamp of the record. An interval of 0 lasts for a second:
- * every message takes some time through Kafka. */
+/**
+ * Returns true if the Message Expiry Interval has passed. `ageMs` is the time since the record's
+ * timestamp. An interval of 0 counts as one second, because every message takes some time to pass
+ * through Kafka.
+ */
 export function isExpired({ messageExpirySeconds }: Properties, ageMs: number): boolean {
   return messageExpirySeconds !== undefined && ageMs >= Math.max(1, messageExpirySeconds) * 1000
 }
 
-/** The properties with what is left of the expiry interval [MQTT-3.3.2-6]. */
+/**
+ * Returns the properties with the Message Expiry Interval reduced by the message's age
+ * [MQTT-3.3.2-6].
+ */
 export function aged(properties: Readonly<Properties>, ageMs: number): Readonly<Properties> {
   const seconds = properties.messageExpirySeconds
   if (seconds === undefined || ageMs < 1000) return properties

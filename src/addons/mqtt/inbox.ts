@@ -1,5 +1,6 @@
-// The messages that wait for one subscriber. The first ones are in memory; of the rest only the
-// offsets are kept at which they begin, and they are read from Kafka again when there is room.
+// The queue of messages for one subscriber. The oldest messages are held in memory. For the rest,
+// only the starting offset in each partition is kept, and they are reread from Kafka when the queue
+// has room.
 import type { TopicPartition } from '../../client/index.ts'
 import { HEADER_WEIGHT } from './headers.ts'
 import { MAX_INBOXES_BYTES, MAX_QUEUED_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
@@ -10,86 +11,99 @@ import type { Share } from './share.ts'
 
 /** A partition that is read for subscribers. */
 export interface Source extends TopicPartition {
-  /** The offset of the next record that subscribers are offered. */
+  /** The offset of the next record that the feed offers to subscribers. */
   next: number
-  /** Records below it were written before this process read the topic: only subscriptions of an
-   * earlier run get them. */
+  /**
+   * Records below this offset were written before this process started reading the topic. Only
+   * subscriptions restored from before the restart receive them.
+   */
   liveFrom: number
-  /** Its topic was deleted, or is not read any more. */
+  /** True if the topic was deleted or is no longer being read. */
   isGone: boolean
 }
 
-/** An offset in each of some partitions. */
+/** Maps partitions to offsets. */
 export type Places = ReadonlyMap<Source, number>
 
 export interface OutgoingMessage {
   readonly topic: string
   readonly payload: Buffer
-  /** The QoS with which it was published. */
+  /** The QoS with which the message was published. */
   readonly qos: Qos
-  /** It was published with the retain flag. */
+  /** True if the message was published with the retain flag. */
   readonly isRetained: boolean
   readonly properties: Readonly<Properties>
-  /** From when its expiry interval counts. */
+  /** The time from which the Message Expiry Interval is measured. */
   readonly timestamp: number
-  /** The client id of a publisher that may not want it back. */
+  /** The publisher's client ID, if the publisher has a No Local subscription. */
   readonly publisher?: string | undefined
-  /** The Kafka topic whose ACLs count; null for the port's own numbers. */
+  /** The Kafka topic whose ACLs apply to the message. Null for the statistics under $SYS. */
   readonly kafkaTopic: string | null
-  /** Its MQTT topic is not one that leads to `kafkaTopic`. Where rights count nobody gets it: the
-   * right to one Kafka topic would be enough to publish under any MQTT topic. */
+  /**
+   * True if the message's MQTT topic is not routed to `kafkaTopic`. With authorization enabled,
+   * such a message is not delivered. Otherwise, write permission on one Kafka topic would allow
+   * publishing under any MQTT topic.
+   */
   readonly isForged: boolean
-  /** Where its record is; null for a retained message, and for one without a record. */
+  /**
+   * The partition of the message's record. Null for a retained message and for a message without a
+   * record.
+   */
   readonly source: Source | null
   readonly offset: number
 }
 
-/** A message as one subscriber gets it. */
+/** A message together with the options with which one subscriber receives it. */
 export interface Delivery {
   readonly message: OutgoingMessage
-  /** The lower one of message and subscription [MQTT-3.8.4-6]. */
+  /** The lower of the message's QoS and the subscription's QoS [MQTT-3.8.4-6]. */
   readonly qos: Qos
   readonly retain: boolean
-  /** The identifiers of the subscriptions that it matches. */
+  /** The Subscription Identifiers of the matching subscriptions. */
   readonly ids?: number[] | undefined
-  /** The shared subscription by which it comes. */
+  /** The shared subscription through which the message is delivered, if any. */
   readonly share?: Share
 }
 
 export interface SubscriptionOptions {
   readonly qos: Qos
-  /** The messages of its own client are left out. */
+  /** The No Local option: the client does not receive its own messages. */
   readonly noLocal: boolean
   readonly retainAsPublished: boolean
-  /** 0: it has no subscription identifier. */
+  /** The Subscription Identifier, or 0 if there is none. */
   readonly id: number
 }
 
 export interface Subscription extends SubscriptionOptions {
   readonly subscriber: Subscriber
   readonly filter: string
-  /** Where it began, in the partitions of which its subscriber had older records to get then. */
+  /**
+   * The offsets at which the subscription started. Only lists partitions in which the subscriber
+   * still had older records to receive at that time.
+   */
   readonly since: Places
-  /** Retained messages that it got before the feed reached their records, by MQTT topic. */
+  /** The retained messages that were sent before the feed reached their records, by MQTT topic. */
   readonly replayed: Map<string, RecordPosition>
-  /** It was made in an earlier run. */
+  /** True if the subscription was restored after a restart. */
   readonly isRestored: boolean
 }
 
 export interface Subscriber {
   readonly inbox: Inbox
-  /** Takes a message that these subscriptions of it match. */
+  /**
+   * Offers a message to the subscriber. `matching` lists its subscriptions that match the message.
+   */
   offer(message: OutgoingMessage, matching: readonly Subscription[]): void
-  /** Sends what can be sent. */
+  /** Sends as many queued messages as possible. */
   progress(): void
 }
 
-/** The memory that all inboxes of a port take. */
+/** The total memory used by all subscriber queues of a port. */
 export interface InboxMemory {
   bytes: number
 }
 
-/** What a message takes in memory besides its text. */
+/** The estimated memory overhead of one queued message, in addition to its content. */
 const MESSAGE_BYTES = 300
 
 export class Inbox {
@@ -99,7 +113,10 @@ export class Inbox {
   #bytes = 0
   /** The last message that left `waiting` to be sent. Only its position is kept. */
   #lastSent: Position | undefined
-  /** From these offsets on no message of QoS 1 or 2 has been put into `waiting`. */
+  /**
+   * For each partition, the offset from which QoS 1 and QoS 2 messages have not been queued and
+   * must be reread from Kafka.
+   */
   readonly unread = new Map<Source, number>()
 
   constructor(memory: InboxMemory, isConnected: () => boolean) {
@@ -107,7 +124,7 @@ export class Inbox {
     this.#isConnected = isConnected
   }
 
-  /** In their order. */
+  /** The queued messages, oldest first. */
   get waiting(): readonly Delivery[] {
     return this.#waiting
   }
@@ -117,27 +134,37 @@ export class Inbox {
     return isLarge || this.#isCrowded()
   }
 
-  /** A subscriber with a connection always has room for one message, so others cannot stop it. */
+  /**
+   * Returns true if the memory shared by all queues is too low for this one. A connected subscriber
+   * can always queue one message, so other subscribers cannot block it.
+   */
   #isCrowded(): boolean {
     const { bytes } = this.#memory
     if (bytes < MAX_INBOXES_BYTES / 2) return false
     return !this.#isConnected() || (bytes >= MAX_INBOXES_BYTES && this.waiting.length > 0)
   }
 
-  /** Whether records should be read again for it now. Also without a connection: else each device
-   * that wakes up after a restart would need a reading of its own. */
+  /**
+   * Returns true if skipped records should be reread from Kafka now. This also applies to a
+   * disconnected subscriber. Otherwise, each device that reconnects after a restart would need its
+   * own fetch.
+   */
   isHungry(): boolean {
     if (this.unread.size === 0 || this.#isCrowded()) return false
     return this.waiting.length <= MAX_QUEUED_MESSAGES / 2 && this.#bytes <= MAX_QUEUED_BYTES / 2
   }
 
-  /** False: there is no room, and it is not read again either. */
+  /**
+   * Queues a message, or notes its offset for rereading. Returns false if the message is dropped
+   * because the queue is full and the message cannot be reread.
+   */
   add(delivery: Delivery): boolean {
     const { source, offset } = delivery.message
     const isOwed = delivery.qos !== 0 && source !== null
-    // Behind a log that has lost its end, new records have lower offsets.
+    // Compare the offsets, because new records can have lower offsets after the log was truncated.
     if (isOwed && offset >= (this.unread.get(source) ?? Infinity)) return true
-    // A record can have several MQTT topics. Reading it again would repeat the first of them.
+    // A record can have several MQTT topics. Queue them together, because rereading the record
+    // would repeat the first one.
     if (!this.isFull() || isSameRecord(delivery.message, this.#waiting.at(-1)?.message)) {
       this.#waiting.push(delivery)
       this.#count(delivery, 1)
@@ -146,7 +173,7 @@ export class Inbox {
     return true
   }
 
-  /** It is the first one again, whether there is room or not. */
+  /** Returns a message to the front of the queue, even if the queue is full. */
   putBack(delivery: Delivery): void {
     this.#waiting.unshift(delivery)
     this.#count(delivery, 1)
@@ -159,8 +186,10 @@ export class Inbox {
     for (const delivery of this.#waiting.splice(0, count)) this.#count(delivery, -1)
   }
 
-  /** Its subscriber has lost the connection. If memory is short, messages that can be read again
-   * leave it: the subscriber may stay away for good. */
+  /**
+   * Called when the subscriber disconnects. If memory is low, evicts the messages that can be
+   * reread from Kafka, because the subscriber may never return.
+   */
   spill(): void {
     if (!this.#isCrowded()) return
     for (const delivery of this.#waiting.splice(0)) {
@@ -175,7 +204,7 @@ export class Inbox {
     }
   }
 
-  /** Its subscriber has ended. */
+  /** Discards all messages. Called when the subscriber ends. */
   clear(): void {
     this.unread.clear()
     this.removeFirst(this.#waiting.length)
@@ -187,7 +216,7 @@ export class Inbox {
     this.#memory.bytes += sign * (bytes + MESSAGE_BYTES)
   }
 
-  /** The first offset that is not acknowledged, in each partition that has one. */
+  /** Returns the first unacknowledged offset in each partition that has one. */
   places(unacknowledged: Iterable<Delivery>): Places {
     const places = new Map(this.unread)
     for (const { qos, message } of [...unacknowledged, ...this.waiting]) {
@@ -205,7 +234,7 @@ function isSameRecord(one: Position, other: Position | undefined): boolean {
   return one.source !== null && one.source === other?.source && one.offset === other.offset
 }
 
-/** In memory, roughly. */
+/** Estimates the memory that a message's content uses, in bytes. */
 function sizeOf({ message: { topic, payload, properties } }: Delivery): number {
   const { contentType = '', responseTopic = '', correlationData = '', user } = properties
   let bytes = topic.length + payload.length

@@ -1,6 +1,6 @@
-// The messages that come by one connection: each is acknowledged when Kafka has it, in the order in
-// which they came [MQTT-4.6.0-2]. While too many wait the connection is not read, so that a slow
-// Kafka slows the sender.
+// Tracks the incoming messages of one connection. Each message is acknowledged once it is written
+// to Kafka, in the order of arrival [MQTT-4.6.0-2]. While too many are pending, the connection is
+// not read, so a slow Kafka cluster applies backpressure to the sender.
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import type { Forwarder, MqttMessage } from './forwarder.ts'
 import { headersOf } from './headers.ts'
@@ -13,30 +13,33 @@ interface Waiting {
   readonly messageId: number
   readonly qos: 0 | 1 | 2
   readonly acknowledging: (() => void) | undefined
-  /** undefined until Kafka has it. */
+  /** The reason code for the acknowledgement. Undefined until the message is written to Kafka. */
   reasonCode: number | undefined
 }
 
 export class Intake {
-  /** Of the sender, once it has logged in. */
+  /** Checks whether the sender may create a topic. Set after authentication. */
   mayCreate: MqttMessage['mayCreate']
-  /** The header that names the sender, while it asks not to get its own messages. */
+  /** The header that identifies the sender. Set while the sender has a No Local subscription. */
   publisher: RecordHeader | undefined
   readonly #link: PacketLink
   readonly #ofDeadLetters: number
   readonly #forwarder: Forwarder
-  /** In the order in which they came. */
+  /** The received messages, in the order of arrival. */
   #waiting: Waiting[] = []
-  /** Where the oldest stands; those before it are acknowledged. */
+  /** The index of the oldest unacknowledged message in `#waiting`. */
   #first = 0
   #isPaused = false
-  /** A quota is exceeded. */
+  /** True while a quota is exceeded. */
   #isThrottled = false
-  /** The forwarder has been asked to say when there is room. */
+  /** True while a `whenRoom` callback is registered with the forwarder. */
   #waitsForRoom = false
   #whenEmpty: (() => void) | null = null
 
-  /** `ofDeadLetters` is the reason code with which those are acknowledged in MQTT 5. */
+  /**
+   * The third argument is the MQTT 5 reason code that acknowledges a message that became a dead
+   * letter.
+   */
   constructor(link: PacketLink, forwarder: Forwarder, ofDeadLetters: number = REASONS.SUCCESS) {
     this.#ofDeadLetters = ofDeadLetters
     this.#link = link
@@ -47,7 +50,10 @@ export class Intake {
     return this.#isPaused
   }
 
-  /** While it is throttled the connection is not read; what has come is acknowledged. */
+  /**
+   * Starts or ends throttling. A throttled connection is not read, but the messages already
+   * forwarded are still acknowledged.
+   */
   throttle(isThrottled: boolean): void {
     this.#isThrottled = isThrottled
     if (isThrottled) {
@@ -55,12 +61,14 @@ export class Intake {
       this.#link.hold()
       return
     }
-    // What was held may exceed the quota again.
+    // Processing the held packets may exceed the quota again.
     this.#link.release()
     this.#resume()
   }
 
-  /** `acknowledging` is called just before the acknowledgement leaves. */
+  /**
+   * Forwards a message to Kafka. `acknowledging` is called just before the acknowledgement is sent.
+   */
   take(packet: Publish, acknowledging?: () => void): void {
     const { messageId, qos, topic, payload, retain } = packet
     const waiting: Waiting = { messageId, qos, acknowledging, reasonCode: undefined }
@@ -76,14 +84,14 @@ export class Intake {
     if (!mayRead) this.#pause()
   }
 
-  /** Acknowledges a message in its turn, and makes no record of it. */
+  /** Acknowledges a message, in order, without writing it to Kafka. */
   pass({ messageId, qos }: Publish, reasonCode: number = REASONS.SUCCESS): void {
     this.#waiting.push({ messageId, qos, acknowledging: undefined, reasonCode })
     this.#settle()
     if (this.#count() >= MAX_WAITING_MESSAGES) this.#pause()
   }
 
-  /** Calls `run` when everything is acknowledged; nothing more is read. */
+  /** Stops reading and calls `run` once all received messages are acknowledged. */
   drain(run: () => void): void {
     this.#pause()
     this.#whenEmpty = run
@@ -97,7 +105,8 @@ export class Intake {
       acknowledging?.()
       if (qos !== 0) this.#link.acknowledge(messageId, qos, reasonCode)
     }
-    // Moving the rest up for each message would cost more than all else.
+    // Remove acknowledged entries in bulk, because shifting the array for each message would
+    // dominate the cost.
     if (this.#first * 2 >= this.#waiting.length) {
       this.#waiting.splice(0, this.#first)
       this.#first = 0

@@ -1,21 +1,24 @@
-// One field of a JSON text, as it was written: JSON.parse would round 9007199254740993001 and turn
-// 21.0 into 21, so two devices could get one key. Every text here has been through JSON.parse.
+// Extracts a field from JSON text without changing its numbers. JSON.parse would round
+// 9007199254740993001 and turn 21.0 into 21, which could give two devices the same key. All input
+// must already have been validated with JSON.parse.
 
-/** A value and where it stands. */
+/** An object member or array element, with the position of its value in the text. */
 interface Member {
   readonly name: string
   readonly from: number
   readonly to: number
 }
 
-/** A string without its quotes, anything else as JSON without spaces; `depth` of a name that is not
- * there. */
+/**
+ * Returns the field at a path: a string without its quotes, or any other value as compact JSON. If
+ * the field is missing, returns the `depth` of the first path element that was not found.
+ */
 export function fieldText(json: string, field: readonly string[]): string | { depth: number } {
   let from = skipSpace(json, 0)
   let to = endOf(json, from)
   for (const [depth, name] of field.entries()) {
     let found: Member | undefined
-    // As for JSON.parse, the last of several counts.
+    // If a name is repeated, the last value wins, as in JSON.parse.
     for (const member of membersOf(json, from)) if (member.name === name) found = member
     if (found === undefined) return { depth }
     ;({ from, to } = found)
@@ -23,7 +26,7 @@ export function fieldText(json: string, field: readonly string[]): string | { de
   return json[from] === '"' ? textOf(json, from, to) : compact(json, from, to)
 }
 
-/** Fields of an object, elements of an array, nothing of other values. */
+/** Yields the members of an object or the elements of an array. Yields nothing for other values. */
 function* membersOf(json: string, container: number): IterableIterator<Member> {
   const isObject = json[container] === '{'
   if (!isObject && json[container] !== '[') return
@@ -46,7 +49,7 @@ function textOf(json: string, from: number, to: number): string {
   return JSON.parse(json.slice(from, to)) as string
 }
 
-/** The end of the value that begins at `from`. */
+/** Returns the end index of the value that starts at `from`. */
 function endOf(json: string, from: number): number {
   let depth = 0
   let at = from
@@ -71,7 +74,7 @@ function endOfString(json: string, from: number): number {
   }
 }
 
-/** Of a number, true, false or null. */
+/** Returns the end index of a number, true, false or null. */
 function endOfWord(json: string, from: number): number {
   let at = from
   while (at < json.length && !isMark(json[at]!) && !'}]'.includes(json[at]!)) at++
@@ -88,7 +91,10 @@ function skipSpace(json: string, from: number): number {
   return at
 }
 
-/** Numbers as they came; strings as JSON.stringify writes them, so that equal ones stay equal. */
+/**
+ * Removes whitespace from JSON text. Numbers stay as written. Strings are normalized with
+ * JSON.stringify, so that equal strings produce equal text.
+ */
 function compact(json: string, from: number, to: number): string {
   let text = ''
   for (let at = from; at < to;) {

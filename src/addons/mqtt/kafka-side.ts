@@ -1,5 +1,5 @@
-// The Kafka side of the bridge, the same whichever way messages come: client, producer and
-// forwarder, and the lines that say what goes on.
+// The Kafka side that the bridge and the MQTT port have in common: the client, the producer, the
+// forwarder and the periodic traffic log.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import { Client, Producer } from '../../client/index.ts'
@@ -10,7 +10,7 @@ import { routeWarnings } from './route-warnings.ts'
 import { type AnyRoute, inward } from './routes.ts'
 
 type Level = 'info' | 'warn' | 'error'
-/** Takes a line of the log and its details. */
+/** Writes a log line with optional structured fields. */
 export type Say = (
   level: Level,
   message: string,
@@ -25,7 +25,10 @@ export interface KafkaSideOptions {
   readonly routes: readonly AnyRoute[]
   readonly deadLetterTopic: string
   readonly say: Say
-  /** More numbers for the line about the traffic. A change of `sent` is a reason for one. */
+  /**
+   * Returns additional fields for the traffic log line. A change in the `sent` field also triggers
+   * that line.
+   */
   readonly facts?: () => Readonly<Record<string, number>>
   readonly unrouted?: ForwarderOptions['unrouted']
   readonly retain?: ForwarderOptions['retain']
@@ -73,7 +76,10 @@ export class KafkaSide {
     this.#reportLater()
   }
 
-  /** True when Kafka answers, false when this was closed before. Never rejects. */
+  /**
+   * Waits until Kafka responds. Resolves to true, or to false if `close` was called first. Never
+   * rejects.
+   */
   async reachable(): Promise<boolean> {
     while (!this.#isClosed) {
       try {
@@ -97,7 +103,7 @@ export class KafkaSide {
     this.#report()
   }
 
-  /** One line when Kafka stops taking messages, and one when it goes on. */
+  /** Logs one line when Kafka stops accepting messages and one when it recovers. */
   #troubled(error: Error | null): void {
     if ((error !== null) === this.#isTroubled) return
     this.#isTroubled = error !== null

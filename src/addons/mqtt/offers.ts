@@ -1,5 +1,5 @@
-// Gives a record to the subscribers whose filters match it, each of them once. It does not know
-// whether the record is new or is read again.
+// Offers a record to each subscriber with a matching filter, once per subscriber. Used both for new
+// records and for records that are reread.
 import type { DecodedRecord } from '../../../protocol/records/index.ts'
 import type { Appearances } from './appearances.ts'
 import { headerText, propertiesOf, PUBLISHER_HEADER, RETAINED } from './headers.ts'
@@ -13,8 +13,10 @@ export interface Audience {
 
 const EMPTY = Buffer.alloc(0)
 
-/** A function that offers records of one partition. With `rereaders` they are for those subscribers
- * only, each from its offset on. */
+/**
+ * Returns a function that offers the records of one partition to subscribers. If `rereaders` is
+ * given, only those subscribers receive records, each starting at its own offset.
+ */
 export function offering(
   { appearances, subscriptions }: Audience,
   source: Source,
@@ -30,7 +32,7 @@ export function offering(
       for (const subscription of subscriptions.match(topic).keys()) {
         const { subscriber, since, isRestored } = subscription
         if ((isOld && !isRestored) || offset < (since.get(source) ?? 0)) continue
-        // With QoS 0 it may have been sent already.
+        // QoS 0 means at most once, and this record may already have been sent.
         if ((isOld || rereaders) && (qos === 0 || subscription.qos === 0)) continue
         if (rereaders && offset < (rereaders.get(subscriber) ?? Infinity)) continue
         const others = found.get(subscriber)
@@ -40,7 +42,7 @@ export function offering(
       if (found.size === 0) continue
       const message: OutgoingMessage = {
         topic,
-        // Copied: it may wait for a subscriber, and would hold the whole answer in memory.
+        // Copy the value, because a queued view would keep the whole fetch response in memory.
         payload: Buffer.from(record.value ?? EMPTY),
         qos,
         isRetained: route?.retain ?? headers.some(({ key }) => key === RETAINED.key),

@@ -1,35 +1,45 @@
-// Ends subscriptions of earlier routes. The session that an MQTT broker keeps has them still, and
-// MQTT cannot list them; but a message that no route matches was sent for one of them, which is
-// among the filters that match its topic.
+// Unsubscribes from the filters of routes that have been removed. The bridge's persistent session
+// at the MQTT broker still has those subscriptions, and MQTT cannot list them. However, a message
+// that matches no route must have come from one of them, so the bridge unsubscribes from the
+// filters that match its topic.
 import { pushAll } from '../../../base/arrays.ts'
 import type { PacketLink } from './packet-link.ts'
 
-/** Some brokers close the connection when a packet names more. */
+/** Some brokers close the connection if an UNSUBSCRIBE packet has more filters than this. */
 const FILTERS_PER_PACKET = 8
-/** Above SUBSCRIBE's. */
+/** The first packet identifier for UNSUBSCRIBE. Identifier 1 is used for SUBSCRIBE. */
 const FIRST_ID = 2
-/** A topic of n levels has 3 * 2^n - 1 filters. Of deeper topics those without '+' are tried. */
+/**
+ * A topic with n levels matches 3 * 2^n - 1 filters. For topics with more levels than this, only
+ * filters without '+' are tried.
+ */
 const MAX_LEVELS = 8
 const MAX_REMEMBERED = 100_000
 
 export class OldSubscriptions {
   readonly #current: ReadonlySet<string>
   readonly #ended = new Set<string>()
-  /** Packets without an answer: what is on its way meanwhile may belong to them. */
+  /**
+   * The number of UNSUBSCRIBE packets awaiting UNSUBACK. Messages that arrive in the meantime may
+   * come from the subscriptions being removed.
+   */
   #unanswered = 0
 
-  /** `current`: the filters that stay. */
+  /** `current` lists the filters of the current routes, which stay subscribed. */
   constructor(current: readonly string[]) {
     this.#current = new Set(current)
   }
 
-  /** The connection is new: what had no answer is tried again with the next message. */
+  /**
+   * Resets the state for a new connection, so that the next unrouted message retries any
+   * unconfirmed filters.
+   */
   connected(): void {
     this.#unanswered = 0
     this.#ended.clear()
   }
 
-  /** A message came that no route matches. */
+  /** Unsubscribes from the stale filters that match the topic of an unrouted message. */
   end(topic: string, link: PacketLink): void {
     if (this.#unanswered > 0) return
     if (this.#ended.size > MAX_REMEMBERED) this.#ended.clear()
@@ -48,11 +58,11 @@ export class OldSubscriptions {
   }
 }
 
-/** Every filter that matches a topic, the widest first. */
+/** Returns the filters that match a topic, widest first. */
 export function filtersOf(topic: string): string[] {
   const levels = topic.split('/')
   const isDeep = levels.length > MAX_LEVELS
-  // Wildcards in front do not match $SYS and its like [MQTT-4.7.2-1].
+  // A filter that starts with a wildcard does not match topics that start with '$' [MQTT-4.7.2-1].
   const isPlain = !topic.startsWith('$')
   const found = isPlain ? ['#'] : []
   let heads: string[][] = [[]]

@@ -1,6 +1,7 @@
-// From Kafka to an MQTT broker that is there already: reads the topics of the routes with `<=` and
-// publishes their committed records with QoS 1, in their order. An offset is committed when the
-// broker has acknowledged everything before it. It does not know how a connection is made.
+// Publishes Kafka records to the bridge's remote MQTT broker. Reads the topics of the outbound
+// (`<=`) routes and publishes their committed records in order, with QoS 1. An offset is committed
+// once the broker has acknowledged all records before it. The MQTT connection is managed by the
+// caller.
 import type { Alarm } from '../../../base/clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
@@ -22,61 +23,69 @@ import { SendWindow } from './send-window.ts'
 
 export interface OutflowOptions {
   readonly client: Client
-  /** Its offsets say how far the topics are published. */
+  /** The consumer group whose committed offsets record how far the topics have been published. */
   readonly groupId: string
   readonly routes: readonly OutwardRoute[]
   readonly forwarder: Forwarder
-  /** The user property by which the bridge knows a message when it comes back, where it may. */
+  /**
+   * Returns the user property that lets the bridge recognize its own message, if the message could
+   * be delivered back to it.
+   */
   readonly markOf: (topic: string) => UserProperty | undefined
   readonly say: Say
 }
 
-/** A record on its way by one route. */
+/** A record that is being published through one route. */
 interface Outgoing {
   readonly route: OutwardRoute
   readonly record: ConsumedRecord
-  /** Empty where the route finds none. */
+  /** The MQTT topic, or an empty string if the route cannot build one. */
   readonly topic: string
 }
 
 const POLL_MS = 200
 const COMMIT_MS = 200
-/** Kafka forgets offsets that nobody commits for a week. */
+/**
+ * Unchanged offsets are committed again at this interval, because Kafka expires offsets that are
+ * not committed for a week.
+ */
 const COMMIT_AGAIN_MS = 60_000
 /** New topics and partitions are found within this time. */
 const LOOK_AGAIN_MS = 1000
 const EMPTY = Buffer.alloc(0)
 
 export class Outflow {
-  /** Messages that the broker has acknowledged. */
+  /** The number of messages that the MQTT broker has acknowledged. */
   sentCount = 0
   readonly #options: OutflowOptions
   readonly #consumer: Consumer
   readonly #bell: Bell
-  /** Read, and neither acknowledged nor a dead letter; in their order. */
+  /**
+   * Records that were read but are not yet acknowledged or dead-lettered, in the order of reading.
+   */
   readonly #open = new Set<Outgoing>()
   #openBytes = 0
   readonly #unsent: Outgoing[] = []
   readonly #window = new SendWindow<Outgoing>()
-  /** Behind what was read, by the name of the partition. */
+  /** The offset after the last record read, by partition name. */
   readonly #reached = new Map<string, TopicPartitionOffset>()
   #committed = { text: '[]', at: 0 }
   #link: PacketLink | null = null
   readonly #breaks = new Breaks<Outgoing>()
-  /** Set while a new connection has to last without messages. */
+  /** The timer that keeps a new connection idle before a suspected poison message is sent. */
   #quiet: Alarm | undefined
   #sentAt = 0
   #trouble: string | null = null
   #isStopping = false
 
-  /** Begins to read. */
+  /** Starts reading from Kafka immediately. */
   constructor(options: OutflowOptions) {
     this.#options = options
     const { client, groupId } = options
     this.#bell = new Bell(client.clock)
     const reading = { onlyCommitted: true, reset: () => 'earliest' as const, codecs: new Codecs() }
-    // Without membership: the client id has one bridge, and a start after a kill need not wait
-    // until the group has given up on the old one.
+    // The consumer does not join the group. Only one bridge uses the client ID, and a restart after
+    // a crash should not wait for the old member's session to time out.
     const trouble = (error: Error): void => this.#troubled(error)
     this.#consumer = new Consumer({ client, groupId, trouble, ...reading })
     void this.#repeat(LOOK_AGAIN_MS, () => this.#assign())
@@ -84,7 +93,9 @@ export class Outflow {
     void this.#repeat(COMMIT_MS, () => this.#commit())
   }
 
-  /** What had no acknowledgement is sent again, before anything else [MQTT-4.4.0-1]. */
+  /**
+   * Starts publishing on a new connection. Unacknowledged messages are resent first [MQTT-4.4.0-1].
+   */
   connect(link: PacketLink): void {
     const { clock } = this.#options.client
     const use = (windowSize: number): void => {
@@ -128,7 +139,10 @@ export class Outflow {
     this.#sendUnsent()
   }
 
-  /** Sends no more, and commits when what was sent is acknowledged, or after `patienceMs`. */
+  /**
+   * Stops publishing, waits for the outstanding acknowledgements and commits the offsets. Each of
+   * the two waits is limited to `patienceMs`.
+   */
   async stop(patienceMs: number): Promise<void> {
     const { clock } = this.#options.client
     const deadline = clock.monotonic() + patienceMs
@@ -143,7 +157,7 @@ export class Outflow {
     await this.#consumer.close()
   }
 
-  /** Never rejects. */
+  /** Runs `step` repeatedly until the publisher stops, and logs its errors. Never rejects. */
   async #repeat(pauseMs: number, step: () => Promise<void>): Promise<void> {
     const { client } = this.#options
     while (!this.#isStopping) {
@@ -216,7 +230,10 @@ export class Outflow {
     this.#reached.set(nameOf(reached), reached)
   }
 
-  /** The record is a message of that very MQTT topic, whose subscribers have had it. */
+  /**
+   * Returns true if the record was originally published to this same MQTT topic, whose subscribers
+   * have therefore already received it.
+   */
   #hasComeBy(topic: string, { headers }: ConsumedRecord, kafkaTopic: string): boolean {
     if (headerText(headers, TOPIC_HEADER) !== topic) return false
     return this.#options.forwarder.topicsOf(topic).includes(kafkaTopic)
@@ -284,7 +301,9 @@ export class Outflow {
     this.#trouble = null
   }
 
-  /** Adds the committed offsets of the partitions that have had no record since the start. */
+  /**
+   * Adds the committed offsets of the partitions from which no record has been read since startup.
+   */
   async #addSilent(places: Map<string, TopicPartitionOffset>): Promise<void> {
     const silent = this.#consumer.assignment().filter((one) => !places.has(nameOf(one)))
     if (silent.length === 0) return

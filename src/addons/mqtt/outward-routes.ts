@@ -1,36 +1,39 @@
-// Routes from Kafka to MQTT: under which MQTT topic the records of a Kafka topic are published.
-// Owns the text form,
+// Parses and applies outbound routes, which define the MQTT topic that the records of a Kafka topic
+// are published to. The syntax is:
 //
 //   MQTT-TOPIC <= TOPIC [retain]
 //
-// where MQTT-TOPIC may hold {key} and {header.NAME}. Each of them stays within its level, except in
-// the last level, where it may stand for several.
+// MQTT-TOPIC may contain the placeholders {key} and {header.NAME}. A placeholder's value must not
+// contain '/', except in the last level, where it may expand to several levels.
 import { isUtf8 } from 'node:buffer'
 import type { DecodedRecord } from '../../../protocol/records/index.ts'
 import { hasControlCharacter, invalidTopicName, MAX_TEXT_BYTES, textOf } from './topic-filter.ts'
 
-/** A place in the MQTT topic that each record fills. */
+/** A placeholder in the MQTT topic, which is filled from each record. */
 interface Blank {
-  /** null: the key. */
+  /** The name of the header that supplies the value, or null for the record key. */
   readonly header: string | null
   readonly isInLastLevel: boolean
 }
 
 export interface OutwardRoute {
   readonly direction: 'out'
-  /** As it was written. */
+  /** The route as the user wrote it. */
   readonly text: string
   readonly kafkaTopic: string
   readonly template: readonly (string | Blank)[]
-  /** Matches every MQTT topic that the route can publish to, and perhaps more. */
+  /** A filter that matches every MQTT topic that the route can publish to, and possibly others. */
   readonly filter: string
   readonly retain: boolean
 }
 
-/** Throws the error of a route, for the character with this index. */
+/** Throws a route syntax error for the character at index `at`. */
 export type Fail = (at: number, why: string) => never
 
-/** `refuses` says why a Kafka topic cannot be read. */
+/**
+ * Parses an outbound route. The second argument returns the reason why a Kafka topic cannot be
+ * used, if any.
+ */
 export function parseOutwardRoute(
   text: string,
   refuses: (topic: string) => string | undefined,
@@ -57,7 +60,7 @@ export function parseOutwardRoute(
   }
 }
 
-/** The words of a route from an index on, each with its own index. */
+/** Splits a route into words, starting at index `from`. Returns each word with its index. */
 export function wordsOf(text: string, from: number): { word: string; at: number }[] {
   return [...text.slice(from).matchAll(/\S+/g)].map((match) => ({
     word: match[0],
@@ -65,7 +68,7 @@ export function wordsOf(text: string, from: number): { word: string; at: number 
   }))
 }
 
-/** The MQTT topic of a record, or why it has none. */
+/** Returns the MQTT topic of a record, or the reason why it cannot be built. */
 export function topicOfRecord(
   { template }: OutwardRoute,
   { key, headers }: Pick<DecodedRecord, 'key' | 'headers'>,

@@ -51,7 +51,7 @@ function readFields(
       if (cmd === 'suback') reader.skip(1)
       while (!reader.isAtEnd()) {
         if (cmd.endsWith('subscribe')) reader.text()
-        // Subscription options or a reason code, whose values mqtt-packet checks.
+        // This byte holds the subscription options or a reason code. mqtt-packet checks its value.
         if (cmd !== 'unsubscribe') reader.skip(1)
       }
       return properties

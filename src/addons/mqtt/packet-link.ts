@@ -1,5 +1,6 @@
-// One MQTT connection as packets, of either side: cuts and parses what arrives, sends once a turn.
-// What the packets mean is its owner's affair.
+// The packet layer of one MQTT connection, for both client and server. Splits incoming bytes into
+// packets and parses them, and sends outgoing packets in one write per event loop tick. The owner
+// interprets the packets.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Socket, SocketEvents } from '../../net/network.ts'
 import { type Packet, PacketCutter, type PacketFormat, type ReceivedPacket } from './packets.ts'
@@ -12,19 +13,28 @@ export interface PacketLinkOptions {
   readonly clock: Clock
   readonly format: PacketFormat
   readonly maxPacketBytes: number
-  /** It adds to them. */
+  /** Traffic counters that this connection increments. */
   readonly counts?: LinkCounts
-  /** A packet and its bytes; they and the payload are borrowed during the call. */
+  /**
+   * Called with each packet and its bytes. The bytes and the payload are valid only during the
+   * call.
+   */
   readonly received: (packet: ReceivedPacket, bytes: Buffer) => void
-  /** The peer has sent what cannot be read. Without this the connection is closed at once. */
+  /**
+   * Called when the peer sends a malformed packet. If omitted, the connection is closed
+   * immediately.
+   */
   readonly malformed?: (error: MalformedPacket) => void
-  /** Told once. `reason` says what went wrong, if anything did. */
+  /**
+   * Called once when the connection has closed. `reason` describes the error, or is null if there
+   * was none.
+   */
   readonly closed: (reason: string | null) => void
-  /** The system has taken everything that was sent: more can follow. */
+  /** Called when the operating system has accepted all buffered bytes, so more can be sent. */
   readonly drained?: () => void
 }
 
-/** What has come and gone by any number of connections. Messages are packets of PUBLISH. */
+/** Traffic counters that any number of connections can share. A message is a PUBLISH packet. */
 export interface LinkCounts {
   bytesReceived: number
   bytesSent: number
@@ -36,18 +46,18 @@ export interface LinkCounts {
   payloadBytesSent: number
 }
 
-/** What carries the bytes: a socket, or a WebSocket over one. */
+/** The underlying byte stream: a socket, or a WebSocket on top of a socket. */
 export interface Transport extends Pick<Socket, 'unsent' | 'pause' | 'resume' | 'end' | 'destroy'> {
   send(parts: readonly Buffer[]): void
 }
 
-/** After end() a peer that takes nothing any more is cut off. */
+/** How long `end()` waits for a peer that has stopped reading before it destroys the socket. */
 const LINGER_MS = 5000
 const PEER_ENDED = 'the other side closed the connection'
 const NOTHING = Buffer.alloc(0)
 const PUBACK = 0x40
 const PUBREC = 0x50
-/** Longer ones quote what a peer has sent. */
+/** Reason strings are truncated to this length, because they can quote data from the peer. */
 const MAX_REASON_CHARACTERS = 500
 
 export class PacketLink implements SocketEvents {
@@ -63,10 +73,10 @@ export class PacketLink implements SocketEvents {
   #isSilent = true
   #hasPeerEnded = false
   #linger: Alarm | null = null
-  /** Packets that were received, for keep-alives. */
+  /** The number of packets received. Used for keep-alive checks. */
   receivedCount = 0
   version: Version = 4
-  /** Messages of QoS 1 and 2 that the peer takes before it has acknowledged one. */
+  /** The peer's Receive Maximum: how many unacknowledged QoS 1 and QoS 2 messages it accepts. */
   receiveMaximum = Infinity
   #maxSentBytes = Infinity
   #aliases: TopicAliases | undefined
@@ -82,7 +92,7 @@ export class PacketLink implements SocketEvents {
     else this.#flushLater()
   }
 
-  /** From now on MQTT 5 is spoken, within the limits of the peer's CONNECT or CONNACK. */
+  /** Switches to MQTT 5 and applies the limits from the peer's CONNECT or CONNACK. */
   speakFive({ receiveMaximum, maximumPacketBytes, topicAliasMaximum }: Properties = {}): void {
     this.version = 5
     this.receiveMaximum = receiveMaximum ?? Infinity
@@ -94,12 +104,12 @@ export class PacketLink implements SocketEvents {
     return this.#isClosed
   }
 
-  /** The peer has closed or reset the connection without sending a byte. */
+  /** Returns true if the peer closed or reset the connection without sending a byte. */
   hasLeftSilently(): boolean {
     return this.#isSilent && (this.#reason === null || this.#reason === PEER_ENDED)
   }
 
-  /** Bytes that the peer has not taken yet. */
+  /** Returns the number of bytes that are buffered for sending. */
   unsent(): number {
     return this.#outgoingBytes + (this.#socket?.unsent ?? 0)
   }
@@ -108,11 +118,14 @@ export class PacketLink implements SocketEvents {
     this.sendBytes(this.#options.format.generate(packet, this.version))
   }
 
-  /** False: it is larger than the peer allows, and is not sent [MQTT-3.1.2-24]. */
+  /**
+   * Sends a PUBLISH packet. Returns false, without sending, if it exceeds the peer's Maximum Packet
+   * Size [MQTT-3.1.2-24].
+   */
   publish(packet: Omit<Publish, 'cmd'>): boolean {
     let sent = this.#aliases?.shorten(packet) ?? packet
     let bytes = publishBytes(sent, this.version)
-    // A new alias makes it longer.
+    // A new topic alias makes the packet longer, so try again without it.
     if (bytes.length > this.#maxSentBytes) bytes = publishBytes((sent = packet), this.version)
     if (bytes.length > this.#maxSentBytes) return false
     this.#aliases?.sent(sent)
@@ -125,8 +138,10 @@ export class PacketLink implements SocketEvents {
     return true
   }
 
-  /** Sends a CONNACK or DISCONNECT of MQTT 5 with the reason, as far as the peer takes it, and
-   * closes. */
+  /**
+   * Sends an MQTT 5 CONNACK or DISCONNECT and closes the connection. The reason string is omitted
+   * if the packet would be too large for the peer.
+   */
   endWith(cmd: 'connack' | 'disconnect', reasonCode: number, reason: string): void {
     const packet = { cmd, reasonCode, sessionPresent: false }
     const properties = { reasonString: reason.slice(0, MAX_REASON_CHARACTERS) }
@@ -136,7 +151,7 @@ export class PacketLink implements SocketEvents {
     this.end()
   }
 
-  /** Sends what mqtt-packet does not make. */
+  /** Sends a packet that is already encoded. */
   sendBytes(bytes: Buffer): void {
     if (this.#isClosed) return
     this.#outgoing.push(bytes)
@@ -144,7 +159,9 @@ export class PacketLink implements SocketEvents {
     this.#flushLater()
   }
 
-  /** The answer to a PUBLISH, the packet that is sent most. */
+  /**
+   * Sends PUBACK or PUBREC. They are encoded by hand because they are the most frequent packets.
+   */
   acknowledge(messageId: number, qos: 1 | 2, reasonCode: number = REASONS.SUCCESS): void {
     const [head, high, low] = [qos === 1 ? PUBACK : PUBREC, messageId >>> 8, messageId & 0xff]
     const isPlain = reasonCode === REASONS.SUCCESS || this.version === 4
@@ -161,20 +178,22 @@ export class PacketLink implements SocketEvents {
     if (!this.#isClosed) this.#socket?.resume()
   }
 
-  /** Packets that have arrived are not told for now, and neither is the end behind them. The
-   * caller pauses the link, which bounds them. */
+  /**
+   * Holds back received packets, and the end of the stream after them, until `release`. The caller
+   * must also pause the connection to limit how much is held.
+   */
   hold(): void {
     this.#cutter.isHolding = true
   }
 
-  /** Tells what was held, before it returns. */
+  /** Synchronously delivers the packets that were held back. */
   release(): void {
     this.#cutter.isHolding = false
     this.bytes(NOTHING)
     if (this.#hasPeerEnded) this.ended()
   }
 
-  /** Sends what is left, then closes. */
+  /** Sends the buffered packets, then closes the connection. */
   end(): void {
     if (this.#isClosed) return
     this.#flush()
@@ -184,7 +203,7 @@ export class PacketLink implements SocketEvents {
     this.#socket?.end()
   }
 
-  /** Closes at once. */
+  /** Closes the connection immediately. */
   destroy(reason: string | null): void {
     if (this.#isClosed) return
     this.#reason = reason
@@ -194,7 +213,7 @@ export class PacketLink implements SocketEvents {
     else this.#socket.destroy()
   }
 
-  // Events of the socket.
+  // The following methods implement SocketEvents.
 
   bytes(chunk: Buffer): void {
     if (this.#isClosed) return
@@ -255,7 +274,7 @@ export class PacketLink implements SocketEvents {
     this.#outgoing = []
     this.#outgoingBytes = 0
     this.#socket.send(parts)
-    // The socket tells only of what had to wait.
+    // The socket reports `drained` only if it had to buffer data.
     if (this.#socket.unsent === 0) this.drained()
   }
 }

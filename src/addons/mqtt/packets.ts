@@ -1,6 +1,6 @@
-// MQTT packets to and from bytes, by the bundled package mqtt-packet. Cuts packets out of what
-// arrives before they are parsed, so that one is refused by its length before its bytes stand in
-// memory. PUBLISH and the properties of MQTT 5 are read by files of our own.
+// Encodes and decodes MQTT packets with the bundled mqtt-packet package. Incoming bytes are split
+// into packets before parsing, so an oversized packet is rejected from its length field before it
+// is buffered. PUBLISH packets are read by publish.ts, and MQTT 5 properties by properties.ts.
 import type * as Mqtt from 'mqtt-packet'
 import * as library from './bundled-mqtt-packet.ts'
 import { checkLayout } from './packet-layout.ts'
@@ -11,7 +11,7 @@ import { MalformedPacket, REASONS } from './reasons.ts'
 export type { IConnectPacket, Packet } from 'mqtt-packet'
 
 interface WithProperties {
-  /** Of MQTT 5, in place of those that mqtt-packet has read. */
+  /** The MQTT 5 properties. Use these instead of the properties that mqtt-packet has parsed. */
   readonly ofFive?: Readonly<Properties>
   readonly ofWill?: Readonly<Properties>
 }
@@ -21,8 +21,10 @@ export type ConnectPacket = Mqtt.IConnectPacket & WithProperties & { readonly br
 export type SubscribePacket = Mqtt.ISubscribePacket & WithProperties
 
 export interface PacketFormat {
-  /** The packet in these bytes, of which its payload is a view. A CONNECT says its version itself.
-   * Throws MalformedPacket. */
+  /**
+   * Parses one packet. Its payload is a view of `bytes`. A CONNECT packet carries its own version.
+   * Throws MalformedPacket.
+   */
   readonly parse: (bytes: Buffer, version?: Version) => ReceivedPacket
   readonly generate: (packet: Mqtt.Packet, version?: Version) => Buffer
 }
@@ -31,7 +33,8 @@ const CONNECT = 1
 const PUBLISH = 3
 
 export function loadPacketFormat(): PacketFormat {
-  // A parser goes over to the version of the last CONNECT that it has seen: others have their own.
+  // A parser switches to the version of the last CONNECT that it has seen, so CONNECT packets get a
+  // separate parser.
   const connect = parsing(4)
   const others = { 4: parsing(4), 5: parsing(5) }
   const parse = (bytes: Buffer, version: Version = 4): ReceivedPacket => {
@@ -62,21 +65,23 @@ function parsing(protocolVersion: Version): (bytes: Buffer) => Mqtt.Packet {
     made.parse(bytes)
     const { packet, error } = found.splice(0)[0] ?? {}
     if (packet !== undefined) return packet
-    // It keeps its place in the packet that has failed, and would misread that of the next client.
+    // A parser keeps its position in the failed packet and would misread the next client's packet.
     made = make()
     throw new MalformedPacket(error?.message ?? 'a packet is incomplete')
   }
 }
 
-/** Goes through the fields that the flags announce: mqtt-packet does not look at their text, nor at
- * what follows them [MQTT-3.1.4-1]. */
+/**
+ * Validates the fields that the CONNECT flags announce. mqtt-packet checks neither their text nor
+ * whether extra bytes follow them [MQTT-3.1.4-1].
+ */
 function checkedConnect(packet: Mqtt.IConnectPacket, bytes: Buffer): ConnectPacket {
   const isFive = packet.protocolVersion === 5
   const reader = new FieldReader(bytes, 1)
   const found: { ofFive?: Properties; ofWill?: Properties } = {}
   reader.varint(isFive)
   reader.text()
-  // Level, flags and keep-alive.
+  // Skip the protocol level, the flags and the keep-alive.
   reader.skip(4)
   if (isFive) found.ofFive = reader.properties('connect')
   reader.text()
@@ -107,12 +112,15 @@ function refuseLevel(bytes: Buffer): void {
   )
 }
 
-/** Cuts a stream of bytes into packets. */
+/** Splits a byte stream into MQTT packets. */
 export class PacketCutter {
   readonly #maxBytes: number
-  /** While it is set, whole packets are kept too: the next offer takes them. */
+  /**
+   * While true, complete packets are buffered too. The first `offer` after it is cleared delivers
+   * them.
+   */
   isHolding = false
-  /** The beginning of a packet whose end has not come yet. */
+  /** Buffered bytes that have not been delivered, usually the start of an incomplete packet. */
   #rest: Buffer | null = null
   #length = 0
 
@@ -120,8 +128,10 @@ export class PacketCutter {
     this.#maxBytes = maxBytes
   }
 
-  /** Calls `take` for each whole packet, whose bytes are borrowed, until it returns false. Throws
-   * MalformedPacket. */
+  /**
+   * Calls `take` for each complete packet until it returns false. The bytes are valid only during
+   * that call. Throws MalformedPacket.
+   */
   offer(chunk: Buffer, take: (packet: Buffer) => boolean): void {
     const bytes = this.#rest === null ? chunk : this.#append(chunk)
     let at = 0
@@ -151,7 +161,7 @@ export class PacketCutter {
     const length = this.#length + chunk.length
     let rest = this.#rest!
     if (length > rest.length) {
-      // Doubled, so that a packet that comes byte by byte is not copied for each of them.
+      // Double the buffer, so that a packet that arrives byte by byte is not copied for every byte.
       const larger = Buffer.allocUnsafeSlow(Math.max(length, rest.length * 2))
       rest.copy(larger, 0, 0, this.#length)
       this.#rest = rest = larger
@@ -172,7 +182,10 @@ export class PacketCutter {
   }
 }
 
-/** Bytes of the packet at `at`, its fixed header included; 0 when that is not whole yet. */
+/**
+ * Returns the size of the packet at `at`, including its fixed header, or 0 if the fixed header is
+ * incomplete.
+ */
 function packetSize(bytes: Buffer, at: number): number {
   let length = 0
   for (let index = 1; index <= 4; index++) {

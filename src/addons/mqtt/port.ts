@@ -1,5 +1,6 @@
-// Samsa's own MQTT port: devices connect to it as to any MQTT broker, and Kafka is what stands
-// behind it. Owns who holds which client id; joins connections, sessions, forwarder and feed.
+// Samsa's built-in MQTT port. Devices connect to it as to any MQTT broker, and their messages are
+// stored in Kafka. Tracks which connection holds each client ID, and wires together connections,
+// sessions, the forwarder and the feed.
 import { Deadlines } from '../../../base/deadlines.ts'
 import type { Random } from '../../../base/random.ts'
 import { Client } from '../../client/index.ts'
@@ -29,13 +30,16 @@ import { Doorway } from './web-socket.ts'
 export interface MqttPortOptions extends KafkaSideOptions {
   readonly random: Random
   readonly address: Address
-  /** Of the broker whose port it is: each node has sessions of its own. Default 1. */
+  /** The ID of the broker that runs the port. Each broker has its own sessions. Default: 1. */
   readonly nodeId?: number
-  /** Name and version of the program, for $SYS. */
+  /** The product name and version, published under $SYS. */
   readonly version?: string
-  /** The sites whose pages may open a WebSocket, besides those of this machine; `*` is any. */
+  /**
+   * The origins whose web pages may open a WebSocket, in addition to localhost. `*` allows any
+   * origin.
+   */
   readonly origins?: readonly string[]
-  /** Who may connect; without it everybody may. */
+  /** Authenticates and authorizes clients. If omitted, any client may connect. */
   readonly guard?: Guard | undefined
 }
 
@@ -48,8 +52,10 @@ export interface RunningMqttPort {
 
 const STOP_PATIENCE_MS = 5000
 
-/** Settles when devices can connect. Rejects with KafkaError, or Node's own errors
- * of a port that is taken. */
+/**
+ * Opens the MQTT port and resolves when devices can connect. Rejects with KafkaError, or with a
+ * Node.js error if the port is in use.
+ */
 export async function openMqttPort(options: MqttPortOptions): Promise<RunningMqttPort> {
   const port = new MqttPort(options)
   try {
@@ -193,8 +199,8 @@ class MqttPort implements RunningMqttPort {
       feedSource: (partition) => this.#feed.source(partition),
       originOf: (topic) => ({
         kafkaTopic: appearances.topicBehind(topic),
-        // Its publisher had the right to the topic of a route, not to the one that this name
-        // claims.
+        // The publisher was authorized for the Kafka topic of a route, not for the topic that
+        // kafka/TOPIC names.
         isForged: topic.startsWith(KAFKA_PREFIX),
       }),
     })
@@ -261,10 +267,11 @@ class MqttPort implements RunningMqttPort {
     const clientId = wanted === '' ? `auto-${Buffer.from(random.bytes(8)).toString('hex')}` : wanted
     const user = device.principal.name
     const other = this.#byClientId.get(clientId)
-    // Neither the connection nor the messages that wait are this one's.
+    // A user must not take over another user's connection or queued messages.
     const owner = other?.principal.name ?? this.#sessions.userOf(clientId)
     if (owner !== undefined && owner !== user) {
-      // A session from the time before logins, or of a removed user, would lock its device out.
+      // A session created before authentication was enabled, or by a removed user, can be replaced.
+      // Otherwise it would lock its device out.
       const isOfNobody = owner === ANONYMOUS.name || this.#isRemoved(owner)
       if (other !== undefined || !isOfNobody) return undefined
     }

@@ -1,5 +1,5 @@
-// The properties of MQTT 5 (section 2.2.2) to and from bytes. mqtt-packet has them too, but it
-// loses the order of user properties, and reads what a packet may not have.
+// Encodes and decodes MQTT 5 properties (section 2.2.2). mqtt-packet can do this too, but it loses
+// the order of user properties and accepts properties that a packet type does not allow.
 import { isUtf8 } from 'node:buffer'
 import { MalformedPacket, REASONS } from './reasons.ts'
 
@@ -42,9 +42,10 @@ type Kind = 'flag' | 'byte' | 'two bytes' | 'four bytes' | 'varint' | 'text' | '
 const MESSAGE = 'publish will'
 const ANSWERS = 'connack puback pubrec pubrel pubcomp suback unsuback disconnect auth'
 
-/** Identifier, kind, and the packets that may have it. */
+/** The identifier and data type of each property, and the packet types that may contain it. */
 const PROPERTIES: Readonly<Record<keyof Values, readonly [number, Kind, string]>> = {
-  // Mosquitto passes any value on, and would send it again for each connection that we close.
+  // Any byte is accepted here. Mosquitto forwards any value, and would resend the message each time
+  // the bridge closed the connection.
   payloadFormat: [0x01, 'byte', MESSAGE],
   messageExpirySeconds: [0x02, 'four bytes', MESSAGE],
   contentType: [0x03, 'text', MESSAGE],
@@ -82,11 +83,11 @@ const BY_ID = new Map(
 )
 const NEVER_ZERO: readonly string[] = ['subscriptionIds', 'receiveMaximum', 'maximumPacketBytes']
 
-/** The session expiry that means never. */
+/** The Session Expiry Interval that means that the session never expires. */
 export const FOR_EVER = 0xffff_ffff
 export const NO_PROPERTIES: Readonly<Properties> = Object.freeze({})
 
-/** The fields of a packet, one after the other. Each method throws MalformedPacket. */
+/** Reads the fields of a packet in sequence. The methods throw MalformedPacket on invalid input. */
 export class FieldReader {
   at: number
   readonly #bytes: Buffer
@@ -100,7 +101,7 @@ export class FieldReader {
     return this.at >= this.#bytes.length
   }
 
-  /** Returns where the bytes begin. */
+  /** Skips `count` bytes and returns the index of the first one. */
   skip(count: number): number {
     if (this.at + count > this.#bytes.length) throw new MalformedPacket('a packet is too short')
     this.at += count
@@ -117,7 +118,7 @@ export class FieldReader {
     return id
   }
 
-  /** Only MQTT 5 requires the shortest encoding [MQTT-1.5.5-1]. */
+  /** Reads a Variable Byte Integer. Only MQTT 5 requires the shortest encoding [MQTT-1.5.5-1]. */
   varint(mustBeShortest = true): number {
     let value = 0
     for (let index = 0; index < 4; index++) {
@@ -131,7 +132,7 @@ export class FieldReader {
     throw new MalformedPacket('a number has more than four bytes')
   }
 
-  /** A view. */
+  /** Reads length-prefixed binary data. The result is a view of the packet, not a copy. */
   bytes(): Buffer {
     return this.#bytes.subarray(this.skip(this.number(2)), this.at)
   }
@@ -144,7 +145,10 @@ export class FieldReader {
     throw new MalformedPacket('a string is not valid UTF-8')
   }
 
-  /** `place` is the name of the packet, or `will`. Nothing in the result is a view. */
+  /**
+   * Reads a property list. `place` is the packet type, or `will`. All buffers in the result are
+   * copies.
+   */
   properties(place: string): Readonly<Properties> {
     const length = this.varint()
     if (length === 0) return NO_PROPERTIES
@@ -194,7 +198,7 @@ function protocolError(message: string): MalformedPacket {
   return new MalformedPacket(message, REASONS.PROTOCOL_ERROR)
 }
 
-/** With their length in front. */
+/** Encodes properties, preceded by their total length. */
 export function propertyBytes(properties: Readonly<Properties>): Buffer {
   const parts: Buffer[] = []
   for (const [name, given] of Object.entries(properties)) {
@@ -221,7 +225,7 @@ function valueBytes(kind: Kind, value: Value): Buffer[] {
   })
 }
 
-/** In as few bytes as it can be [MQTT-1.5.5-1]. */
+/** Encodes a Variable Byte Integer in as few bytes as possible [MQTT-1.5.5-1]. */
 export function varintOf(value: number): number[] {
   return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...varintOf(value >>> 7)]
 }

@@ -1,9 +1,12 @@
-// PUBLISH to and from bytes, in both versions of MQTT: the packet that comes and goes most.
+// Encodes and decodes PUBLISH, the most frequent packet type, for MQTT 3.1.1 and MQTT 5.
 import { FieldReader, NO_PROPERTIES, type Properties, propertyBytes } from './properties.ts'
 import { varintOf } from './properties.ts'
 import { MalformedPacket } from './reasons.ts'
 
-/** The protocol level. MQTT 3.1 counts as 4: it differs from 3.1.1 in CONNECT only. */
+/**
+ * The protocol level: 4 is MQTT 3.1.1 and 5 is MQTT 5. MQTT 3.1 is treated as 4, because it differs
+ * from 3.1.1 only in CONNECT.
+ */
 export type Version = 4 | 5
 
 export type Qos = 0 | 1 | 2
@@ -19,9 +22,9 @@ export interface Publish {
   readonly qos: Qos
   readonly retain: boolean
   readonly dup: boolean
-  /** 0 with QoS 0. */
+  /** The packet identifier, or 0 for QoS 0. */
   readonly messageId: number
-  /** Left out in MQTT 3.1.1. */
+  /** The MQTT 5 properties. They are not sent in MQTT 3.1.1. */
   readonly ofFive: Readonly<Properties>
 }
 
@@ -30,7 +33,7 @@ const DUP = 8
 const NO_BYTES = Buffer.alloc(0)
 const NO_PROPERTY_BYTES = Buffer.of(0)
 
-/** The payload is a view of `bytes`. Throws MalformedPacket. */
+/** Decodes a PUBLISH packet. The payload is a view of `bytes`. Throws MalformedPacket. */
 export function readPublish(bytes: Buffer, version: Version): Publish {
   const head = bytes[0]!
   const qos = (head >>> 1) & 3

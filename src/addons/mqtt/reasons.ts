@@ -4,7 +4,7 @@ export const REASONS = {
   SUCCESS: 0,
   NO_MATCHING_SUBSCRIBERS: 0x10,
   NO_SUBSCRIPTION_EXISTED: 0x11,
-  /** From this one on they are failures. */
+  /** This code and all higher codes indicate a failure. */
   UNSPECIFIED_ERROR: 0x80,
   MALFORMED_PACKET: 0x81,
   PROTOCOL_ERROR: 0x82,
@@ -34,17 +34,20 @@ export function isFailure(reasonCode: number): boolean {
   return reasonCode >= REASONS.UNSPECIFIED_ERROR
 }
 
-/** For people: `not authorized (0x87)`, with the peer's own words where it has sent some. */
+/**
+ * Formats a reason code for messages, as in `not authorized (0x87)`. Appends the peer's reason
+ * string if it sent one.
+ */
 export function reasonText(reasonCode: number, reasonString?: string): string {
   const name = Object.entries(REASONS).find(([, code]) => code === reasonCode)?.[0] ?? 'reason code'
   const text = `${name.toLowerCase().replaceAll('_', ' ')} (0x${reasonCode.toString(16)})`
   return reasonString === undefined ? text : `${text}: ${reasonString}`
 }
 
-/** The peer does not speak MQTT, or not within the limits: its connection is closed. */
+/** Thrown when the peer sends invalid MQTT or exceeds a limit. The connection is then closed. */
 export class MalformedPacket extends Error {
   override readonly name = 'MalformedPacket'
-  /** What the peer is told before, where it can be. */
+  /** The reason code to send to the peer before closing, if the protocol allows that. */
   readonly reasonCode: number
 
   constructor(message: string, reasonCode: number = REASONS.MALFORMED_PACKET) {

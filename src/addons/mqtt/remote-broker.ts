@@ -1,6 +1,6 @@
-// The connection to an MQTT broker that is there already: subscribes to what the routes name, hands
-// on what comes, and connects again for as long as it takes. Its session at the broker is kept
-// (clean session = 0), so what comes while nobody is connected waits there.
+// The bridge's client connection to a remote MQTT broker. Subscribes to the filters of the routes,
+// forwards the incoming messages and reconnects indefinitely. It uses a persistent session (Clean
+// Session = 0), so the broker queues messages while the bridge is disconnected.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Address, Network } from '../../net/network.ts'
@@ -25,7 +25,7 @@ export interface RemoteBrokerOptions {
   readonly clock: Clock
   readonly format: PacketFormat
   readonly address: Address
-  /** Absent: MQTT goes over the connection itself. */
+  /** The WebSocket settings. If omitted, MQTT runs directly over the socket. */
   readonly webSocket?: CallOptions | undefined
   readonly clientId: string
   readonly username?: string
@@ -33,37 +33,46 @@ export interface RemoteBrokerOptions {
   readonly filters: readonly string[]
   readonly version?: Version | undefined
   readonly echoes: Echoes
-  /** The outflow publishes retained messages. */
+  /** True if any outbound route publishes retained messages. */
   readonly retains: boolean
   readonly forwarder: Forwarder
   readonly outflow?: Outflow | undefined
   readonly say: Say
-  /** The connection is there (null), or gone for this reason; it is tried again. */
+  /**
+   * Called with null when the connection is established, and with the reason when it is lost and
+   * will be retried.
+   */
   readonly changed: (reason: string | null, version: string) => void
-  /** The broker refuses what trying again does not change. Told once. */
+  /** Called once if the broker rejects the bridge for a reason that retrying cannot fix. */
   readonly failed: (sentence: string) => void
 }
 
-/** A broker sends no packet that is longer than MQTT allows; routes refuse what Kafka cannot
- * hold. */
+/**
+ * Accept any packet size that MQTT allows. Messages that are too large for Kafka become dead
+ * letters.
+ */
 const MAX_PACKET_BYTES = 256 * 1024 * 1024
 const KEEPALIVE_SECONDS = 30
 const CONNECT_TIMEOUT_MS = 10_000
 const FIRST_RETRY_MS = 100
 const LAST_RETRY_MS = 5000
-/** Two clients with one id take the connection from each other as fast as they connect. So many
- * connections in a row that end this soon are taken for that. */
+/**
+ * Two clients with the same ID disconnect each other each time they connect. This many short-lived
+ * connections in a row are treated as such a conflict.
+ */
 const RIVALRY_CONNECTIONS = 5
 const SHORT_CONNECTION_MS = 2 * LAST_RETRY_MS
 const SUBSCRIBE_ID = 1
-/** Messages that the broker may send before one is acknowledged. Those that are on their way when a
- * connection breaks come twice. */
+/**
+ * How many unacknowledged messages the broker may send. Messages that are in flight when a
+ * connection breaks are delivered twice.
+ */
 const RECEIVE_MAXIMUM = 1000
 const VERSION_NAMES = { 4: '3.1.1', 5: '5' } as const
-/** Of MQTT 3.1.1, and of MQTT 5. */
+/** The CONNACK codes for an unsupported protocol version in MQTT 3.1.1 and MQTT 5. */
 const UNKNOWN_VERSION: readonly number[] = [1, REASONS.UNSUPPORTED_PROTOCOL_VERSION]
 
-/** Answers to CONNECT that a second attempt does not change. */
+/** The CONNACK codes for which retrying does not help, with their messages. */
 const REFUSALS: Readonly<Record<number, string>> = {
   2: 'it does not accept the client id',
   4: 'user name or password are wrong',
@@ -77,7 +86,10 @@ const REFUSALS: Readonly<Record<number, string>> = {
 
 export class RemoteBroker {
   readonly #options: RemoteBrokerOptions
-  /** 'asking': CONNECT has left, and has no answer. 'subscribing': it has one. */
+  /**
+   * In the state 'asking', CONNECT has been sent. In the state 'subscribing', CONNACK has been
+   * received.
+   */
   #state: 'connecting' | 'asking' | 'subscribing' | 'connected' | 'waiting' | 'closed' = 'waiting'
   #link: PacketLink | null = null
   #intake: Intake | null = null
@@ -99,7 +111,10 @@ export class RemoteBroker {
     this.#connect()
   }
 
-  /** Reads no more, and disconnects when what was read is acknowledged, or after `patienceMs`. */
+  /**
+   * Stops reading, and disconnects once the received messages are acknowledged or `patienceMs` has
+   * passed.
+   */
   close(patienceMs: number): Promise<void> {
     const { clock } = this.#options
     this.#alarm?.cancel()
@@ -121,7 +136,7 @@ export class RemoteBroker {
     })
   }
 
-  /** A message came by this connection that no route matches. */
+  /** Handles a message from this connection that matches no route. */
   unrouted(topic: string): void {
     if (this.#state !== 'closed') this.#old.end(topic, this.#link!)
   }
@@ -222,7 +237,7 @@ export class RemoteBroker {
     else this.#accepted(sessionPresent, properties)
   }
 
-  /** With another version, which is no trouble to be told. */
+  /** Reconnects with another protocol version, without reporting a lost connection. */
   #connectAnew(): void {
     this.#alarm?.cancel()
     this.#link!.destroy(null)
@@ -237,7 +252,7 @@ export class RemoteBroker {
     if (outflow !== undefined && properties.maximumQos === 0)
       this.#fail('takes no messages of QoS 1.')
     else if (retains && properties.retainAvailable === 0) this.#fail('retains no messages.')
-    // In MQTT 3.1.1 subscribing again brings every retained message again.
+    // Avoid resubscribing: in MQTT 3.1.1 it makes the broker resend every retained message.
     else if (filters.length === 0 || (sessionPresent && this.#hasSubscribed)) this.#ready()
     else {
       const subscriptions = filters.map((topic) => ({
@@ -273,7 +288,10 @@ export class RemoteBroker {
     outflow?.connect(link)
   }
 
-  /** Asks for a sign of life twice in the time that the broker waits for one of ours. */
+  /**
+   * Sends PINGREQ twice per keep-alive interval, and closes the connection if nothing was received
+   * since the previous one.
+   */
   #keepAlive(): void {
     const { clock } = this.#options
     const link = this.#link!
@@ -291,7 +309,8 @@ export class RemoteBroker {
   #lost(link: PacketLink, reason: string): void {
     if (link !== this.#link) return
     const { clock, outflow, clientId } = this.#options
-    // A message that the broker closes the connection for is the outflow's to find.
+    // With unacknowledged messages in flight, the cause may be a poison message, which the outbound
+    // publisher detects.
     const isShort =
       this.#state === 'connected' &&
       clock.monotonic() - this.#acceptedAt < SHORT_CONNECTION_MS &&

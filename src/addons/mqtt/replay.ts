@@ -9,7 +9,10 @@ import type { OutgoingMessage, Source, Subscription } from './inbox.ts'
 import type { Kept, RecordPosition, RetainedWrites } from './retained.ts'
 import { matchTopic } from './topic-filter.ts'
 
-/** Retained messages, or the statistics under $SYS. */
+/**
+ * A source of the initial messages for a new subscription: retained messages, or the statistics
+ * under $SYS.
+ */
 export interface RetainedReplay {
   /** Called when the feed reads every Kafka topic of the subscription, before `next`. */
   start?(): void
@@ -24,7 +27,10 @@ export interface RetainedReplay {
 export interface ReplayRequest {
   readonly subscription: Subscription
   readonly clientId: string
-  /** False if it replaces a subscription with the same filter, which is owed the live copies. */
+  /**
+   * False if the subscription replaces another with the same filter, in which case it must still
+   * receive the live copies.
+   */
   readonly isNew: boolean
 }
 

@@ -1,5 +1,6 @@
-// Retained messages: the last one of each MQTT topic, for whoever subscribes later. They are kept
-// in a compacted topic, from which the next start reads them, and in memory.
+// Stores retained messages: the last retained message of each MQTT topic, for clients that
+// subscribe later. They are kept in memory and in a compacted topic, from which they are loaded at
+// startup.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import type { Client, Producer, TopicPartition } from '../../client/index.ts'
@@ -17,7 +18,7 @@ export interface RetainedOptions {
   readonly client: Client
   readonly producer: Producer
   readonly warn: (line: string) => void
-  /** Whose ACLs count for a message that a device has published. */
+  /** Returns the Kafka topic whose ACLs apply to a message that a device has published. */
   readonly originOf: ReplayStore['originOf']
   /** Returns the feed's state of a partition, or undefined if the feed does not read it. */
   readonly feedSource: ReplayStore['feedSource']
@@ -27,12 +28,14 @@ export interface RetainedMessage {
   readonly topic: string
   readonly payload: Buffer
   readonly qos: 0 | 1 | 2
-  /** Its properties. */
+  /** The message's MQTT 5 properties, as record headers. */
   readonly headers: readonly RecordHeader[]
   readonly timestamp: number
-  /** Of a record that a route has published: where it is from. */
+  /** The source Kafka topic, if an outbound route created the message. */
   readonly kafkaTopic?: string | undefined
-  /** Where its record is. Not stored, and neither is `publisher`. */
+  /**
+   * The position of the message's record in Kafka. It is kept only in memory, as is `publisher`.
+   */
   readonly position?: RecordPosition | undefined
   /** The client id of a publisher that has a subscription with No Local. */
   readonly publisher?: string | undefined
@@ -40,7 +43,10 @@ export interface RetainedMessage {
 
 export interface RecordPosition extends TopicPartition {
   readonly offset: number
-  /** No earlier than the record's timestamp. Distinguishes it from records of a recreated topic. */
+  /**
+   * The write time, which is never earlier than the record's timestamp. It distinguishes the record
+   * from the records of a recreated topic.
+   */
   readonly writtenAt: number
   /** Set if the feed was reading the partition. */
   readonly source?: Source
@@ -62,10 +68,13 @@ export interface RetainedWrites {
   newestKept: number
 }
 
-/** Keeps a message, or nothing if it is null. Calls `done` when that is stored. */
+/** Retains a message, or nothing if it is null. Calls `done` once the message is stored. */
 export type FinishRetain = (message: RetainedMessage | null, done: () => void) => void
 
-/** Expired messages are removed so often. Until then they only take room. */
+/**
+ * The interval at which expired messages are removed. Until then they use memory but are not
+ * delivered.
+ */
 const SWEEP_MS = 60_000
 
 export class RetainedMessages {
@@ -75,14 +84,17 @@ export class RetainedMessages {
   #version = 0
   #bytes = 0
   #hasWarned = false
-  /** Set while a message has an expiry. */
+  /** The cleanup timer. Set while any retained message has an expiry interval. */
   #sweep: Alarm | null = null
 
   constructor(options: RetainedOptions) {
     this.#options = options
   }
 
-  /** Makes the topic, or reads what it holds. Rejects with KafkaError, PeerError, ClientError. */
+  /**
+   * Creates the compacted topic, or loads its messages if it exists. Rejects with KafkaError,
+   * PeerError or ClientError.
+   */
   async load(): Promise<void> {
     const { client } = this.#options
     if (await createCompacted(client, RETAINED_TOPIC)) return
@@ -103,7 +115,10 @@ export class RetainedMessages {
     return this.#messages.size
   }
 
-  /** The Kafka topic from which a route has made the retained message of an MQTT topic. */
+  /**
+   * Returns the source Kafka topic of an MQTT topic's retained message, if an outbound route
+   * created that message.
+   */
   sourceOf(topic: string): string | undefined {
     return this.#messages.get(topic)?.message.kafkaTopic
   }
@@ -126,7 +141,10 @@ export class RetainedMessages {
     }
   }
 
-  /** Keeps a message; an empty one ends what its topic had. `done` is called when Kafka has it. */
+  /**
+   * Retains a message. An empty payload deletes the topic's retained message. `done` is called once
+   * the write to Kafka has finished.
+   */
   keep(message: RetainedMessage, done: () => void): void {
     if (!this.#hasRoomFor(message)) {
       this.#warnOnce()
@@ -155,8 +173,10 @@ export class RetainedMessages {
     })
   }
 
-  /** The topic was deleted. Made by its first record, it would not be compacted, and retention
-   * would delete the messages. */
+  /**
+   * Recreates the compacted topic after it was deleted. An automatically created topic would not be
+   * compacted, and retention would delete the messages.
+   */
   readonly #makeAgain = async (): Promise<boolean> => {
     if (await createCompacted(this.#options.client, RETAINED_TOPIC)) {
       this.#options.warn(`${RETAINED_TOPIC} was deleted, and is written anew`)
@@ -165,7 +185,7 @@ export class RetainedMessages {
     return true
   }
 
-  /** Those that a new subscription gets. */
+  /** Returns the retained messages to send to a new subscription. */
   replay(request: ReplayRequest): Replay {
     const { originOf, feedSource } = this.#options
     const state = { messages: this.#messages, writes: this.#writes, version: this.#version }
@@ -217,7 +237,10 @@ export class RetainedMessages {
   }
 }
 
-/** A topic's name may be far longer than its payload. */
+/**
+ * Estimates the memory of a retained message. The topic name is included, because it can be much
+ * longer than the payload.
+ */
 function sizeOf(message: RetainedMessage | undefined): number {
   if (message === undefined || message.payload.length === 0) return 0
   return message.topic.length + message.payload.length + weightOf(message.headers)

@@ -1,33 +1,39 @@
-// Routes: which MQTT topic becomes which Kafka topic, key and value. Owns the text form,
+// Parses and matches inbound routes, which map an MQTT topic to a Kafka topic, key and value. The
+// syntax is:
 //
 //   FILTER => TOPIC [key=KEY] [value=$.FIELD] [empty=null] [continue]
 //
-// and what is wrong with a line of it. TOPIC and KEY may hold {1}, {2}, ... for what the wildcards
-// of the filter stand for, and {topic} for the whole MQTT topic. KEY may also be $.FIELD.
+// TOPIC and KEY may contain {1}, {2}, ... for the text that the filter's wildcards match, and
+// {topic} for the whole MQTT topic. KEY may also be $.FIELD.
 import { type Fail, type OutwardRoute, parseOutwardRoute, wordsOf } from './outward-routes.ts'
 import { invalidSubscription, matchTopic, wildcardsOf, withoutShare } from './topic-filter.ts'
 
-/** A piece of a template: text, the number of a wildcard from 1, or 0 for the whole topic. */
+/**
+ * One part of a template: literal text, the 1-based number of a wildcard, or 0 for the whole MQTT
+ * topic.
+ */
 type Piece = string | number
 
 export interface Route {
   readonly direction: 'in'
-  /** As it was written. */
+  /** The route as the user wrote it. */
   readonly text: string
   readonly filter: string
-  /** `$share/NAME/` before the filter of a shared subscription; else empty. */
+  /** The `$share/NAME/` prefix of a shared subscription, or an empty string. */
   readonly share: string
   readonly levels: readonly string[]
   readonly topic: readonly Piece[]
   readonly key: readonly Piece[]
-  /** The way to the field of a JSON payload that is the key; null: `key` says it. */
+  /** The path of the JSON payload field to use as the key. If null, the `key` template is used. */
   readonly keyField: readonly string[] | null
-  /** The way to one field of a JSON payload; [] takes the payload whole and asks that it is
-   * JSON; null takes it as it is. */
+  /**
+   * The path of the JSON payload field to use as the value. An empty path uses the whole payload
+   * and requires it to be JSON. Null uses the payload without any check.
+   */
   readonly field: readonly string[] | null
-  /** An empty payload becomes a null value, which deletes its key in a compacted topic. */
+  /** If true, an empty payload becomes a null value, which deletes its key in a compacted topic. */
   readonly isEmptyNull: boolean
-  /** The next route that matches counts too. */
+  /** If true, the next matching route is applied as well. */
   readonly continues: boolean
 }
 
@@ -41,37 +47,52 @@ export function outward(routes: readonly AnyRoute[]): OutwardRoute[] {
   return routes.filter((route) => route.direction === 'out')
 }
 
-/** A route that cannot be read: the sentence names it and the place. */
+/**
+ * Thrown for a route that cannot be parsed. The message quotes the route and gives the position of
+ * the error.
+ */
 export class BadRoute extends Error {
   override readonly name = 'BadRoute'
 }
 
-/** Where Samsa keeps retained messages: whoever writes to it writes those. */
+/**
+ * The topic that stores retained messages. Any client that can write to it can set retained
+ * messages.
+ */
 export const RETAINED_TOPIC = 'mqtt-retained'
 
-/** Where Samsa keeps sessions. No route names a topic that begins so. */
+/**
+ * The topic that stores persistent sessions. Routes cannot use topics that start with two
+ * underscores.
+ */
 export const SESSIONS_TOPIC = '__mqtt_sessions'
 
-/** Without routes everything goes to one topic, so that a first message is found. */
+/**
+ * Without configured routes, all messages go to one topic, so that a new user can find their first
+ * message.
+ */
 export const DEFAULT_ROUTE = '# => mqtt'
 
 const FLAGS = ['empty=null', 'continue']
 const OPTIONS = 'key=KEY, value=$.FIELD, empty=null and continue'
 
-/** A route of either direction. A filter before `=>` may hold `<=`. Throws BadRoute. */
+/** Parses an inbound or outbound route. A filter before `=>` may contain `<=`. Throws BadRoute. */
 export function parseAnyRoute(text: string, where: string): AnyRoute {
   if (text.includes('=>') || !text.includes('<=')) return parseRoute(text, where)
   return parseOutwardRoute(text, refusesMessages, failing(text, where))
 }
 
-/** `where` is what stands before the place in an error: `--route`, or a file and its line. */
+/**
+ * Returns a function that throws BadRoute. `where` starts the error message: `--route`, or a file
+ * name and line number.
+ */
 function failing(text: string, where: string): Fail {
   return (at, why) => {
     throw new BadRoute(`${where} '${text}', character ${at + 1}: ${why}.`)
   }
 }
 
-/** Throws BadRoute. */
+/** Parses an inbound route. Throws BadRoute. */
 export function parseRoute(text: string, where: string): Route {
   const fail = failing(text, where)
   const arrow = text.indexOf('=>')
@@ -127,8 +148,10 @@ export function parseRoute(text: string, where: string): Route {
   }
 }
 
-/** Routes of a file, one a line. Empty lines and lines that begin with # are passed over, but for a
- * route of the filter '#' itself. */
+/**
+ * Parses a file with one route per line. Skips empty lines and lines that start with #, except for
+ * a route whose filter is '#'.
+ */
 export function parseRouteFile(text: string, name: string): AnyRoute[] {
   return text
     .replace(/^\uFEFF/, '')
@@ -140,13 +163,16 @@ export function parseRouteFile(text: string, name: string): AnyRoute[] {
     })
 }
 
-/** A route and what its wildcards stand for. */
+/** A matching route and the text that each of its wildcards matched. */
 export interface RouteMatch {
   readonly route: Route
   readonly found: readonly string[]
 }
 
-/** The first route that matches, and behind each that continues the next one. */
+/**
+ * Returns the first route that matches a topic. After each route with the `continue` option, the
+ * next matching route is included too.
+ */
 export function findRoutes(routes: readonly Route[], topic: string): RouteMatch[] {
   const levels = topic.split('/')
   const matches: RouteMatch[] = []
@@ -172,8 +198,10 @@ export function fillTemplate(
   return text
 }
 
-/** Why messages cannot be written to a topic of this name, after the name; undefined when they
- * can. */
+/**
+ * Returns the reason why routes cannot use a Kafka topic, phrased to follow the topic name. Returns
+ * undefined if they can.
+ */
 export function refusesMessages(name: string): string | undefined {
   if (name === RETAINED_TOPIC) return 'holds the retained messages'
   if (name.startsWith('__')) return "is one of Kafka's own topics"

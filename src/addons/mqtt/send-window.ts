@@ -10,21 +10,27 @@ export const QOS_2_IDS: readonly number[] = Array.from(
 )
 
 export class SendWindow<Item> {
-  /** In the order in which they were sent. */
+  /** The in-flight messages by packet identifier, in the order in which they were sent. */
   readonly items = new Map<number, Item>()
-  /** Identifiers that the connection of now has not had yet. */
+  /** The identifiers of the messages that still have to be resent on the current connection. */
   readonly #again = new Set<number>()
   #size = MAX_UNACKNOWLEDGED
   #lastId = 0
 
-  /** A new connection, with the Receive Maximum of its peer. */
+  /**
+   * Prepares for a new connection: applies the peer's Receive Maximum and schedules all messages
+   * for resending.
+   */
   reopen(receiveMaximum: number): void {
     this.#size = Math.min(receiveMaximum, MAX_UNACKNOWLEDGED)
     this.#again.clear()
     for (const messageId of this.items.keys()) this.#again.add(messageId)
   }
 
-  /** Calls `send` for those that are due again and have room [MQTT-4.4.0-1]. It may remove them. */
+  /**
+   * Calls `send` for the messages that must be resent, as far as Receive Maximum allows
+   * [MQTT-4.4.0-1]. `send` may remove them.
+   */
   resend(send: (item: Item, messageId: number) => void): void {
     for (const messageId of this.#again) {
       if (this.items.size - this.#again.size >= this.#size) return

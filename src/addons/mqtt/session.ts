@@ -1,6 +1,6 @@
-// What a broker remembers of a client by its id, over connections where it asks for that: its
-// subscriptions, and the messages of QoS 1 and 2 that it has not acknowledged. Sends them as fast
-// as the client takes them.
+// An MQTT session: the state that the server keeps for a client ID, across connections if the
+// session is persistent. It holds the subscriptions and the unacknowledged QoS 1 and QoS 2
+// messages, and sends messages as fast as the client accepts them.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import { ALL_RIGHTS, type Meter, type TopicRights } from './guard.ts'
 import { aged, isExpired } from './headers.ts'
@@ -18,43 +18,57 @@ import type { Share } from './share.ts'
 export interface SessionOptions {
   readonly clock: Clock
   readonly memory: InboxMemory
-  /** The session has become full, or is not any more. */
+  /** Called when the session becomes full, and when it has room again. */
   readonly fullness: (session: Session, isFull: boolean) => void
-  /** It has room for records that it has left in Kafka. */
+  /** Called when the session has room for skipped records, which must be reread from Kafka. */
   readonly hungry: (session: Session) => void
-  /** A message was left out because the subscriber does not take them, or none so large. */
+  /**
+   * Called when a message is dropped because the subscriber is too slow or the message exceeds its
+   * Maximum Packet Size.
+   */
   readonly dropped: () => void
   readonly warn: (line: string) => void
 }
 
-/** How long a subscriber that takes nothing holds up the others. */
+/** How long a full subscriber may block the feed for all other subscribers. */
 const PATIENCE_MS = 2000
 /** How often a replay checks on retained messages that are still being written to Kafka. */
 const REPLAY_RETRY_MS = 100
 
 export class Session implements Subscriber {
   readonly clientId: string
-  /** Who has logged in with it. */
+  /** The name of the user who owns the session. */
   readonly user: string
-  /** Of the connection that it had last. */
+  /** The permissions of the most recent connection. */
   rights: TopicRights = ALL_RIGHTS
-  /** From where that connection came: ACLs may ask for it. */
+  /** The client address of the most recent connection. ACLs can depend on it. */
   host: string | undefined
-  /** By filter. */
+  /** The session's subscriptions, by topic filter. */
   readonly subscriptions = new Map<string, Subscription>()
-  /** The shared subscriptions of which it is a member. */
+  /** The shared subscriptions that the session is a member of. */
   readonly shares = new Set<Share>()
   readonly inbox: Inbox
-  /** How long it lasts without a connection. */
+  /** The Session Expiry Interval: how long the session is kept without a connection. */
   expirySeconds = 0
-  /** When its last connection ended, by the calendar; null while it has one. */
+  /**
+   * The wall-clock time at which the last connection closed. Null while connected, or if the
+   * session never expires.
+   */
   leftAt: number | null = null
-  /** The text in which it outlasts a restart; undefined when that may have changed. */
+  /**
+   * The cached JSON form of the session. Reset to undefined whenever the session may have changed.
+   */
   stored: string | undefined
-  /** Messages of QoS 2 that the device has not released yet. Those on their way to Kafka have a
-   * list of what waits for them: the device may send them again by another connection. */
+  /**
+   * Incoming QoS 2 messages for which the device has not yet sent PUBREL. While a message is being
+   * written to Kafka, its entry lists the callbacks that wait for it, because the device may resend
+   * it on another connection.
+   */
   readonly unreleased = new Map<number, 'in Kafka' | (() => void)[]>()
-  /** The session was restored, and the QoS 2 identifiers of the last run are not released yet. */
+  /**
+   * True if the session was restored and the QoS 2 identifiers from before the restart have not
+   * been released yet.
+   */
   mayHoldOldIds = false
   readonly #options: SessionOptions
   #link: PacketLink | null = null
@@ -68,13 +82,16 @@ export class Session implements Subscriber {
   >()
   #replayRetry: Alarm | null = null
   #isFull = false
-  /** It was full for too long: until it has caught up it holds nobody up. */
+  /**
+   * True if the session was full for too long. It does not block the feed again until it has caught
+   * up.
+   */
   #isLate = false
   #alarm: Alarm | null = null
   #meter: Meter | undefined
-  /** Set while its quota is exceeded: nothing is sent. */
+  /** Set while the quota is exceeded. Nothing is sent during that time. */
   #throttle: Alarm | null = null
-  /** Messages of QoS 0 in the queue. They wait there only for the end of a throttle. */
+  /** The number of QoS 0 messages in the queue. They are queued only because of throttling. */
   #queuedAtMostOnce = 0
 
   constructor(clientId: string, user: string, options: SessionOptions) {
@@ -89,19 +106,19 @@ export class Session implements Subscriber {
     return this.#link !== null
   }
 
-  /** Where its first message without an acknowledgement is, in each partition that has one. */
+  /** Returns the offset of the first unacknowledged message in each partition that has one. */
   owed(): Places {
     const sent = [...this.#window.items.values()]
     return this.inbox.places(sent.filter(({ share }) => share === undefined))
   }
 
-  /** By the rights of this moment. */
+  /** Returns true if the current permissions allow the session to receive the message. */
   mayGet({ kafkaTopic, isForged }: OutgoingMessage): boolean {
     if (kafkaTopic === null) return this.rights.maySeeStatistics?.() ?? true
     return this.rights === ALL_RIGHTS || (!isForged && this.rights.mayRead(kafkaTopic))
   }
 
-  /** The connection that the client has now; what was not acknowledged is sent again. */
+  /** Attaches the client's new connection and resends the unacknowledged messages. */
   connect(link: PacketLink, rights: TopicRights, meter: Meter | undefined): void {
     this.#link = link
     this.rights = rights
@@ -147,7 +164,10 @@ export class Session implements Subscriber {
     for (const id of QOS_2_IDS) this.#qos2.markStale(id)
   }
 
-  /** `replay` is sent as the client takes it, from the next call of `progress` on. */
+  /**
+   * Registers the retained messages of a subscription. From the next call of `progress`, they are
+   * sent as fast as the client accepts them.
+   */
   replay(subscription: Subscription, replay: RetainedReplay): void {
     this.#replays.set(subscription.filter, { replay, subscription })
   }
@@ -257,7 +277,7 @@ export class Session implements Subscriber {
     this.#qos2.flush(this.#link!)
   }
 
-  /** The client has taken something: more can be sent. */
+  /** Sends more messages. Called when the client may have room for them. */
   progress(): void {
     this.stored = undefined
     this.#sendQueued()
@@ -284,7 +304,10 @@ export class Session implements Subscriber {
     if (waiting.length === 0) this.#sendRetained(this.#link)
   }
 
-  /** Leaves room for live messages: a subscriber counts as slow for those alone. */
+  /**
+   * Sends retained messages. They fill only half of the send buffer, so that only live messages can
+   * make a subscriber count as slow.
+   */
   #sendRetained(link: PacketLink): void {
     for (const [filter, { replay, subscription }] of this.#replays) {
       while (this.#throttle === null && link.unsent() < MAX_UNSENT_BYTES / 2) {
@@ -308,7 +331,10 @@ export class Session implements Subscriber {
     })
   }
 
-  /** Sends a message for which there is room, unless it has expired or may not be read any more. */
+  /**
+   * Sends a message, unless it has expired or the client is no longer authorized to read it. The
+   * caller must have checked that there is room.
+   */
   transmit(delivery: Delivery): void {
     const { message, qos, share } = delivery
     const ageMs = this.#options.clock.now() - message.timestamp
@@ -328,7 +354,7 @@ export class Session implements Subscriber {
     if (link.publish({ topic, payload, qos, retain, dup, messageId, ofFive })) {
       this.#count(link.version === 5 ? link.unsent() - before : topic.length + payload.length)
     } else {
-      // As if it had been sent [MQTT-3.1.2-25].
+      // An oversized message is discarded as if it had been sent [MQTT-3.1.2-25].
       if (dup) this.#abandon(messageId, qos)
       else this.#settle(messageId)
       this.#options.dropped()
@@ -347,7 +373,10 @@ export class Session implements Subscriber {
     })
   }
 
-  /** A connected client that falls behind holds up the reading from Kafka, for a while. */
+  /**
+   * Updates whether the session is full. A connected client that falls behind pauses the feed from
+   * Kafka, but only for a limited time.
+   */
   #look(): void {
     const { inbox } = this
     const isBehind = inbox.isFull() || (this.#link?.unsent() ?? 0) >= MAX_UNSENT_BYTES

@@ -1,5 +1,6 @@
-// All sessions of our own port, by client id: begins and ends them and their subscriptions, and has
-// those that clients ask to be kept outlast a restart. It knows nothing of connections.
+// Manages all sessions of the MQTT port, by client ID. Creates and ends sessions and their
+// subscriptions, and saves persistent sessions so that they survive a restart. It does not handle
+// connections.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Feed } from './feed.ts'
@@ -28,31 +29,36 @@ export interface SessionsOptions extends Omit<StateTopicOptions, 'snapshot'> {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly feed: Feed
-  /** The retained messages that a new subscription gets. */
+  /** Returns the retained messages to send to a new subscription. */
   readonly replay: (request: ReplayRequest) => RetainedReplay
   readonly subscriptions: SubscriptionTree<Subscription>
-  /** Records are retained whether a session is kept or not. */
+  /**
+   * True if an outbound route retains records. The feed's position must then be saved even without
+   * persistent sessions.
+   */
   readonly hasRetainingRoutes: boolean
-  /** Of a session that has had no connection since the start. */
+  /** Returns the permissions of a restored session whose client has not reconnected yet. */
   readonly rightsOf: (user: string, host: string) => TopicRights
-  /** The user is known not to exist any more. Absent where users cannot be listed. */
+  /**
+   * Returns true if the user is known to have been removed. Undefined if users cannot be listed.
+   */
   readonly isRemoved: ((user: string) => boolean) | undefined
   readonly hungry: (subscriber: Subscriber) => void
-  /** A message of QoS 0 was left out because its subscriber does not take them. */
+  /** Called when a message is dropped because a subscriber cannot accept it. */
   readonly dropped: () => void
 }
 
 export interface Opened {
   readonly session: Session
-  /** It is older than the connection. */
+  /** The Session Present flag: true if an existing session was resumed. */
   readonly isPresent: boolean
 }
 
-/** What a CONNECT asks of its session. */
+/** The session settings that a CONNECT packet requests. */
 export interface SessionWish {
-  /** An older session is ended. */
+  /** The Clean Start flag: any existing session is discarded. */
   readonly isClean: boolean
-  /** How long it is to last without a connection. */
+  /** The Session Expiry Interval: how long to keep the session without a connection. */
   readonly expirySeconds: number
 }
 
@@ -61,8 +67,11 @@ export interface Will {
   readonly publish: () => void
 }
 
-/** The session of a removed user ends at the second look that finds it so: a user who is deleted
- * and made again, or missing from a configuration by mistake, keeps it for this long. */
+/**
+ * The interval between checks for sessions of removed users. A session ends only if two consecutive
+ * checks find its user missing, so it survives if the user is recreated or is briefly missing from
+ * the configuration.
+ */
 const REMOVED_USER_MS = 600_000
 const NOWHERE: Places = new Map()
 
@@ -70,16 +79,18 @@ export class Sessions {
   readonly #options: SessionsOptions
   readonly #around: SessionOptions
   readonly #state: StateTopic
-  /** Sessions that outlast their connections, the one that was used last at the end. */
+  /** The persistent sessions by client ID, with the most recently used last. */
   readonly #kept = new Map<string, Session>()
-  /** By their whole filter. */
+  /** The shared subscriptions, by their full filter including `$share/NAME/`. */
   readonly #shares = new Map<string, Share>()
   readonly #expiries = new Map<Session, Deadline>()
-  /** Wills that wait for their delay, or for the end of their session. */
+  /** Will messages that wait for their Will Delay Interval to pass or for their session to end. */
   readonly #wills = new Map<Session, { readonly will: Will; readonly due: Deadline }>()
   readonly #counts = { expired: 0, subscriptions: 0, sharedSubscriptions: 0 }
-  /** New subscriptions whose topics are not read yet. A restart would read those from their
-   * beginning, so they are not stored. */
+  /**
+   * New subscriptions whose topics are not being read yet. They are not saved, because after a
+   * restart those topics would be read from the beginning.
+   */
   readonly #unsettled = new Set<Subscription>()
 
   constructor(options: SessionsOptions) {
@@ -90,7 +101,10 @@ export class Sessions {
     this.#state = new StateTopic({ ...options, snapshot: () => this.#snapshot() })
   }
 
-  /** Brings back the sessions of the last run. Rejects with KafkaError, PeerError, ClientError. */
+  /**
+   * Restores the sessions that were saved before the restart. Rejects with KafkaError, PeerError or
+   * ClientError.
+   */
   async load(): Promise<void> {
     const { feed, warn, hasRetainingRoutes } = this.#options
     const texts = await this.#state.load()
@@ -119,7 +133,10 @@ export class Sessions {
     this.#endOfRemovedUsers(new Set())
   }
 
-  /** `before`: the sessions whose users were missing at the last look. */
+  /**
+   * Ends the disconnected sessions of removed users. `before` holds the sessions whose users were
+   * missing at the previous check.
+   */
   #endOfRemovedUsers(before: ReadonlySet<Session>): void {
     const { clock, deadlines, isRemoved, warn } = this.#options
     if (isRemoved === undefined) return
@@ -134,7 +151,10 @@ export class Sessions {
     deadlines.set(clock.monotonic() + REMOVED_USER_MS, again)
   }
 
-  /** Settles when Kafka has the sessions as they are now, or takes too long. */
+  /**
+   * Saves the sessions a final time. Resolves when they are written to Kafka or the write times
+   * out.
+   */
   close(): Promise<void> {
     return this.#state.close()
   }
@@ -145,12 +165,15 @@ export class Sessions {
     return { ...this.#counts, disconnected }
   }
 
-  /** Whose session is kept under a client id. */
+  /** Returns the user who owns the persistent session with this client ID. */
   userOf(clientId: string): string | undefined {
     return this.#kept.get(clientId)?.user
   }
 
-  /** The client id has no other connection. A session of another user is ended. */
+  /**
+   * Resumes or creates a session. The client ID must have no other connection. An existing session
+   * of another user is ended.
+   */
   open(
     clientId: string,
     { user, host }: { user: string; host: string },
@@ -160,7 +183,8 @@ export class Sessions {
     const isPresent = old?.user === user && !isClean
     if (old !== undefined && !isPresent) this.#end(old)
     const session = isPresent ? old : new Session(clientId, user, this.#around)
-    // The client is back in time [MQTT-3.1.3-9].
+    // The client has reconnected in time, so cancel the expiry and any delayed will message
+    // [MQTT-3.1.3-9].
     this.#stopWaiting(session)
     const isChanged = isPresent ? old.expirySeconds !== FOR_EVER : old !== undefined
     session.expirySeconds = expirySeconds
@@ -173,7 +197,7 @@ export class Sessions {
     return { session, isPresent }
   }
 
-  /** The connection of a session has ended. */
+  /** Handles the end of a session's connection. */
   leave(session: Session, will: Will | undefined): void {
     const { clock, deadlines } = this.#options
     if (!this.#isKept(session) || session.expirySeconds === 0) {
@@ -191,7 +215,7 @@ export class Sessions {
     this.#wills.set(session, { will, due })
   }
 
-  /** Settles when nothing more is missed of what the filters match, over a restart too. */
+  /** Adds subscriptions. Resolves once no matching message can be missed, even across a restart. */
   async subscribe(session: Session, grants: ReadonlyMap<string, Grant>): Promise<void> {
     const { feed, replay } = this.#options
     const { clientId } = session
@@ -218,7 +242,10 @@ export class Sessions {
     await this.#changed(session)
   }
 
-  /** Settles when a restart does not bring the subscriptions back. */
+  /**
+   * Removes subscriptions. Resolves once the removal is saved, so that a restart does not restore
+   * them.
+   */
   unsubscribe(session: Session, filters: readonly string[]): Promise<void> {
     for (const filter of filters) this.#remove(session, filter)
     return this.#changed(session)
@@ -258,7 +285,9 @@ export class Sessions {
     )
   }
 
-  /** Returns the will that was waiting. */
+  /**
+   * Cancels the session's expiry timer and will timer. Returns the pending will message, if any.
+   */
   #stopWaiting(session: Session): Will | undefined {
     const waiting = this.#wills.get(session)
     for (const deadline of [this.#expiries.get(session), waiting?.due]) {
@@ -276,7 +305,7 @@ export class Sessions {
     this.#stopWaiting(session)?.publish()
   }
 
-  /** Replaces the subscription with the same filter. */
+  /** Adds a subscription, replacing any subscription with the same filter. */
   #add(session: Session, subscription: Subscription): void {
     const { subscriptions } = this.#options
     const { filter, qos, isRestored } = subscription
@@ -308,7 +337,7 @@ export class Sessions {
     if (share === undefined) return subscriptions.remove(filter, subscription)
     share.members.delete(session)
     session.shares.delete(share)
-    // What only this member was allowed to get holds up no other.
+    // Messages that only this member was authorized to receive must not block the other members.
     if (share.members.size > 0) return share.progress()
     this.#shares.delete(filter)
     share.inbox.clear()

@@ -1,6 +1,6 @@
-// A shared subscription ($share/NAME/FILTER): each message goes to one of its members, in turn
-// among those that have room. Messages wait here and not with a member, and those that a member has
-// not acknowledged when its connection ends go to another one, unless they were sent with QoS 2.
+// A shared subscription ($share/NAME/FILTER). Each message goes to one member, round-robin among
+// the members that have room. Messages are queued here, not in the members' sessions. If a member
+// disconnects, its unacknowledged messages go to another member, unless they were sent with QoS 2.
 import { type Delivery, Inbox, type OutgoingMessage, type Places } from './inbox.ts'
 import type { InboxMemory, Subscriber, Subscription } from './inbox.ts'
 import { lowerQos } from './publish.ts'
@@ -8,20 +8,23 @@ import type { Session } from './session.ts'
 
 export interface ShareOptions {
   readonly memory: InboxMemory
-  /** It has room for records that it has left in Kafka. */
+  /** Called when the queue has room for skipped records, which must be reread from Kafka. */
   readonly hungry: (share: Share) => void
-  /** A message of QoS 0 was left out because no member takes it. */
+  /** Called when a QoS 0 message is dropped because no member can accept it. */
   readonly dropped: () => void
 }
 
 export class Share implements Subscriber {
   readonly inbox: Inbox
-  /** With the subscription of each. The one whose turn was last stands at the end. */
+  /**
+   * The member sessions and their subscriptions. The member that received the last message comes
+   * last.
+   */
   readonly members = new Map<Session, Subscription>()
-  /** What stands for all members where subscriptions are matched. */
+  /** The single subscription that represents all members in the subscription tree. */
   readonly subscription: Subscription
   readonly #options: ShareOptions
-  /** Sent to members, and not acknowledged. */
+  /** Messages that were sent to members and are not yet acknowledged. */
   readonly #handedOut = new Set<Delivery>()
 
   constructor(filter: string, isRestored: boolean, options: ShareOptions) {
@@ -55,12 +58,15 @@ export class Share implements Subscriber {
     return this.inbox.places(this.#handedOut)
   }
 
-  /** A member has acknowledged a message, or was not to get it. */
+  /** Called when a member has acknowledged or discarded a message. */
   settled(delivery: Delivery): void {
     this.#handedOut.delete(delivery)
   }
 
-  /** A member has lost its connection. The message is the next one that is handed out. */
+  /**
+   * Takes back a message from a member that has disconnected. It becomes the next message to be
+   * delivered.
+   */
   giveBack(delivery: Delivery): void {
     this.#handedOut.delete(delivery)
     this.inbox.putBack(delivery)
@@ -84,7 +90,7 @@ export class Share implements Subscriber {
     this.inbox.removeFirst(stuck < 0 ? waiting.length : stuck)
   }
 
-  /** False: no member takes it now. */
+  /** Sends a message to the next available member. Returns false if no member can accept it now. */
   #hand(message: OutgoingMessage): boolean {
     for (const [member, subscription] of this.members) {
       const wanted = lowerQos(subscription.qos, message.qos)

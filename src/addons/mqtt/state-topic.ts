@@ -1,5 +1,5 @@
-// What the port of one node remembers over a restart, as JSON texts by key in a compacted topic.
-// The topic is made when there is something to remember. It does not know what the texts mean.
+// Persists the state of one broker's MQTT port as JSON values in a compacted topic. The topic is
+// created when there is first something to save. This module does not interpret the values.
 import type { Alarm } from '../../../base/clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { asError } from '../../client/errors.ts'
@@ -11,33 +11,46 @@ import { textOf } from './topic-filter.ts'
 export interface StateTopicOptions {
   readonly client: Client
   readonly producer: Producer
-  /** Ports of several nodes share the topic. */
+  /** The broker's ID. It prefixes every key, because the ports of all brokers share the topic. */
   readonly nodeId: number
-  /** Everything that is to be remembered at this moment. Changes are written in the order of their
-   * keys, and a crash may cut them off at any of them. */
+  /**
+   * Returns the complete current state. Changes are written in key order, and a crash can interrupt
+   * the writes at any key.
+   */
   readonly snapshot: () => ReadonlyMap<string, string>
   readonly warn: (line: string) => void
 }
 
-/** After a crash subscribers get again what they have acknowledged within this time. */
+/**
+ * The interval between saves. After a crash, messages that were acknowledged within this time are
+ * delivered again.
+ */
 const SAVE_MS = 1000
-/** How long a device waits for a save. The leader of the topic may be gone for hours. */
+/**
+ * The longest time that a device waits for a save. The topic's leader could be unavailable for
+ * hours.
+ */
 const PATIENCE_MS = 5000
-/** Where there are so many brokers: no port starts while the topic has no leader. */
+/**
+ * The replication factor, if the cluster has that many brokers. It matters because no MQTT port can
+ * start while the topic has no leader.
+ */
 const REPLICAS = 3
-/** The active segment is not compacted, and a start reads all of it. */
+/**
+ * Segments are small because the active segment is not compacted and is read in full at startup.
+ */
 const SEGMENT_BYTES = 16 * 1024 * 1024
 
 export class StateTopic {
   readonly #options: StateTopicOptions
   readonly #prefix: string
-  /** What Kafka has. */
+  /** The values that have been written to Kafka, by key. */
   readonly #saved = new Map<string, string>()
   #isThere = false
-  /** A record of the save under way has not found the topic. */
+  /** True if a write of the current save found that the topic does not exist. */
   #isMissing = false
   #saving: Promise<void> = Promise.resolve()
-  /** The save that has not taken its snapshot yet. */
+  /** The queued save, which has not taken its snapshot yet. */
   #next: Promise<void> | null = null
   #alarm: Alarm | null = null
   #trouble: string | null = null
@@ -48,7 +61,10 @@ export class StateTopic {
     this.#prefix = `${options.nodeId}/`
   }
 
-  /** What the last run has left. Rejects with KafkaError, PeerError, ClientError. */
+  /**
+   * Returns the state that was saved before the restart. Rejects with KafkaError, PeerError or
+   * ClientError.
+   */
   async load(): Promise<ReadonlyMap<string, string>> {
     const { client } = this.#options
     const { topics } = await client.metadata([SESSIONS_TOPIC])
@@ -64,8 +80,10 @@ export class StateTopic {
     return this.#saved
   }
 
-  /** Settles when Kafka has the state of this moment, has refused it, or takes too long. Later
-   * changes are saved every second. Never rejects. */
+  /**
+   * Saves the current state. Resolves when the write succeeds, fails or times out, and never
+   * rejects. Later changes are saved every second.
+   */
   save(): Promise<void> {
     if (this.#next !== null) return this.#next
     const { client, warn } = this.#options
@@ -88,7 +106,10 @@ export class StateTopic {
     return this.#next
   }
 
-  /** Saves a last time, unless nothing was ever saved: the state may not have been loaded. */
+  /**
+   * Saves a final time. Skips that if nothing was ever saved, because the state may not have been
+   * loaded.
+   */
   async close(): Promise<void> {
     if (this.#alarm !== null) await this.save()
     this.#isClosed = true
@@ -120,7 +141,7 @@ export class StateTopic {
       const { message } = asError(error)
       const isDeleted = this.#isMissing
       this.#isMissing = false
-      // It was deleted: everything is written into a new one.
+      // The topic was deleted, so the next save writes the whole state to a new topic.
       if (hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION, errors.TOPIC_AUTHORIZATION_FAILED)) {
         this.#isThere = false
         this.#saved.clear()
@@ -149,7 +170,7 @@ export class StateTopic {
       key: Buffer.from(this.#prefix + key),
       value: text === undefined ? null : Buffer.from(text),
       partition: 0,
-      // A topic that is made by its first record is not compacted.
+      // Prevent automatic creation, because the topic would not be compacted.
       mayCreate: this.#refuseCreation,
     }
     return new Promise((resolve, reject) => {

@@ -1,6 +1,6 @@
-// The numbers of our own port under $SYS/broker/, with the names and forms that Mosquitto gives
-// them. A new subscription gets all of them as retained messages, and then those that change. They
-// are in no Kafka topic.
+// Publishes the MQTT port's statistics under $SYS/broker/, with the same topic names and formats as
+// Mosquitto. A new subscription receives all values as retained messages, and then each value that
+// changes. The statistics are not stored in Kafka.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { OutgoingMessage, Subscriber, Subscription } from './inbox.ts'
 import type { LinkCounts } from './packet-link.ts'
@@ -9,12 +9,12 @@ import type { RetainedReplay } from './replay.ts'
 import type { SubscriptionTree } from './subscription-tree.ts'
 import { matchTopic } from './topic-filter.ts'
 
-/** How things stand at one moment. */
+/** A snapshot of the numbers of clients, subscriptions and retained messages. */
 export interface Census {
   readonly connected: number
-  /** Kept sessions without a connection. */
+  /** The number of persistent sessions without a connection. */
   readonly disconnected: number
-  /** Sessions that have expired since the start. */
+  /** The number of sessions that have expired since startup. */
   readonly expired: number
   readonly subscriptions: number
   readonly sharedSubscriptions: number
@@ -23,19 +23,19 @@ export interface Census {
 
 export interface StatisticsOptions {
   readonly clock: Clock
-  /** Name and version of the program. */
+  /** The product name and version. */
   readonly version: string
   readonly subscriptions: SubscriptionTree<Subscription>
   readonly census: () => Census
 }
 
-/** Mosquitto's sys_interval. */
+/** The publishing interval, which corresponds to Mosquitto's sys_interval. */
 const PUBLISH_MS = 10_000
 const PREFIX = '$SYS/broker/'
 const LOAD_MINUTES = [1, 5, 15]
 
 export class Statistics {
-  /** Since the start. The parts of the port count here themselves. */
+  /** Totals since startup. The other components of the port increment them directly. */
   readonly counts: LinkCounts & { dropped: number; sockets: number; connections: number } = {
     bytesReceived: 0,
     bytesSent: 0,
@@ -51,7 +51,10 @@ export class Statistics {
   }
   readonly #options: StatisticsOptions
   readonly #startedAt: number
-  /** By name: the count at the last turn, and its moving averages for a minute. */
+  /**
+   * For each load statistic, its count at the last interval and the moving averages of its
+   * per-minute rate.
+   */
   readonly #loads = new Map<string, { count: number; readonly averages: number[] }>()
   #published: ReadonlyMap<string, string> = new Map()
   #mostClients = 0
@@ -66,13 +69,13 @@ export class Statistics {
     }
   }
 
-  /** A client has connected; so many are now. */
+  /** Records a new connection. `clients` is the number of clients that are now connected. */
   connected(clients: number): void {
     this.counts.connections++
     this.#mostClients = Math.max(this.#mostClients, clients)
   }
 
-  /** The numbers of this moment, for a new subscription. */
+  /** Returns the current values that match the filter of a new subscription. */
   replay(filter: string): RetainedReplay {
     const levels = filter.split('/')
     const left = this.#values()
@@ -178,7 +181,10 @@ export class Statistics {
   }
 }
 
-/** With QoS 0, so that no sleeping session fills up with numbers. */
+/**
+ * Builds a statistics message. It uses QoS 0, so that statistics do not pile up in disconnected
+ * sessions.
+ */
 function messageOf(topic: string, value: string): OutgoingMessage {
   const content = { topic, payload: Buffer.from(value), properties: NO_PROPERTIES, timestamp: 0 }
   const origin = { kafkaTopic: null, isForged: false, source: null, offset: -1 }

@@ -1,12 +1,12 @@
-// The texts in which sessions outlast a restart. No message is among them, only offsets:
+// The stored format of persistent sessions. It contains offsets, but no messages. The keys are:
 //
-//   session/CLIENT-ID   its user and host, its subscriptions, and `owed`: where its first message
-//                       without an acknowledgement is, in each partition that has one
-//   share/FILTER        `owed` of a shared subscription that has a member among them
-//   topic/NAME          how far the feed has offered that topic. A session has everything before,
-//                       except what it is owed
+//   session/CLIENT-ID   the user, host, subscriptions and `owed`, which is the offset of the
+//                       first unacknowledged message in each partition that has one
+//   share/FILTER        `owed` of a shared subscription with a persistent member
+//   topic/NAME          the feed's position in the topic. A session has received all earlier
+//                       records, except those from its `owed` offsets on
 //
-// The keys of topics sort last, so a crash between two records repeats messages and loses none.
+// The topic keys sort last, so a crash between two writes can repeat messages but cannot lose any.
 import type { TopicPartition } from '../../client/index.ts'
 import type { Progress } from './feed.ts'
 import type { Places, Source, SubscriptionOptions } from './inbox.ts'
@@ -26,13 +26,15 @@ export interface StoredSubscription extends Partial<SubscriptionOptions> {
 
 export interface StoredSession {
   readonly user: string
-  /** Of its last connection. */
+  /** The client address of the last connection. */
   readonly host?: string | undefined
   readonly subscriptions: readonly StoredSubscription[]
   readonly owed: StoredPlaces
-  /** Absent: it never expires. */
+  /** Omitted if the session never expires. */
   readonly expirySeconds?: number
-  /** Absent: it was connected, or never expires. */
+  /**
+   * The time of the disconnect. Omitted if the client was connected or the session never expires.
+   */
   readonly leftAt?: number
 }
 
@@ -49,13 +51,13 @@ export function restoredPlaces(
   const places = new Map<Source, number>()
   for (const [topic, partition, offset] of stored) {
     const source = sourceOf({ topic, partition })
-    // An offset ahead of the feed is one of an earlier topic of that name.
+    // An offset ahead of the feed belongs to an earlier topic with the same name.
     if (source !== undefined) places.set(source, Math.min(offset, source.next))
   }
   return places
 }
 
-/** undefined: somebody else has written it. */
+/** Parses a `topic/` value. Returns undefined if it does not have the expected format. */
 export function readProgress(text: string): Progress | undefined {
   const { topicId, offsets } = fieldsOf(text)
   if (typeof topicId !== 'string' || typeof offsets !== 'object' || !offsets) return undefined
@@ -64,7 +66,7 @@ export function readProgress(text: string): Progress | undefined {
   return { topicId, offsets: offsets as Progress['offsets'] }
 }
 
-/** undefined: somebody else has written it. */
+/** Parses a `session/` value. Returns undefined if it does not have the expected format. */
 export function readSession(text: string): StoredSession | undefined {
   const found = fieldsOf(text)
   const { user, host = '', subscriptions, owed, expirySeconds = 0, leftAt = 0 } = found
@@ -81,7 +83,7 @@ export function readSession(text: string): StoredSession | undefined {
   return areWhole ? (found as unknown as StoredSession) : undefined
 }
 
-/** undefined: somebody else has written it. */
+/** Parses a `share/` value. Returns undefined if it does not have the expected format. */
 export function readShare(text: string): StoredPlaces | undefined {
   const { owed } = fieldsOf(text)
   return arePlaces(owed) ? owed : undefined

@@ -1,16 +1,16 @@
-// Who has subscribed to what, as a tree of levels: finding the subscribers of a topic costs its
-// depth, not the number of subscriptions.
+// Stores subscriptions in a tree of topic levels. The cost of finding a topic's subscribers depends
+// on the topic's depth, not on the total number of subscriptions.
 import type { Qos } from './publish.ts'
 
 interface Node<Subscriber> {
   readonly children: Map<string, Node<Subscriber>>
-  /** With the QoS of the subscription. */
+  /** The subscribers whose filter ends at this node, with the QoS of each subscription. */
   readonly subscribers: Map<Subscriber, Qos>
 }
 
 export class SubscriptionTree<Subscriber> {
   readonly #root: Node<Subscriber> = emptyNode()
-  /** Each filter that somebody has subscribed to, and by how many. */
+  /** The number of subscribers of each filter. */
   readonly #filters = new Map<string, number>()
 
   filters(): IterableIterator<string> {
@@ -53,7 +53,9 @@ export class SubscriptionTree<Subscriber> {
     }
   }
 
-  /** The subscribers of a topic, each once, with the highest QoS of what matches. */
+  /**
+   * Returns each subscriber of a topic once, with the highest QoS of its matching subscriptions.
+   */
   match(topic: string): Map<Subscriber, Qos> {
     const found = new Map<Subscriber, Qos>()
     const levels = topic.split('/')
@@ -63,7 +65,8 @@ export class SubscriptionTree<Subscriber> {
       }
     }
     const walk = (node: Node<Subscriber>, depth: number): void => {
-      // Wildcards in front do not match $SYS and its like [MQTT-4.7.2-1].
+      // A filter that starts with a wildcard does not match topics that start with '$'
+      // [MQTT-4.7.2-1].
       const isPlain = depth > 0 || !levels[0]!.startsWith('$')
       const rest = isPlain ? node.children.get('#') : undefined
       if (rest !== undefined) take(rest)

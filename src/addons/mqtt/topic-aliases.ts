@@ -1,5 +1,6 @@
-// The topic aliases of one connection of MQTT 5, in both directions: numbers that stand for topics.
-// The first topics that are sent get those that the peer allows, and keep them.
+// The topic aliases of one MQTT 5 connection, in both directions. An alias is a number that
+// replaces a topic name. Outgoing aliases are assigned to the first topics sent, up to the peer's
+// limit, and are never reassigned.
 import { MAX_TOPIC_ALIASES } from './limits.ts'
 import type { Publish } from './publish.ts'
 import { MalformedPacket, REASONS } from './reasons.ts'
@@ -16,7 +17,10 @@ export class TopicAliases {
     this.#allowed = Math.min(allowed, MAX_TOPIC_ALIASES)
   }
 
-  /** Gives a packet the topic that its alias stands for. Throws MalformedPacket. */
+  /**
+   * Registers or resolves the alias of an incoming packet, and sets the packet's topic. Throws
+   * MalformedPacket.
+   */
   resolve(packet: Publish, alias: number): void {
     if (alias === 0 || alias > MAX_TOPIC_ALIASES) {
       const why = `a topic alias is from 1 to ${MAX_TOPIC_ALIASES}`
@@ -30,7 +34,10 @@ export class TopicAliases {
     packet.topic = topic
   }
 
-  /** The packet with its alias, where it has or can get one. `sent` makes a new one count. */
+  /**
+   * Returns the packet with a topic alias, if its topic has one or one is free. A new alias takes
+   * effect only after `sent` is called.
+   */
   shorten(packet: Content): Content {
     const known = this.#sent.get(packet.topic)
     const topicAlias = known ?? this.#sent.size + 1

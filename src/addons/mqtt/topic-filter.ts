@@ -1,13 +1,13 @@
-// MQTT topic names and filters (MQTT 3.1.1, section 4.7): what is legal, and what matches.
+// Validates and matches MQTT topic names and topic filters (MQTT 3.1.1, section 4.7).
 
-/** Of a topic, a filter and every other text of MQTT. */
+/** The maximum length of a topic name, a topic filter or any other MQTT string. */
 export const MAX_TEXT_BYTES = 65_535
 
 export function textOf({ buffer, byteOffset, length }: Uint8Array): string {
   return Buffer.from(buffer, byteOffset, length).toString('utf8')
 }
 
-/** Why a filter is not legal; undefined when it is. */
+/** Returns the reason why a topic filter is invalid, or undefined if it is valid. */
 export function invalidFilter(filter: string): string | undefined {
   const levels = filter.split('/')
   if (filter === '') return 'a filter has at least one character'
@@ -25,45 +25,51 @@ export function invalidFilter(filter: string): string | undefined {
 
 const SHARE = /^\$share\/[^/+#]+\//
 
-/** Whether a filter is that of a shared subscription, $share/NAME/FILTER. */
+/** Returns true for the filter of a shared subscription, $share/NAME/FILTER. */
 export function isShared(filter: string): boolean {
   return filter.startsWith('$share/')
 }
 
-/** The filter that topics are matched with. */
+/** Removes the `$share/NAME/` prefix from a filter, if it has one. */
 export function withoutShare(filter: string): string {
   return filter.replace(SHARE, '')
 }
 
-/** As invalidFilter, for filters that may be shared. */
+/** Like `invalidFilter`, but also accepts the filter of a shared subscription. */
 export function invalidSubscription(filter: string): string | undefined {
   if (isShared(filter) && !SHARE.test(filter)) return 'a shared subscription is $share/NAME/FILTER'
   return invalidFilter(withoutShare(filter))
 }
 
-/** Receivers may close the connection for such text, and it would be sent again for ever. */
+/**
+ * Detects control characters and Unicode noncharacters. A receiver may close the connection when it
+ * gets one, and the message would then be resent forever.
+ */
 export function hasControlCharacter(text: string): boolean {
   return /[\p{Cc}\p{Noncharacter_Code_Point}]/u.test(text)
 }
 
-/** Why a name cannot be published to; undefined when it can. */
+/** Returns the reason why a topic name cannot be published to, or undefined if it is valid. */
 export function invalidTopicName(topic: string): string | undefined {
   if (topic === '') return 'a topic has at least one character'
   if (/[+#\0]/.test(topic)) return "a topic holds no '+', '#' or null character"
   return undefined
 }
 
-/** How many wildcards a filter has. */
+/** Returns the number of wildcards in a filter. */
 export function wildcardsOf(filter: string): number {
   return filter.split('/').filter((level) => level === '+' || level === '#').length
 }
 
-/** What the wildcards of `filter` stand for in `topic`, or undefined when it does not match. */
+/**
+ * Returns the text that each wildcard of `filter` matches in `topic`, or undefined if the filter
+ * does not match.
+ */
 export function matchTopic(
   filter: readonly string[],
   topic: readonly string[],
 ): string[] | undefined {
-  // Wildcards in front do not match $SYS and its like [MQTT-4.7.2-1].
+  // A filter that starts with a wildcard does not match topics that start with '$' [MQTT-4.7.2-1].
   if (topic[0]!.startsWith('$') && (filter[0] === '#' || filter[0] === '+')) return undefined
   const found: string[] = []
   for (let index = 0; index < filter.length; index++) {
@@ -79,12 +85,15 @@ export function matchTopic(
   return filter.length === topic.length ? found : undefined
 }
 
-/** Whether a topic or filter is about the broker's own numbers. */
+/** Returns true if a topic or filter is under $SYS/, where the broker publishes its statistics. */
 export function isOfSystem(name: string): boolean {
   return name.startsWith('$SYS/')
 }
 
-/** Wildcards in front do not match $SYS and its like [MQTT-4.7.2-1]. */
+/**
+ * Returns true if `wide` starts with a wildcard and `other` starts with '$', so that they cannot
+ * match [MQTT-4.7.2-1].
+ */
 function passesOver(wide: string, other: string): boolean {
   return other.startsWith('$') && /^[+#]/.test(wide)
 }

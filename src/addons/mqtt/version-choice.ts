@@ -1,20 +1,24 @@
-// Which MQTT the bridge speaks with its broker: 5 where the broker does. Some brokers of 3.1.1
-// refuse it by closing the connection, which a proxy before a broker that is down does too. So
-// silence counts only right after the broker has accepted 3.1.1.
+// Negotiates the MQTT version between the bridge and the remote broker, and prefers MQTT 5. Some
+// 3.1.1 brokers reject MQTT 5 by closing the connection, but so does a proxy in front of a broker
+// that is down. A closed connection therefore counts as a rejection only directly after the broker
+// has accepted 3.1.1.
 import type { Version } from './publish.ts'
 
 export class VersionChoice {
-  /** Of the next connection. */
+  /** The version to use for the next connection. */
   version: Version
   #state: 'open' | 'speaks 3.1.1' | 'settled'
 
-  /** `wanted`: that one and no other. */
+  /** If `wanted` is given, only that version is used. */
   constructor(wanted: Version | undefined) {
     this.version = wanted ?? 5
     this.#state = wanted === undefined ? 'open' : 'settled'
   }
 
-  /** The broker has accepted a connection. False: another one is made, to ask for 5 once more. */
+  /**
+   * Records that the broker accepted a connection. Returns false if the caller should reconnect to
+   * try MQTT 5 once more.
+   */
   accepted(): boolean {
     const isFinal = this.#state === 'settled' || this.version === 5
     this.#state = isFinal ? 'settled' : 'speaks 3.1.1'
@@ -22,7 +26,10 @@ export class VersionChoice {
     return isFinal
   }
 
-  /** The broker says that it does not speak the version. False: there is no other to try. */
+  /**
+   * Records that the broker does not support the version. Returns false if there is no other
+   * version to try.
+   */
   refused(): boolean {
     if (this.#state === 'settled') return false
     this.#state = 'settled'
@@ -30,7 +37,7 @@ export class VersionChoice {
     return true
   }
 
-  /** The connection was made, and has ended without an answer. */
+  /** Records that a connection was established but closed without a CONNACK. */
   unanswered(): void {
     if (this.#state === 'settled') return
     if (this.#state === 'speaks 3.1.1') this.#state = 'settled'

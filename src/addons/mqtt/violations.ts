@@ -1,5 +1,5 @@
-// What is read without an error although MQTT forbids it to a client: the server closes the
-// connection [MQTT-4.8.0-1].
+// Detects client packets that parse correctly but violate the MQTT specification. The server must
+// then close the connection [MQTT-4.8.0-1].
 import { MAX_USER_PROPERTIES } from './limits.ts'
 import type { ConnectPacket, ReceivedPacket } from './packets.ts'
 import type { Properties } from './properties.ts'

@@ -1,27 +1,33 @@
-// The HTTP request with which a WebSocket begins (RFC 6455, section 4), and who is let in. Any
-// page in a browser can open one to localhost, but it cannot hide which site it is from.
+// The WebSocket opening handshake (RFC 6455, section 4) and its origin check. Any web page can open
+// a WebSocket to localhost, but the browser always reveals the page's origin.
 import { createHash } from 'node:crypto'
 
 export interface Handshake {
   readonly response: string
-  /** Why it is refused; undefined: the connection is a WebSocket now. */
+  /** The reason for the rejection, or undefined if the connection was upgraded to a WebSocket. */
   readonly refusal?: string
 }
 
-/** Where a client asks for a WebSocket: both as they stand in its URL, the path with the query. */
+/**
+ * The target of a WebSocket request: the host and the path with its query, as they appear in the
+ * URL.
+ */
 export interface WebPlace {
   readonly host: string
   readonly path: string
 }
 
-/** Of RFC 6455. */
+/** The GUID that RFC 6455 appends to the key to compute Sec-WebSocket-Accept. */
 const KEY_SUFFIX = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11'
-/** The second is what clients of MQTT 3.1 offer. */
+/** The accepted subprotocols. MQTT 3.1 clients offer the second one. */
 const SUBPROTOCOLS = ['mqtt', 'mqttv3.1']
 const OF_THIS_MACHINE = /^https?:\/\/(([\w-]+\.)*localhost|127(\.\d+){3}|\[::1\])(:\d+)?$/
 const MAX_QUOTED_CHARACTERS = 200
 
-/** `head` is the request up to its empty line. `origins` are the other sites whose pages get in. */
+/**
+ * Builds the response to a handshake request. `head` is the request up to its empty line. `origins`
+ * lists the allowed origins in addition to localhost.
+ */
 export function answerHandshake(head: string, origins: readonly string[]): Handshake {
   const { first: request, headers } = readHead(head)
   const listOf = (name: string): string[] =>
@@ -55,7 +61,7 @@ export function answerHandshake(head: string, origins: readonly string[]): Hands
   return { response: `${response.join('\r\n')}\r\n\r\n` }
 }
 
-/** The request of a client. `key` is 16 random bytes in base64. */
+/** Builds a client's handshake request. `key` is 16 random bytes in base64. */
 export function askHandshake({ host, path }: WebPlace, key: string): string {
   const request = [
     `GET ${path} HTTP/1.1`,
@@ -69,7 +75,10 @@ export function askHandshake({ host, path }: WebPlace, key: string): string {
   return `${request.join('\r\n')}\r\n\r\n`
 }
 
-/** Why the answer to `askHandshake` opens no WebSocket; undefined when it does. */
+/**
+ * Checks the server's handshake response. Returns the reason why it failed, or undefined if the
+ * WebSocket is open.
+ */
 export function refusalIn(head: string, key: string): string | undefined {
   const { first, headers } = readHead(head)
   if (!/^HTTP\/1\.1 101\b/.test(first)) {
@@ -110,7 +119,7 @@ export function refuse(status: string, refusal: string): Handshake {
   return { response: `${head.join('\r\n')}\r\n\r\n${refusal}\n`, refusal }
 }
 
-/** The site of a page that may not come in. */
+/** Returns the request's origin if it is not allowed, or undefined otherwise. */
 function strangerIn(
   headers: ReadonlyMap<string, string>,
   origins: readonly string[],
@@ -118,8 +127,8 @@ function strangerIn(
   const origin = headers.get('origin')?.toLowerCase()
   if (origin === undefined || OF_THIS_MACHINE.test(origin)) return undefined
   if (origins.includes(origin) || origins.includes('*')) return undefined
-  // Some programs (paho) name the broker itself. So does a page whose name was pointed to this
-  // machine, but its browser sends User-Agent.
+  // Some clients, such as Paho, send the broker's own address as the origin. So does a web page in
+  // a DNS rebinding attack, but a browser also sends User-Agent.
   const isOfBroker = origin.replace(/^https?:\/\//, '') === headers.get('host')?.toLowerCase()
   return isOfBroker && !headers.has('user-agent') ? undefined : origin
 }

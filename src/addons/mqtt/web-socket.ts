@@ -1,7 +1,7 @@
-// MQTT over WebSockets (RFC 6455), of either side. On the port of all devices the first byte of a
-// connection says whether it is one. Frames are passed on as their bytes come and are never
-// collected, so the limits of packets are the only ones needed. It does not know what the bytes
-// mean.
+// MQTT over WebSocket (RFC 6455), for both client and server. The MQTT port detects a WebSocket
+// from the first byte of a connection. Data frames are passed on as their bytes arrive and are
+// never buffered, so the MQTT packet size limit is the only limit needed. This module does not
+// parse MQTT.
 import { pushAll } from '../../../base/arrays.ts'
 import type { Random } from '../../../base/random.ts'
 import type { Socket, SocketEvents } from '../../net/network.ts'
@@ -10,17 +10,20 @@ import type { PacketLink, Transport } from './packet-link.ts'
 import { answerHandshake, askHandshake, refusalIn, refuse, type WebPlace } from './web-handshake.ts'
 
 export interface DoorwayOptions {
-  /** The sites whose pages get in, besides those of this machine. */
+  /** The allowed origins of web pages, in addition to localhost. */
   readonly origins: readonly string[]
   readonly refused: (why: string) => void
 }
 
 export interface CallOptions extends WebPlace {
-  /** For the key of the request and the masks of frames. */
+  /** The source of the handshake key and the frame masks. */
   readonly random: Random
 }
 
-/** Of `GET`. As the first byte of MQTT it would be a PUBACK with reserved flags. */
+/**
+ * The first byte of `GET`. In MQTT it would start a PUBACK with reserved flags set, which is
+ * invalid.
+ */
 const G = 0x47
 const [CONTINUATION, BINARY, CLOSE, PING, PONG] = [0, 2, 8, 9, 10]
 const FINAL = 0x80
@@ -32,7 +35,10 @@ const [NORMAL_CLOSURE, PROTOCOL_ERROR, UNSUPPORTED_DATA] = [1000, 1002, 1003]
 const NOTHING: Buffer = Buffer.alloc(0)
 const NO_MASK: Buffer = Buffer.alloc(MASK_BYTES)
 
-/** The events of a device's socket, for its link or for a WebSocket before that. */
+/**
+ * Detects from the first byte whether a device uses plain MQTT or a WebSocket, and routes the
+ * socket's events accordingly.
+ */
 export class Doorway implements SocketEvents {
   readonly #socket: Socket
   readonly #link: PacketLink
@@ -80,7 +86,9 @@ export class Doorway implements SocketEvents {
   }
 }
 
-/** The events of a socket on which a client asks for a WebSocket. */
+/**
+ * The client side of a WebSocket connection. Sends the handshake and handles the socket's events.
+ */
 export class Call implements SocketEvents {
   readonly #link: PacketLink
   readonly #options: CallOptions
@@ -91,7 +99,10 @@ export class Call implements SocketEvents {
     this.#options = options
   }
 
-  /** The link's packets wait until the server has agreed, and `opened` is called. */
+  /**
+   * Sends the handshake request. MQTT packets are buffered until the server accepts it, at which
+   * point `opened` is called.
+   */
   begin(socket: Socket, opened: () => void): void {
     const { random } = this.#options
     const key = Buffer.from(random.bytes(KEY_BYTES)).toString('base64')
@@ -122,23 +133,25 @@ export class Call implements SocketEvents {
   }
 }
 
-/** What server and client do differently. */
+/** The behavior that differs between the server and the client. */
 interface Side {
-  /** Takes the peer's HTTP up to its empty line; undefined if that is too long. False: it has
-   * closed the link. */
+  /**
+   * Handles the peer's HTTP head, which is undefined if it was too long. Returns false if it has
+   * closed the connection.
+   */
   readonly greeted: (head: string | undefined) => boolean
-  /** Of a client, which masks its frames. */
+  /** Set only for a client, which must mask its frames. */
   readonly random?: Random
 }
 
-/** A frame whose payload has not all come. */
+/** A frame whose payload has not been fully received. */
 interface Frame {
   readonly opcode: number
   readonly mask: Buffer
   readonly length: number
-  /** Bytes of the payload that have come. */
+  /** The number of payload bytes received so far. */
   seen: number
-  /** Those of a control frame. */
+  /** The buffered payload of a control frame. */
   readonly kept: Buffer[]
 }
 
@@ -146,14 +159,17 @@ class WebSocket implements Transport {
   readonly #socket: Socket
   readonly #link: PacketLink
   readonly #side: Side
-  /** What the link has sent during the handshake: the CONNECT of a client. */
+  /**
+   * Data that was sent during the handshake and is buffered until it ends, such as a client's
+   * CONNECT packet.
+   */
   readonly #early: Buffer[] = []
-  /** 'closing': a frame that closes has been sent, and nothing follows it. */
+  /** In the state 'closing', a Close frame has been sent and no more frames follow. */
   #state: 'handshake' | 'open' | 'closing' = 'handshake'
-  /** The beginning of the handshake, or of the head of a frame. */
+  /** The bytes of an incomplete handshake or frame header. */
   #rest = NOTHING
   #frame: Frame | null = null
-  /** The last frame of data was not the final one of its message. */
+  /** True if the last data frame was not the final fragment of its message. */
   #isFragmented = false
 
   constructor(socket: Socket, link: PacketLink, side: Side) {
@@ -202,7 +218,7 @@ class WebSocket implements Transport {
     }
   }
 
-  /** Returns how many bytes it has used; 0 when it needs more. */
+  /** Reads the handshake. Returns the number of bytes consumed, or 0 if more are needed. */
   #readHttp(bytes: Buffer): number {
     const end = bytes.subarray(0, MAX_HANDSHAKE_BYTES).indexOf('\r\n\r\n')
     if (end < 0 && bytes.length < MAX_HANDSHAKE_BYTES) return 0
@@ -213,7 +229,9 @@ class WebSocket implements Transport {
     return end + 4
   }
 
-  /** Returns how many bytes it has used; 0 when it needs more. */
+  /**
+   * Reads all or part of a frame. Returns the number of bytes consumed, or 0 if more are needed.
+   */
   #readFrame(bytes: Buffer): number {
     const headBytes = this.#frame === null ? this.#readHead(bytes) : 0
     const frame = this.#frame
@@ -234,7 +252,7 @@ class WebSocket implements Transport {
     return headBytes + count
   }
 
-  /** Begins a frame. Returns the size of its head; 0 when that is not whole or is wrong. */
+  /** Reads a frame header. Returns its size, or 0 if it is incomplete or invalid. */
   #readHead(bytes: Buffer): number {
     if (bytes.length < 2) return 0
     const [first, second] = [bytes[0]!, bytes[1]!]
@@ -266,7 +284,7 @@ class WebSocket implements Transport {
       this.#close(NORMAL_CLOSURE)
       this.#link.ended()
     }
-    // A peer that takes nothing would make the answers pile up.
+    // Skip the Pong if the peer is not reading, because the responses would pile up in memory.
     if (opcode === PING && this.unsent < MAX_UNSENT_BYTES) this.#sendFrame(PONG, payload)
   }
 

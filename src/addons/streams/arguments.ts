@@ -1,5 +1,5 @@
-// Checks what a program gives to operators. Plain JavaScript has no compiler that refuses it, and
-// later errors would not name the operator.
+// Validates the arguments of stream operators. Plain JavaScript has no compiler to catch mistakes,
+// and an error at a later point would not name the operator.
 import { isPromise, isRegExp as isPattern } from '../../../base/built-in-types.ts'
 import { StreamsError } from './errors.ts'
 import type { ErrorPolicy } from './failure-policy.ts'
@@ -7,8 +7,10 @@ import type { Serde } from './serdes.ts'
 
 type Work = (...values: never[]) => unknown
 
-/** The user's function, which has to return its result at once. Refuses promises: where the
- * operator is written, or with the first record. */
+/**
+ * Wraps a user function that must be synchronous. An async function is rejected when the topology
+ * is built. A function that returns a promise is rejected when it first does so.
+ */
 export function synchronous<F extends Work>(operator: string, work: F): F {
   callable(operator, work)
   if (work.constructor.name.startsWith('Async')) throw refusedPromise(operator)
@@ -21,7 +23,10 @@ export function synchronous<F extends Work>(operator: string, work: F): F {
   return checked as unknown as F
 }
 
-/** A function whose result nobody needs: it may go on by itself. */
+/**
+ * Checks that an argument is a function. Used if the result is ignored or awaited, so the function
+ * may be asynchronous.
+ */
 export function callable<F extends Work>(operator: string, work: F): F {
   if (typeof work === 'function') return work
   throw invalid(`${operator} needs a function, not ${kindOf(work)}`)
@@ -29,19 +34,22 @@ export function callable<F extends Work>(operator: string, work: F): F {
 
 export { isPattern, isPromise }
 
-/** An error in the topology itself, whatever the record. */
+/**
+ * Creates an INVALID_TOPOLOGY error, which indicates a mistake in the topology and not in a record.
+ */
 export function invalid(what: string): StreamsError {
   return new StreamsError('INVALID_TOPOLOGY', what)
 }
 
 function refusedPromise(operator: string, result?: PromiseLike<unknown>): StreamsError {
-  // Its own failure, which comes later, would end the process before this one is told.
+  // Ignore a later rejection of the promise, which would otherwise crash the process before this
+  // error is reported.
   result?.then(undefined, () => undefined)
   const hint = 'mapValuesAsync and foreachAsync of a stream can wait'
   return invalid(`${operator} got an async function, but operators are synchronous: ${hint}`)
 }
 
-/** Topics by their names. */
+/** Validates one or more topic names and returns them as an array. */
 export function topicNames(operator: string, topics: string | readonly string[]): string[] {
   const list: readonly unknown[] = Array.isArray(topics) ? topics : [topics]
   return list.map((topic) => {
@@ -51,7 +59,10 @@ export function topicNames(operator: string, topics: string | readonly string[])
   })
 }
 
-/** Refuses what is no pair of serdes, which a stream or table begins with. */
+/**
+ * Throws unless the argument has a key serde and a value serde, which every source stream and table
+ * requires.
+ */
 export function requireSerdes(operator: string, given: unknown): void {
   for (const side of ['key', 'value']) {
     const serde = (given as Record<string, unknown> | undefined)?.[side] as Partial<Serde<unknown>>
@@ -61,7 +72,7 @@ export function requireSerdes(operator: string, given: unknown): void {
   }
 }
 
-/** Refuses reactions to bad records that do not exist: they would be taken for a topic. */
+/** Throws on an unknown error policy, which would otherwise be treated as a dead-letter topic. */
 export function requirePolicies(options: {
   readonly unreadableRecords?: ErrorPolicy
   readonly failedRecords?: ErrorPolicy
@@ -74,13 +85,13 @@ export function requirePolicies(options: {
   }
 }
 
-/** What stands in place of something else, for a sentence. */
+/** Describes an invalid argument for an error message. */
 export function kindOf(value: unknown): string {
   switch (typeof value) {
     case 'string':
       return `'${value}'`
     case 'object':
-      // The bundle puts an underscore before the names of some classes.
+      // The bundler prefixes some class names with an underscore.
       return value === null ? 'null' : (value.constructor?.name.replace(/^_/, '') ?? 'an object')
     case 'undefined':
       return 'undefined'

@@ -1,11 +1,11 @@
-// A topology as text, in the format of Kafka Streams' TopologyDescription, which tools that draw
-// topologies read.
+// Formats a topology as text, in the format of Kafka Streams' TopologyDescription, which topology
+// visualizers can read.
 
 /** The properties of a node that a topology description needs. */
 export interface DescribedNode {
   readonly kind: 'Source' | 'Processor' | 'Sink'
   readonly name: string
-  /** Its topics or stores, such as `topic: words`. */
+  /** The node's topics or stores, such as `topic: words`. */
   readonly detail: string
   readonly children: readonly string[]
 }

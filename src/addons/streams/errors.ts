@@ -1,14 +1,14 @@
-// StreamsError: every error that samsa/streams reports, with a message for people and a code for
-// programs.
+// StreamsError, the error type of samsa/streams. It has a readable message and a code that
+// applications can check.
 import { isError } from '../../../base/built-in-types.ts'
 
-/** Kind of a StreamsError. */
+/** The code that identifies the kind of a StreamsError. */
 export type StreamsErrorCode =
   | 'INVALID_TOPOLOGY'
   | 'MISSING_SERDE'
   | 'MISSING_TOPIC'
   | 'NOT_COPARTITIONED'
-  /** No longer reported; programs may still name it. */
+  /** No longer reported. Kept so that existing code that refers to it still compiles. */
   | 'MISSING_KAFKAJS'
   | 'UNREADABLE_RECORD'
   | 'PROCESSING_FAILED'
@@ -18,7 +18,10 @@ export type StreamsErrorCode =
   | 'STATE'
   | 'CLOSED'
 
-/** An error in a topology, in the cluster it runs on, or in a record. */
+/**
+ * An error in a topology, in the cluster that it runs on, or in a record. Check `code` for its
+ * kind.
+ */
 export class StreamsError extends Error {
   override readonly name = 'StreamsError'
   readonly code: StreamsErrorCode
@@ -33,7 +36,7 @@ export function isStreamsError(error: unknown, code: StreamsErrorCode): boolean 
   return error instanceof StreamsError && error.code === code
 }
 
-/** The message of anything that was thrown, including errors of another realm. */
+/** Returns the message of any thrown value, including an error from another JavaScript realm. */
 export function messageOf(error: unknown): string {
   return isError(error) ? error.message : String(error)
 }

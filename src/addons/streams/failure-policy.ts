@@ -1,15 +1,20 @@
-// Applies `unreadableRecords` and `failedRecords`: throws, skips, or builds the dead letter.
+// Implements the `unreadableRecords` and `failedRecords` error policies, and builds dead letters.
 import { isError } from '../../../base/built-in-types.ts'
 import { messageOf, StreamsError, type StreamsErrorCode } from './errors.ts'
 import type { HeldResult } from './processor.ts'
 import type { Headers } from './record.ts'
 import type { RawRecord } from './record-queue.ts'
 
-/** Reaction to a record that cannot be read or processed: stop the application, drop the record, or
- * send it to a dead letter topic. */
+/**
+ * What to do with a record that cannot be deserialized or processed: 'fail' stops the application,
+ * 'skip' drops the record, and `{ deadLetterTopic }` sends it to that topic.
+ */
 export type ErrorPolicy = 'fail' | 'skip' | { readonly deadLetterTopic: string }
 
-/** Stands in for the input record when a punctuator fails, with the values of Kafka Streams. */
+/**
+ * A placeholder for the input record when a punctuator fails. It has the same values as in Kafka
+ * Streams.
+ */
 interface NoRecord extends Omit<RawRecord, 'topic'> {
   readonly topic: null
 }
@@ -38,7 +43,7 @@ export function unreadableError(raw: RawRecord, cause: unknown): StreamsError {
   return new StreamsError('UNREADABLE_RECORD', what, cause)
 }
 
-/** `raw` is null for a punctuator. */
+/** Creates a PROCESSING_FAILED error. `raw` is null for a punctuator. */
 export function processingError(task: string, raw: RawRecord | null, cause: unknown): StreamsError {
   const what =
     raw === null
@@ -47,8 +52,11 @@ export function processingError(task: string, raw: RawRecord | null, cause: unkn
   return new StreamsError('PROCESSING_FAILED', `${what}: ${messageOf(cause)}`, cause)
 }
 
-/** The input as received, with the headers of Kafka Streams' dead letter queues (KIP-1034). If a
- * held result failed, the input only released it, and two more headers identify that result. */
+/**
+ * Builds a dead letter: the input record as received, plus the error headers that Kafka Streams
+ * uses (KIP-1034). If the failure was in a buffered result that the input record merely released,
+ * two more headers identify that result.
+ */
 export function deadLetter(
   topic: string,
   origin: Origin,

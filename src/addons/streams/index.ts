@@ -1,4 +1,4 @@
-// Public entry of samsa/streams.
+// The public entry point of samsa/streams.
 export { StreamsError, type StreamsErrorCode } from './errors.ts'
 export type {
   Cancellable,

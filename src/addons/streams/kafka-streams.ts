@@ -1,6 +1,6 @@
-// KafkaStreams: runs a topology on a cluster. Instances with the same application id form a
-// consumer group and share the partitions. One loop polls the consumer and has the worker process
-// what came.
+// KafkaStreams runs a topology against a cluster. Instances with the same application ID form a
+// consumer group and divide the partitions among themselves. A single loop polls the consumer and
+// passes the records to the worker.
 import { isError } from '../../../base/built-in-types.ts'
 import { type Alarm, type Clock, keepProcessAlive, systemClock } from '../../../base/clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
@@ -49,39 +49,68 @@ import { notNegative } from './windows.ts'
 
 /** Options of KafkaStreams. */
 export interface KafkaStreamsOptions {
-  /** Name of the consumer group and prefix of the application's internal topics. */
+  /**
+   * The ID of the application. It is the consumer group ID and the prefix of the internal topics.
+   */
   readonly applicationId: string
-  /** One or several brokers as 'host:port', separated by commas. */
+  /** One or more brokers as 'host:port', separated by commas. */
   readonly bootstrapServers: string
-  /** How to log in, in the properties of Java's clients: { 'security.protocol': 'SASL_SSL', ... }. */
+  /**
+   * TLS and SASL settings, as Java client properties such as { 'security.protocol': 'SASL_SSL', ...
+   * }. Default: a plaintext connection without authentication.
+   */
   readonly security?: Readonly<Record<string, string>>
-  /** Reaction to records that a serde cannot read. Default: 'fail'. */
+  /** What to do with a record that a serde cannot deserialize. Default: 'fail'. */
   readonly unreadableRecords?: ErrorPolicy
-  /** Reaction to records for which your code throws. Default: 'fail'. */
+  /** What to do with a record for which your code throws. Default: 'fail'. */
   readonly failedRecords?: ErrorPolicy
-  /** 'exactly_once_v2' writes results, changelogs and offsets in one transaction: after a crash
-   * nothing is counted twice. Default: 'at_least_once', as in Kafka Streams. */
+  /**
+   * 'exactly_once_v2' commits results, changelogs and offsets in one transaction, so that no record
+   * is counted twice after a crash. Default: 'at_least_once', as in Kafka Streams.
+   */
   readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
-  /** A directory for the stores, which may then be larger than memory. A restart goes on from what
-   * is there. Default: none; stores are in memory, and are read from their changelogs. */
+  /**
+   * A directory for the state stores. Stores can then be larger than memory, and a restart resumes
+   * from the saved state. Default: none, so stores are kept in memory and restored from their
+   * changelogs.
+   */
   readonly stateDir?: string
-  /** Other instances that keep a copy of each store, to take over at once. Default: 0. */
+  /**
+   * The number of standby copies of each store that other instances keep for fast failover.
+   * Default: 0.
+   */
   readonly standbyReplicas?: number
-  /** 'streams' lets the broker hand out the tasks. It takes no patterns, and standbys and the
-   * session timeout are then settings of the group. Default: 'classic'. */
+  /**
+   * The group protocol. With 'streams' (KIP-1071), the broker assigns the tasks, topic patterns are
+   * not supported, and standby replicas and the session timeout are group configurations. Default:
+   * 'classic'.
+   */
   readonly groupProtocol?: 'classic' | 'streams'
-  /** Time after which the group drops an instance that does not answer. Default: 30,000. */
+  /**
+   * The time in milliseconds after which the group removes an instance that stops sending
+   * heartbeats. Default: 30,000.
+   */
   readonly sessionTimeoutMs?: number
-  /** Time within which new partitions, and new topics of a pattern, are found. Default: 300,000. */
+  /**
+   * The maximum time in milliseconds until new partitions, and new topics that match a pattern, are
+   * discovered. Default: 300,000.
+   */
   readonly metadataMaxAgeMs?: number
-  /** Time that close() waits for the cluster. Then the batch under way is given up, as in a crash.
-   * Default: 30,000. */
+  /**
+   * How long close() waits for the cluster, in milliseconds. After that, the current batch is
+   * abandoned as in a crash. Default: 30,000.
+   */
   readonly closeTimeoutMs?: number
-  /** Called when the application stopped after an error. Default: the error is thrown and ends the
-   * process. */
+  /**
+   * Called after an error has stopped the application. Default: the error is thrown, which
+   * terminates the process.
+   */
   readonly failed?: (error: unknown) => void
-  /** Receives a message for each failure that is retried. Errors of topics and coordinators that
-   * are being created are reported only if they last for ten seconds. Default: none. */
+  /**
+   * Receives warnings, such as a message for each failure that is retried. Errors from topics and
+   * coordinators that are still being created are reported only if they last for ten seconds.
+   * Default: warnings are discarded.
+   */
   readonly warn?: (message: string) => void
   readonly clock?: Clock
 }
@@ -104,7 +133,7 @@ const OPTION_NAMES: Readonly<Record<keyof KafkaStreamsOptions, true>> = {
   clock: true,
 }
 
-/** States of Kafka Streams. */
+/** The lifecycle state of a KafkaStreams instance. The names are those of Kafka Streams. */
 export type KafkaStreamsState =
   | 'CREATED'
   | 'REBALANCING'
@@ -113,21 +142,29 @@ export type KafkaStreamsState =
   | 'NOT_RUNNING'
   | 'ERROR'
 
-/** Also how soon the others learn that an instance has come. */
+/**
+ * The heartbeat interval. It also determines how soon the other members learn that an instance has
+ * joined.
+ */
 const HEARTBEAT_MS = 500
 const RETRY_MS = 500
-/** How long a start tries what a cluster refuses. */
+/** How long startup keeps retrying after retriable errors. */
 const START_MS = 30_000
 const CLOSE_MS = 30_000
 const REBALANCE_TIMEOUT_MS = 60_000
 /** The default of socket.connection.setup.timeout.ms in Java's clients. */
 const SETUP_MS = 10_000
 const METADATA_MAX_AGE_MS = 300_000
-/** An idle application notices within this time that its topics are deleted. */
+/** The interval at which an idle application checks whether its topics have been deleted. */
 const WATCH_MS = 5000
-/** The longest wait for records: processed ones are deleted also while none come. */
+/**
+ * The longest poll. It is limited so that processed repartition records are purged even when no new
+ * records arrive.
+ */
 const POLL_MS = 30_000
-/** Of one batch. Its results wait in memory until Kafka has them. */
+/**
+ * The maximum size of one polled batch. Its results stay in memory until they are written to Kafka.
+ */
 const POLL_BYTES = 1024 * 1024
 
 interface Prepared {
@@ -156,20 +193,20 @@ export class KafkaStreams {
   readonly #globalStores = new Map<string, StateStore>()
   readonly #delayedWarnings: DelayedWarnings
   #state: KafkaStreamsState = 'CREATED'
-  /** The state has been RUNNING. */
+  /** True once the state has been RUNNING. */
   #hasRun = false
-  /** How often a producer has recovered from an error. */
+  /** How many times a producer has recovered from an error. */
   #recoveries = 0
   #client: Client | null = null
   #directory: StateDirectory | null = null
   #replicas: Replicas | null = null
   #running: Running | null = null
-  /** Ends the poll under way. */
+  /** Interrupts the current poll. */
   #interrupt = new AbortController()
   /** Resolves when the loop has ended. */
   #loop: Promise<void> = Promise.resolve()
   #closing: Promise<void> | null = null
-  /** The next check of the watched topics; null during one. */
+  /** The timer for the next check of the watched topics. Null while a check is running. */
   #watching: Alarm | null = null
   /** Resolves start(). */
   #started: (() => void) | null = null
@@ -197,9 +234,11 @@ export class KafkaStreams {
     return this.#state
   }
 
-  /** Joins the group. Resolves when this instance has restored its tasks, or was closed before.
-   * Rejects with StreamsError if the topology does not fit the cluster, for instance because a
-   * topic is missing. */
+  /**
+   * Starts the instance and joins the group. Resolves when the instance has restored its tasks, or
+   * when it is closed first. Rejects with StreamsError if the topology does not match the cluster,
+   * for example because a source topic is missing.
+   */
   async start(): Promise<void> {
     if (this.#state !== 'CREATED') {
       throw new StreamsError('CLOSED', 'an application starts once: make a new KafkaStreams')
@@ -217,8 +256,10 @@ export class KafkaStreams {
     }
   }
 
-  /** Finishes and commits the current batch, then leaves the group. Takes `closeTimeoutMs` at
-   * most. */
+  /**
+   * Finishes and commits the current batch, then leaves the group. Waits at most `closeTimeoutMs`
+   * for the cluster.
+   */
   close(): Promise<void> {
     return (this.#closing ??= keepProcessAlive(() => this.#close()))
   }
@@ -246,7 +287,7 @@ export class KafkaStreams {
     const timeoutMs = this.#options.closeTimeoutMs ?? CLOSE_MS
     const leave = async () => {
       await this.#loop
-      // The next instance to start here goes on from it.
+      // Save the state so that the next instance in this directory resumes from it.
       this.#replicas?.save()
       await this.#running?.consumer.close()
     }
@@ -264,7 +305,7 @@ export class KafkaStreams {
     })
   }
 
-  /** Ends all connections. Whatever waits for the cluster rejects. */
+  /** Closes all connections. Pending requests to the cluster reject. */
   async #cut(): Promise<void> {
     const closed = this.#client?.close()
     const { producer, worker, consumer, standbys } = this.#running ?? {}
@@ -272,7 +313,10 @@ export class KafkaStreams {
     await Promise.all([closed, worker?.close(), consumer?.close(), standbys?.close()])
   }
 
-  /** Read access to the keys of a store that this instance processes. */
+  /**
+   * Returns a read-only view of a key-value store. It covers only the partitions that this instance
+   * processes.
+   */
   getKeyValueStore<K, V>(
     name: string,
     key: Serde<K>,
@@ -281,17 +325,26 @@ export class KafkaStreams {
     return mergedKeyValueReader(this.#partsOf(name), { key, value })
   }
 
-  /** Read access to the windows of a store that this instance processes. */
+  /**
+   * Returns a read-only view of a window store. It covers only the partitions that this instance
+   * processes.
+   */
   getWindowStore<K, V>(name: string, key: Serde<K>, value: Serde<V>): ReadOnlyWindowStore<K, V> {
     return mergedWindowReader(this.#partsOf(name), { key, value })
   }
 
-  /** Read access to the sessions of a store that this instance processes. */
+  /**
+   * Returns a read-only view of a session store. It covers only the partitions that this instance
+   * processes.
+   */
   getSessionStore<K, V>(name: string, key: Serde<K>, value: Serde<V>): ReadOnlySessionStore<K, V> {
     return mergedSessionReader(this.#partsOf(name), { key, value })
   }
 
-  /** The partitions of a store for one reader, which keeps those that it saw last after `close`. */
+  /**
+   * Returns a function that lists the local partitions of a store. After `close`, it keeps
+   * returning the last list.
+   */
   #partsOf(name: string): () => StateStore[] {
     const global = this.#topology.globalTables.map(({ store }) => store)
     const known = [...this.#topology.stores(), ...global].map((store) => store.name)
@@ -309,14 +362,20 @@ export class KafkaStreams {
     return stores.filter((store) => store !== undefined)
   }
 
-  /** The tasks of this instance, as '<sub-topology>_<partition>'. A standby's `lag` is the number
-   * of offsets of its changelogs that it has still to read, or null while that is not known. */
+  /**
+   * Returns the IDs of this instance's tasks, as '<sub-topology>_<partition>'. The `lag` of a
+   * standby task is the number of changelog offsets that it has yet to read, or null while that is
+   * unknown.
+   */
   tasks(): { active: string[]; standby: { id: string; lag: number | null }[] } {
     const { worker, standbys } = this.#running ?? {}
     return { active: worker?.owned() ?? [], standby: standbys?.lags() ?? [] }
   }
 
-  /** Number of dropped records by reason, in the current tasks of this instance. */
+  /**
+   * Returns the number of dropped records by reason, summed over the current tasks of this
+   * instance.
+   */
   dropped(): Partial<Record<DropReason, number>> {
     const sums: Partial<Record<DropReason, number>> = {}
     for (const { task } of this.#running?.worker.tasks() ?? []) {
@@ -362,7 +421,8 @@ export class KafkaStreams {
         running.worker.suspend()
         if (this.#state === 'RUNNING') this.#state = 'REBALANCING'
       },
-      // The tasks are opened before the consumer fetches: they know where to go on.
+      // Interrupt the poll so that the tasks are opened before the consumer fetches. They determine
+      // the offsets to resume from.
       assigned: () => {
         const { memberId } = running.consumer.committer()
         this.#directory?.noteMember({ protocol: running.group.protocol.name, memberId })
@@ -385,13 +445,16 @@ export class KafkaStreams {
     this.#watching = null
     this.#running.watch.check().then(
       () => this.#watchLater(),
-      // Reading and producing tell of a cluster that does not answer.
+      // An unreachable cluster is already reported by the consumer and the producer.
       (error: unknown) =>
         error instanceof StreamsError ? this.#giveUp(error) : this.#watchLater(),
     )
   }
 
-  /** Stops without the batch under way, which may never be delivered. The group is still left. */
+  /**
+   * Stops the application and abandons the current batch, which might never be deliverable. The
+   * instance still leaves the group.
+   */
   #giveUp(error: StreamsError): void {
     this.#fail(error)
     this.#running?.producer.close()
@@ -430,11 +493,12 @@ export class KafkaStreams {
       protocol: group.protocol,
       heartbeatIntervalMs: HEARTBEAT_MS,
       rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
-      // Restoring a store takes as long as it takes.
+      // Restoring a store can take any amount of time.
       maxPollIntervalMs: Infinity,
       metadataMaxAgeMs,
       onlyCommitted: true,
-      // `reset` of a source is for a new application: later it would skip records that are there.
+      // A source's `reset` applies only to a new application. Applying it later could skip existing
+      // records.
       reset: () => 'earliest',
       trouble: (error) => this.#warn('reading is tried again', error),
     })
@@ -466,7 +530,7 @@ export class KafkaStreams {
     return { consumer, producer, worker, standbys, group, watch }
   }
 
-  /** Until the application stops. Never rejects. */
+  /** Runs the processing loop until the application stops. Never rejects. */
   async #run(running: Running): Promise<void> {
     const { signal } = this.#stopped
     while (!signal.aborted) {
@@ -498,7 +562,10 @@ export class KafkaStreams {
     if (!this.#stopped.signal.aborted) await worker.work(polled)
   }
 
-  /** A producer tries again whatever the reason, but a login that is refused stays refused. */
+  /**
+   * Handles a producer error, or its recovery if `error` is null. The producer retries every error,
+   * so permanent ones such as an authentication failure must stop the application here.
+   */
   #troubled(error: Error | null): void {
     if (error instanceof StreamsError) return this.#giveUp(error)
     if (error === null) this.#recoveries++
@@ -516,7 +583,10 @@ export class KafkaStreams {
     void this.#cut()
   }
 
-  /** A cluster that has just started refuses for a moment what it will do in the next. */
+  /**
+   * Retries a startup step for up to START_MS, because a cluster that has just started briefly
+   * returns retriable errors.
+   */
   #soon<T>(work: () => Promise<T>): Promise<T> {
     const deadline = this.#clock.monotonic() + START_MS
     return persist(work, async (error) => {
@@ -530,7 +600,7 @@ export class KafkaStreams {
     return this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS
   }
 
-  /** Tries again as long as it is the cluster that cannot be reached. */
+  /** Retries an operation on retriable errors until the application stops. */
   #persist<T>(what: string, work: () => Promise<T>): Promise<T> {
     return persist(work, async (error) => {
       if (this.#stopped.signal.aborted) throw error
@@ -566,7 +636,8 @@ export class KafkaStreams {
         fail: (error) => this.#fail(error),
         warn: (error) => this.#warn(`reading ${source.topics[0]} is tried again`, error),
       }
-      // A connection answers in order: fetches that wait for records would hold up the rest.
+      // Use separate connections. Responses arrive in order, so a fetch that waits for records
+      // would block other requests.
       const own = client.fork()
       await this.#soon(() => follow(own, source.topics[0]!, updates))
     }
@@ -575,7 +646,7 @@ export class KafkaStreams {
   #fail(error: unknown): void {
     if (this.#stopped.signal.aborted) return
     this.#state = 'ERROR'
-    // Programs of earlier releases find the name of Kafka's error code there.
+    // Applications written for earlier releases read the name of the Kafka error code from `type`.
     if (error instanceof KafkaError) Object.assign(error, { type: error.code })
     const { failed } = this.#options
     void this.close().then(() => {
@@ -592,7 +663,10 @@ export class KafkaStreams {
   }
 }
 
-/** Refuses what plain JavaScript lets through, and what would do nothing without a word. */
+/**
+ * Rejects invalid options that plain JavaScript would let through, and options that would silently
+ * have no effect.
+ */
 function checkOptions(topology: Topology, options: KafkaStreamsOptions): void {
   if (!(topology instanceof Topology)) {
     throw invalid(`KafkaStreams takes what builder.build() returns, not ${kindOf(topology)}`)

@@ -1,6 +1,6 @@
-// The contract of a processor. It receives one record at a time, may forward others, keeps state in
-// stores and may be called at intervals. Processors are synchronous: requests and other waiting
-// belong into mapValuesAsync or foreachAsync.
+// The Processor API. A processor receives one record at a time. It can forward records, keep state
+// in stores and schedule punctuators. Processors are synchronous: use mapValuesAsync or
+// foreachAsync for requests and other asynchronous work.
 import type { RecordMetadata, StreamRecord } from './record.ts'
 import type { StateStore, StoreBuilder } from './state/state-store.ts'
 
@@ -12,8 +12,10 @@ export interface Cancellable {
   cancel(): void
 }
 
-/** Reason why a record was dropped. Unlike Kafka Streams, records dropped before a repartition
- * topic are counted too. */
+/**
+ * The reason why a record was dropped. Unlike in Kafka Streams, records dropped before a
+ * repartition topic are counted too.
+ */
 export type DropReason =
   | 'null-key-or-value'
   | 'null-key-before-repartition'
@@ -21,31 +23,42 @@ export type DropReason =
   | 'unreadable'
   | 'failed'
 
-/** Access of a processor to its task. */
+/**
+ * The interface through which a processor forwards records, accesses state stores and schedules
+ * punctuators.
+ */
 export interface ProcessorContext<KOut = unknown, VOut = unknown> {
-  /** '<sub-topology>_<partition>', as in Kafka Streams. */
+  /** The task ID in the form '<sub-topology>_<partition>', as in Kafka Streams. */
   readonly taskId: string
-  /** Sends a record to all child processors, or to the one named `childName`. Their errors reach
-   * the caller only if they stop the application. */
+  /**
+   * Sends a record to all child processors, or only to the one named `childName`. An error in a
+   * child is thrown to the caller only if it stops the application.
+   */
   forward(record: StreamRecord<KOut, VOut>, childName?: string): void
   /** Returns a store that was connected to this processor. */
   getStateStore<S extends StateStore>(store: StoreBuilder<S>): S
-  /** Calls `punctuate` every `intervalMs` milliseconds of the given time. */
+  /** Calls `punctuate` every `intervalMs` milliseconds of stream time or wall-clock time. */
   schedule(
     intervalMs: number,
     type: PunctuationType,
     punctuate: (timestamp: number) => void,
   ): Cancellable
-  /** Highest record timestamp of the task, or -1 before its first record. */
+  /**
+   * Returns the stream time, which is the highest record timestamp that the task has seen, or -1
+   * before its first record.
+   */
   currentStreamTimeMs(): number
   currentSystemTimeMs(): number
-  /** Origin of the current record; null in a punctuator. */
+  /** Returns the topic, partition and offset of the current record, or null in a punctuator. */
   recordMetadata(): RecordMetadata | null
   /** Counts a record as dropped. */
   drop(reason: DropReason): void
 }
 
-/** Called once for each task. Returns the function that receives the records. */
+/**
+ * Creates a processor. It is called once for each task and returns the function that receives the
+ * records.
+ */
 export type ProcessorSupplier<KIn, VIn, KOut = unknown, VOut = unknown> = (
   context: ProcessorContext<KOut, VOut>,
 ) => (record: StreamRecord<KIn, VIn>) => void
@@ -62,33 +75,44 @@ export interface HeldResult {
   readonly timestamp: number
 }
 
-/** What the operators of the DSL get besides. */
+/** The extended context that only the built-in DSL operators use. */
 export interface OperatorContext<KOut = unknown, VOut = unknown> extends ProcessorContext<
   KOut,
   VOut
 > {
   readonly partition: number
-  /** Processors of a task that give the same name share it. */
+  /**
+   * Returns the observed time with this name. Processors of a task that use the same name share it.
+   */
   observedTime(name: string): ObservedTime
-  /** For a node that waits: forwards the record when it and all before it are there. A rejection
-   * is a failure of the current record. Resolves when the record has gone on, or its failure was
-   * accepted. `isFull` gets the number of the task's calls that have not gone on; while that of the
-   * latest says so, the task takes no records. */
+  /**
+   * Forwards the result of an asynchronous call once it and all earlier results are ready. A
+   * rejection counts as a failure of the current record. Resolves when the result has been
+   * forwarded or its failure has been tolerated.
+   *
+   * `isFull` receives the number of pending calls. While the `isFull` of the most recent call
+   * returns true, the task takes no new records.
+   */
   forwardLater(
     record: Promise<StreamRecord<KOut, VOut>>,
     isFull: (calls: number) => boolean,
   ): Promise<void>
-  /** Runs once after this time, outside of any record's turn. */
+  /** Calls `run` once after `ms`, outside the processing of any record. */
   after(ms: number, run: () => void): Cancellable
   /** Applies `failedRecords` to one failed result, so that the operator can continue with its
    * other results. Rethrows an error that has to stop the application. */
   reportFailure(error: unknown): void
-  /** As `reportFailure`, for a failure that was reported before: nothing is counted or sent. */
+  /**
+   * Like `reportFailure`, for a failure that has already been reported. It is not counted again and
+   * produces no dead letter.
+   */
   ignoreFailure(error: unknown): void
-  /** Calls `emit`, which forwards a result that was held back until the current record arrived.
-   * Reports its failure. Dead letters for failures in it or downstream identify `result`. */
+  /**
+   * Calls `emit`, which forwards a result that was buffered until the current record arrived, and
+   * reports any failure. Dead letters for failures in `emit` or downstream identify `result`.
+   */
   emitHeldResult(result: HeldResult, emit: () => void): void
-  /** Aborted when the task is given up. */
+  /** Aborted when the task is closed. */
   readonly closed: AbortSignal
 }
 

@@ -1,5 +1,5 @@
-// Calls that processors asked for at intervals, of one kind of time. Missed ones are not made up
-// for: after a gap a punctuator runs once.
+// Schedules the punctuators of one type, either stream time or wall-clock time. Missed intervals
+// are skipped, so a punctuator runs only once after a gap.
 import type { Cancellable } from './processor.ts'
 
 interface Schedule {
@@ -24,12 +24,12 @@ export class Punctuation {
     }
   }
 
-  /** When the next one is due, or Infinity. */
+  /** Returns the time at which the next punctuator is due, or Infinity. */
   next(): number {
     return this.#schedules.reduce((least, { next }) => Math.min(least, next), Infinity)
   }
 
-  /** Runs what is due at `now`, the earliest first. */
+  /** Runs the punctuators that are due at `now`, earliest first. */
   run(now: number): void {
     const due = this.#schedules.filter(({ next }) => next <= now).sort((a, b) => a.next - b.next)
     for (const schedule of due) {

@@ -1,5 +1,5 @@
-// The records of one partition that wait for their turn. Only the first is decoded: its timestamp
-// decides when the turn comes.
+// The queue of unprocessed records of one partition. Only the first record is deserialized, because
+// its timestamp determines which queue the task processes next.
 import { decoded } from './serdes.ts'
 import type { AnyRecord, Headers } from './record.ts'
 import type { SourceNode } from './topology.ts'
@@ -17,7 +17,10 @@ export interface RawRecord {
 
 export interface QueuedRecord {
   readonly raw: RawRecord
-  /** As each source of the queue reads it. The first one's timestamp decides about the turn. */
+  /**
+   * The record as deserialized by each source node of the queue. The timestamp of the first one
+   * determines the processing order.
+   */
   readonly records: readonly AnyRecord[]
 }
 
@@ -26,8 +29,10 @@ export class RecordQueue {
   readonly #records: RawRecord[] = []
   #next = 0
   #head: QueuedRecord | null = null
-  /** Decides about a record that cannot be read: throws, or returns and the record is passed over.
-   * */
+  /**
+   * Handles a record that cannot be deserialized. The record is skipped unless this function
+   * throws.
+   */
   readonly #unreadable: (raw: RawRecord, error: unknown) => void
 
   constructor(
@@ -46,7 +51,7 @@ export class RecordQueue {
     this.#records.push(raw)
   }
 
-  /** The first readable record, or null. */
+  /** Returns the first readable record without removing it, or null if there is none. */
   peek(): QueuedRecord | null {
     while (this.#head === null && this.#next < this.#records.length) {
       const raw = this.#records[this.#next]!

@@ -1,4 +1,4 @@
-// Records of a topology, changes of tables, and keys with a window.
+// The types for records, table updates and windowed keys.
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 
 export type Headers = readonly RecordHeader[]
@@ -12,7 +12,7 @@ export interface StreamRecord<K, V> {
   readonly headers: Headers
 }
 
-/** Origin of the current record. */
+/** The position of the current record in its input topic. */
 export interface RecordMetadata {
   readonly topic: string
   readonly partition: number
@@ -25,19 +25,21 @@ export interface Change<V> {
   readonly oldValue: V | null
 }
 
-/** Start and end in milliseconds. The end of a time window is exclusive, that of a session
- * inclusive. */
+/**
+ * The start and end of a window, in milliseconds since the epoch. The end is exclusive for time
+ * windows, and inclusive for sliding windows and sessions.
+ */
 export interface Window {
   readonly start: number
   readonly end: number
 }
 
-/** Key of a windowed table: the key of the records and their window. */
+/** The key of a windowed table, which combines the record key with a window. */
 export interface Windowed<K> {
   readonly key: K
   readonly window: Window
 }
 
-/** Records as the topology handles them, whose types only the DSL knows. */
+/** A record as the runtime sees it. Only the DSL knows the actual key and value types. */
 export type AnyRecord = StreamRecord<unknown, unknown>
 export type Receive = (record: AnyRecord) => void

@@ -1,32 +1,38 @@
-// A serde for records in Confluent's wire format, with Avro, Protobuf or JSON Schema. The formats
-// are loaded by the first call.
+// A serde for Confluent's wire format, with Avro, Protobuf or JSON Schema. The format libraries are
+// loaded on first use.
 import { systemClock } from '../../../base/clock.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import { invalid } from './arguments.ts'
 import type { Serde } from './serdes.ts'
 
 export interface SchemaSerdeOptions<T> {
-  /** Of the registry, with `user:password@` if it asks for a login. */
+  /** The URL of the schema registry. Include `user:password@` if it requires authentication. */
   readonly url: string
-  /** Such as `orders-value`. */
+  /** The subject name, such as `orders-value`. */
   readonly subject: string
   /**
-   * Values are written with it, and Avro's are read into its fields. Default: the subject's latest
-   * schema for writing, and each record's own for reading.
+   * The schema for writing values. With Avro it is also the reader schema. Default: the subject's
+   * latest schema for writing, and each record's own schema for reading.
    */
   readonly schema?: string
-  /** Default: AVRO. */
+  /** The format of `schema`. Default: 'AVRO'. */
   readonly schemaType?: 'AVRO' | 'PROTOBUF' | 'JSON'
   readonly references?: readonly { name: string; subject: string; version: number }[]
-  /** false: `schema` has to be in the subject already. */
+  /**
+   * Whether to register `schema`. If false, it must already be registered under the subject.
+   * Default: true.
+   */
   readonly autoRegister?: boolean
-  /** The Protobuf message that is written. Default: the first. */
+  /** The Protobuf message type to write. Default: the first message in the schema. */
   readonly message?: string
-  /** Read and write top-level Avro "bytes" values with their length, as earlier releases did. */
+  /**
+   * Read and write top-level Avro "bytes" values with a length prefix, as earlier releases did.
+   * Default: false.
+   */
   readonly avroLengthPrefix?: boolean
-  /** For https: certificates of authorities (PEM), in place of those that Node trusts. */
+  /** The CA certificates for an https URL, in PEM format. Default: the CAs that Node.js trusts. */
   readonly ca?: string
-  /** Receives each value that was read. It may throw, or return another value. */
+  /** Validates each deserialized value. It can throw, or return a different value. */
   readonly check?: (value: unknown) => T
 }
 
@@ -35,7 +41,10 @@ export interface SchemaSerde<T> extends Serde<T> {
   prepare(bytes: Uint8Array): Promise<unknown> | undefined
 }
 
-/** Rejects if the registry is not there or refuses the schema; the error has its `status`. */
+/**
+ * Creates a serde that uses a schema registry. Rejects if the registry is unreachable or rejects
+ * the schema. An error response from the registry carries its HTTP `status`.
+ */
 export async function schemaSerde<T = unknown>(
   options: SchemaSerdeOptions<T>,
 ): Promise<SchemaSerde<T>> {

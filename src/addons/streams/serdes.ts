@@ -9,8 +9,8 @@ export interface Serde<T> {
   /** Throws if the bytes are not a valid value. */
   deserialize(bytes: Uint8Array): T
   /**
-   * For a serde that has to fetch something, such as a schema, before it can read these bytes. The
-   * runtime waits for the promise, and calls again after a rejection.
+   * Fetches anything that the serde needs before it can deserialize these bytes, such as a schema.
+   * The runtime waits for the promise, and calls this method again after a rejection.
    */
   prepare?(bytes: Uint8Array): Promise<unknown> | undefined
 }
@@ -68,11 +68,17 @@ const double = fixed(
   (from) => from.readDoubleBE(),
 )
 
-/** Cannot be called. TypeScript resolves a call last if one of its overloads is generic and returns
- * a function. So in `mapValues(mapper, Serdes.json())` the serde gets its type from the mapper, and
- * does not turn the result into `unknown`. */
+/**
+ * This overload cannot be called and exists only for type inference. TypeScript resolves a call
+ * last if one of its overloads is generic and returns a function. In `mapValues(mapper,
+ * Serdes.json())`, the serde thus gets its type from the mapper and does not turn the result into
+ * `unknown`.
+ */
 function json<T>(first: never, second: Serde<T>): () => T
-/** JSON. `check` receives each parsed value. It may throw, or return another value. */
+/**
+ * Returns a JSON serde. `check` validates each parsed value. It can throw, or return a different
+ * value.
+ */
 function json<T = unknown>(check?: (value: unknown) => T): Serde<T>
 function json<T>(check?: (value: unknown) => T): Serde<T> | (() => T) {
   return {
@@ -88,7 +94,7 @@ function json<T>(check?: (value: unknown) => T): Serde<T> | (() => T) {
   }
 }
 
-/** Keys of a table with time windows: the key, then the start of the window. */
+/** Returns a serde for time-windowed keys. It writes the key followed by the window's start. */
 function timeWindowed<K>(key: Serde<K>, sizeMs: number): Serde<Windowed<K>> {
   return {
     ...preparedAs(key),
@@ -100,7 +106,10 @@ function timeWindowed<K>(key: Serde<K>, sizeMs: number): Serde<Windowed<K>> {
   }
 }
 
-/** Keys of a table with session windows: the key, then end and start of the session. */
+/**
+ * Returns a serde for session-windowed keys. It writes the key followed by the session's end and
+ * start.
+ */
 function sessionWindowed<K>(key: Serde<K>): Serde<Windowed<K>> {
   return {
     ...preparedAs(key),
@@ -113,12 +122,18 @@ function sessionWindowed<K>(key: Serde<K>): Serde<Windowed<K>> {
   }
 }
 
-/** The times stand behind the key, and a schema is named before it. */
+/**
+ * Passes a whole windowed key to the key serde's `prepare`. This works because the schema ID is at
+ * the start and the window times are at the end.
+ */
 function preparedAs<K>(key: Serde<K>): Pick<Serde<K>, 'prepare'> {
   return key.prepare === undefined ? {} : { prepare: (from) => key.prepare!(from) }
 }
 
-/** For a serde whose bytes contain those of others: lets each prepare for its part. */
+/**
+ * Builds the `prepare` method of a composite serde. It calls each inner serde's `prepare` with that
+ * serde's part of the bytes.
+ */
 export function preparedInParts(
   serdes: readonly Pick<Serde<unknown>, 'prepare'>[],
   partsOf: (bytes: Uint8Array) => Iterable<[Pick<Serde<unknown>, 'prepare'>, Uint8Array | null]>,
@@ -134,7 +149,7 @@ export function preparedInParts(
   }
 }
 
-/** Fields of any length in a row, each behind its length; -1 is null. */
+/** Concatenates fields, each preceded by its int32 length. A length of -1 means null. */
 export function packed(fields: readonly (Uint8Array | null)[]): Buffer {
   const to = Buffer.allocUnsafe(fields.reduce((sum, field) => sum + 4 + (field?.length ?? 0), 0))
   let at = 0
@@ -169,8 +184,10 @@ export const Serdes = {
   sessionWindowed,
 } as const
 
-/** As `serialize`, for a serde of the user: one that asks a registry for schemas may return a
- * promise. */
+/**
+ * Serializes with a user's serde and checks that the result is bytes. A serde that calls a schema
+ * registry might wrongly return a promise.
+ */
 export function encoded<T>(serde: Serde<T>, value: T): Uint8Array {
   const bytes: unknown = serde.serialize(value)
   if (isBytes(bytes)) return bytes
@@ -187,7 +204,10 @@ function refused(method: string, result: string): Error {
   return invalid(`${method} of a serde returned ${result}: serdes are synchronous and make bytes`)
 }
 
-/** Changes on their way through a repartition topic, in the format of Kafka Streams since 3.5. */
+/**
+ * Returns the serde for table updates in a repartition topic, in the format that Kafka Streams has
+ * used since 3.5.
+ */
 export function changeSerde<V>(of: Serde<V>): Serde<Change<V>> {
   const [OLD, NEW, BOTH] = [0, 1, 2]
   const prepare = (from: Uint8Array) => {
@@ -216,7 +236,7 @@ export function changeSerde<V>(of: Serde<V>): Serde<Change<V>> {
   }
 }
 
-/** `key` followed by each time as 64 bits. */
+/** Returns `key` followed by each time as a 64-bit integer. */
 export function withTimes(key: Uint8Array, ...times: readonly number[]): Buffer {
   const to = Buffer.allocUnsafe(key.length + 8 * times.length)
   to.set(key)
@@ -224,7 +244,7 @@ export function withTimes(key: Uint8Array, ...times: readonly number[]): Buffer 
   return to
 }
 
-/** The last 64 bits as a time, and what stands before them. */
+/** Splits off the last 64 bits as a time. Returns the preceding bytes and the time. */
 export function splitTime(from: Uint8Array): [Uint8Array, number] {
   const at = from.length - 8
   if (at < 0) throw new RangeError('a windowed key ends with the time of its window')
@@ -236,7 +256,7 @@ function safe(value: number): number {
   return value
 }
 
-/** Zigzag, as every variable integer in Kafka. */
+/** Encodes a zigzag varint, as in Kafka's record format. */
 function varint(value: number): Buffer {
   const to: number[] = []
   let rest = value * 2

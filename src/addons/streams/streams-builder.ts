@@ -1,5 +1,5 @@
-// StreamsBuilder starts streams and tables from topics. `build` returns the topology that their
-// operators describe.
+// StreamsBuilder creates streams and tables from topics. `build` returns the topology that their
+// operators define.
 import { invalid, isPattern, requireSerdes, synchronous, topicNames } from './arguments.ts'
 import { GlobalKTable, globalSerde } from './dsl/global-k-table.ts'
 import { KStream } from './dsl/k-stream.ts'
@@ -10,31 +10,36 @@ import type { Serde } from './serdes.ts'
 import { keyValueStoreBuilder } from './state/key-value-store.ts'
 import type { SourceNode, TimestampExtractor, Topology } from './topology.ts'
 
-/** How a topic is read. */
+/** Options for reading a topic. */
 export interface Consumed<K, V> {
   readonly key: Serde<K>
   readonly value: Serde<V>
-  /** Computes the timestamp of a record. Default: the record's timestamp. */
+  /**
+   * Extracts the event time of a record, in milliseconds since the epoch. Default: the record's
+   * Kafka timestamp.
+   */
   readonly timestamp?: TimestampExtractor<K, V>
-  /** Where a new application starts to read. Default: 'earliest'. */
+  /** Where to start reading if the application has no committed offset. Default: 'earliest'. */
   readonly reset?: 'earliest' | 'latest'
 }
 
-/** How a topic is read as a table. */
+/** Options for reading a topic as a table. */
 export interface ConsumedTable<K, V> extends Consumed<K, V> {
   /** Name of the table's store, for `getKeyValueStore`. */
   readonly as?: string
 }
 
-/** Describes a topology, with the operators of Kafka Streams. */
+/** Builds a topology with the operators of the Kafka Streams DSL. */
 export class StreamsBuilder {
   readonly #graph = new Graph({
     stream: (stage) => new KStream(stage),
     table: (stage, view) => new KTable(stage, view),
   })
 
-  /** A stream of the records of one or several topics, or of all whose whole name a pattern
-   * matches. */
+  /**
+   * Creates a stream from one or more topics, or from all topics whose entire name matches a
+   * pattern.
+   */
   stream<K, V>(
     topics: string | readonly string[] | RegExp,
     consumed: Consumed<K, V>,
@@ -45,8 +50,10 @@ export class StreamsBuilder {
     return new KStream(this.#source(name, list, consumed))
   }
 
-  /** A topic as a table. Each record replaces the value of its key; a null value deletes the
-   * key. */
+  /**
+   * Creates a table from a topic. Each record replaces the value of its key, and a null value
+   * deletes the key.
+   */
   table<K, V>(topic: string, consumed: ConsumedTable<K, V>): KTable<K, V> {
     const graph = this.#graph
     requireTopic('table', topic)
@@ -61,7 +68,9 @@ export class StreamsBuilder {
     return new KTable({ ...source, name }, table)
   }
 
-  /** A table of which every instance has all partitions. */
+  /**
+   * Creates a global table from a topic. Every application instance reads all of its partitions.
+   */
   globalTable<K, V>(topic: string, consumed: ConsumedTable<K, V>): GlobalKTable<K, V> {
     const graph = this.#graph
     requireTopic('globalTable', topic)
@@ -91,7 +100,7 @@ export class StreamsBuilder {
   }
 }
 
-/** A table has one topic. */
+/** Throws unless the argument is a single topic name, as a table requires. */
 function requireTopic(operator: string, topic: string): void {
   if (Array.isArray(topic)) throw invalid(`${operator} takes one topic, not several`)
   topicNames(operator, topic)
@@ -106,7 +115,7 @@ function sourceNode<K, V>(
   const extractor = checked as TimestampExtractor<unknown, unknown> | null
   const node = { kind: 'source', name, key, value, timestamp: extractor, reset } as const
   if (!isPattern(topics)) return { ...node, topics }
-  // With these two flags a pattern would go on where its last match ended.
+  // Remove the g and y flags, which would make each match start where the previous one ended.
   const pattern = new RegExp(`^(?:${topics.source})$`, topics.flags.replaceAll(/[gy]/g, ''))
   return { ...node, topics: [], pattern }
 }

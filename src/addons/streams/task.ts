@@ -1,6 +1,7 @@
-// One sub-topology at work on one partition of each of its topics: takes records in the order of
-// their timestamps, runs the processors, keeps the stores. It knows neither brokers nor groups.
-// What it sends is collected by its output. Only `release` waits, for asynchronous functions.
+// A task runs one sub-topology for one partition of each of its input topics. It takes records in
+// timestamp order, runs the processors and owns the stores. It knows nothing about brokers or
+// groups, and emits records through a callback. Only `release` is asynchronous, because it waits
+// for the user's asynchronous functions.
 import { Punctuation } from './punctuation.ts'
 import { invalid } from './arguments.ts'
 import { StreamsError } from './errors.ts'
@@ -30,7 +31,7 @@ import { depthsOf, WaitingLines } from './waiting-lines.ts'
 
 export interface OutgoingRecord {
   readonly topic: string
-  /** Null: by the key. */
+  /** The target partition, or null to partition by key. */
   readonly partition: number | null
   readonly key: Uint8Array | null
   readonly value: Uint8Array | null
@@ -52,21 +53,24 @@ export interface TaskOptions {
   readonly failed: ErrorPolicy
 }
 
-/** A record of a topic, or a punctuator, and all that processors make of it. */
+/**
+ * The context for processing one input record or punctuation, including all records derived from
+ * it.
+ */
 interface Turn {
   /** Null for a punctuator. */
   readonly queued: QueuedRecord | null
   readonly streamTime: number
   /** The timestamp of the record, or the time that the punctuator is called with. */
   readonly timestamp: number
-  /** Set while the processors work on a result of an earlier record. */
+  /** Set while the processors handle a buffered result of an earlier record. */
   readonly held?: HeldResult
 }
 
 export class Task {
   readonly id: string
   readonly stores = new Map<string, StateStore>()
-  /** Records without effect, by reason. */
+  /** The number of dropped records, by reason. */
   readonly dropped: Record<DropReason, number> = {
     'null-key-or-value': 0,
     'null-key-before-repartition': 0,
@@ -74,14 +78,14 @@ export class Task {
     unreadable: 0,
     failed: 0,
   }
-  /** By the names that the operators give them. */
+  /** The observed stream times, by the names that the operators have given them. */
   readonly observedTimes = new Map<string, ObservedTime>()
   readonly #queues = new Map<string, RecordQueue>()
   readonly #options: TaskOptions
   readonly #receivers = new Map<string, Receive>()
-  /** What follows each source. */
+  /** For each source node, the function that forwards a record to its children. */
   readonly #sources = new Map<string, Receive>()
-  /** By the depth of their processors. */
+  /** The stream-time punctuators, by the asynchronous depth of their processors. See `depthsOf`. */
   readonly #streamPunctuations = new Map<number, Punctuation>()
   readonly #wallPunctuation = new Punctuation()
   readonly #depths: ReadonlyMap<string, number>
@@ -94,7 +98,8 @@ export class Task {
     this.id = `${part.id}_${partition}`
     this.#options = options
     this.#depths = depthsOf(options.topology, part)
-    // Timers of the user's outlive the task, and the entries may belong to the next one by then.
+    // A timer in the user's code can outlive the task, and by then the entries may belong to its
+    // successor.
     const { closed } = this.#lines
     const context: StoreContext = {
       log(store, key, value, timestamp) {
@@ -107,7 +112,7 @@ export class Task {
     for (const topic of part.topics) this.queueOf(topic)
   }
 
-  /** Undefined for a topic that the task does not read. */
+  /** Returns the record queue of a topic, or undefined if the task does not read it. */
   queueOf(topic: string): RecordQueue | undefined {
     const known = this.#queues.get(topic)
     if (known !== undefined) return known
@@ -121,9 +126,9 @@ export class Task {
     return queue
   }
 
-  /** Makes the processors. Called when the stores are as they were. */
+  /** Creates the processors. Must be called after the stores are restored. */
   start(): void {
-    // Children first, so that their parents find them.
+    // Create children first, so that their parents can look them up.
     for (const node of this.#options.part.nodes.toReversed()) {
       if (node.kind === 'source') this.#sources.set(node.name, this.#forwarder(node.name, 0))
       if (node.kind === 'sink') this.#receivers.set(node.name, this.#sink(node))
@@ -137,7 +142,10 @@ export class Task {
     queue.push(raw)
   }
 
-  /** Processes the record with the lowest timestamp. Null when there is none. */
+  /**
+   * Processes the queued record with the lowest timestamp and returns it. Returns null if there is
+   * none.
+   */
   process(): RawRecord | null {
     let first: RecordQueue | null = null
     let lowest = Infinity
@@ -164,34 +172,39 @@ export class Task {
     return taken.raw
   }
 
-  /** True while records wait for asynchronous functions: their offsets must not be committed. */
+  /**
+   * Returns true while records wait for asynchronous functions. Their offsets must not be committed
+   * yet.
+   */
   isWaiting(): boolean {
     return this.#lines.isWaiting()
   }
 
-  /** True while so many wait that the task should take no more. */
+  /** Returns true while so many records are waiting that the task should not take more. */
   isFull(): boolean {
     return this.#lines.isFull()
   }
 
-  /** Waits until waiting records can go on, and processes them. Rejects as `process` throws, and
-   * after `close`. */
+  /**
+   * Waits until some waiting records can continue, and processes them. Rejects with the errors that
+   * `process` throws, and after `close`.
+   */
   release(): Promise<void> {
     return this.#lines.release((turn, go) => this.#run(turn, go))
   }
 
-  /** Gives up the calls of asynchronous functions. Its stores take no more changes. */
+  /** Aborts pending asynchronous calls. The task's stores ignore any further writes. */
   close(): void {
     this.#lines.close()
   }
 
-  /** Runs the punctuators of the wall clock that are due. */
+  /** Runs the wall-clock punctuators that are due. */
   punctuate(): void {
     const now = this.#options.now()
     this.#run(this.#punctuatorTurn(now), () => this.#wallPunctuation.run(now))
   }
 
-  /** When punctuate() has something to do, or Infinity. */
+  /** Returns the time at which the next wall-clock punctuator is due, or Infinity. */
   nextPunctuation(): number {
     return this.#wallPunctuation.next()
   }
@@ -222,7 +235,10 @@ export class Task {
     return this.#turn?.streamTime ?? this.#streamTime
   }
 
-  /** What sends a record of this node on, from this depth. Its children are looked up once. */
+  /**
+   * Returns the function that forwards a record from a node at this depth to its children. The
+   * children are looked up only once.
+   */
   #forwarder(from: string, depth: number): (record: AnyRecord, childName?: string) => void {
     const names = this.#options.topology.childrenOf(from)
     const children = names.map((name): Receive => {
@@ -232,11 +248,11 @@ export class Task {
     })
     return (record, childName) => {
       if (this.#turn === null) {
-        // Its offset may be committed already, and its transaction closed.
+        // The input record's offset may already be committed, and its transaction closed.
         throw invalid(`${from} forwarded a record after its turn: processors are synchronous`)
       }
       // As in Kafka Streams, a failure ends only the call of the node that threw. Its parent may
-      // have more results to forward, and its siblings still get this one.
+      // have more results to forward, and its siblings still get this record.
       for (let i = 0; i < children.length; i++) {
         if (childName !== undefined && childName !== names[i]) continue
         try {

@@ -1,5 +1,5 @@
-// TopologyTestDriver: runs a topology in memory, one record at a time, without a broker. Records
-// that the topology writes to topics that it also reads come back in, as from a broker.
+// TopologyTestDriver runs a topology in memory, one record at a time, without a broker. Records
+// that the topology writes to its own input topics are fed back in, as they would be by a broker.
 import { requirePolicies } from './arguments.ts'
 import type { ErrorPolicy } from './failure-policy.ts'
 import type { ReadOnlyKeyValueStore } from './state/key-value-store.ts'
@@ -16,11 +16,11 @@ import type { Topology } from './topology.ts'
 
 /** Options of TopologyTestDriver. */
 export interface TopologyTestDriverOptions {
-  /** Milliseconds since the epoch. Default: 0. */
+  /** The initial wall-clock time, in milliseconds since the epoch. Default: 0. */
   readonly initialWallClockTimeMs?: number
-  /** Default: 'fail'. */
+  /** What to do with a record that a serde cannot deserialize. Default: 'fail'. */
   readonly unreadableRecords?: ErrorPolicy
-  /** Default: 'fail'. */
+  /** What to do with a record for which your code throws. Default: 'fail'. */
   readonly failedRecords?: ErrorPolicy
 }
 
@@ -48,7 +48,7 @@ export class TopologyTestDriver {
   readonly #sent: OutgoingRecord[] = []
   readonly #outputs = new Map<string, OutgoingRecord[]>()
   readonly #ends = new Map<string, number>()
-  /** The ends of the times that asynchronous functions have. */
+  /** The timers for the timeouts of asynchronous functions. */
   readonly #alarms = new Set<{ readonly at: number; readonly run: () => void }>()
   #settling: Promise<void> | null = null
   #now: number
@@ -108,7 +108,7 @@ export class TopologyTestDriver {
     }
   }
 
-  /** Sends a record as bytes, for instance one that no serde can read. */
+  /** Sends a record as raw bytes, for example to test a record that a serde cannot deserialize. */
   pipeBytes(topic: string, record: Omit<RawRecord, 'topic' | 'partition' | 'offset'>): void {
     const offset = this.#ends.get(topic) ?? 0
     this.#ends.set(topic, offset + 1)
@@ -135,7 +135,7 @@ export class TopologyTestDriver {
     this.#work()
   }
 
-  /** Resolves when all asynchronous functions have answered and their results are processed. */
+  /** Resolves when all asynchronous functions have finished and their results are processed. */
   settled(): Promise<void> {
     const settle = async () => {
       while (this.#task.isWaiting()) {

@@ -1,6 +1,5 @@
-// The graph of sources, processors, sinks and stores, which tasks are made from. It knows which
-// parts hang together (sub-topologies) and which topics need equally many partitions; it runs
-// nothing.
+// The graph of sources, processors, sinks and stores from which tasks are created. It determines
+// the sub-topologies and records which topics must be co-partitioned. It does not process records.
 import { type DescribedNode, describeParts } from './describe.ts'
 import { StreamsError } from './errors.ts'
 import type { OperatorSupplier } from './processor.ts'
@@ -14,12 +13,12 @@ export interface SourceNode {
   readonly kind: 'source'
   readonly name: string
   readonly topics: readonly string[]
-  /** Matches whole names, of topics that it reads besides. */
+  /** A pattern for additional topics to read. It must match the entire topic name. */
   readonly pattern?: RegExp
   readonly key: Serde<unknown>
   readonly value: Serde<unknown>
   readonly timestamp: TimestampExtractor<unknown, unknown> | null
-  /** Where a new application begins. */
+  /** Where to start reading if the application has no committed offset. */
   readonly reset: 'earliest' | 'latest'
 }
 
@@ -27,11 +26,13 @@ export interface ProcessorNode {
   readonly kind: 'processor'
   readonly name: string
   readonly supplier: OperatorSupplier<unknown, unknown>
-  /** It forwards later, when an asynchronous function has answered. */
+  /**
+   * True if the processor forwards its result later, when an asynchronous function has finished.
+   */
   readonly waits?: boolean
 }
 
-/** Names the topic of a record. */
+/** Returns the name of the topic to write a record to. */
 export type TopicNameExtractor<K, V> = (key: K, value: V, from: RecordMetadata | null) => string
 
 export interface SinkNode {
@@ -40,7 +41,7 @@ export interface SinkNode {
   readonly topic: string | TopicNameExtractor<unknown, unknown>
   readonly key: Serde<unknown>
   readonly value: Serde<unknown>
-  /** Chooses the partition by the value. Default: by the key. */
+  /** Chooses the partition from the value. By default, the key determines the partition. */
   readonly partitionOf?: (value: unknown) => number
 }
 
@@ -53,14 +54,17 @@ export interface GlobalTable {
 
 export interface SubTopology {
   readonly id: number
-  /** In the order in which they were added. */
+  /** The nodes, in the order in which they were added. */
   readonly nodes: readonly TopologyNode[]
   readonly stores: readonly StoreBuilder[]
-  /** Topics it reads, with the names that have no application id yet. */
+  /** The input topics. Repartition topics are named without the application ID prefix. */
   readonly topics: readonly string[]
 }
 
-/** Which sources have to have equally many partitions, and for what. */
+/**
+ * Source nodes whose topics must have the same number of partitions. `by` describes the operator
+ * that requires it.
+ */
 export interface Copartition {
   readonly by: string
   readonly sources: ReadonlySet<string>
@@ -71,11 +75,11 @@ export class Topology {
   readonly #nodes = new Map<string, TopologyNode>()
   readonly #children = new Map<string, string[]>()
   readonly #stores = new Map<string, StoreBuilder>()
-  /** Node names by store. */
+  /** The names of the nodes that are connected to each store. */
   readonly #users = new Map<string, Set<string>>()
   readonly globalTables: GlobalTable[] = []
   readonly copartitions: Copartition[] = []
-  /** Topics that the application makes for itself, with their partitions where the user said so. */
+  /** The repartition topics, each with the partition count that the user specified, or null. */
   readonly repartitionTopics = new Map<string, number | null>()
 
   add(node: TopologyNode, parents: readonly string[] = []): void {
@@ -119,7 +123,7 @@ export class Topology {
     return this.sources().some(({ pattern }) => pattern !== undefined)
   }
 
-  /** Patterns leave out the topics that the application makes for itself. */
+  /** Returns true if a source node reads the topic. Patterns never match repartition topics. */
   reads({ topics, pattern }: SourceNode, topic: string): boolean {
     if (topics.includes(topic)) return true
     return pattern?.test(topic) === true && !this.repartitionTopics.has(topic)
@@ -164,12 +168,15 @@ export class Topology {
     return { kind: 'Processor', name, detail: `stores: [${stores.join(', ')}]`, children }
   }
 
-  /** Everything as one part, for a test driver. */
+  /** Returns the whole topology as a single sub-topology, as the test driver runs it. */
   whole(): SubTopology {
     return this.#part(0, [...this.#nodes.keys()])
   }
 
-  /** Parts that share neither records nor stores: each is a task for every partition. */
+  /**
+   * Splits the topology into parts that share neither records nor stores. Each part has one task
+   * per partition.
+   */
   subTopologies(): SubTopology[] {
     const root = new Map([...this.#nodes.keys()].map((name) => [name, name]))
     const find = (name: string): string => {
@@ -182,7 +189,8 @@ export class Topology {
     }
     for (const [name, children] of this.#children) join([name, ...children])
     for (const users of this.#users.values()) join([...users])
-    // A partition has one task. Which topics two patterns will have in common is not known.
+    // A partition must belong to exactly one task. All pattern sources are grouped together,
+    // because any two patterns might match the same topic.
     const sources = this.sources()
     const nameOf = ({ name }: SourceNode) => name
     join(sources.filter(({ pattern }) => pattern !== undefined).map(nameOf))

@@ -1,33 +1,35 @@
-// Keeps a task's records in order while asynchronous functions work on some of them. Each processor
-// has a depth: the number of such functions before it. Between two depths is a line, in which
-// records wait for those before them. So each processor gets its records in the order that it
-// would see if all functions were synchronous.
+// Keeps a task's records in order while asynchronous functions process some of them. Each processor
+// has a depth, which is the number of asynchronous operators upstream of it. Between two depths is
+// a queue in which records wait for earlier records. Each processor therefore sees its records in
+// the same order as if all functions were synchronous.
 import { maxOf } from '../../../base/arrays.ts'
 import { StreamsError } from './errors.ts'
 import type { SubTopology, Topology } from './topology.ts'
 
-/** `Turn` says which record of a topic, or which punctuator, something comes from. */
+/**
+ * A queued item. The type parameter identifies the input record or punctuation that it comes from.
+ */
 interface Waiting<Turn> {
   readonly turn: Turn
   readonly isCall: boolean
-  /** Null until the function has answered. */
+  /** Continues processing the item. Null until the asynchronous function has finished. */
   go: (() => void) | null
-  /** Called when `go` is done, and a failure of it was accepted. */
+  /** Called after `go` has succeeded or its failure has been tolerated. */
   readonly passed?: () => void
 }
 
 interface Line<Turn> {
   readonly waiting: Waiting<Turn>[]
   calls: number
-  /** Of the latest call. */
+  /** The `isFull` callback of the most recent call. */
   isFull: (calls: number) => boolean
 }
 
-/** Of one line, with the records that only wait behind a call. */
+/** The maximum length of one queue, including records that are only waiting for an earlier call. */
 const MOST_WAITING = 10_000
 
 export class WaitingLines<Turn> {
-  /** By the depth that they lead away from. */
+  /** The queues, indexed by the depth that their records come from. */
   readonly #lines: Line<Turn>[] = []
   readonly #closed = new AbortController()
   #wake: (() => void) | null = null
@@ -40,7 +42,7 @@ export class WaitingLines<Turn> {
     return this.#lines.some(({ waiting }) => waiting.length > 0)
   }
 
-  /** The task should take no further record now. */
+  /** Returns true if the task should not take another record now. */
   isFull(): boolean {
     return this.#lines.some(
       ({ waiting, calls, isFull }) =>
@@ -48,7 +50,7 @@ export class WaitingLines<Turn> {
     )
   }
 
-  /** Runs `go` when nothing before it waits between the two depths. */
+  /** Runs `go` once no earlier record is waiting between the two depths. */
   pass(from: number, to: number, turn: Turn, go: () => void): void {
     for (let depth = from; depth < to; depth++) {
       const waiting = this.#lines[depth]?.waiting ?? []
@@ -59,8 +61,11 @@ export class WaitingLines<Turn> {
     go()
   }
 
-  /** Keeps a place for a call. `answer` never rejects, and says how the record goes on. Resolves
-   * when it has gone on. */
+  /**
+   * Reserves a queue position for an asynchronous call. `answer` never rejects, and resolves to the
+   * function that continues processing the record. The returned promise resolves after that
+   * function has run.
+   */
   hold(
     depth: number,
     turn: Turn,
@@ -81,8 +86,10 @@ export class WaitingLines<Turn> {
     })
   }
 
-  /** Waits until a record can go on, and has `run` take on all that can. Rejects with what `run`
-   * throws, and after `close`. One caller at a time. */
+  /**
+   * Waits until a record can continue, then passes every record that can to `run`. Rejects if `run`
+   * throws, and after `close`. Calls must not overlap.
+   */
   async release(run: (turn: Turn, go: () => void) => void): Promise<void> {
     const canGo = ({ waiting }: Line<Turn>) => (waiting[0]?.go ?? null) !== null
     if (!this.closed.aborted && this.isWaiting() && !this.#lines.some(canGo)) {
@@ -105,8 +112,11 @@ export class WaitingLines<Turn> {
   }
 }
 
-/** By the names of the nodes. Processors that share a store have one depth, unless an asynchronous
- * function lies between them: then the later one sees what the earlier one has written since. */
+/**
+ * Returns the depth of each node, by name. Processors that share a store get the same depth, unless
+ * an asynchronous operator is between them. In that case the downstream processor sees what the
+ * upstream one has written in the meantime.
+ */
 export function depthsOf(topology: Topology, part: SubTopology): Map<string, number> {
   const waits = part.nodes.filter((node) => node.kind === 'processor' && node.waits === true)
   const sharing = part.stores.map(({ name }) =>

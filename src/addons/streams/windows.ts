@@ -1,9 +1,9 @@
-// Windows of aggregations and joins, and their grace periods for late records. Names are those of
-// Kafka Streams, times are milliseconds.
+// The window definitions for aggregations and joins, with their grace periods for late records. The
+// names are those of Kafka Streams, and all times are in milliseconds.
 import { StreamsError } from './errors.ts'
 import type { Window } from './record.ts'
 
-/** Windows of a fixed size: tumbling, or hopping after `advanceBy`. */
+/** Fixed-size time windows. They are tumbling by default, and hopping after `advanceBy`. */
 export class TimeWindows {
   readonly sizeMs: number
   readonly advanceMs: number
@@ -21,22 +21,30 @@ export class TimeWindows {
     this.graceMs = notNegative('the grace of a window', graceMs)
   }
 
-  /** Windows that drop late records. */
+  /**
+   * Creates tumbling windows without a grace period. A record that arrives after its window has
+   * ended is dropped.
+   */
   static ofSizeWithNoGrace(sizeMs: number): TimeWindows {
     return new TimeWindows(sizeMs, sizeMs, 0)
   }
 
-  /** Windows that accept records until `afterWindowEndMs` after their end. */
+  /** Creates tumbling windows that accept records until `afterWindowEndMs` after their end. */
   static ofSizeAndGrace(sizeMs: number, afterWindowEndMs: number): TimeWindows {
     return new TimeWindows(sizeMs, sizeMs, afterWindowEndMs)
   }
 
-  /** A new window starts every `advanceMs`, so windows overlap. */
+  /**
+   * Returns hopping windows, of which a new one starts every `advanceMs`. It must not exceed the
+   * window size.
+   */
   advanceBy(advanceMs: number): TimeWindows {
     return new TimeWindows(this.sizeMs, advanceMs, this.graceMs)
   }
 
-  /** The windows that contain `timestamp`, earliest first. Windows are aligned to the epoch. */
+  /**
+   * Returns the windows that contain `timestamp`, earliest first. Windows are aligned to the epoch.
+   */
   windowsFor(timestamp: number): Window[] {
     const { sizeMs, advanceMs } = this
     const found: Window[] = []
@@ -48,7 +56,10 @@ export class TimeWindows {
   }
 }
 
-/** Sessions: a window ends when no record of its key follows within `gapMs`. */
+/**
+ * Session windows. A session ends when no record with its key follows within the inactivity gap
+ * `gapMs`.
+ */
 export class SessionWindows {
   readonly gapMs: number
   readonly graceMs: number
@@ -58,19 +69,24 @@ export class SessionWindows {
     this.graceMs = notNegative('the grace of a session', graceMs)
   }
 
-  /** Sessions that drop late records. */
+  /** Creates session windows without a grace period for late records. */
   static ofInactivityGapWithNoGrace(gapMs: number): SessionWindows {
     return new SessionWindows(gapMs, 0)
   }
 
-  /** Sessions that accept records until `afterWindowEndMs` after their end. */
+  /**
+   * Creates session windows that accept late records for `afterWindowEndMs` after the inactivity
+   * gap has passed.
+   */
   static ofInactivityGapAndGrace(gapMs: number, afterWindowEndMs: number): SessionWindows {
     return new SessionWindows(gapMs, afterWindowEndMs)
   }
 }
 
-/** A window for each set of records of a key that lie within `timeDifferenceMs` of each other. Both
- * ends belong to it. */
+/**
+ * Sliding windows. There is one window for each distinct set of records of a key whose timestamps
+ * differ by at most `timeDifferenceMs`. The start and the end are both inclusive.
+ */
 export class SlidingWindows {
   readonly timeDifferenceMs: number
   readonly graceMs: number
@@ -80,12 +96,12 @@ export class SlidingWindows {
     this.graceMs = notNegative('the grace of a window', graceMs)
   }
 
-  /** Windows that drop late records. */
+  /** Creates sliding windows without a grace period for late records. */
   static ofTimeDifferenceWithNoGrace(timeDifferenceMs: number): SlidingWindows {
     return new SlidingWindows(timeDifferenceMs, 0)
   }
 
-  /** Windows that accept records until `afterWindowEndMs` after their end. */
+  /** Creates sliding windows that accept records until `afterWindowEndMs` after their end. */
   static ofTimeDifferenceAndGrace(
     timeDifferenceMs: number,
     afterWindowEndMs: number,
@@ -94,15 +110,17 @@ export class SlidingWindows {
   }
 }
 
-/** Which records of two streams are joined: the other one is at most `beforeMs` earlier and
- * `afterMs` later. */
+/**
+ * The window of a stream-stream join. A record matches the records of the other stream that are at
+ * most `beforeMs` earlier and at most `afterMs` later.
+ */
 export class JoinWindows {
   readonly beforeMs: number
   readonly afterMs: number
   readonly graceMs: number
 
   private constructor(beforeMs: number, afterMs: number, graceMs: number) {
-    // One of both may be negative: "from 5 to 10 seconds later".
+    // One of the two may be negative, as in "from 5 to 10 seconds later".
     for (const ms of [beforeMs, afterMs]) notNegative('the time difference of a join', Math.abs(ms))
     notNegative('the size of a join window', beforeMs + afterMs)
     this.beforeMs = beforeMs
@@ -114,17 +132,20 @@ export class JoinWindows {
     return new JoinWindows(timeDifferenceMs, timeDifferenceMs, 0)
   }
 
-  /** A record waits `afterWindowEndMs` longer for partners that come late. */
+  /**
+   * Creates join windows with a grace period, so that a record waits an additional
+   * `afterWindowEndMs` for late matches.
+   */
   static ofTimeDifferenceAndGrace(timeDifferenceMs: number, afterWindowEndMs: number): JoinWindows {
     return new JoinWindows(timeDifferenceMs, timeDifferenceMs, afterWindowEndMs)
   }
 
-  /** The record of the other stream is at most so much earlier. */
+  /** Sets how much earlier the record of the other stream may be. */
   before(timeDifferenceMs: number): JoinWindows {
     return new JoinWindows(timeDifferenceMs, this.afterMs, this.graceMs)
   }
 
-  /** The record of the other stream is at most so much later. */
+  /** Sets how much later the record of the other stream may be. */
   after(timeDifferenceMs: number): JoinWindows {
     return new JoinWindows(this.beforeMs, timeDifferenceMs, this.graceMs)
   }
@@ -146,7 +167,10 @@ export function notNegative(what: string, value: number): number {
   )
 }
 
-/** A number from the environment is text, and would look right. */
+/**
+ * Formats an invalid value. Strings are labeled, because a numeric string from an environment
+ * variable would look valid.
+ */
 function shown(value: unknown): string {
   return typeof value === 'string' ? `the text '${value}'` : String(value)
 }

@@ -1,6 +1,6 @@
-// The processors behind count, reduce and aggregate: of streams, of streams in windows and
-// sessions, and of tables. Late records are dropped and counted; timestamps of results are those of
-// the latest record that went into them.
+// The processors that implement count, reduce and aggregate for streams, windowed streams, sessions
+// and tables. Late records are dropped and counted. A result has the highest timestamp of the
+// records that contributed to it.
 import { messageOf, StreamsError } from '../errors.ts'
 import type { OperatorContext, OperatorSupplier, ProcessorSupplier } from '../processor.ts'
 import type { Change, StreamRecord, Window, Windowed } from '../record.ts'
@@ -10,14 +10,14 @@ import type { StoreBuilder } from '../state/state-store.ts'
 import type { WindowStore } from '../state/window-store.ts'
 import type { SessionWindows, TimeWindows } from '../windows.ts'
 
-/** `aggregate` is null for the first record of a key. */
+/** Adds a value to an aggregate. `aggregate` is null for the first record of a key. */
 export type Fold<K, V, VR> = (key: K, value: V, aggregate: VR | null) => VR | null
 
 export type Merge<K, VR> = (key: K, one: VR | null, other: VR) => VR | null
 
-/** One stream that goes into an aggregation. */
+/** One input stream of an aggregation. */
 export interface Input<K, V, VR> {
-  /** Of its processor. */
+  /** The name under which the input's processor tracks its observed stream time. */
   readonly name: string
   readonly fold: Fold<K, V, VR>
 }
@@ -127,7 +127,7 @@ export function aggregateSessions<K, V, VR>(
       // The user's function and serde run before any session is removed, because they may throw.
       const newValue = fold(key, value, aggregate)
       const bytes = newValue === null ? null : kept.serdes.value.serialize(newValue)
-      // A session that is only this moment again is updated in place.
+      // If the session consists only of this timestamp, it is updated in place.
       if (window.start !== timestamp || window.end !== timestamp) {
         // The user's functions may have modified the aggregates that they were given.
         for (const [session, sum] of flags.sendsOldValues ? find() : merged) {
@@ -142,8 +142,11 @@ export function aggregateSessions<K, V, VR>(
   }
 }
 
-/** Takes the old value of each change out of the aggregate of its key, and puts the new one in. If
- * one of the two steps fails, the other still takes effect. */
+/**
+ * Returns the processor that aggregates a grouped table. It subtracts the old value of each change
+ * from the key's aggregate and adds the new value. If one of the two steps fails, the other still
+ * takes effect.
+ */
 export function aggregateTable<K, V, VR>(
   store: StoreBuilder<KeyValueStore<K, VR>>,
   add: Fold<K, V, VR>,

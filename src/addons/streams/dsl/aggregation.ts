@@ -1,5 +1,5 @@
-// The kinds of aggregations of streams: over all time, in time windows, in sliding windows and in
-// sessions. Each has its store, and a processor for every stream that goes into it.
+// The kinds of stream aggregation: unwindowed, in time windows, in sliding windows and in sessions.
+// Each kind provides a state store, and a processor for every input stream.
 import { invalid, kindOf, synchronous } from '../arguments.ts'
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change, Windowed } from '../record.ts'
@@ -21,7 +21,7 @@ import { aggregateSliding } from './sliding-aggregate.ts'
 import { StoredView, type TableView } from './table-view.ts'
 import { SessionView, WindowView } from './windowed-view.ts'
 
-/** `KR` is the key of the results. */
+/** The store and the processors of one aggregation. `KR` is the key type of the results. */
 export interface Aggregation<K, KR, VR> {
   readonly store: StoreBuilder
   readonly view: TableView<KR, VR>
@@ -33,9 +33,9 @@ export interface Aggregation<K, KR, VR> {
 export interface StorePlan<K, VR> {
   readonly name: string
   readonly serdes: StoreSerdes<K, VR>
-  /** What the user has asked for, or 0. */
+  /** The retention that the user requested, or 0. */
   readonly retentionMs: number
-  /** Several streams write to it. */
+  /** True if several streams write to the store, as in a cogroup. */
   readonly isShared: boolean
 }
 
@@ -53,14 +53,15 @@ export function inWindows<K, VR>(
 ): AggregationKind<K, Windowed<K>, VR> {
   const isSliding = windows instanceof SlidingWindows
   const windowSizeMs = isSliding ? windows.timeDifferenceMs : windows.sizeMs
-  // A new sliding window is made from one that has ended.
+  // Sliding windows need twice the retention, because a new window is computed from one that has
+  // ended.
   const neededMs = (isSliding ? 2 : 1) * windowSizeMs + windows.graceMs
   return ({ name, serdes, retentionMs: wantedMs, isShared }) => {
     const build = (retentionMs: number) =>
       windowStoreBuilder(name, serdes, { windowSizeMs, retentionMs })
     const retentionMs = Math.max(neededMs, wantedMs)
-    // Elsewhere the last millisecond changes no result, and shows readers the window that has just
-    // closed.
+    // In the other cases, the extra millisecond changes no result and lets queries see the window
+    // that has just closed.
     const store = isSliding || isShared ? endingEarlier(retentionMs, build) : build(retentionMs)
     const view = new WindowView(store)
     return {
@@ -96,8 +97,10 @@ export function inSessions<K, VR>(
   }
 }
 
-/** A store that does not show an entry any more when it is exactly as old as the retention, like
- * those of Kafka Streams. Results for late records depend on it. */
+/**
+ * Builds a store that hides an entry as soon as its age equals the retention, as the stores of
+ * Kafka Streams do. The results for late records depend on this.
+ */
 export function endingEarlier<S extends StateStore>(
   retentionMs: number,
   build: (keptMs: number) => StoreBuilder<S>,

@@ -1,41 +1,46 @@
-// The processor behind mapValuesAsync and foreachAsync: calls a function that has to be waited for.
-// Calls for one key follow each other, others run side by side up to a limit. The task passes the
-// results on in the order of the records.
+// The processor that implements mapValuesAsync and foreachAsync. Calls for the same key run
+// sequentially. Calls for different keys run concurrently, up to a limit. The task forwards the
+// results in the order of the input records.
 import { callable } from '../arguments.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { Serde } from '../serdes.ts'
 import { keyOf } from '../state/state-store.ts'
 import { positive } from '../windows.ts'
 
-/** Options of operators with an asynchronous function. */
+/** Options of `mapValuesAsync` and `foreachAsync`. */
 export interface AsyncOptions {
-  /** Calls under way at a time, in all tasks of the instance together. Default: 16. */
+  /** The maximum number of concurrent calls, across all tasks of the instance. Default: 16. */
   readonly concurrency?: number
-  /** A call that takes longer has failed. Default: 30,000. */
+  /** A call that takes longer than this many milliseconds fails. Default: 30,000. */
   readonly timeoutMs?: number
 }
 
-/** The last argument of an asynchronous function. */
+/** The last argument passed to the function of `mapValuesAsync` or `foreachAsync`. */
 export interface AsyncCall {
-  /** Aborted when the time is up, or when the task is given up. */
+  /** Aborted when the call times out or its task is closed. */
   readonly signal: AbortSignal
 }
 
-/** The calls of one key that have not ended. */
+/** The unfinished calls for one key. */
 interface Row {
   calls: number
-  /** When the next one may begin. */
+  /** Resolves when the next call for the key may start. */
   free: Promise<unknown> | null
 }
 
 const CONCURRENCY = 16
 const TIMEOUT_MS = 30_000
-/** A task looks so far ahead for records of other keys. It waits for all before a commit. */
+/**
+ * How many records a task reads ahead per concurrent call, to find records with other keys. It
+ * waits for all of them before a commit.
+ */
 const RECORDS_PER_CALL = 4
-/** Calls that have to follow each other hold up the commit, `close` and the group. So many may
- * wait as take this long, or RECORDS_PER_CALL if that is more. */
+/**
+ * Sequential calls delay commits, `close` and rebalances. Their backlog is limited to the number of
+ * calls that fit into this time, or to RECORDS_PER_CALL if that is larger.
+ */
 const BACKLOG_MS = 1000
-/** How much of a slow call's time is remembered at the next call. */
+/** The factor by which the remembered duration of a slow call decays with each later call. */
 const FADING = 0.9
 
 export function asyncCalls<K, V, VR>(
@@ -48,7 +53,7 @@ export function asyncCalls<K, V, VR>(
   positive(`timeoutMs of ${operator}`, timeoutMs)
   const limited = limiter(positive(`concurrency of ${operator}`, concurrency))
   const idOf = (key: K) => (keys === null ? textOf(key) : keyOf(keys.serialize(key)))
-  /** Of the recent calls; null before the first has ended. */
+  /** The decaying maximum duration of recent calls. Null until the first call has finished. */
   let slowestMs: number | null = null
   const tasks = new Set<{ unanswered: number }>()
   const rounds = () => [...tasks].reduce((sum, each) => sum + each.unanswered, 0) / concurrency
@@ -82,7 +87,8 @@ export function asyncCalls<K, V, VR>(
           calls >= RECORDS_PER_CALL * concurrency || Math.max(row.calls, rounds()) >= mostInARow(),
       )
       if (id === null) return
-      // After a failure the key waits for the policy, which may stop the application.
+      // After a failure, the next call for the key waits until the error policy has been applied,
+      // because that may stop the application.
       row.free = result.catch(() => passed)
       rows.set(id, row)
       void row.free.then(() => --row.calls === 0 && rows.delete(id))
@@ -90,14 +96,17 @@ export function asyncCalls<K, V, VR>(
   }
 }
 
-/** For keys whose serde is not known. */
+/** Converts a key without a known serde to a string that identifies it. */
 function textOf(key: unknown): string {
   return JSON.stringify(key, (_name, part: unknown) =>
     typeof part === 'bigint' ? `${part}` : part,
   )
 }
 
-/** Runs so many at a time, in the order in which they came. */
+/**
+ * Returns a function that limits how many calls run concurrently. Waiting calls start in the order
+ * of arrival.
+ */
 function limiter(most: number): <T>(work: () => Promise<T>) => Promise<T> {
   const waiting: (() => void)[] = []
   let running = 0
@@ -114,7 +123,10 @@ function limiter(most: number): <T>(work: () => Promise<T>) => Promise<T> {
   }
 }
 
-/** Runs work that fails when its time is up or the task is closed, whether it listens or not. */
+/**
+ * Returns a function that runs a call and rejects on timeout or when the task closes, even if the
+ * call ignores its abort signal.
+ */
 function timer(
   context: Pick<OperatorContext, 'after' | 'closed'>,
   timeoutMs: number,

@@ -53,7 +53,8 @@ export class Branches<K, V, Names extends string = never> {
   #add(name: string): string {
     const { graph } = this.#stage
     const child = `${this.#splitter}${name}`
-    // Kafka Streams spends a number on each branch without using it.
+    // Kafka Streams consumes a node number for each branch. Doing the same keeps the generated
+    // names identical.
     graph.newName(child)
     graph.process<K, V, K, V>(child, (context) => (record) => context.forward(record), [
       this.#splitter,

@@ -1,4 +1,5 @@
-// cogroup: several grouped streams add to one aggregate of each key, which is in one store.
+// Implements cogroup, which aggregates several grouped streams into one value per key, in a single
+// state store.
 import { invalid, kindOf, synchronous } from '../arguments.ts'
 import type { Windowed } from '../record.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows } from '../windows.ts'
@@ -16,7 +17,7 @@ import type { KTable } from './k-table.ts'
 import { type MaterializedAnew, storeSerdes } from './materialized.ts'
 import { copartition, forwardAll, placed, type Stage } from './stage.ts'
 
-/** A stream that is grouped by its keys. */
+/** A stream that is grouped by key. */
 export interface Grouping<K, V> {
   readonly stage: Stage<K, V>
   /** The user's name for the repartition topic. */
@@ -27,7 +28,10 @@ interface Member<K, VR> extends Grouping<K, unknown> {
   readonly aggregator: (key: K, value: unknown, aggregate: VR) => VR
 }
 
-/** Streams that add to one aggregate, from KGroupedStream.cogroup(). */
+/**
+ * Several grouped streams that contribute to one aggregate per key. Created by
+ * KGroupedStream.cogroup().
+ */
 export class CogroupedKStream<K, VR> {
   readonly #members: Member<K, VR>[]
 

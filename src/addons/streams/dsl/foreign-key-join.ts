@@ -1,8 +1,11 @@
-// Joins of two tables by a foreign key (KIP-213). Each row subscribes to its foreign key through a
-// topic. The task that has this key keeps the subscription, and answers through a second topic: at
-// once, and whenever its own row changes. An answer for a row that has changed since is dropped.
-// An inner join does not answer every subscription, so a dropped answer may have been the only one
-// that deletes the old result. The resolver then asks again whether the row's partner is missing.
+// Implements foreign-key joins between two tables (KIP-213). Each row subscribes to its foreign key
+// through a subscription topic. The task that owns that key stores the subscription and responds
+// through a response topic, immediately and whenever its own row changes. A response for a row that
+// has changed in the meantime is dropped.
+//
+// An inner join does not respond to every subscription, so a dropped response may have been the
+// only one that deletes the old result. In that case the resolver asks again whether the matching
+// row is missing.
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change } from '../record.ts'
 import { packed, type Serde, Serdes } from '../serdes.ts'
@@ -21,13 +24,16 @@ import { tolerantGetter } from './table-changes.ts'
 import { TableSource } from './table-source.ts'
 import type { TableParts, TableView } from './table-view.ts'
 
-/** Options of a join by a foreign key. */
+/** Options of a foreign-key join. */
 export interface TableJoined<VR> {
-  /** Of the results. */
+  /** The serde for the result values. */
   readonly value?: Serde<VR>
-  /** Keeps the results in a store of this name. */
+  /** Materializes the results in a state store with this name. */
   readonly as?: string
-  /** Part of the names of its topics, which then stay when the topology changes. */
+  /**
+   * A name for the join. It is used in the names of the internal topics, which then stay the same
+   * when the topology changes.
+   */
   readonly name?: string
 }
 
@@ -38,7 +44,10 @@ export interface ForeignKeyJoin<K, V, KO, VO, VR> {
   readonly joined: TableJoined<VR>
 }
 
-/** By foreign key, packed, and the key of the row. */
+/**
+ * The subscription store. Its key is the packed foreign key followed by the key of the subscribing
+ * row.
+ */
 type Subscriptions = StoreBuilder<KeyValueStore<Uint8Array, Subscription>>
 type Addressed<VO> = Answer<VO> & { readonly partition: number }
 
@@ -85,7 +94,7 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
   }
 
   const stage = { ...rows.stage, name: names.result, value: joined.value ?? null, sources }
-  // The serde is needed only if the results are kept.
+  // Build the store lazily, because the serde is required only if the results are materialized.
   const resultsOf = () =>
     keyValueStoreBuilder(names.results, { key, value: valueSerde(stage, undefined) })
   const table = new TableSource(graph.topology, stage.name, resultsOf, false)
@@ -94,7 +103,10 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
   return graph.factories.table(stage, table)
 }
 
-/** Names and numbers of Kafka Streams, which has one more processor. */
+/**
+ * Generates the same node names and numbers as Kafka Streams, including the number of one processor
+ * that exists only there.
+ */
 function namesOf({ graph }: Stage<unknown, unknown>, joined: TableJoined<unknown>) {
   const next = (suffix: string, prefix: string) =>
     joined.name === undefined ? graph.newName(prefix) : `${joined.name}-${suffix}`
@@ -174,7 +186,8 @@ function subscribe<K, V, KO>(
     }
     const hasMoved = from !== null && (to === null || !isSame(from, to))
     if (hasMoved) send(from, 'leave')
-    // The result of the old foreign key has to go, also if the new one has no row.
+    // If the foreign key has changed, the old result must be deleted even if the new key has no
+    // row.
     send(to, isLeft || hasMoved || mayHaveResult ? 'answer' : 'answer-if-found')
   }
 }
@@ -229,8 +242,10 @@ function resolve<K, V, KO, VO, VR>(
 ): OperatorSupplier<K, Answer<VO>, K | KO, VR | Subscription | null> {
   return (context) => {
     const get = tolerantGetter(context, rows)
-    /** Null if the row is missing, or if it failed when it subscribed. The foreign key is computed
-     * only if the answer is for another value of the row. */
+    /**
+     * Returns the current row, or null if it is missing or failed when it subscribed. The foreign
+     * key is computed only if the response is for another value of the row.
+     */
     const currentRow = (key: K, answered: Uint8Array | null) => {
       const row = get(key)
       if (row === null) return null
@@ -244,7 +259,7 @@ function resolve<K, V, KO, VO, VR>(
         return null
       }
     }
-    /** A failed result is null, which deletes the previous one. */
+    /** Calls the joiner. If it fails, the result is null, which deletes the previous result. */
     const join = (value: V, other: VO | null): VR | null => {
       try {
         return joiner(value, other)

@@ -1,5 +1,5 @@
-// What the two tables of a join by a foreign key tell each other, and its bytes. Keys and values
-// inside stay bytes where the receiver has no use for them.
+// The subscription and response messages of a foreign-key join, and their serdes. Embedded keys and
+// values stay serialized if the receiver does not need to read them.
 import { packed, preparedInParts, type Serde, Serdes, unpacked } from '../serdes.ts'
 import { keyHash } from '../state/key-hash.ts'
 import { keyOf } from '../state/state-store.ts'
@@ -15,20 +15,23 @@ export const WISHES = [
   'answer-if-missing',
 ] as const
 
-/** Sent under the foreign key. */
+/** A subscription message. Its record key is the foreign key. */
 export interface Subscription {
   readonly wish: (typeof WISHES)[number]
   /** The key of the row that subscribes. */
   readonly rowKey: Uint8Array
-  /** Where that row is: its producer may have had any partitioner. */
+  /**
+   * The partition of the subscribing row. It cannot be derived from the key, because the row's
+   * producer may have used any partitioner.
+   */
   readonly partition: number
-  /** Of the row's value; null if it was deleted. */
+  /** The hash of the row's value, or null if the row was deleted. */
   readonly hash: Uint8Array | null
 }
 
-/** Sent under the key of the row that has subscribed. */
+/** A response message. Its record key is the key of the subscribing row. */
 export interface Answer<VO> {
-  /** Of the subscription. The row may have changed since. */
+  /** The hash from the subscription. It reveals whether the row has changed since. */
   readonly hash: Uint8Array | null
   readonly other: VO | null
 }

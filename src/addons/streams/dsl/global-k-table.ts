@@ -1,5 +1,5 @@
-// GlobalKTable: a table of which every instance reads all partitions. Streams can be joined with it
-// by any key and with any number of partitions.
+// GlobalKTable: a table that every application instance reads in full. A stream can be joined with
+// it on any key, without co-partitioning.
 import { messageOf, StreamsError } from '../errors.ts'
 import type { ProcessorContext } from '../processor.ts'
 import type { Serde } from '../serdes.ts'
@@ -7,7 +7,10 @@ import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import type { ValueGetter } from './table-view.ts'
 
-/** A table of which every instance has all partitions. */
+/**
+ * A table that is fully replicated to every application instance. Created by
+ * StreamsBuilder.globalTable().
+ */
 export class GlobalKTable<K, V> {
   readonly #store: StoreBuilder<KeyValueStore<K, V>>
 

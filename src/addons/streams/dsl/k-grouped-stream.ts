@@ -1,5 +1,5 @@
-// Aggregations of a stream by key: over all time, in time windows or in sessions. A stream whose
-// keys may have changed passes through a repartition topic first.
+// Aggregates a stream by key: unwindowed, in time windows or in sessions. A stream whose keys may
+// have changed passes through a repartition topic first.
 import { synchronous } from '../arguments.ts'
 import type { Windowed } from '../record.ts'
 import { Serdes } from '../serdes.ts'
@@ -21,7 +21,7 @@ import { placed, valueSerde } from './stage.ts'
 
 /** The aggregations that grouped and windowed streams share. */
 abstract class Aggregations<K, V, KR> {
-  /** Internal: for cogroup. */
+  /** Internal: used by cogroup. */
   readonly grouping: Grouping<K, V>
 
   constructor(grouping: Grouping<K, V>) {
@@ -83,7 +83,10 @@ export class KGroupedStream<K, V> extends Aggregations<K, V, K> {
     return this.fold('KSTREAM-AGGREGATE-', fold, this.kind(), materialized)
   }
 
-  /** Begins an aggregate of each key that several streams add to, each with its own function. */
+  /**
+   * Starts a cogroup, in which several streams contribute to one aggregate per key, each with its
+   * own aggregator.
+   */
   cogroup<VR>(aggregator: (key: K, value: V, aggregate: VR) => VR): CogroupedKStream<K, VR> {
     return new CogroupedKStream<K, VR>([]).cogroup(this, aggregator)
   }

@@ -31,7 +31,10 @@ export class KGroupedTable<K, V> {
     })
   }
 
-  /** Combines the values of each group; `subtractor` removes a value that changed. */
+  /**
+   * Combines the values of each group. When a row changes, `subtractor` removes its old value and
+   * `adder` adds its new value.
+   */
   reduce(
     adder: (aggregate: V, value: V) => V,
     subtractor: (aggregate: V, value: V) => V,
@@ -45,7 +48,10 @@ export class KGroupedTable<K, V> {
     })
   }
 
-  /** Aggregates the values of each group; `subtractor` removes a value that changed. */
+  /**
+   * Aggregates the values of each group, starting with `initializer()`. When a row changes,
+   * `subtractor` removes its old value and `adder` adds its new value.
+   */
   aggregate<VR>(
     initializer: () => VR,
     adder: (key: K, value: V, aggregate: VR) => VR,

@@ -27,14 +27,17 @@ import type { JoinKind } from './table-operators.ts'
 import { TableSource } from './table-source.ts'
 import type { ValueGetter } from './table-view.ts'
 
-/** What a new stage does with a record. */
+/** The function with which an operator processes one record. */
 type Handle<K, V, KR, VR> = (record: StreamRecord<K, V>, context: ProcessorContext<KR, VR>) => void
 
 /** Options of KStream.repartition. */
 export interface Repartitioned<K, V> extends SerdeOptions<K, V> {
-  /** Part of the topic's name: '<application id>-<name>-repartition'. */
+  /**
+   * The name to use in the repartition topic '<application id>-<name>-repartition'. Default: a
+   * generated name.
+   */
   readonly name?: string
-  /** Partitions of the topic. Default: those of the source topic. */
+  /** The number of partitions of the repartition topic. Default: the same as the source topic. */
   readonly partitions?: number
 }
 
@@ -72,7 +75,9 @@ export class KStream<K, V> {
     return this.filter((key, value) => !isDropped(key, value))
   }
 
-  /** Replaces key and value of each record. */
+  /**
+   * Replaces the key and value of each record. A later aggregation or join repartitions the stream.
+   */
   map<KR, VR>(
     mapper: (key: K, value: V) => readonly [KR, VR],
     serdes: SerdeOptions<KR, VR> = {},
@@ -93,8 +98,10 @@ export class KStream<K, V> {
     )
   }
 
-  /** As `mapValues`, with a function that has to be waited for, such as a look-up in a database.
-   * Records keep their order. After a crash the function may be called again for a record. */
+  /**
+   * Like `mapValues`, but with an asynchronous function, such as a database lookup. Records keep
+   * their order. After a crash, the function may be called again for the same record.
+   */
   mapValuesAsync<VR>(
     mapper: (value: V, key: K, call: AsyncCall) => VR | PromiseLike<VR>,
     options: AsyncOptions & { readonly value?: Serde<VR> } = {},
@@ -105,7 +112,10 @@ export class KStream<K, V> {
     return new KStream({ ...this.#stage, name, value: options.value ?? null })
   }
 
-  /** Replaces each record by any number of records. */
+  /**
+   * Replaces each record with zero or more records. `mapper` returns an iterable of [key, value]
+   * pairs.
+   */
   flatMap<KR, VR>(
     mapper: (key: K, value: V) => Iterable<readonly [KR, VR]>,
     serdes: SerdeOptions<KR, VR> = {},
@@ -118,7 +128,10 @@ export class KStream<K, V> {
     })
   }
 
-  /** Replaces each record by one record per value, with the same key. */
+  /**
+   * Replaces each record with one record for each value that `mapper` returns. The key stays the
+   * same.
+   */
   flatMapValues<VR>(mapper: (value: V, key: K) => Iterable<VR>, value?: Serde<VR>): KStream<K, VR> {
     const map = synchronous('flatMapValues', mapper)
     const to = { ...this.#stage, value: value ?? null }
@@ -152,7 +165,10 @@ export class KStream<K, V> {
     this.#follow('KSTREAM-FOREACH-', this.#stage, act)
   }
 
-  /** As `foreach`, but the record is committed only when the action is done. */
+  /**
+   * Like `foreach`, but with an asynchronous action. A record's offset is committed only after its
+   * action has finished.
+   */
   foreachAsync(
     action: (key: K, value: V, call: AsyncCall) => unknown,
     options: AsyncOptions = {},
@@ -167,7 +183,10 @@ export class KStream<K, V> {
     return new Branches(this.#stage)
   }
 
-  /** The records of both streams, in no particular order between them. */
+  /**
+   * Merges two streams into one. There is no ordering guarantee between records from different
+   * streams.
+   */
   merge(other: KStream<K, V>): KStream<K, V> {
     if (!(other instanceof KStream)) throw invalid(`merge takes a stream, not ${kindOf(other)}`)
     const one = this.#stage
@@ -184,7 +203,7 @@ export class KStream<K, V> {
     })
   }
 
-  /** Sends the records through a repartition topic, to the partitions of their keys. */
+  /** Repartitions the records by key, through an internal repartition topic. */
   repartition(options: Repartitioned<K, V> = {}): KStream<K, V> {
     const name = options.name ?? this.#stage.graph.newName('KSTREAM-REPARTITION-')
     return new KStream(this.#through(name, options, false))
@@ -202,7 +221,7 @@ export class KStream<K, V> {
     graph.topology.add({ kind: 'sink', name, topic: target, key, value }, [this.#stage.name])
   }
 
-  /** A table with the latest value of each key. */
+  /** Converts the stream to a table that holds the latest value of each key. */
   toTable(materialized: Materialized<K, V> = {}): KTable<K, V> {
     const { graph } = this.#stage
     const name = graph.newName('KSTREAM-TOTABLE-')
@@ -233,15 +252,23 @@ export class KStream<K, V> {
     return this.selectKey(synchronous('groupBy', selector), grouped.key).groupByKey(grouped)
   }
 
-  /** Joins each record with the table's value of its key. Drops records without such a value. */
+  /**
+   * Joins each record with the table's value for the same key. Records without a match are dropped.
+   */
   join<VO, VR>(table: KTable<K, VO>, joiner: (value: V, other: VO, key: K) => VR): KStream<K, VR>
-  /** Joins each record with a global table. `select` returns the key in that table. */
+  /**
+   * Joins each record with a row of a global table. `select` returns the key to look up in that
+   * table.
+   */
   join<KO, VO, VR>(
     table: GlobalKTable<KO, VO>,
     select: (key: K, value: V) => KO | null,
     joiner: (value: V, other: VO, key: K) => VR,
   ): KStream<K, VR>
-  /** Joins each record with each one of the other stream that has its key and is near in time. */
+  /**
+   * Joins each record with every record of the other stream that has the same key and falls within
+   * the join window.
+   */
   join<VO, VR>(
     other: KStream<K, VO>,
     joiner: (value: V, other: VO, key: K) => VR,
@@ -253,7 +280,7 @@ export class KStream<K, V> {
     return this.#joinTable(how, false)
   }
 
-  /** As `join`, but keeps records without a value in the table: `other` is then null. */
+  /** Like `join`, but keeps records that have no match in the table. For those, `other` is null. */
   leftJoin<VO, VR>(
     table: KTable<K, VO>,
     joiner: (value: V, other: VO | null, key: K) => VR,
@@ -263,7 +290,10 @@ export class KStream<K, V> {
     select: (key: K, value: V) => KO | null,
     joiner: (value: V, other: VO | null, key: K) => VR,
   ): KStream<K, VR>
-  /** As `join`. A record that has found no partner when its window closes is joined with null. */
+  /**
+   * Like `join` with a stream. A record that has no match when its window closes is joined with
+   * null.
+   */
   leftJoin<VO, VR>(
     other: KStream<K, VO>,
     joiner: (value: V, other: VO | null, key: K) => VR,
@@ -275,7 +305,7 @@ export class KStream<K, V> {
     return this.#joinTable(how, true)
   }
 
-  /** As `leftJoin` with a stream, for the records of both streams. */
+  /** Like `leftJoin` with a stream, but unmatched records of both streams are joined with null. */
   outerJoin<VO, VR>(
     other: KStream<K, VO>,
     joiner: (value: V | null, other: VO | null, key: K) => VR,
@@ -287,7 +317,7 @@ export class KStream<K, V> {
     throw invalid(`outerJoin of a stream takes another KStream, not ${kindOf(how[0])}`)
   }
 
-  /** Runs your own processor, with stores and punctuators: see ProcessorContext. */
+  /** Runs a custom processor, which can use state stores and punctuators. See ProcessorContext. */
   process<KR, VR>(
     supplier: ProcessorSupplier<K, V, KR, VR>,
     options: Processed<KR, VR> = {},
@@ -344,7 +374,7 @@ export class KStream<K, V> {
     return passThrough(this.#stage, { name, key, value, partitions, keepsNullKeys })
   }
 
-  /** Returns the name of the new node. */
+  /** Adds an asynchronous processor and returns the name of its node. */
   #waitFor<VR>(prefix: string, calls: OperatorSupplier<K, V, K, VR>): string {
     const { graph } = this.#stage
     const name = graph.newName(prefix)
@@ -367,7 +397,7 @@ export class KStream<K, V> {
   }
 }
 
-/** The table that a stream is joined with. */
+/** Validates the arguments of a stream-table join and returns the table. */
 function tableOf(operator: string, how: readonly unknown[]): object {
   const [table] = how
   const isObject = typeof table === 'object' && table !== null
@@ -379,7 +409,7 @@ function tableOf(operator: string, how: readonly unknown[]): object {
   throw invalid(`${operator} with a ${table.constructor.name} takes (table, ${form})`)
 }
 
-/** The stage after an operator that may have changed everything. */
+/** Returns the stage after an operator that may have changed both keys and values. */
 function anew<KR, VR>(from: Stage<unknown, unknown>, serdes: SerdeOptions<KR, VR>): Stage<KR, VR> {
   return { ...from, key: serdes.key ?? null, value: serdes.value ?? null, isMisplaced: true }
 }

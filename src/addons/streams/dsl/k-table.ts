@@ -22,7 +22,7 @@ export class KTable<K, V> {
     this.#view = view
   }
 
-  /** Internal: for joins. */
+  /** Internal: used by joins. */
   get source(): TableParts<K, V> {
     return { stage: this.#stage, view: this.#view }
   }
@@ -47,7 +47,10 @@ export class KTable<K, V> {
     return this.#follow('KTABLE-MAPVALUES-', map, value ?? null, false)
   }
 
-  /** A stream with a record for every change. A deleted key has the value null. */
+  /**
+   * Converts the table to a stream with one record for every update. A deleted key has the value
+   * null.
+   */
   toStream(): KStream<K, V | null> {
     const { graph } = this.#stage
     const name = graph.newName('KTABLE-TOSTREAM-')
@@ -56,12 +59,13 @@ export class KTable<K, V> {
       (context) => (record) => context.forward({ ...record, value: record.value.newValue }),
       [this.#stage.name],
     )
-    // A serde never sees a null, so that of the values is also that of values and tombstones.
+    // A serde is never called with null, so the value serde also works for a stream with
+    // tombstones.
     const value = this.#stage.value as Serde<V | null> | null
     return graph.factories.stream({ ...this.#stage, name, value, isMisplaced: false })
   }
 
-  /** Holds changes back and passes on only the last one of each key: see Suppressed. */
+  /** Buffers updates and emits only the latest one for each key. See Suppressed. */
   suppress(suppressed: Suppressed): KTable<K, V> {
     return suppress(this.source, suppressed)
   }
@@ -72,7 +76,7 @@ export class KTable<K, V> {
     joiner: (value: V, other: VO) => VR,
     value?: Serde<VR>,
   ): KTable<K, VR>
-  /** Joins each row with the row of the other table that `foreignKey` names. */
+  /** Joins each row with the row of the other table whose key `foreignKey` returns. */
   join<KO, VO, VR>(
     other: KTable<KO, VO>,
     foreignKey: (value: V, key: K) => KO | null | undefined,
@@ -89,7 +93,7 @@ export class KTable<K, V> {
     joiner: (value: V, other: VO | null) => VR,
     value?: Serde<VR>,
   ): KTable<K, VR>
-  /** As `join` by a foreign key; `other` is null where there is no such row. */
+  /** Like the foreign-key `join`, but keeps rows that have no match. For those, `other` is null. */
   leftJoin<KO, VO, VR>(
     other: KTable<KO, VO>,
     foreignKey: (value: V, key: K) => KO | null | undefined,
@@ -164,7 +168,10 @@ export class KTable<K, V> {
     return new KTable({ ...this.#stage, name, value }, table)
   }
 
-  /** A second function makes it a join by a foreign key. */
+  /**
+   * Runs a foreign-key join if the arguments include a second function, and a primary-key join
+   * otherwise.
+   */
   #joinEither(how: readonly unknown[], kind: 'inner' | 'left'): KTable<K, unknown> {
     type Work = (value: V | null, other: unknown) => unknown
     const [other, first, second, joined = {}] = how as [

@@ -11,14 +11,20 @@ export interface Materialized<K, V> {
   readonly as?: string
   readonly key?: Serde<K>
   readonly value?: Serde<V>
-  /** Time for which windows and sessions are kept, if longer than they accept records. */
+  /**
+   * How long windows and sessions are kept in the store, in milliseconds. They are always kept at
+   * least as long as they accept records, which is also the default.
+   */
   readonly retentionMs?: number
 }
 
 /** Materialized with a required serde, for values of a new type. */
 export type MaterializedAnew<K, V> = Materialized<K, V> & { readonly value: Serde<V> }
 
-/** Serdes of an aggregation's store: from `materialized`, else from the stream. */
+/**
+ * Returns the serdes of an aggregation's store. Serdes in the Materialized options take precedence
+ * over those of the stream.
+ */
 export function storeSerdes<K, V>(
   stage: Stage<K, unknown>,
   { key, value }: Materialized<K, V>,

@@ -1,7 +1,8 @@
-// The processor of sliding windows (KIP-450). The set of a key's records in a window changes only
-// where a record enters or leaves, so each record has two windows: the one that ends with it, and
-// the one that starts right behind it, as soon as a later record is in there. Windows never start
-// before time 0. Results come in the order of Kafka Streams.
+// The processor for sliding windows (KIP-450). The set of a key's records in a window changes only
+// when a record enters or leaves it. Each record therefore defines two windows: the left window,
+// which ends at the record, and the right window, which starts just after it and is created once it
+// contains a later record. Windows never start before time 0. Results are emitted in the same order
+// as in Kafka Streams.
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change, StreamRecord, Windowed } from '../record.ts'
 import { readStored, type StoreBuilder, type ValueAndTimestamp } from '../state/state-store.ts'
@@ -9,16 +10,24 @@ import type { WindowStore } from '../state/window-store.ts'
 import type { SlidingWindows } from '../windows.ts'
 import { type Input, type SendsOldValues, windowUpdater } from './aggregate-processors.ts'
 
-/** What one record can do to the windows of its key. */
+/** The updates that one record can apply to the windows of its key. */
 interface Moves {
   readonly timestamp: number
   readonly sizeMs: number
-  /** The windows that are there, from those that have just ended to the one behind the record:
-   * by start, earliest first, the timestamp of the latest record in each. */
+  /**
+   * Maps the start of each nearby window to the timestamp of its latest record. It is ordered by
+   * start, from the windows that have just ended up to the record's right window.
+   */
   readonly latest: ReadonlyMap<number, number>
-  /** Writes the window with the record added to the aggregate that `base` had before the record. */
+  /**
+   * Writes the window at `start`. Its value is the previous aggregate of the window at `base` plus
+   * this record.
+   */
   add(start: number, base: number | null): void
-  /** Writes the window with the aggregate that `base` had before the record. */
+  /**
+   * Writes the window at `start`. Its value is the previous aggregate of the window at `base`,
+   * without this record.
+   */
   copy(start: number, base: number): void
 }
 
@@ -33,7 +42,8 @@ export function aggregateSliding<K, V, VR>(
     const time = context.observedTime(name)
     const movesOf = (record: StreamRecord<K, V>): Moves => {
       const { key, value, timestamp } = record
-      // Aggregates stay bytes: each use gets its own, which the user's function may change.
+      // Aggregates stay serialized so that each use gets its own copy, which the user's function
+      // may modify.
       const before = new Map(kept.storedRange(key, timestamp - 2 * sizeMs, timestamp + 1))
       const write = (start: number, sum: ValueAndTimestamp<VR | null>, oldValue: VR | null) => {
         kept.put(key, sum.value, start, sum.timestamp)
@@ -66,7 +76,7 @@ export function aggregateSliding<K, V, VR>(
           hasFailed ||= !isAdded
         },
         copy(start, base) {
-          // A record that is in no window does not open one.
+          // A record that failed in every window does not create a right window.
           if (hasFailed && !hasAdded) return
           const latest = before.get(base)!.timestamp
           attempt(() => write(start, { value: read(base), timestamp: latest }, null))
@@ -89,9 +99,9 @@ function slide(moves: Moves): void {
   const starts = [...latest.keys()]
   const around = starts.filter((start) => start >= own && start <= timestamp)
   for (const start of around.toReversed()) moves.add(start, start)
-  // An earlier record with this timestamp has made all windows.
+  // An earlier record with the same timestamp has already created all the windows.
   if ((latest.get(own) ?? -1) >= timestamp) return
-  // Kafka Streams asks a window that has ended first, though a late record may be missing in it.
+  // Kafka Streams prefers a window that has ended, even though it may lack a late record.
   const neighbour = starts.findLast((start) => start < own) ?? (latest.has(own) ? own : undefined)
   const previous = neighbour === undefined ? -Infinity : latest.get(neighbour)!
   if (previous + 1 >= own && !latest.has(previous + 1)) moves.add(previous + 1, null)
@@ -102,7 +112,10 @@ function slide(moves: Moves): void {
   )
 }
 
-/** The records of the first moments share the window that starts at 0. */
+/**
+ * Handles a record whose timestamp is less than the window size. All such records share the window
+ * that starts at 0.
+ */
 function slideFromZero(moves: Moves): void {
   const { timestamp, latest } = moves
   const around = [...latest.keys()].filter((start) => start > 0 && start <= timestamp)
@@ -114,7 +127,9 @@ function slideFromZero(moves: Moves): void {
   moves.add(0, first ?? null)
 }
 
-/** Makes the window behind a late record, from the last window around it. */
+/**
+ * Creates the right window of an out-of-order record from the last window that contains the record.
+ */
 function openBehind(moves: Moves, base: number | undefined): void {
   const { timestamp, latest } = moves
   if (base === undefined || latest.has(timestamp + 1)) return

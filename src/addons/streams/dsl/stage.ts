@@ -1,6 +1,6 @@
-// What streams and tables of one builder share: the topology that grows, the numbering of its nodes
-// (that of Kafka Streams, so that stores and topics get the same names), and how a stream passes
-// through a topic of its own to get to the partition of its new keys.
+// The state that all streams and tables of one StreamsBuilder share: the topology being built and
+// the node numbering. The numbering matches Kafka Streams, so that stores and internal topics get
+// the same names. Also adds repartition topics.
 import { StreamsError } from '../errors.ts'
 import type { OperatorSupplier, ProcessorSupplier } from '../processor.ts'
 import type { Serde } from '../serdes.ts'
@@ -10,19 +10,22 @@ import type { KStream } from './k-stream.ts'
 import type { KTable } from './k-table.ts'
 import type { TableView } from './table-view.ts'
 
-/** A node that others can follow, and what is known of the records that leave it. */
+/**
+ * A topology node that further operators can be attached to, and what is known about its output
+ * records.
+ */
 export interface Stage<K, V> {
   readonly graph: Graph
   /** The node's name. */
   readonly name: string
-  /** Null when an operation changed the type and nothing was said. */
+  /** The key serde. Null if an operator may have changed the type and no new serde was given. */
   readonly key: Serde<K> | null
   readonly value: Serde<V> | null
-  /** The sources that its partitions come from. */
+  /** The names of the source nodes that determine the partitioning of the records. */
   readonly sources: ReadonlySet<string>
-  /** The key was changed: the partition is that of the old one. */
+  /** True if the key may have changed, so the records are still partitioned by their old key. */
   readonly isMisplaced: boolean
-  /** After an aggregation in windows: how long after its end a window can still change. */
+  /** How long after its end a window can still change. Set only after a windowed aggregation. */
   readonly closesAfterMs?: number | undefined
 }
 
@@ -38,9 +41,11 @@ export interface SerdeOptions<K, V> {
 
 export class Graph {
   readonly topology = new Topology()
-  /** Makes streams and tables, whose modules need each other. */
+  /** Creates streams and tables. This avoids a circular import between their modules. */
   readonly factories: Factories
-  /** By topic: the stage that is written to it, and the source that reads it. */
+  /**
+   * For each repartition topic, the stage that is written to it and the source node that reads it.
+   */
   readonly passages = new Map<string, { from: string; source: string; keepsNullKeys: boolean }>()
   #index = 0
 
@@ -91,15 +96,19 @@ export interface Passage<K, V> {
   readonly key: Serde<K>
   readonly value: Serde<V>
   readonly partitions?: number | undefined
-  /** Records without a key go to any partition. Otherwise they are left out: nothing behind the
-   * topic could use them. */
+  /**
+   * If true, records with a null key go to an arbitrary partition. Otherwise they are dropped,
+   * because no downstream operator could use them.
+   */
   readonly keepsNullKeys: boolean
 }
 
 const SUFFIX = '-repartition'
 
-/** Writes the stage to a topic of the application and reads it from there. Operators that send
- * one stage through one topic share it. */
+/**
+ * Writes the stage to a repartition topic and reads it back. Operators that repartition the same
+ * stage under the same name share the topic.
+ */
 export function passThrough<K, V>(stage: Stage<K, V>, passage: Passage<K, V>): Stage<K, V> {
   const { graph } = stage
   const { key, value } = passage
@@ -140,18 +149,18 @@ function nameTaken(topic: string): StreamsError {
   )
 }
 
-/** The stage as it is, or behind a topic if its keys have changed. */
+/** Repartitions the stage if its keys may have changed. Otherwise returns it unchanged. */
 export function placed<K, V>(stage: Stage<K, V>, name: string, keepsNullKeys = false): Stage<K, V> {
   if (!stage.isMisplaced) return stage
   const key = keySerde(stage, undefined)
   return passThrough(stage, { name, key, value: valueSerde(stage, undefined), keepsNullKeys })
 }
 
-/** A processor that only brings the records of several others together. */
+/** A processor that forwards every record unchanged. It merges the outputs of several nodes. */
 export const forwardAll: ProcessorSupplier<unknown, unknown> = (context) => (record) =>
   context.forward(record)
 
-/** The nodes of a passage whose names are settled. */
+/** Adds the sink node and the source node of a repartition topic, with the given names. */
 export function addPassage(
   stage: Stage<unknown, unknown>,
   nodes: {
@@ -161,7 +170,7 @@ export function addPassage(
     key: Serde<unknown>
     value: Serde<unknown>
     partitions: number | null
-    /** Where the keys that are written are of another type than those that are read. */
+    /** The sink's key serde, if the keys are written as a different type than they are read. */
     writtenKey?: Serde<unknown>
     partitionOf?: (value: unknown) => number
   },
@@ -187,7 +196,10 @@ export function addPassage(
   topology.add({ kind: 'source', name: source, topics, key, value, timestamp: null, reset })
 }
 
-/** Notes that all sides of a join need equally many partitions. */
+/**
+ * Records that all sides of a join must be co-partitioned, which requires equal partition counts.
+ * Returns all their source nodes.
+ */
 export function copartition(
   by: string,
   ...sides: readonly Stage<unknown, unknown>[]

@@ -1,6 +1,6 @@
-// Joins of two streams. Each side keeps its records for the length of the window, and each record
-// looks for partners among those of the other side. In left and outer joins a record without one
-// waits in a third store until its window has closed.
+// Implements stream-stream joins. Each side stores its records for the length of the join window,
+// and each new record is matched against the other side's store. In left and outer joins, an
+// unmatched record waits in a third store until its window closes.
 import { invalid, kindOf, synchronous } from '../arguments.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { StreamRecord } from '../record.ts'
@@ -13,13 +13,19 @@ import { endingEarlier } from './aggregation.ts'
 import { copartition, forwardAll, keySerde, placed, type Stage, valueSerde } from './stage.ts'
 import type { JoinKind } from './table-operators.ts'
 
-/** Options of a join of two streams. */
+/** Options of a stream-stream join. */
 export interface StreamJoined<K, V, VO> {
-  /** Serdes of the records that the join keeps. Default: those of the streams. */
+  /**
+   * `key`, `value` and `otherValue` are the serdes for the join's stores. Default: the serdes of
+   * the streams.
+   */
   readonly key?: Serde<K>
   readonly value?: Serde<V>
   readonly otherValue?: Serde<VO>
-  /** Part of the names of its stores and topics, which then stay when the topology changes. */
+  /**
+   * A name for the join. It is used in the names of the stores and internal topics, which then stay
+   * the same when the topology changes.
+   */
   readonly name?: string
 }
 
@@ -83,7 +89,10 @@ export function joinStreams<K, V, VO, VR>(
   return { ...left, name: names.merge, key, value: null, sources }
 }
 
-/** Names and numbers of Kafka Streams, which has two more processors. */
+/**
+ * Generates the same node names and numbers as Kafka Streams, including the numbers of two
+ * processors that exist only there.
+ */
 function namesOf({ graph }: Stage<unknown, unknown>, kind: JoinKind, name: string | undefined) {
   if (name === undefined) for (let i = 0; i < 2; i++) graph.newName('KSTREAM-WINDOWED-')
   const left = graph.newName(kind === 'outer' ? 'KSTREAM-OUTERTHIS-' : 'KSTREAM-JOINTHIS-')
@@ -130,7 +139,7 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
       time.ms = Math.max(time.ms, timestamp)
       if (key === null && value !== null && !needsPartner) return send(record, null, timestamp)
       if (key === null || value === null) return context.drop('null-key-or-value')
-      // Kept first: a failure behind the join must not cost later records their partner.
+      // Store the record first, so that later records still find it if a downstream operator fails.
       mine.put(key, value, timestamp, timestamp)
       const isDue = unmatched !== null && unmatched.lookedTo + aheadMs + windows.graceMs < time.ms
       if (isDue && timestamp === time.ms) sendUnmatched(parts, context, record)
@@ -148,12 +157,15 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
   }
 }
 
-/** How much later than a record of this side its partner may be. */
+/** Returns how much later than a record of this side a matching record may be. */
 function reachOf(windows: JoinWindows, side: 'left' | 'right'): number {
   return side === 'left' ? windows.afterMs : windows.beforeMs
 }
 
-/** Joins the records whose window has closed with null. `latest` has moved the time. */
+/**
+ * Joins the unmatched records whose window has closed with null. `latest` is the record that
+ * advanced stream time.
+ */
 function sendUnmatched<K>(
   { joiner, windows, stores, unmatched: store }: Parts<K>,
   context: OperatorContext<K>,

@@ -1,5 +1,5 @@
-// suppress: holds the changes of a table back, and passes on the last one of each key when its
-// window has closed or its time is up. Time is that of the records.
+// Implements suppress, which buffers the updates of a table and emits the latest update of each key
+// when its window closes or its time limit passes. Time is measured in stream time.
 import { invalid, kindOf } from '../arguments.ts'
 import { isStreamsError, StreamsError } from '../errors.ts'
 import type { OperatorSupplier } from '../processor.ts'
@@ -12,20 +12,25 @@ import type { KTable } from './k-table.ts'
 import { keySerde, valueSerde } from './stage.ts'
 import type { TableParts, TableView } from './table-view.ts'
 
-/** How much `suppress` holds in each task. Default: no limit. */
+/** Limits the buffer of `suppress` in each task. Default: no limit. */
 export interface BufferConfig {
   readonly maxRecords?: number
   readonly maxBytes?: number
-  /** 'emit' passes the oldest changes on early, 'fail' stops the application. Default: 'emit' with
-   * a time limit; final results can only fail. */
+  /**
+   * What to do when the buffer is full: 'emit' forwards the oldest updates early, and 'fail' stops
+   * the application. `untilTimeLimit` defaults to 'emit'. `untilWindowCloses` supports only 'fail'.
+   */
   readonly whenFull?: 'emit' | 'fail'
-  /** Its store is '<name>-store', and keeps that name when the topology changes. */
+  /**
+   * A name for the operator. Its store is then called '<name>-store' and keeps that name when the
+   * topology changes.
+   */
   readonly name?: string
 }
 
-/** For how long KTable.suppress() holds changes back. */
+/** Defines how long KTable.suppress() buffers updates. */
 export class Suppressed {
-  /** null: until the window closes. */
+  /** The time limit in milliseconds, or null to buffer until the window closes. */
   readonly limitMs: number | null
   readonly buffer: BufferConfig
 
@@ -41,12 +46,12 @@ export class Suppressed {
     this.buffer = { ...buffer, whenFull }
   }
 
-  /** Only the final result of each window or session. */
+  /** Emits only the final result of each window or session. */
   static untilWindowCloses(buffer: BufferConfig = {}): Suppressed {
     return new Suppressed(null, buffer)
   }
 
-  /** The last change of a key, `limitMs` after the first one that was held. */
+  /** Emits the latest update of a key `limitMs` of stream time after its first buffered update. */
   static untilTimeLimit(limitMs: number, buffer: BufferConfig = {}): Suppressed {
     return new Suppressed(notNegative('the time limit of suppress', limitMs), buffer)
   }
@@ -103,7 +108,7 @@ function holdBack<K, V>(
       for (;;) {
         const due = takeDue()
         if (due === null) break
-        // No earlier result of the window was passed on, so there is none to delete.
+        // No earlier result of the window was emitted, so there is nothing to delete.
         if (isFinal && due.value.newValue === null) continue
         const held = { serializeKey: () => keys.serialize(due.key), timestamp: due.timestamp }
         context.emitHeldResult(held, () => context.forward(due))
@@ -115,7 +120,9 @@ function holdBack<K, V>(
   }
 }
 
-/** Joins see the table as its changes were passed on. */
+/**
+ * Returns a view of the table that shows only the updates emitted so far. Joins use it for lookups.
+ */
 function viewOf<K, V>(
   parent: TableView<K, V>,
   store: StoreBuilder<SuppressBuffer<K, V>>,

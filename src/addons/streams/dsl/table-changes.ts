@@ -1,4 +1,4 @@
-// How table operators continue when a user's function throws for the value of a row.
+// Error handling in table operators, for when a user's function throws on the value of a row.
 import { isStreamsError, messageOf, StreamsError } from '../errors.ts'
 import type { OperatorContext } from '../processor.ts'
 import type { Change } from '../record.ts'
@@ -7,7 +7,9 @@ import type { TableView, ValueGetter } from './table-view.ts'
 /** The information about a table's changes that its downstream operators need. */
 export interface ChangeNeeds {
   sendsOldValues: boolean
-  /** A join of tables follows, which has to remove the previous result of a failed row. */
+  /**
+   * True if a table-table join follows, which has to remove the previous result of a failed row.
+   */
   retractsFailedRows: boolean
 }
 
@@ -43,8 +45,10 @@ export function mapChange<V, VR>(
   return hasFailed && !needsRetraction ? null : { newValue, oldValue }
 }
 
-/** Computes a row for a lookup. The error of a failed row says that the row is the cause, and not
- * the record that looks it up. */
+/**
+ * Computes a row for a lookup. If that fails, the error names the row as the cause, not the record
+ * that looked it up.
+ */
 export function computeRow<V>(context: OperatorContext, compute: () => V): V {
   try {
     return compute()
@@ -55,7 +59,9 @@ export function computeRow<V>(context: OperatorContext, compute: () => V): V {
   }
 }
 
-/** A lookup for joins of tables, in which a value that failed counts as a missing row too. */
+/**
+ * Returns a lookup function for table-table joins. It treats a row whose value failed as missing.
+ */
 export function tolerantGetter<K, V>(
   context: OperatorContext,
   table: TableView<K, V>,

@@ -1,16 +1,19 @@
-// The processors between tables: filter, mapValues and the joins of two tables. They keep nothing;
-// looking into one computes its value from the tables before it.
+// The stateless table processors: filter, mapValues and primary-key joins. A lookup in such a table
+// computes the value from its parent tables.
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { Change } from '../record.ts'
 import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
 import { type ChangeNeeds, computeRow, mapChange, tolerantGetter } from './table-changes.ts'
 import type { TableView, ValueGetter } from './table-view.ts'
 
-/** filter and mapValues: the new value is made from the old one alone; null is none. */
+/**
+ * Implements filter and mapValues. Each value is computed only from the parent table's row. Null
+ * means that the row is absent.
+ */
 export class MappedTable<K, V, VR> implements TableView<K, VR> {
   readonly #parent: TableView<K, V>
   readonly #map: (key: K, value: V) => VR | null
-  /** A filter passes no change on whose record was and is left out. */
+  /** A filter does not forward an update if the row is filtered out both before and after it. */
   readonly #isFilter: boolean
   readonly #needs: ChangeNeeds
 
@@ -62,8 +65,10 @@ export class MappedTable<K, V, VR> implements TableView<K, VR> {
 
 export type JoinKind = 'inner' | 'left' | 'outer'
 
-/** Joins two tables by key. Each side has a processor, and one behind both merges what they send.
- * */
+/**
+ * Joins two tables by key. Each side has its own processor, and a third processor merges their
+ * output.
+ */
 export class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
   readonly #left: TableView<K, V>
   readonly #right: TableView<K, VO>
@@ -85,7 +90,7 @@ export class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
       if (isMissing || (needsLeft && one === null) || (needsRight && other === null)) return null
       return joiner(one, other)
     }
-    // Without the old value a side cannot tell a deletion from a record that was never there.
+    // Without the old value, a side cannot distinguish a deletion from a row that never existed.
     if (kind !== 'inner') left.sendOldValues(true)
     if (kind === 'outer') right.sendOldValues(true)
     left.retractFailedRows?.()
@@ -123,7 +128,10 @@ export class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
     }
   }
 
-  /** `needsOther`: without a value on the other side there is no result, so there is no change. */
+  /**
+   * Builds the processor for one side. If `needsOther` is true, an update is not forwarded when the
+   * other table has no row for the key.
+   */
   #side<A, B>(
     other: TableView<K, B>,
     join: (mine: A | null, theirs: B | null) => VR | null,

@@ -1,5 +1,6 @@
-// The first processor of a table: turns the records of a topic or stream into changes. It keeps a
-// store only when something downstream looks into the table, or when the store has a name.
+// The first processor of a table. It converts the records of a topic or stream into table updates.
+// The table is materialized only if its store is named or a downstream operator needs lookups or
+// old values.
 import type { ProcessorContext, ProcessorSupplier } from '../processor.ts'
 import type { Change } from '../record.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
@@ -11,7 +12,7 @@ export class TableSource<K, V> implements TableView<K, V> {
   readonly #topology: Topology
   readonly #node: string
   readonly #declare: () => StoreBuilder<KeyValueStore<K, V>>
-  /** Null as long as the table is not stored. */
+  /** Null until the table is materialized. */
   #store: StoreBuilder<KeyValueStore<K, V>> | null
   #sendsOldValues = false
 
@@ -24,7 +25,7 @@ export class TableSource<K, V> implements TableView<K, V> {
     this.#topology = topology
     this.#node = node
     this.#declare = declare
-    // The node is not there yet: a store of a name is connected by the caller.
+    // The node is not in the topology yet, so the caller connects a named store to it.
     this.#store = isNamed ? declare() : null
   }
 

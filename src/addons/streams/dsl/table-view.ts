@@ -1,5 +1,5 @@
-// How other processors look into a table, and how a table learns that they need its old values. A
-// table that nobody looks into needs no store.
+// The interface through which downstream processors look up rows of a table and request its old
+// values. A table needs no store unless something reads from it.
 import type { OperatorContext, ProcessorContext } from '../processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
@@ -14,18 +14,22 @@ export interface TableParts<K, V> {
 export type ValueGetter<K, V> = (key: K) => ValueAndTimestamp<V> | null
 
 export interface TableView<K, V> {
-  /** The stores that the getter reads; makes them where there are none yet. */
+  /** Returns the stores that the getter reads, and materializes the table if necessary. */
   stores(): readonly StoreBuilder[]
   getter(context: OperatorContext): ValueGetter<K, V>
-  /** Asks for old values in the changes. False when that needs a store that is not there and
-   * `force` is not set. */
+  /**
+   * Requests that updates include the old value. Returns false if that would require a new store
+   * and `force` is false.
+   */
   sendOldValues(force: boolean): boolean
-  /** Asks for a deletion when a function throws for a row, even if old values are not sent. Only
-   * tables that compute their rows have this method. */
+  /**
+   * Requests a tombstone when a function throws for a row, even if old values are not sent. Only
+   * tables that compute their rows have this method.
+   */
   retractFailedRows?(): void
 }
 
-/** A table that is in a store in any case. */
+/** The view of a table that is always materialized. */
 export class StoredView<K, V> implements TableView<K, V> {
   readonly #store: StoreBuilder<KeyValueStore<K, V>>
   /** Whether changes carry the old value. */

@@ -1,4 +1,5 @@
-// How other tables look into the results of windows and sessions.
+// The table views through which other operators look up the results of windowed and session
+// aggregations.
 import type { ProcessorContext } from '../processor.ts'
 import type { Windowed } from '../record.ts'
 import type { SessionStore } from '../state/session-store.ts'
@@ -30,7 +31,10 @@ export class WindowView<K, V> implements TableView<Windowed<K>, V> {
   }
 }
 
-/** Changes of sessions always carry the old value: it is at hand when one ends in another. */
+/**
+ * The view of a session aggregation. When sessions merge, the update that removes a session always
+ * carries its old value, which is available at no extra cost.
+ */
 export class SessionView<K, V> implements TableView<Windowed<K>, V> {
   readonly #store: StoreBuilder<SessionStore<K, V>>
   /** Whether a later operator uses the old value. */

@@ -1,5 +1,6 @@
-// A task on a cluster: its stores, restored from their changelogs, and its place in each topic.
-// Knows when a record may be processed: when no other topic can still bring an earlier one.
+// An active task on a cluster. It restores its stores from their changelogs and tracks its position
+// in each input topic. It processes a record only when no other input partition can still deliver
+// an earlier one.
 import { errors } from '../../../../protocol/errors.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'
 import {
@@ -19,20 +20,20 @@ import type { Prepare } from './preparation.ts'
 import type { Replica } from './replicas.ts'
 import { type Changelog, endOf, restore } from './restore.ts'
 
-/** Its place in one partition. */
+/** The task's position in one input partition. */
 interface Place {
-  /** The name that the topology uses. */
+  /** The topic name as the topology uses it, without the application ID. */
   readonly name: string
   readonly queue: RecordQueue
-  /** Of the topic to which the offsets belong. */
+  /** The ID of the topic that the offsets belong to. */
   topicId: string
-  /** The next offset that is to be received. */
+  /** The next offset to receive. */
   next: number
-  /** The next offset that is to be processed. */
+  /** The next offset to process. */
   done: number
-  /** -1: `done` has to be committed, wherever it is. */
+  /** The last committed offset. The value -1 forces a commit of `done`. */
   committed: number
-  /** The end of the partition when it was last heard of. */
+  /** The last known end offset of the partition. */
   end: number
 }
 
@@ -44,11 +45,13 @@ export interface ActiveTaskOptions {
   readonly codecs: Codecs
   readonly consumer: Consumer
   readonly prepare: Prepare
-  /** By store. */
+  /** The local state of each store, by store name. */
   readonly replicas: ReadonlyMap<string, Replica>
 }
 
-/** Brokers refuse more than offset.metadata.max.bytes, 4,096 unless it is set. */
+/**
+ * Brokers reject offset metadata larger than offset.metadata.max.bytes, which defaults to 4,096.
+ */
 const MOST_METADATA_BYTES = 4096
 
 export class ActiveTask {
@@ -56,7 +59,7 @@ export class ActiveTask {
   readonly id: string
   readonly partition: number
   readonly topics: readonly string[]
-  /** By the topic's real name. */
+  /** The position in each input topic, by the topic's name on the cluster. */
   readonly places = new Map<string, Place>()
   readonly #options: ActiveTaskOptions
   /** The end of each changelog after the last write of this instance. */
@@ -70,7 +73,7 @@ export class ActiveTask {
     this.topics = options.planned.topics
   }
 
-  /** Reads the state, finds the place to go on, and makes the processors. */
+  /** Restores the stores, determines the offsets to resume from and creates the processors. */
   async open(): Promise<void> {
     const { planned, names, client, task } = this.#options
     for (const [name, store] of task.stores) {
@@ -92,7 +95,8 @@ export class ActiveTask {
         (await listOffsets(client, topic, [partition], edge)).get(partition) ??
         0
       const end = planned.topics.length === 1 ? start : await endOf(client, { topic, partition })
-      // The end is committed at once: the task's next life would begin at a later one.
+      // With reset 'latest', commit the start offset immediately. Otherwise a restarted task would
+      // start at a later end offset.
       const known = edge === EARLIEST || committed.has(topic) ? start : -1
       const offsets = { next: start, done: start, committed: known, end }
       this.places.set(topic, { name, queue, topicId: ids.get(topic)!, ...offsets })
@@ -100,8 +104,11 @@ export class ActiveTask {
     task.start()
   }
 
-  /** True when nobody else has committed or written to the changelogs since this instance did: the
-   * state is the latest. Its place in a topic that was made anew moves to the start. */
+  /**
+   * Returns true if the task's state is still current, because no other instance has committed
+   * offsets or written to the changelogs since this one did. If an input topic was recreated, its
+   * position is reset to the start.
+   */
   async isCurrent(): Promise<boolean> {
     for (const [topic, topicId] of await this.#topicIds()) {
       const place = this.places.get(topic)!
@@ -114,7 +121,7 @@ export class ActiveTask {
         if (offset > this.places.get(topic)!.done) return false
       }
     } catch (error) {
-      // Opening the task anew ends the transaction that is open.
+      // Reopening the task ends the open transaction.
       if (hasCode(error, errors.UNSTABLE_OFFSET_COMMIT)) return false
       throw error
     }
@@ -134,7 +141,7 @@ export class ActiveTask {
     return ids
   }
 
-  /** By topic; one without an offset is left out. */
+  /** Returns the committed offsets by topic. Topics without a committed offset are omitted. */
   async #committedOffsets(): Promise<Map<string, TopicPartitionOffset>> {
     const { partition, topics } = this
     const found = await this.#options.consumer.committed(
@@ -143,14 +150,19 @@ export class ActiveTask {
     return new Map(found.map((one) => [one.topic, one]))
   }
 
-  /** How far the time of the task's operators has come, as the metadata of its offsets. */
+  /**
+   * Returns the observed stream times of the task's operators, encoded as offset commit metadata.
+   */
   observedTimes(): string {
     const times = Array.from(this.task.observedTimes, ([name, { ms }]) => [name, ms])
     const text = times.length === 0 ? '' : JSON.stringify({ times })
     return Buffer.byteLength(text) > MOST_METADATA_BYTES ? '' : text
   }
 
-  /** Tools and other releases commit other metadata, or none. */
+  /**
+   * Restores the observed times from offset metadata. Ignores other metadata, which tools and other
+   * releases may have committed.
+   */
   #observe(metadata: string | undefined): void {
     if (metadata?.startsWith('{"times":') !== true) return
     const { observedTimes } = this.task
@@ -159,41 +171,47 @@ export class ActiveTask {
     }
   }
 
-  /** Notes how far this instance wrote a changelog. */
+  /** Records the end offset of a changelog after this instance has written to it. */
   wrote(topic: string, end: number): void {
     if (this.#changelogEnds.has(topic)) this.#changelogEnds.set(topic, end)
   }
 
-  /** The stores have no change that is not in their changelogs. */
+  /**
+   * Marks the stores as consistent with their changelogs. Called when all changes have been
+   * written.
+   */
   settle(): void {
     for (const [name, replica] of this.#options.replicas) {
       replica.advance(this.partition, this.#changelogEnds.get(this.#changelog(name).topic)!)
     }
   }
 
-  /** Resolves when the disk can take more. */
+  /** Resolves when the on-disk stores can accept more writes. */
   async drained(): Promise<void> {
     for (const replica of this.#options.replicas.values()) await replica.drained()
   }
 
-  /** Lets the serdes of the topic fetch what they need for these records. */
+  /** Lets the serdes of the topic fetch what they need to deserialize these records. */
   async prepare({ topic, records }: Polled): Promise<void> {
     for (const source of this.places.get(topic)!.queue.sources) {
       await this.#options.prepare(source, records)
     }
   }
 
-  /** False when the topic was made anew, or records were cut off or passed over. */
+  /**
+   * Returns false if polled records do not continue at the expected offset, or if the topic was
+   * recreated.
+   */
   isContinuedBy({ topic, topicId, fromOffset }: Polled): boolean {
     const place = this.places.get(topic)!
     return topicId === place.topicId && fromOffset === place.next
   }
 
-  /** Takes the next records of a topic in. */
+  /** Queues the next polled records of a topic. */
   add({ topic, topicId, records, fromOffset, nextOffset, highWatermark }: Polled): void {
     const place = this.places.get(topic)!
     if (fromOffset < place.next) {
-      // The partition was truncated or made anew: lower offsets are progress now.
+      // The partition was truncated or recreated, so lower offsets now count as progress.
       place.done = fromOffset
       place.committed = -1
     }
@@ -205,7 +223,7 @@ export class ActiveTask {
     place.end = Math.max(highWatermark, nextOffset)
   }
 
-  /** Processes one record; false when none may be processed now. */
+  /** Processes one record. Returns false if no record can be processed now. */
   process(): boolean {
     for (const { queue, next, end } of this.places.values()) {
       if (queue.length === 0 && next < end) return false
@@ -222,7 +240,7 @@ export class ActiveTask {
     return this.places.get(topic)!.queue.length
   }
 
-  /** Offsets to commit, by topic. */
+  /** Returns the offsets that need to be committed, by topic. */
   progress(): Map<string, number> {
     const moved = [...this.places].filter(([, { done, committed }]) => done > committed)
     return new Map(moved.map(([topic, { done }]) => [topic, done]))

@@ -1,21 +1,24 @@
-// Which member of the group runs which task. All partitions of a task go to one member, every
-// member gets nearly as many tasks as the others, and keeps those it has: moving one means reading
-// its state anew. A task without a member goes to one that has a copy of its state, if it can.
+// Assigns tasks to the members of the group. All partitions of a task go to the same member. The
+// assignment is balanced, and it is sticky because moving a task means restoring its state. A task
+// without an owner goes to a member that has a copy of its state, if possible.
 import { maxOf, pushAll } from '../../../../base/arrays.ts'
 import type { Assignor } from '../../../client/index.ts'
 import type { Plan } from './plan.ts'
 
 export interface Member {
   readonly id: string
-  /** Tasks that it runs. */
+  /** The tasks that the member currently runs. */
   readonly has: readonly string[]
-  /** Tasks of whose state it has a copy, as a standby or on its disk. */
+  /** The tasks for which the member has a copy of the state, as a standby or on disk. */
   readonly warm?: readonly string[]
-  /** How many copies of each state it wants in the group. With none it keeps none itself. */
+  /**
+   * The number of standby replicas that the member requests for each task. With 0, the member gets
+   * no standby tasks itself.
+   */
   readonly standbys?: number
 }
 
-/** The copies of state that an instance has, and is to have. */
+/** Reports an instance's local copies of state to the assignor, and receives its standby tasks. */
 export interface Copies {
   readonly standbys: number
   warm(): readonly string[]
@@ -25,8 +28,10 @@ export interface Copies {
 const WARM = 'warm '
 const STANDBYS = 'standbys '
 
-/** Tasks by member. Each sub-topology is shared evenly for itself: some are more work than others.
- * */
+/**
+ * Returns the active tasks of each member. Each sub-topology is balanced separately, because some
+ * are more expensive than others.
+ */
 export function assignTasks(
   tasks: readonly string[],
   members: readonly Member[],
@@ -51,8 +56,10 @@ export function assignTasks(
   return given
 }
 
-/** Shares the tasks of one sub-topology. Who comes first gets one more where they do not come out
- * even. */
+/**
+ * Assigns the tasks of one sub-topology. If they do not divide evenly, the first members in `order`
+ * get one more.
+ */
 function share(tasks: readonly string[], order: readonly Member[]): Map<string, string[]> {
   const least = Math.floor(tasks.length / order.length)
   const withMore = tasks.length % order.length
@@ -70,7 +77,7 @@ function share(tasks: readonly string[], order: readonly Member[]): Map<string, 
   return shares
 }
 
-/** By member: the tasks whose state it keeps ready. `tasks` are those with stores. */
+/** Returns the standby tasks of each member. `tasks` lists the stateful tasks. */
 export function assignStandbys(
   tasks: readonly string[],
   members: readonly Member[],
@@ -94,9 +101,14 @@ export function assignStandbys(
   return given
 }
 
-/** `plan` is asked by the member that assigns; `owned` names the tasks that run here. Name, version
- * and bytes are those of all releases, whose instances share a group during an upgrade: a member
- * tells the leader a list of words, and earlier releases pass over those that name no task. */
+/**
+ * Creates the assignor for the classic group protocol. The group leader calls `plan`, and `owned`
+ * returns the tasks that run on this instance.
+ *
+ * The name, version and encoding must stay compatible with all releases, because their instances
+ * share a group during an upgrade. Each member sends the leader a list of strings, and earlier
+ * releases ignore those that are not task IDs.
+ */
 export function taskAssignor(
   plan: () => Promise<Plan>,
   owned: () => readonly string[],

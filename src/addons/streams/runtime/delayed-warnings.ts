@@ -1,12 +1,12 @@
-// Holds back warnings about errors that every healthy cluster returns for a moment after a topic or
-// a coordinator was created. They are reported only if they last.
+// Delays warnings about errors that a healthy cluster returns briefly after a topic or a
+// coordinator is created. They are reported only if they persist.
 import type { Alarm, Clock } from '../../../../base/clock.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { hasCode } from '../../../client/index.ts'
 
 const DELAY_MS = 10_000
 
-/** Errors of a partition that is new, or whose leader has just changed. */
+/** Returns true for the errors of a partition that is new or whose leader has just changed. */
 export function isLeaderPending(error: unknown): boolean {
   return hasCode(
     error,
@@ -17,7 +17,7 @@ export function isLeaderPending(error: unknown): boolean {
   )
 }
 
-/** Errors of a coordinator whose internal topic is being created or loaded. */
+/** Returns true for the errors of a coordinator whose internal topic is being created or loaded. */
 export function isCoordinatorPending(error: unknown): boolean {
   return hasCode(
     error,
@@ -30,7 +30,7 @@ export function isCoordinatorPending(error: unknown): boolean {
 export class DelayedWarnings {
   readonly #clock: Clock
   readonly #warn: (message: string) => void
-  /** By message. */
+  /** The timers of the pending warnings, by message. */
   readonly #pending = new Map<string, Alarm>()
 
   constructor(clock: Clock, warn: (message: string) => void) {

@@ -1,10 +1,12 @@
-// Which failures an application gets over, and how.
+// Classifies the errors that an application can recover from, and provides the retry loop.
 import { keepProcessAlive } from '../../../../base/clock.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { hasCode, isPassing, OF_A_REBALANCE } from '../../../client/index.ts'
 
-/** The transaction of a task cannot go on: another instance has the task, the transaction timed
- * out, or the cluster has forgotten its producer. */
+/**
+ * Errors after which a task's transaction cannot continue: another instance owns the task, the
+ * transaction timed out, or the cluster no longer knows its producer.
+ */
 const OF_A_LOST_TRANSACTION: readonly number[] = [
   errors.PRODUCER_FENCED,
   errors.INVALID_PRODUCER_EPOCH,
@@ -17,14 +19,19 @@ const OF_A_LOST_TRANSACTION: readonly number[] = [
 
 const OF_AN_OLD_EPOCH: readonly number[] = [errors.STALE_MEMBER_EPOCH, errors.FENCED_MEMBER_EPOCH]
 
-/** Only the next assignment of the group says how it goes on: opening the task before it would
- * fence its new owner. */
+/**
+ * Returns true if the instance must wait for a new assignment after this error. Reopening the task
+ * before that would fence its new owner.
+ */
 export function needsAssignment(error: unknown): boolean {
   return hasCode(error, ...OF_A_REBALANCE, ...OF_AN_OLD_EPOCH, ...OF_A_LOST_TRANSACTION)
 }
 
-/** Does it until it fails for another reason than the cluster. `again` is told why, and waits.
- * Without a connection nothing else would keep the process alive meanwhile. */
+/**
+ * Retries `work` until it succeeds or fails with a non-retriable error. `again` receives each
+ * retriable error and waits before the next attempt. Keeps the process alive, because without a
+ * connection nothing else would.
+ */
 export function persist<T>(
   work: () => Promise<T>,
   again: (error: unknown) => Promise<void>,

@@ -1,5 +1,6 @@
-// How an instance takes part in its group. In the classic protocol one member hands out the tasks,
-// in the streams protocol (KIP-1071) the broker does, to which each member describes the topology.
+// Configures an instance's group membership. With the classic protocol, the group leader assigns
+// the tasks. With the streams protocol (KIP-1071), each member describes the topology to the
+// broker, which assigns them.
 import { systemRandom } from '../../../../base/random.ts'
 import { randomUuid } from '../../../../base/uuid.ts'
 import { StreamsGroupHeartbeat } from '../../../../protocol/api/88-streams-group-heartbeat.ts'
@@ -22,7 +23,7 @@ import type { Membership } from './state-directory.ts'
 
 export interface Group {
   readonly protocol: GroupProtocol
-  /** Of the last join. */
+  /** Returns the standby tasks of the latest assignment. */
   readonly standbyTasks: () => readonly string[]
 }
 
@@ -63,7 +64,8 @@ export function groupOf(options: GroupOptions, instance: Instance): Group {
       standby: (tasks) => (standbys = tasks.map(idOf)),
       status(detail) {
         const message = `the group says: ${detail}`
-        // This instance has created them, but the coordinator may not know that yet.
+        // This instance has created the internal topics, but the coordinator may not know about
+        // them yet.
         if (!detail.startsWith('Internal topics are missing')) return warn(message, null)
         instance.delayedWarnings.add(message, () => owned().length > 0)
       },
@@ -112,8 +114,10 @@ function described({ topology, names }: Instance, plan: Plan): StreamsTopology {
   return { epoch: 0, subtopologies }
 }
 
-/** Takes a member that has crashed out of the group, which would wait for the end of its session.
- * One that has left is not known there, and that is no failure. */
+/**
+ * Removes a crashed member from the group, so that the group does not wait for its session to time
+ * out. It is not an error if the member has already left.
+ */
 export async function dismiss(
   client: Client,
   groupId: string,

@@ -1,4 +1,4 @@
-// How an application logs in at its cluster, from the properties of Java's clients.
+// Sets up TLS and SASL for an application from Java client properties.
 import type { Clock } from '../../../../base/clock.ts'
 import { systemRandom } from '../../../../base/random.ts'
 import { nodeFileSystem } from '../../../../storage/fs/node-fs.ts'
@@ -6,7 +6,10 @@ import type { Network } from '../../../net/network.ts'
 import { PeerError } from '../../../net/peer.ts'
 import { invalid } from '../arguments.ts'
 
-/** The network with TLS and login as `properties` say. Rejects with StreamsError. */
+/**
+ * Returns a network that applies the TLS and SASL settings in `properties`. Rejects with
+ * StreamsError.
+ */
 export async function wayTo(
   network: Network,
   properties: Readonly<Record<string, string>> | undefined,
@@ -28,7 +31,10 @@ export async function wayTo(
   return securedNetwork(network, security, { clock, random: systemRandom() })
 }
 
-/** A broker ends the connection of a client that has not logged in, and says no word. Throws. */
+/**
+ * Rethrows an error, and adds a hint about authentication if it is a lost connection. A broker
+ * closes an unauthenticated connection without explanation.
+ */
 export function adviseLogin(error: unknown): never {
   if (!(error instanceof PeerError) || error.code !== 'CONNECTION_LOST') throw error
   const advice = 'so does a broker that asks for a login, which the option security gives'

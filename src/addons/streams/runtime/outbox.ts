@@ -1,5 +1,5 @@
-// What tasks send until it is flushed: records for topics, and the last change of each key of each
-// changelog.
+// Buffers the output of a task until it is flushed: the records for sink topics, and the latest
+// change of each key in each changelog.
 import type { ProducerRecord } from '../../../client/producer.ts'
 import { invalid, kindOf } from '../arguments.ts'
 import { keyOf } from '../state/state-store.ts'
@@ -20,19 +20,19 @@ export class Outbox {
     return this.#bytes
   }
 
-  /** `topic` is the name on the cluster. Throws StreamsError. */
+  /** Buffers an output record. `topic` is the name on the cluster. Throws StreamsError. */
   add(topic: string, record: OutgoingRecord): void {
     this.#records.push(writable(topic, record, this.#watch))
     this.#bytes += sizeOf(record)
   }
 
-  /** A change of a store. One that nobody has seen yet is replaced by the next of its key. */
+  /** Buffers a changelog record. It replaces any unflushed record with the same key. */
   change(record: OutgoingRecord): void {
     const place = `${record.topic} ${record.partition}`
     let changes = this.#changes.get(place)
     if (changes === undefined) this.#changes.set(place, (changes = new Map()))
     const key = keyOf(record.key!)
-    // The order of a changelog is that of the last changes.
+    // Delete first, so that the changelog is ordered by each key's latest change.
     changes.delete(key)
     changes.set(key, writable(record.topic, record, this.#watch))
     this.#bytes += sizeOf(record)
@@ -48,7 +48,10 @@ export class Outbox {
   }
 }
 
-/** Timestamps and headers come from the user's code, which may be plain JavaScript. */
+/**
+ * Validates a record and prepares it for the producer. Timestamps and headers come from the user's
+ * code, which may be plain JavaScript.
+ */
 function writable(
   topic: string,
   record: OutgoingRecord,

@@ -1,7 +1,7 @@
-// Where the output of a task goes, together with the offsets of what it was made from. At least
-// once: records first, then offsets, so that a crash in between repeats records. Exactly once: both
-// in one transaction. Its id is that of the task, so that whoever has the task next ends what was
-// left open.
+// Writes the output of a task and commits its input offsets. With at-least-once processing, the
+// records are written before the offsets, so a crash in between repeats records. With exactly-once
+// processing, both are in one transaction. The transactional ID is derived from the task ID, so the
+// task's next owner ends any transaction left open.
 import {
   type Consumer,
   type Delivered,
@@ -15,27 +15,31 @@ import type { OutgoingRecord } from '../task.ts'
 
 export interface Delivery {
   readonly results: readonly OutgoingRecord[]
-  /** Records of changelogs. */
+  /** The changelog records. */
   readonly changes: readonly OutgoingRecord[]
   readonly offsets: readonly TopicPartitionOffset[]
-  /** Told once, when all records count: by topic, the offset behind the last record that named its
-   * partition (NaN: not known). A failure before that leaves the task ahead of its output. */
+  /**
+   * Called once when all records are written and, if transactional, committed. For each topic,
+   * `ends` has the offset after the last record with an explicit partition, or NaN if unknown.
+   * After a failure before this call, the task's state is ahead of its output.
+   */
   readonly wrote: (ends: ReadonlyMap<string, number>) => void
 }
 
 export interface Outlet {
   deliver(delivery: Delivery): Promise<void>
-  /** A delivery under way rejects. */
+  /** Closes the writer. A delivery in progress rejects. */
   close(): Promise<void>
 }
 
 export type OpenOutlet = (task: string) => Promise<Outlet>
 
-/** The producer is that of all tasks. */
+/** Implements at-least-once delivery. All tasks share one producer. */
 export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutlet {
   const outlet: Outlet = {
     async deliver({ results, changes, offsets, wrote }) {
-      // A store must not forget a record that it held back before its result is written.
+      // Write the results before the changelogs, so that a store does not forget a buffered record
+      // before its result is written.
       await sendAll(producer, results)
       wrote(await sendAll(producer, changes))
       await consumer.commit(offsets)
@@ -45,7 +49,7 @@ export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutlet 
   return () => Promise.resolve(outlet)
 }
 
-/** A producer for each task. */
+/** Implements exactly-once delivery. Each task has its own transactional producer. */
 export function exactlyOnce(
   options: ProducerOptions,
   consumer: Consumer,
@@ -60,11 +64,11 @@ export function exactlyOnce(
           const ends = await sendAll(producer, results.concat(changes))
           if (offsets.length > 0) await producer.sendOffsets(group, offsets, consumer.committer())
           await producer.commit()
-          // The marker takes an offset, too.
+          // The commit marker also takes an offset.
           wrote(new Map(Array.from(ends, ([topic, end]) => [topic, end + 1])))
         } catch (error) {
-          // Readers of committed records wait for the end of the transaction. Where the cluster is
-          // away or refuses the abort, the task's next producer ends it.
+          // Abort, because read_committed consumers are blocked until the transaction ends. If the
+          // cluster is unreachable or rejects the abort, the task's next producer ends it.
           if (!isPassing(error)) await producer.abort().catch(() => undefined)
           throw error
         }
@@ -74,7 +78,7 @@ export function exactlyOnce(
   }
 }
 
-/** Settles when all records are answered. */
+/** Sends the records and settles when all of them have a response. */
 function sendAll(
   producer: Producer | TransactionalProducer,
   records: readonly OutgoingRecord[],

@@ -1,5 +1,6 @@
-// What a topology is on a cluster: the real names of its topics, their partitions, and the tasks
-// that follow from them. Pure; runtime/topics.ts asks the cluster and makes what is missing.
+// Maps a topology onto a cluster: the full names of its topics, their partition counts, and the
+// resulting tasks. It does no I/O. runtime/topics.ts queries the cluster and creates missing
+// topics.
 import { maxOf } from '../../../../base/arrays.ts'
 import { StreamsError } from '../errors.ts'
 import type { SourceNode, SubTopology, Topology, TopologyNode } from '../topology.ts'
@@ -11,11 +12,11 @@ export interface InternalTopic {
 }
 
 export interface PlannedTask {
-  /** '<sub-topology>_<partition>' */
+  /** The task ID in the form '<sub-topology>_<partition>'. */
   readonly id: string
   readonly part: SubTopology
   readonly partition: number
-  /** The real names of the topics that have this partition. */
+  /** The full names of the input topics that have this partition. */
   readonly topics: readonly string[]
 }
 
@@ -30,7 +31,7 @@ const REPARTITION_CONFIGS = {
   ...CREATE_TIME,
   'cleanup.policy': 'delete',
   'segment.bytes': String(50 * 1024 * 1024),
-  // Records are deleted when they were processed, not when they are old.
+  // Records are deleted once they are processed, not by age.
   'retention.ms': '-1',
 }
 
@@ -43,25 +44,30 @@ export class Names {
     this.#applicationId = applicationId
   }
 
-  /** The topic on the cluster for one that the topology names. */
+  /** Returns the name on the cluster for a topic name in the topology. */
   topic(name: string): string {
     const isOwn = this.#topology.repartitionTopics.has(name)
     return isOwn ? `${this.#applicationId}-${name}` : name
   }
 
-  /** The name that the topology uses for a topic on the cluster. */
+  /** Returns the name in the topology for a topic name on the cluster. */
   inTopology(topic: string): string {
     const name = topic.slice(this.#applicationId.length + 1)
     return name !== topic && this.topic(name) === topic ? name : topic
   }
 
-  /** Whether the application makes this topic for itself. */
+  /**
+   * Returns true for the application's internal topics, which are its repartition topics and
+   * changelogs.
+   */
   isOwn(topic: string): boolean {
     if (this.inTopology(topic) !== topic) return true
     return this.#topology.stores().some(({ name }) => this.changelog(name) === topic)
   }
 
-  /** Whether a source reads this topic of the cluster, by its name or by a pattern. */
+  /**
+   * Returns true if a source node reads this topic on the cluster, by name or through a pattern.
+   */
   isRead(source: SourceNode, topic: string): boolean {
     if (source.topics.some((name) => this.topic(name) === topic)) return true
     return this.#topology.reads(source, topic) && !this.isOwn(topic)
@@ -72,8 +78,11 @@ export class Names {
   }
 }
 
-/** `counts`: the partitions of the topics that the user made. With patterns it has the application's
- * own topics too, which keep their partitions when a topic that matches is deleted. */
+/**
+ * Computes the tasks and internal topics. `counts` has the partition counts of the user's topics.
+ * If the topology uses patterns, it also includes the internal topics, which keep their partition
+ * counts when a matching topic is deleted.
+ */
 export function planOf(
   topology: Topology,
   names: Names,
@@ -122,7 +131,7 @@ export function planOf(
   throw new StreamsError('MISSING_TOPIC', `${what}; create one before the application starts`)
 }
 
-/** The topics on the cluster that the sources among these nodes read. */
+/** Returns the topics on the cluster that the source nodes among `nodes` read. */
 type TopicsOf = (nodes: readonly TopologyNode[]) => string[]
 
 interface Layout {
@@ -138,14 +147,20 @@ function changelogConfigs(retentionMs: number | null): Record<string, string> {
   return { ...CREATE_TIME, 'cleanup.policy': 'compact,delete', 'retention.ms': kept }
 }
 
-/** A repartition topic has as many partitions as the user said, as what it is joined with, or as
- * what is written to it has. */
+/**
+ * Computes the partition count of every topic. A repartition topic gets the count that the user
+ * specified. Otherwise it follows the topics that it is joined with, or else the input topics of
+ * the sub-topology that writes it.
+ */
 function partitionCounts(
   { topology, names, parts, topicsOf }: Layout,
   known: ReadonlyMap<string, number>,
 ): Map<string, number> {
   const counts = new Map(known)
-  /** The topics that follow others, and the topics that their writer reads. */
+  /**
+   * Maps each repartition topic without a specified count to the input topics of the sub-topology
+   * that writes it.
+   */
   const free = new Map<string, string[]>()
   for (const [name, wanted] of topology.repartitionTopics) {
     const topic = names.topic(name)
@@ -175,7 +190,7 @@ function partitionCounts(
   return counts
 }
 
-/** The topic and all that it is joined with, also by way of others. */
+/** Returns the topic and all topics that it is joined with, directly or indirectly. */
 function joinedWith(topic: string, groups: readonly { topics: readonly string[] }[]): string[] {
   const found = new Set([topic])
   for (const each of found) {

@@ -1,6 +1,6 @@
-// The plan of a running application, which follows the topics of the user when they get more
-// partitions. What the application has made for itself keeps its partitions: keys would not find
-// their state any more.
+// Keeps the task plan of a running application up to date when its input topics get more
+// partitions. Internal topics keep their partition counts, because keys would otherwise be
+// separated from their state.
 import type { Client } from '../../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
@@ -27,7 +27,10 @@ export class Planner {
     this.#plan = planOf(topology, names, counts)
   }
 
-  /** Makes the topics of the application. Rejects with StreamsError, KafkaError, PeerError. */
+  /**
+   * Computes the plan and creates the internal topics. Rejects with StreamsError, KafkaError or
+   * PeerError.
+   */
   static async open(options: PlannerOptions): Promise<Planner> {
     const { client, topology, names } = options
     const planner = new Planner(options, await countPartitions(client, topology, names))
@@ -40,8 +43,10 @@ export class Planner {
     return this.#plan
   }
 
-  /** The plan for the partitions that there are now. Rejects with StreamsError when they do not fit
-   * the topics of the application. */
+  /**
+   * Returns the plan for the current partition counts. Rejects with StreamsError if they no longer
+   * match the internal topics.
+   */
   async refresh(): Promise<Plan> {
     const { client, topology, names } = this.#options
     const counts = await countPartitions(client, topology, names)

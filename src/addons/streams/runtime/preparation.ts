@@ -1,14 +1,21 @@
-// Serdes are synchronous, and some have to fetch a schema first. They see the bytes of each batch
-// before a task or a store gets it, and the batch waits for them.
+// Calls the `prepare` method of serdes. Serdes are synchronous, but some must fetch a schema first.
+// They therefore see the bytes of each batch in advance, and the batch waits for them before it
+// reaches a task or a store.
 import type { Serialized, StateStore } from '../state/state-store.ts'
 
-/** undefined if neither serde ever prepares. Rejects only when the application stops. */
+/**
+ * Prepares the serdes for a batch. Returns undefined if neither serde has a `prepare` method.
+ * Rejects only when the application stops.
+ */
 export type Prepare = (
   serdes: StateStore['serdes'],
   records: readonly Serialized[],
 ) => Promise<void> | undefined
 
-/** `wait` is called between two tries, and ends them by throwing. */
+/**
+ * Creates a Prepare function that retries after failures. `wait` is called between attempts and can
+ * end them by throwing.
+ */
 export function preparation(wait: (error: unknown) => Promise<void>): Prepare {
   const prepareAll = async (
     serdes: NonNullable<StateStore['serdes']>,

@@ -1,7 +1,7 @@
-// The entries of the stores that an instance has, each with its place in the changelog: in memory,
-// or in the state directory. They outlive a task, so that one that is opened again, or was a
-// standby, reads only what is new. Entries with a change that may not be in the changelog are never
-// saved or used again.
+// Manages the local state of an instance's stores, in memory or in the state directory, together
+// with each store's position in its changelog. The state outlives its task, so a reopened task or a
+// promoted standby reads only the new changelog records. State with changes that may be missing
+// from the changelog is never saved or reused.
 import { isError } from '../../../../base/built-in-types.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import { codeOf } from '../../../../storage/fs/fs-error.ts'
@@ -14,23 +14,32 @@ import { isResumable, storeKind, type StateStore, type StoreBuilder } from '../s
 import type { PlannedTask } from './plan.ts'
 import type { StateDirectory } from './state-directory.ts'
 
-/** What the cluster has of a topic. */
+/** The ID of a topic, and the start and end offsets of its partitions. */
 export interface Extent {
   readonly topicId: string
   readonly starts: ReadonlyMap<number, number>
   readonly ends: ReadonlyMap<number, number>
 }
 
-/** So much of a changelog is read again after a crash, at most. */
+/**
+ * Unsaved changes are written to disk once they reach this size, which limits how much of the
+ * changelog is reread after a crash.
+ */
 const SAVE_BYTES = 4 * 1024 * 1024
 const SAVE_MS = 30_000
 const CACHE_BYTES = 32 * 1024 * 1024
-/** The default of delete.retention.ms. A reader that is away for longer can miss deletions. */
+/**
+ * The default of delete.retention.ms. A reader that falls further behind than this can miss
+ * tombstones.
+ */
 const TOMBSTONE_MS = 86_400_000
 /** The default of Kafka Streams' state.cleanup.delay.ms. */
 const UNUSED_MS = 600_000
 
-/** `partition` null: all of them. */
+/**
+ * Fetches the ID and the offset range of a topic, for one partition, or for all if `partition` is
+ * null.
+ */
 export async function extentOf(
   client: Client,
   topic: string,
@@ -44,17 +53,20 @@ export async function extentOf(
 }
 
 export class Replica {
-  /** By partition: the next offset to read. Empty for new entries. */
+  /** The next changelog offset to read, by partition. Empty for new state. */
   readonly offsets: Map<number, number>
   readonly #entries: Entries
   readonly #disk: DiskEntries | null
   readonly #clock: Clock
   readonly #topicId: string
-  /** 'ahead' has changes that may not be in the changelog. 'foreign' serves a store of the user's,
-   * which may keep more than entries: it is always restored from the start. */
+  /**
+   * 'ahead' means that there are changes that may be missing from the changelog. 'foreign' means
+   * that the store is a custom one, which may keep state outside its entries and is therefore
+   * always restored from the beginning.
+   */
   #state: 'saved' | 'unsaved' | 'ahead' | 'foreign' = 'saved'
   #savedAt: number
-  /** When the offsets were last known to be current, in wall time. */
+  /** The wall-clock time at which the offsets were last known to be current. */
   #readAt: number
 
   constructor(disk: DiskEntries | null, topicId: string, clock: Clock) {
@@ -71,14 +83,14 @@ export class Replica {
     return this.#state === 'saved' || this.#state === 'unsaved'
   }
 
-  /** A store on these entries that only a changelog writes to. */
+  /** Builds a store on these entries that is updated only from its changelog. */
   build(builder: StoreBuilder): StateStore {
     const timestamp = () => this.#clock.now()
     this.serve(builder)
     return builder.build({ log: () => undefined, timestamp, entries: () => this.entries() })
   }
 
-  /** Called before the store is built. */
+  /** Prepares the state for a kind of store. Must be called before the store is built. */
   serve(builder: StoreBuilder): void {
     if (isResumable(builder)) return
     this.#state = 'foreign'
@@ -89,12 +101,12 @@ export class Replica {
     return this.#state === 'foreign' ? new MemoryEntries() : this.#entries
   }
 
-  /** Why the changelog cannot be read on from here, or null. */
+  /** Returns the reason why restoring cannot resume from this state, or null if it can. */
   misfit({ topicId, starts, ends }: Extent): string | null {
     if (topicId !== this.#topicId) return 'its topic was made anew'
     for (const [partition, offset] of this.offsets) {
       const end = ends.get(partition) ?? -Infinity
-      // The marker of the last transaction may still be on its way.
+      // Allow one extra offset, because the marker of the last transaction may not be written yet.
       if (offset > end + 1) return 'its topic was truncated'
       if (offset < starts.get(partition)!) return 'records that it has not read are deleted'
       const isOld = this.#clock.now() - this.#readAt > TOMBSTONE_MS
@@ -103,12 +115,15 @@ export class Replica {
     return null
   }
 
-  /** A task is about to change the entries. */
+  /** Marks the state as ahead of the changelog. Called before a task changes it. */
   change(): void {
     if (this.#state !== 'foreign') this.#state = 'ahead'
   }
 
-  /** The entries are what the records before this offset make. NaN: the offset is not known. */
+  /**
+   * Records that the entries reflect all changelog records before `offset`. NaN means that the
+   * offset is unknown.
+   */
   advance(partition: number, offset: number): void {
     if (this.#state === 'foreign' || Number.isNaN(offset)) return
     if (this.#state === 'ahead' || offset !== this.offsets.get(partition)) this.#state = 'unsaved'
@@ -118,7 +133,7 @@ export class Replica {
     if (isLarge || this.#clock.monotonic() - this.#savedAt >= SAVE_MS) this.save()
   }
 
-  /** Resolves when the disk can take more. */
+  /** Resolves when the on-disk store can accept more writes. */
   drained(): Promise<void> {
     return this.#disk?.merged() ?? Promise.resolve()
   }
@@ -144,9 +159,9 @@ export interface ReplicasOptions {
 export class Replicas {
   readonly #options: ReplicasOptions
   readonly #disk: Disk | null
-  /** By the name of their directory. */
+  /** The open stores, by directory name. */
   readonly #open = new Map<string, Replica>()
-  /** Of the tasks that the group has given to this instance; null before it has. */
+  /** The stores of the tasks assigned to this instance. Null before the first assignment. */
   #wanted: ReadonlySet<string> | null = null
   readonly #unusedSince = new Map<string, number>()
   #isClosed = false
@@ -157,7 +172,10 @@ export class Replicas {
     this.#disk = directory && { fs: directory.fs, clock, cache: new PageCache(CACHE_BYTES) }
   }
 
-  /** The entries of a store, for one user at a time. `partition` null: of a global table. */
+  /**
+   * Returns the local state of a store partition, which only one task may use at a time.
+   * `partition` is null for a global table.
+   */
   take(store: string, partition: number | null, extent: Extent): Replica {
     if (this.#isClosed) throw new StreamsError('CLOSED', 'the application is closed')
     const name = nameOf(store, partition)
@@ -178,8 +196,10 @@ export class Replicas {
     return this.#load(name, extent)
   }
 
-  /** Refuses a store whose changelog was written by one of another kind: it would misread both the
-   * records and the entries. Only a state directory remembers the kind. */
+  /**
+   * Throws if a store's changelog was written by another kind of store, whose records and entries
+   * it would misread. The kind is remembered only if there is a state directory.
+   */
   requireKind(builder: StoreBuilder, partition: number, { topicId, starts, ends }: Extent): void {
     const { directory } = this.#options
     const [name, kind] = [nameOf(builder.name, partition), storeKind(builder)]
@@ -194,7 +214,7 @@ export class Replicas {
     directory.noteKind(name, topicId, kind)
   }
 
-  /** Whether this instance has something of each store of the task. */
+  /** Returns true if this instance has local state for every store of the task. */
   has({ part, partition }: PlannedTask): boolean {
     const isHere = (name: string) => this.#open.has(name) || this.#options.directory?.has(name)
     return (
@@ -202,7 +222,10 @@ export class Replicas {
     )
   }
 
-  /** Closes the entries of all other tasks. On disk they stay for a while: they may come back. */
+  /**
+   * Closes the stores of all tasks except `tasks`. Their files stay on disk for a while, because
+   * the tasks may be assigned to this instance again.
+   */
   keepOnly(tasks: readonly PlannedTask[]): void {
     const wanted = new Set(
       tasks.flatMap(({ part, partition }) =>
@@ -231,7 +254,7 @@ export class Replicas {
     }
   }
 
-  /** Before a stop. A failure costs time at the next start, and no state. */
+  /** Saves all stores before shutdown. A failure slows down the next start but loses no state. */
   save(): void {
     for (const [name, replica] of this.#open) {
       try {

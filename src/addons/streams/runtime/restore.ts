@@ -1,4 +1,4 @@
-// Reads changelogs into stores, and keeps the tables that every instance has whole.
+// Restores stores from their changelogs, and keeps global tables up to date.
 import { isError } from '../../../../base/built-in-types.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'
 import { type Client, consume, EARLIEST, LAST_STABLE, listOffsets } from '../../../client/index.ts'
@@ -15,13 +15,16 @@ export interface Changelog {
   readonly partition: number
 }
 
-/** A store, and where its entries are. */
+/** A store together with its local state. */
 export interface Kept {
   readonly store: StateStore
   readonly replica: Replica
 }
 
-/** Applies the changelog to the store, from where its replica is to the end. Returns the end. */
+/**
+ * Applies a changelog to a store, from the position of its local state to the end. Returns the end
+ * offset.
+ */
 export async function restore(
   { client, codecs, prepare }: { client: Client; codecs: Codecs; prepare: Prepare },
   { topic, partition }: Changelog,
@@ -44,7 +47,10 @@ export async function restore(
   return end
 }
 
-/** Applies the records before `next` at once. Resolves when the disk can take more. */
+/**
+ * Synchronously applies records that end before the offset `next`. Resolves when the on-disk store
+ * can accept more writes.
+ */
 export function apply(
   { store, replica }: Kept,
   records: readonly (Serialized & { readonly timestamp: number })[],
@@ -65,7 +71,10 @@ export function apply(
   return replica.drained()
 }
 
-/** Serdes that fetch schemas have not seen the entries that were on disk or in a standby. */
+/**
+ * Prepares the serdes for entries that came from disk or from a standby. Serdes that fetch schemas
+ * have not seen those yet.
+ */
 async function prepareKept(prepare: Prepare, store: StateStore): Promise<void> {
   if (store.serdes?.key.prepare === undefined && store.serdes?.value.prepare === undefined) return
   const entries: Serialized[] = []
@@ -82,17 +91,19 @@ export async function endOf(client: Client, { topic, partition }: Changelog): Pr
 export interface GlobalUpdates {
   readonly codecs: Codecs
   readonly signal: AbortSignal
-  /** New partitions are found within this time. */
+  /** The maximum time until new partitions are discovered. */
   readonly metadataMaxAgeMs: number
   readonly kept: Kept
   readonly prepare: Prepare
-  /** Told of a failure of the state, which ends the following. */
+  /** Called when the store fails, which stops the updates. */
   fail(error: unknown): void
   warn(error: unknown): void
 }
 
-/** Applies the whole topic, then what follows, until aborted. Resolves when the first part is done.
- * */
+/**
+ * Loads a global table from its topic, then keeps applying new records until aborted. Resolves when
+ * the initial load is complete.
+ */
 export async function follow(client: Client, topic: string, to: GlobalUpdates): Promise<void> {
   const { store, replica } = to.kept
   const positions = new Map(replica.offsets)

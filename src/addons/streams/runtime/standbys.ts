@@ -1,5 +1,6 @@
-// Standby replicas: follows the changelogs of tasks that other instances run, so that this one can
-// take them over without reading their state. It runs beside the worker, on a consumer of its own.
+// Maintains standby replicas. It follows the changelogs of tasks that run on other instances, so
+// that this instance can take them over without a full restore. It runs alongside the worker, with
+// its own consumer.
 import type { Codecs } from '../../../../protocol/records/index.ts'
 import { type Client, Consumer, isPassing, type Polled } from '../../../client/index.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
@@ -19,9 +20,9 @@ export interface StandbysOptions {
 interface Followed extends Changelog {
   readonly task: string
   readonly builder: StoreBuilder
-  /** Null until the changelog was looked at. */
+  /** Null until the changelog's offsets have been fetched and the store is open. */
   kept: Kept | null
-  /** Of the changelog, when it was last heard of; and how far it is read. */
+  /** `end` is the last known end offset of the changelog, and `next` is the next offset to read. */
   end: number
   next: number
 }
@@ -33,9 +34,9 @@ const RETRY_MS = 500
 export class Standbys {
   readonly #options: StandbysOptions
   #followed: readonly Followed[] = []
-  /** Made for the first standby. */
+  /** Created when the first standby task is assigned. */
   #consumer: Consumer | null = null
-  /** Ends the poll under way. */
+  /** Interrupts the current poll. */
   #interrupt = new AbortController()
   #isClosed = false
 
@@ -43,7 +44,10 @@ export class Standbys {
     this.#options = options
   }
 
-  /** Replaces the tasks. The entries of others are not touched any more when it returns. */
+  /**
+   * Replaces the set of standby tasks. Once it returns, the stores of other tasks are no longer
+   * modified.
+   */
   follow(tasks: readonly PlannedTask[]): void {
     const { client, codecs, names, warn } = this.#options
     this.#followed = tasks.flatMap(({ id, part, partition }) =>
@@ -79,7 +83,7 @@ export class Standbys {
     return this.#followed.find((one) => one.topic === topic && one.partition === partition)
   }
 
-  /** Never rejects. */
+  /** Polls the changelogs until `close` is called. Never rejects. */
   async #run(consumer: Consumer): Promise<void> {
     const { client, warn, fail } = this.#options
     while (!this.#isClosed) {
@@ -97,7 +101,9 @@ export class Standbys {
     }
   }
 
-  /** Opens the stores that are new, and has the consumer read all from where they are. */
+  /**
+   * Opens newly assigned stores, and positions the consumer at the next offset of each changelog.
+   */
   async #begin(consumer: Consumer): Promise<void> {
     const { client, replicas } = this.#options
     const assign = () => {
@@ -123,7 +129,8 @@ export class Standbys {
     const one = this.#find(polled)
     if (one === undefined || one.kept === null) return
     if (polled.fromOffset !== one.next) {
-      // The changelog was cut or made anew: `begin` finds out whether the entries still fit.
+      // The changelog was truncated or recreated. `#begin` checks whether the local state is still
+      // usable.
       one.kept = null
       return
     }

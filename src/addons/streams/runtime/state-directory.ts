@@ -1,13 +1,14 @@
-// The directory of one instance: '<stateDir>/<application id>/<number>', the first that no running
-// instance has. It holds a directory for each partition of a store, and the file `member`.
-// Beside the entries of a store, the file `kind` says what has written its changelog.
+// The state directory of one instance: '<stateDir>/<application id>/<number>', with the lowest
+// number that no running instance has locked. It contains a directory for each store partition, and
+// the file `member`. In a store's directory, the file `kind` records which kind of store wrote the
+// changelog.
 import type { DirectoryLock, FileSystem } from '../../../../storage/fs/fs.ts'
 import { join } from '../../../../storage/fs/path.ts'
 import { readFile, removeFile, writeFile } from '../../../../storage/fs/whole-file.ts'
 import { StreamsError } from '../errors.ts'
 import { CHECKPOINT } from '../state/disk/disk-entries.ts'
 
-/** Who an instance is in its group. */
+/** The identity of an instance in its group. */
 export interface Membership {
   readonly protocol: string
   readonly memberId: string
@@ -29,7 +30,7 @@ export class StateDirectory {
     this.#lock = lock
   }
 
-  /** Rejects with StreamsError. */
+  /** Locks and opens the first free instance directory. Rejects with StreamsError. */
   static async open(fs: FileSystem, root: string, applicationId: string): Promise<StateDirectory> {
     try {
       for (let number = 0; number < MOST_INSTANCES; number++) {
@@ -59,7 +60,7 @@ export class StateDirectory {
       .filter((name) => /-(\d+|global)$/.test(name) && isStore(name))
   }
 
-  /** Of the store that was opened last on the changelog with this id. */
+  /** Returns the kind of the store that last used the changelog with this topic ID. */
   kindOf(store: string, topicId: string): string | undefined {
     const bytes = this.#guarded(() => readFile(this.fs, join(this.pathOf(store), KIND)))
     const found = /^(\S+) (\S+)\n$/.exec(bytes?.toString() ?? '')
@@ -77,7 +78,10 @@ export class StateDirectory {
     this.#guarded(() => removeFile(this.fs, join(this.pathOf(store), KIND)))
   }
 
-  /** Of the instance that had this directory before. It does not run any more: it had the lock. */
+  /**
+   * Returns the group membership of the previous instance in this directory. That instance has
+   * stopped, because it no longer holds the lock.
+   */
   lastMember(): Membership | null {
     const text = this.#guarded(() => readFile(this.fs, join(this.#path, MEMBER)))?.toString() ?? ''
     const found = /^(\w+) (.+)\n$/.exec(text)

@@ -1,17 +1,20 @@
-// Notices that a topic on which the state of an application rests was deleted, or made anew, while
-// the application runs: changelogs, repartition topics and those of global tables. It knows a topic
-// by its id. Stores that outlived such a topic would give results that no record explains.
+// Detects that a changelog, a repartition topic or the topic of a global table is deleted or
+// recreated while the application runs. It compares topic IDs. A store that outlived such a topic
+// would produce results that no remaining record accounts for.
 import { errors } from '../../../../protocol/errors.ts'
 import { type Client, KafkaError } from '../../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 
-/** One of several brokers may not have heard of a new topic yet, so others are asked too. */
+/**
+ * The number of metadata checks before a topic counts as deleted. One broker may not know about a
+ * new topic yet, so others are asked too.
+ */
 const LOOKS = 3
 const LOOK_AGAIN_MS = 500
 
 export class TopicWatch {
   readonly #client: Client
-  /** By name, as they were at the start. */
+  /** The topic IDs at startup, by topic name. */
   readonly #ids: ReadonlyMap<string, string>
 
   private constructor(client: Client, ids: ReadonlyMap<string, string>) {
@@ -19,7 +22,7 @@ export class TopicWatch {
     this.#ids = ids
   }
 
-  /** Rejects with KafkaError, PeerError, ClientError. */
+  /** Records the current IDs of the topics. Rejects with KafkaError, PeerError or ClientError. */
   static async open(client: Client, topics: readonly string[]): Promise<TopicWatch> {
     const ids = new Map<string, string>()
     for (const topic of topics) ids.set(topic, (await client.topic(topic)).topicId)
@@ -30,15 +33,20 @@ export class TopicWatch {
     return this.#ids.has(topic)
   }
 
-  /** `mayCreate` of the records for a watched topic. A broker would make it with its own number of
-   * partitions and without compaction, so the producer waits or fails instead. */
+  /**
+   * The `mayCreate` callback of records for a watched topic. A broker would auto-create the topic
+   * with its default partition count and without compaction, so the producer waits or fails
+   * instead.
+   */
   readonly refuseCreation = async (topic: string): Promise<never> => {
     await this.check()
     throw new KafkaError(errors.LEADER_NOT_AVAILABLE, `topic ${topic}`)
   }
 
-  /** Rejects with StreamsError when a topic is gone; with PeerError or ClientError when the cluster
-   * does not say. */
+  /**
+   * Rejects with StreamsError if a topic was deleted or recreated, and with PeerError or
+   * ClientError if the cluster cannot be queried.
+   */
   async check(): Promise<void> {
     if (this.#ids.size === 0) return
     for (let look = 1; ; look++) {

@@ -1,5 +1,5 @@
-// The topics of an application on the cluster: how many partitions those of the user have, and
-// those that the application makes for itself.
+// Looks up the partition counts of an application's input topics, and creates and purges its
+// internal topics.
 import { DeleteRecords } from '../../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { createTopics } from '../../../client/admin.ts'
@@ -8,8 +8,10 @@ import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
 import type { InternalTopic, Names } from './plan.ts'
 
-/** Partitions by topic, of all that the topology reads and did not make. With patterns, those
- * that it has made are there too. */
+/**
+ * Returns the partition count of each user topic that the topology reads. If the topology uses
+ * patterns, the application's existing internal topics are included too.
+ */
 export async function countPartitions(
   client: Client,
   topology: Topology,
@@ -38,7 +40,10 @@ export async function countPartitions(
   throw new StreamsError('MISSING_TOPIC', `${what}; create them before the application starts`)
 }
 
-/** A test for the topics that the application reads. Patterns leave out those of Kafka itself. */
+/**
+ * Returns a predicate for the topics that the application reads. Patterns never match Kafka's
+ * internal topics.
+ */
 export function subscriptionOf(
   topology: Topology,
   names: Names,
@@ -50,8 +55,10 @@ export function subscriptionOf(
     )
 }
 
-/** Creates the missing topics, and returns those that existed. Rejects with StreamsError, before it
- * creates any, if a topic has another number of partitions than planned. */
+/**
+ * Creates the missing topics and returns those that already existed. If an existing topic has a
+ * different partition count than planned, rejects with StreamsError before creating any.
+ */
 export async function createInternalTopics(
   client: Client,
   topics: readonly InternalTopic[],
@@ -82,8 +89,10 @@ export async function createInternalTopics(
   return existing
 }
 
-/** What to do when internal topics have `partitions` partitions and the topology needs another
- * number. Deleting them would lose the state, because the input is not read again. */
+/**
+ * Returns advice for when the internal topics have `partitions` partitions but the topology needs a
+ * different count. Deleting them would lose the state, because the input is not read again.
+ */
 export function partitionAdvice(topology: Topology, partitions: number): string {
   const stores = topology.stores().map(({ name }) => name)
   const names =
@@ -96,8 +105,10 @@ export function partitionAdvice(topology: Topology, partitions: number): string 
   )
 }
 
-/** Deletes what was processed. It is tried again with the next round, so a refusal is no failure.
- * */
+/**
+ * Deletes the processed records of a repartition topic. An error code in the response is ignored,
+ * because the next purge tries again.
+ */
 export async function purge(
   client: Client,
   topic: string,

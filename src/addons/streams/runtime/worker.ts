@@ -1,6 +1,6 @@
-// The tasks of one instance: opens and closes them as the group says, gives them their records, and
-// delivers what they send together with the offsets of what they read. Its caller does one thing at
-// a time: `open`, a poll of the consumer, `work`.
+// Runs the tasks of one instance. Opens and closes them according to the group's assignment, passes
+// them their records, and writes their output together with their input offsets. The caller must
+// not overlap the three steps: `open`, polling the consumer, and `work`.
 import { minOf } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'
@@ -44,40 +44,51 @@ export interface WorkerOptions {
   readonly replicas: Replicas
   readonly standbys: Standbys
   readonly watch: TopicWatch
-  /** The tasks whose state the group wants this instance to keep ready. */
+  /** Returns the standby tasks that the group has assigned to this instance. */
   readonly standbyTasks: () => readonly string[]
-  /** Tries again while it is the cluster that fails. */
+  /** Retries an operation on retriable errors. */
   readonly persist: <T>(what: string, work: () => Promise<T>) => Promise<T>
   readonly warn: (message: string, error: unknown) => void
 }
 
-/** A task that is open, and the way of its output. */
+/** An open task with its output buffer and output writer. */
 interface Running {
   readonly active: ActiveTask
   readonly outbox: Outbox
   readonly outlet: Outlet
-  /** False after a rebalance: the task has to show that nobody else had it meanwhile. */
+  /**
+   * False after a rebalance, until the task has verified that no other instance ran it in the
+   * meantime.
+   */
   isProven: boolean
-  /** After a failed commit or slow asynchronous functions: offsets or queued records are left. */
+  /**
+   * True if uncommitted offsets or queued records remain, after a failed commit or slow processing.
+   */
   isBehind: boolean
 }
 
-/** After so many bytes a task's output is flushed, also in the middle of a batch. */
+/** A task's output is flushed when it reaches this size, even in the middle of a batch. */
 const FLUSH_BYTES = 4 * 1024 * 1024
-/** While so many records wait for those of another topic, no more of theirs are fetched. */
+/**
+ * Fetching from a partition pauses while more than this many of its records wait for another topic.
+ */
 const MOST_WAITING = 10_000
-/** A task takes records for so long. Then it commits, and the group gets its turn. No heartbeat
- * leaves while functions compute, so for that all tasks share this time. */
+/**
+ * How long a task processes records before it commits and lets the group rebalance. No heartbeat
+ * can be sent during synchronous processing, so all tasks share this budget for that part.
+ */
 const BATCH_MS = 1000
 const PURGE_MS = 30_000
 
 export class Worker {
   readonly #options: WorkerOptions
   readonly #tasks = new Map<string, Running>()
-  /** What the group has given to this instance; a task of these may have to be opened anew.
-   * Undefined from the start of a rebalance until `open` has looked at its result. */
+  /**
+   * The tasks assigned to this instance, some of which may need to be reopened. Undefined from the
+   * start of a rebalance until `open` has read its result.
+   */
   #assigned: readonly PlannedTask[] | undefined
-  /** Topics that are known to exist. */
+  /** The output topics that are known to exist. */
   readonly #targets = new Set<string>()
   #purgedAt: number
 
@@ -86,7 +97,7 @@ export class Worker {
     this.#purgedAt = options.clock.monotonic()
   }
 
-  /** Tasks that are open. */
+  /** Returns the IDs of the open tasks. */
   owned(): string[] {
     return [...this.#tasks.keys()]
   }
@@ -95,14 +106,19 @@ export class Worker {
     return Array.from(this.#tasks.values(), ({ active }) => active)
   }
 
-  /** The consumer gives its partitions up. The tasks keep their state: most will stay. */
+  /**
+   * Called when the consumer's partitions are revoked. The tasks keep their state, because most of
+   * them will be assigned here again.
+   */
   suspend(): void {
     this.#assigned = undefined
     for (const task of this.#tasks.values()) task.isProven = false
   }
 
-  /** Opens the consumer's tasks that are not open, after a rebalance or a failure, and moves the
-   * consumer to their places. False when it has left some out because the group is changing. */
+  /**
+   * Opens the assigned tasks that are not open, after a rebalance or a failure, and seeks the
+   * consumer to their positions. Returns false if it skipped any because the group is rebalancing.
+   */
   async open(): Promise<boolean> {
     const { consumer, watch } = this.#options
     if (!consumer.isSettled()) return false
@@ -113,9 +129,10 @@ export class Worker {
     for (const planned of this.#assigned) {
       const known = this.#tasks.get(planned.id)
       if (known?.isProven === true) continue
-      // Opening a task fences whoever has it by now.
+      // Opening a task would fence its new owner.
       if (!consumer.isSettled()) return false
-      // With a topic that has grown or that matches a pattern, its task may read others.
+      // A task's input topics can change when a topic gets more partitions or a new topic matches a
+      // pattern.
       const fits = known?.active.topics.join() === planned.topics.join()
       const task = fits && (await known.active.isCurrent()) ? known : await this.#open(planned)
       const { partition, places } = task.active
@@ -136,7 +153,8 @@ export class Worker {
     )
     const assigned = [...tasks.values()].flatMap((task) => {
       const topics = task.topics.filter((topic) => mine.has(`${topic} ${task.partition}`))
-      // The member that has assigned did not know them all yet.
+      // The group leader did not know all input topics of this task yet, so request a new
+      // assignment.
       if (topics.length > 0 && topics.length < task.topics.length) consumer.rejoin()
       return topics.length === task.topics.length ? [task] : []
     })
@@ -158,8 +176,10 @@ export class Worker {
     return undefined
   }
 
-  /** Takes the records of a poll in, runs the punctuators that are due, and does what can be done.
-   * Records of a task that is not open are dropped: `open` moves the consumer back. */
+  /**
+   * Queues the records of a poll, runs due punctuators, and processes and commits as much as
+   * possible. Records for a task that is not open are dropped, and `open` later seeks back to them.
+   */
   async work(polled: readonly Polled[]): Promise<void> {
     const { persist, watch } = this.#options
     if (polled.some((one) => this.#taskOf(one)?.active.isContinuedBy(one) === false)) {
@@ -172,7 +192,8 @@ export class Worker {
     }
     const proven = [...this.#tasks.values()].filter(({ isProven }) => isProven)
     const shareMs = BATCH_MS / proven.length
-    // Tasks wait for the cluster side by side. All have ended before a failure is thrown.
+    // Tasks wait for the cluster concurrently. A failure is thrown only after all of them have
+    // finished.
     const ends = await Promise.allSettled(proven.map((task) => this.#run(task, shareMs)))
     const failures = ends.flatMap((end): unknown[] =>
       end.status === 'rejected' ? [end.reason] : [],
@@ -195,14 +216,14 @@ export class Worker {
     task.add(polled)
   }
 
-  /** The wall time at which `work` has something to do without records. */
+  /** Returns the wall-clock time at which `work` must be called even if no records arrive. */
   nextWork(): number {
     const proven = [...this.#tasks.values()].filter(({ isProven }) => isProven)
     if (proven.some(({ isBehind }) => isBehind)) return 0
     return minOf(proven.map(({ active }) => active.task.nextPunctuation()))
   }
 
-  /** Deliveries under way reject. */
+  /** Closes all tasks. Deliveries in progress reject. */
   async close(): Promise<void> {
     await Promise.all(this.owned().map((id) => this.#drop(id)))
   }
@@ -228,7 +249,10 @@ export class Worker {
     this.#throttle(task)
   }
 
-  /** Processes the records of one commit: none of them waits any more. Says why it ends there. */
+  /**
+   * Processes the records for one commit, including their asynchronous calls. Returns why it
+   * stopped: no records are left ('all'), the output is full ('large'), or time is up ('slow').
+   */
   async #process(
     { active, outbox }: Running,
     deadline: number,
@@ -282,20 +306,23 @@ export class Worker {
       for (const { topic } of records) if (!this.#targets.has(topic)) await this.#awaitTarget(topic)
       await outlet.deliver({ results, changes, offsets, wrote })
     } catch (error) {
-      // The next flush of this task would commit offsets behind results that are missing.
+      // Drop the task, because its next flush would commit offsets past results that were never
+      // written.
       if (!isWritten) await this.#drop(active.id)
       task.isBehind = true
       this.#targets.clear()
       throw error
     }
     for (const { topic, offset } of offsets) active.committed(topic, offset)
-    // A timer of the user's may have written to a store meanwhile.
+    // A timer in the user's code may have written to a store in the meantime.
     if (outbox.bytes === 0 && this.#tasks.get(active.id) === task) active.settle()
     await active.drained()
   }
 
-  /** Creates the topic where the cluster does that for producers. Nothing is sent before it exists:
-   * each attempt would repeat the results for other topics. */
+  /**
+   * Waits until an output topic exists, and creates it if the cluster allows auto-creation. Nothing
+   * is sent before that, because each failed attempt would duplicate the results for other topics.
+   */
   async #awaitTarget(topic: string): Promise<void> {
     const { client, persist, watch } = this.#options
     if (watch.has(topic)) await persist('producing', () => watch.check())
@@ -307,7 +334,8 @@ export class Worker {
     await this.#drop(planned.id)
     const { names, client, consumer, codecs, prepare } = this.#options
     const outbox = new Outbox(this.#options.watch)
-    // Whoever had the task before can write no more when its state is read.
+    // Open the output first, so that with exactly-once processing the previous owner is fenced
+    // before the state is restored.
     const outlet = await this.#options.openOutlet(planned.id)
     let active: ActiveTask
     try {
@@ -354,8 +382,10 @@ export class Worker {
     })
   }
 
-  /** What was processed of the application's own topics is deleted now and then, and so is state
-   * that has moved away. */
+  /**
+   * Periodically deletes processed records from repartition topics, and the local state of tasks
+   * that have moved to other instances.
+   */
   async #purge(): Promise<void> {
     const { client, clock, names, topology, warn } = this.#options
     if (clock.monotonic() - this.#purgedAt < PURGE_MS) return

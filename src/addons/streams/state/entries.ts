@@ -1,20 +1,22 @@
-// Entries: keys in the order of their bytes, each with a value and a timestamp. All stores are
-// built on them, and keep everything in them. Here they are in memory.
+// Entries is the sorted map from keys to values and timestamps in which all built-in stores keep
+// their state. This file has the interface and its in-memory implementation.
 import { replaceRange } from '../../../../base/arrays.ts'
 import { lowerBound, type Stored } from './state-store.ts'
 
-/** Keys are bytes as text: see `keyOf`. */
+/** A map that is sorted by key. Keys are bytes encoded as strings by `keyOf`. */
 export interface Entries {
   readonly size: number
   get(key: string): Stored | null
-  /** null deletes the key. The value's bytes are not copied. */
+  /** Sets an entry, or deletes it if `stored` is null. The value's bytes are not copied. */
   set(key: string, stored: Stored | null): void
-  /** `from` is included, `before` is not; null is the end. Entries that are deleted during the
-   * iteration are skipped, new ones are not returned. */
+  /**
+   * Iterates from `from` (inclusive) to `before` (exclusive), or to the end if `before` is null.
+   * Entries deleted during the iteration are skipped, and new ones are not returned.
+   */
   range(from: string, before: string | null): IterableIterator<[string, Stored]>
 }
 
-/** The same entries, for someone whose changes count only until the signal is aborted. */
+/** Wraps entries so that writes are ignored once the signal is aborted. */
 export function lent(entries: Entries, until: AbortSignal): Entries {
   return {
     get size() {
@@ -32,8 +34,11 @@ const CHUNK_KEYS = 128
 
 export class MemoryEntries implements Entries {
   readonly #map = new Map<string, Stored>()
-  /** The keys in order, from the first `range` on: many stores never need them. A chunk is never
-   * empty and is replaced instead of changed, so that an iteration can keep it. */
+  /**
+   * The sorted keys. They are built by the first `range` call, because many stores never need them.
+   * A chunk is never empty, and is replaced instead of modified so that an iterator can keep using
+   * it.
+   */
   #chunks: (readonly string[])[] | null = null
 
   get size(): number {
@@ -79,7 +84,7 @@ export class MemoryEntries implements Entries {
   }
 }
 
-/** The first chunk whose last key is not below `key`. */
+/** Returns the index of the first chunk whose last key is at least `key`. */
 function chunkOf(chunks: readonly (readonly string[])[], key: string): number {
   return lowerBound(chunks, (chunk) => chunk[chunk.length - 1]! < key)
 }
@@ -91,14 +96,14 @@ function chunksOf(keys: readonly string[]): string[][] {
 
 const NO_BYTES = new Uint8Array(0)
 
-/** An entry that has only a number to keep, or nothing but its key. */
+/** Returns an entry without a value, which stores a number in its timestamp field. */
 export function numberEntry(timestamp: number): Stored {
   return { value: NO_BYTES, timestamp }
 }
 
 export const TIME_KEY_LENGTH = 8
 
-/** A whole number as part of a key, in the order of the numbers. */
+/** Encodes an integer as part of a key, so that the keys sort in numeric order. */
 export function timeKey(time: number): string {
   const safe = Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, time))
   const high = Math.floor(safe / 2 ** 32) + 2 ** 31
@@ -110,7 +115,7 @@ function wordKey(word: number): string {
   return String.fromCharCode(word >>> 24, (word >>> 16) & 255, (word >>> 8) & 255, word & 255)
 }
 
-/** The number that `timeKey` wrote at this place of a key. */
+/** Decodes the number that `timeKey` wrote at index `at` of a key. */
 export function timeAt(key: string, at: number): number {
   return (wordAt(key, at) - 2 ** 31) * 2 ** 32 + wordAt(key, at + 4)
 }

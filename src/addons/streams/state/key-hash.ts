@@ -1,7 +1,10 @@
-// A hash of bytes, which is written to topics and files: it never changes. It does not hold against
-// somebody who looks for collisions.
+// A non-cryptographic hash function. Its results are written to topics and files, so it must never
+// change. It does not resist deliberate collisions.
 
-/** 32 bits, unsigned. `key` is bytes as text. Each seed gives another function. */
+/**
+ * Returns an unsigned 32-bit hash. `key` is bytes encoded as a string. Each seed selects a
+ * different hash function.
+ */
 export function keyHash(key: string, seed: number): number {
   let hash = Math.imul(seed + 1, 0x9e3779b1) ^ key.length
   for (let i = 0; i < key.length; i++) {

@@ -19,7 +19,9 @@ import {
 /** Read access to a store, from KafkaStreams.getKeyValueStore(). */
 export interface ReadOnlyKeyValueStore<K, V> {
   get(key: K): V | null
-  /** Entries from `from` to `to`, both included, in the order of the serialized keys. */
+  /**
+   * Returns the entries from `from` to `to`, both inclusive, in the order of the serialized keys.
+   */
   range(from: K, to: K): IterableIterator<[K, V]>
   all(): IterableIterator<[K, V]>
   readonly size: number
@@ -59,7 +61,10 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
     return { value: readStored(this, found.value), timestamp: found.timestamp }
   }
 
-  /** Sets the value of a key; null deletes it. Default timestamp: that of the current record. */
+  /**
+   * Sets the value of a key, or deletes the key if the value is null. The timestamp defaults to
+   * that of the current record.
+   */
   put(key: K, value: V | null, timestamp = this.#context.timestamp()): void {
     const keyBytes = this.serdes.key.serialize(key)
     const valueBytes = value === null ? null : this.serdes.value.serialize(value)
@@ -90,10 +95,10 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
     return this.#decoded(this.#entries.range('', null))
   }
 
-  /** Entries whose serialized key begins with these bytes. */
+  /** Returns the entries whose serialized key starts with these bytes. */
   prefixScan(prefix: Uint8Array): IterableIterator<[K, V]> {
     const low = keyOf(prefix)
-    // No byte is as high as this character.
+    // This character sorts after every byte value.
     return this.#decoded(this.#entries.range(low, `${low}\u0100`))
   }
 

@@ -1,5 +1,5 @@
-// How programs and tests look into a store that they know by its name: with the serdes they say,
-// and without writing.
+// Read-only access to a store by name, with serdes that the caller supplies. Used for interactive
+// queries and in tests.
 import { StreamsError } from '../errors.ts'
 import { KeyValueStore, type ReadOnlyKeyValueStore } from './key-value-store.ts'
 import { type ReadOnlySessionStore, SessionStore } from './session-store.ts'
@@ -30,7 +30,7 @@ export function sessionReader<K, V>(
   throw noSuch('session', store)
 }
 
-/** The partitions of a store that an instance has at the moment. */
+/** Returns the partitions of a store that the instance currently has. */
 type Parts = () => readonly StateStore[]
 
 /** Reads several partitions of a store as one. */
@@ -76,7 +76,7 @@ export function mergedSessionReader<K, V>(
 
 function merged<Reader>(stores: Parts, readerOf: (store: StateStore) => Reader) {
   const parts = () => stores().map(readerOf)
-  // A store of another kind is refused at once.
+  // Create the readers once now, so that a store of the wrong kind is rejected immediately.
   parts()
   const first = <T>(read: (part: Reader) => T | null): T | null =>
     parts()

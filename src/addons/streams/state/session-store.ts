@@ -1,5 +1,5 @@
-// A store with one value for each key and session. Sessions are deleted when a later one ends more
-// than the retention time after them.
+// A store with one value for each key and session. A session is deleted when another session ends
+// more than the retention time after it.
 import type { Windowed } from '../record.ts'
 import { splitTime, withTimes } from '../serdes.ts'
 import { MemoryEntries } from './entries.ts'
@@ -18,11 +18,14 @@ import {
 } from './state-store.ts'
 import { TimedEntries } from './timed-entries.ts'
 
-/** Read access to a store of sessions, from KafkaStreams.getSessionStore(). */
+/** Read access to a session store, from KafkaStreams.getSessionStore(). */
 export interface ReadOnlySessionStore<K, V> {
-  /** All sessions of a key, earliest first. */
+  /** Returns all sessions of a key, earliest first. */
   fetch(key: K): IterableIterator<[Windowed<K>, V]>
-  /** Sessions of a key that end at or after `earliestEnd` and start at or before `latestStart`. */
+  /**
+   * Returns the sessions of a key that end at or after `earliestEnd` and start at or before
+   * `latestStart`.
+   */
   findSessions(key: K, earliestEnd: number, latestStart: number): IterableIterator<[Windowed<K>, V]>
   all(): IterableIterator<[Windowed<K>, V]>
 }
@@ -33,7 +36,7 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
   readonly serdes: StoreSerdes<K, V>
   readonly #retentionMs: number
   readonly #context: StoreContext
-  /** The time of an entry is the end of its session, the tie is the start. */
+  /** Each entry's time is the end of its session, and its tie-breaker is the start. */
   #sessions: TimedEntries
 
   constructor(name: string, serdes: StoreSerdes<K, V>, retentionMs: number, context: StoreContext) {
@@ -78,7 +81,7 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
     this.putSerialized(session, value === null ? null : this.serdes.value.serialize(value))
   }
 
-  /** As `put`, with a value that is already serialized. */
+  /** Like `put`, with a value that is already serialized. */
   putSerialized({ key, window }: Windowed<K>, valueBytes: Uint8Array | null): void {
     const keyBytes = this.serdes.key.serialize(key)
     const logged = withTimes(keyBytes, window.end, window.start)

@@ -1,5 +1,5 @@
-// The contract of all state stores. A store keeps serialized entries and writes each
-// change to its changelog topic. After a restart `restore` replays that topic.
+// The interfaces that all state stores implement. A store keeps serialized entries and writes each
+// change to its changelog topic. After a restart, `restore` replays that topic.
 import { messageOf, StreamsError } from '../errors.ts'
 import type { Serde } from '../serdes.ts'
 import type { Entries } from './entries.ts'
@@ -7,11 +7,16 @@ import type { Entries } from './entries.ts'
 /** A state store. */
 export interface StateStore {
   readonly name: string
-  /** Those that have a `prepare` see the records of the changelog before `restore` does. */
+  /**
+   * The store's serdes. If they have a `prepare` method, it is called for each changelog record
+   * before `restore`.
+   */
   readonly serdes?: Readonly<Record<'key' | 'value', Pick<Serde<unknown>, 'prepare'>>>
   /** Applies a record of the changelog. */
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void
-  /** Of a resumable store: what its serdes have to prepare for. */
+  /**
+   * Returns the serialized entries of a resumable store, so that its serdes can prepare for them.
+   */
   serialized?(): Iterable<Serialized>
 }
 
@@ -20,29 +25,41 @@ export interface Serialized {
   readonly value: Uint8Array | null
 }
 
-/** Access of a store to its task. */
+/** The interface through which a store accesses its task. */
 export interface StoreContext {
   log(store: string, key: Uint8Array, value: Uint8Array | null, timestamp: number): void
-  /** Timestamp of the current record. */
+  /** Returns the timestamp of the current record. */
   timestamp(): number
-  /** Where a store keeps its state, which may be there already. Default: in new memory. */
+  /**
+   * Returns the storage for a store's entries, which may already contain state. If omitted, the
+   * store starts empty in memory.
+   */
   entries?(store: string): Entries
 }
 
-/** Declares a store. Each task builds its own. */
+/** Declares a state store. Each task builds its own instance. */
 export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly name: string
-  /** Retention of the changelog topic. null: records are kept until their key is deleted. */
+  /**
+   * The retention of the store's changelog records in milliseconds. If null, a record is kept until
+   * its key is deleted.
+   */
   readonly retentionMs: number | null
   build(context: StoreContext): S
 }
 
-/** Each lays out its entries and the keys of its changelog in its own way. Written to disk. */
+/**
+ * The kinds of built-in store. Each has its own layout of entries and changelog keys. These names
+ * are written to disk.
+ */
 export type StoreKind = 'key-value' | 'window' | 'session' | 'suppression' | 'outer-join'
 
 const RESUMABLE = new WeakMap<StoreBuilder['build'], StoreKind>()
 
-/** Marks a builder whose store keeps all in the entries of its context, and logs each change. */
+/**
+ * Marks a builder as resumable. Its store keeps all state in the entries from its context and logs
+ * every change, so saved entries can be reused after a restart.
+ */
 export function resumable<S extends StateStore>(
   kind: StoreKind,
   builder: StoreBuilder<S>,
@@ -52,12 +69,12 @@ export function resumable<S extends StateStore>(
   return builder
 }
 
-/** False for a builder of the user's, also for one that wraps a resumable one. */
+/** Returns false for a custom builder, even if it wraps a resumable one. */
 export function isResumable(builder: StoreBuilder): boolean {
   return storeKind(builder) !== undefined
 }
 
-/** Of a resumable builder. */
+/** Returns the kind of a resumable builder, or undefined for a custom builder. */
 export function storeKind(builder: StoreBuilder): StoreKind | undefined {
   // oxlint-disable-next-line typescript/unbound-method -- it is compared, not called
   return RESUMABLE.get(builder.build)
@@ -68,7 +85,7 @@ export interface StoreSerdes<K, V> {
   readonly value: Serde<V>
 }
 
-/** A value as a store keeps it. */
+/** A serialized value and its timestamp, as a store keeps them. */
 export interface Stored {
   readonly value: Uint8Array
   readonly timestamp: number
@@ -92,7 +109,7 @@ export function readStored<V>(
   }
 }
 
-/** As `readStored`, for a key. */
+/** Like `readStored`, for a key. */
 export function readStoredKey<K>(
   store: { readonly name: string; readonly serdes: { readonly key: Serde<K> } },
   id: string,
@@ -111,7 +128,9 @@ function unreadableEntry(store: string, part: 'key' | 'value', cause: unknown): 
   return new StreamsError('UNREADABLE_RECORD', `${what}; ${hint}`, cause)
 }
 
-/** Bytes as the key of a Map; the order of these strings is the order of the bytes. */
+/**
+ * Encodes bytes as a string that can be a Map key. The strings sort in the same order as the bytes.
+ */
 export function keyOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
 }
@@ -120,12 +139,15 @@ export function bytesOf(key: string): Uint8Array {
   return Buffer.from(key, 'latin1')
 }
 
-/** Copies the value, to pin no larger buffer: it lives long, and is a view of what was received. */
+/**
+ * Creates a stored entry. The value is copied, because a long-lived view would keep the whole
+ * receive buffer in memory.
+ */
 export function storedOf(value: Uint8Array | null, timestamp: number): Stored | null {
   return value === null ? null : { value: new Uint8Array(value), timestamp }
 }
 
-/** The index of the first of `sorted` that is not below `value`. */
+/** Returns the index of the first element for which `isBelow` is false, using binary search. */
 export function lowerBound<T>(sorted: readonly T[], isBelow: (each: T) => boolean): number {
   let low = 0
   let high = sorted.length

@@ -1,5 +1,5 @@
-// The changes that `suppress` holds back: the last one of each key, in the order in which they are
-// due.
+// The buffer of `suppress`. It holds the latest update of each key, ordered by the time at which it
+// is due.
 import type { Change, StreamRecord } from '../record.ts'
 import { packed, preparedInParts, Serdes, unpacked } from '../serdes.ts'
 import {
@@ -29,15 +29,17 @@ const BEHIND_BY_KEY = 'l'
 const BY_TIME = 't'
 const MARK = numberEntry(0)
 
-/** A value is packed: the time of its key, the old value, the new one, then name and value of each
- * header. */
+/**
+ * Each stored value packs the key's buffer time, the old value, the new value, and the name and
+ * value of each header.
+ */
 export class SuppressBuffer<K, V> implements StateStore {
   readonly name: string
   readonly serdes: NonNullable<StateStore['serdes']>
   readonly #of: StoreSerdes<K, V>
   readonly #context: StoreContext
   readonly #entries: Entries
-  /** No key of the order of the times is below this one. */
+  /** A lower bound for the keys of the time index. */
   #first = BY_TIME + timeKey(-Infinity)
 
   constructor(name: string, serdes: StoreSerdes<K, V>, context: StoreContext) {
@@ -54,16 +56,19 @@ export class SuppressBuffer<K, V> implements StateStore {
   }
 
   get records(): number {
-    // Each has two entries, and one more entry counts the bytes.
+    // Each record has two entries, and one additional entry holds the byte count.
     return Math.floor(this.#entries.size / 2)
   }
 
-  /** Of keys and values. */
+  /** The total size of the buffered keys and values. */
   get bytes(): number {
     return this.#entries.get(BYTES)?.timestamp ?? 0
   }
 
-  /** A key that is held already keeps its time and its old value: others have seen no later one. */
+  /**
+   * Buffers an update. A key that is already buffered keeps its time and its old value, because
+   * downstream operators have not seen a later one.
+   */
   hold(time: number, { key, value, timestamp, headers }: StreamRecord<K, Change<V>>): void {
     const keyBytes = this.#of.key.serialize(key)
     const serialize = (of: V | null) => (of === null ? null : this.#of.value.serialize(of))
@@ -76,7 +81,10 @@ export class SuppressBuffer<K, V> implements StateStore {
     this.#write(keyBytes, packed([...first, serialize(value.newValue), ...named]), timestamp)
   }
 
-  /** Removes and returns the change with the earliest time, unless that is after `latestTime`. */
+  /**
+   * Removes and returns the update with the earliest time. Returns null if there is none at or
+   * before `latestTime`.
+   */
   takeFirst(latestTime: number): StreamRecord<K, Change<V>> | null {
     if (timeAt(this.#first, 1) > latestTime) return null
     const [found] = this.#entries.range(this.#first, null)
@@ -96,7 +104,10 @@ export class SuppressBuffer<K, V> implements StateStore {
     return { key, value: change, timestamp, headers }
   }
 
-  /** The value that was passed on last, for a key whose change is held; else undefined. */
+  /**
+   * Returns the last emitted value of a key that has a buffered update, or undefined if it has
+   * none.
+   */
   oldValue(key: K): V | null | undefined {
     const held = this.#entries.get(BY_KEY + keyOf(this.#of.key.serialize(key)))
     return held === null ? undefined : this.#read(unpacked(held.value)[1])
@@ -132,7 +143,7 @@ export class SuppressBuffer<K, V> implements StateStore {
   }
 }
 
-/** The key of an entry in the order of the times. */
+/** Returns an entry's key in the time index. */
 function placeOf(id: string, stored: Stored | null): string | null {
   if (stored === null) return null
   return BY_TIME + timeKey(Serdes.long.deserialize(unpacked(stored.value)[0]!)) + id

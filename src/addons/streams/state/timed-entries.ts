@@ -1,14 +1,14 @@
-// The entries of windows and sessions: found by key and time, and deleted when a later one is more
-// than the retention time ahead. Each is there twice: with its value in the order of the keys, and
-// without in the order of the times.
+// The storage for window and session stores. Entries are looked up by key and time, and expire when
+// a later entry is more than the retention time ahead. Each entry is stored twice: with its value
+// in a key index, and without it in a time index.
 import { type Entries, numberEntry, TIME_KEY_LENGTH, timeAt, timeKey } from './entries.ts'
 import type { Stored } from './state-store.ts'
 
 export interface TimedKey {
-  /** The serialized key, as `keyOf` gives it. */
+  /** The serialized key, encoded by `keyOf`. */
   readonly id: string
   readonly time: number
-  /** Tells entries of one key and time apart. */
+  /** A tie-breaker that distinguishes entries with the same key and time. */
   readonly tie: number
 }
 
@@ -18,7 +18,10 @@ const NEWEST = 'n'
 const LAST_TIE = 's'
 const BY_TIME = 't'
 const MARK = numberEntry(0)
-/** One change deletes so many old entries at most, so that a large window goes in steps. */
+/**
+ * The maximum number of expired entries that one write deletes, so that a large window is removed
+ * in steps.
+ */
 const SWEEP_ENTRIES = 256
 const SWEEPS_PER_RETENTION = 8
 
@@ -26,9 +29,9 @@ export class TimedEntries {
   readonly #entries: Entries
   readonly #retentionMs: number
   #newest: number
-  /** No entry is left before this key of the order of the times. */
+  /** The time index has no entries before this key. */
   #swept = BY_TIME
-  /** The next sweep is due when the oldest time that is kept has passed this one. */
+  /** The next sweep is due when the oldest retained time passes this value. */
   #sweepAt = -Infinity
 
   constructor(entries: Entries, retentionMs: number) {
@@ -37,7 +40,7 @@ export class TimedEntries {
     this.#newest = entries.get(NEWEST)?.timestamp ?? -Infinity
   }
 
-  /** For a store that numbers its entries: the tie of the latest. */
+  /** The tie-breaker of the latest entry, for a store that numbers its entries. */
   get lastTie(): number {
     return this.#entries.get(LAST_TIE)?.timestamp ?? 0
   }
@@ -62,7 +65,7 @@ export class TimedEntries {
     if (this.#oldest() > this.#sweepAt) this.#sweep()
   }
 
-  /** The entries of a key from one time to another, both included, earliest first. */
+  /** Returns the entries of a key between two times, both inclusive, earliest first. */
   *ofKey(id: string, from: number, to: number): IterableIterator<[TimedKey, Stored]> {
     const prefix = BY_KEY + closed(id)
     const [low, high] = this.#span(from, to)
@@ -72,7 +75,7 @@ export class TimedEntries {
     }
   }
 
-  /** All entries in the order of their keys, then of their times. */
+  /** Returns all entries, ordered by key and then by time. */
   *byKey(): IterableIterator<[TimedKey, Stored]> {
     for (const [key, stored] of this.#entries.range(BY_KEY, BEHIND_BY_KEY)) {
       const at = key.length - 2 * TIME_KEY_LENGTH
@@ -82,7 +85,7 @@ export class TimedEntries {
     }
   }
 
-  /** The entries from one time to another, both included, in the order of times, then of keys. */
+  /** Returns the entries between two times, both inclusive, ordered by time and then by key. */
   *byTime(from: number, to: number): IterableIterator<[TimedKey, Stored]> {
     const [low, high] = this.#span(from, to)
     for (const [text] of this.#entries.range(BY_TIME + low, BY_TIME + high)) {
@@ -127,7 +130,10 @@ function ofTimeFirst(key: string): TimedKey {
   return { id, time: timeAt(key, 1), tie: timeAt(key, at) }
 }
 
-/** A key with an end mark, so that something can follow it. The order of keys stays. */
+/**
+ * Escapes a key and appends a terminator, so that more fields can follow it without changing the
+ * sort order.
+ */
 function closed(id: string): string {
   return `${id.replaceAll('\0', '\0\x01')}\0\0`
 }

@@ -1,4 +1,5 @@
-// The records of a left or outer join that have no partner yet, in the order of their timestamps.
+// Stores the records of a left or outer stream-stream join that have no match yet, ordered by
+// timestamp.
 import { packed, preparedInParts, type Serde, Serdes, unpacked } from '../serdes.ts'
 import { KeyValueStore } from './key-value-store.ts'
 import {
@@ -24,17 +25,22 @@ export interface UnmatchedKey<K> {
 }
 
 const SIDES = ['right', 'left'] as const
-/** A key is the timestamp, the side, and the key of the record. */
+/**
+ * The position of the record key in a store key, which consists of the timestamp, the side and the
+ * record key.
+ */
 const KEY_AT = 9
 
 export class UnmatchedStore<K> implements StateStore {
   readonly name: string
   readonly serdes: NonNullable<StateStore['serdes']>
-  /** The next look for closed windows is due when that of a record with this timestamp closes.
-   * Kafka Streams takes the last record that it has looked at, and results depend on it. */
+  /**
+   * The next scan for closed windows is due when the window of a record with this timestamp closes.
+   * Kafka Streams uses the last record that it examined, and the results depend on that.
+   */
   lookedTo = -Infinity
   readonly #values: Sides<Serde<unknown>>
-  /** A value is the side, then all values of the key, packed. */
+  /** Each value consists of the side, followed by all packed record values for the key. */
   readonly #records: KeyValueStore<UnmatchedKey<K>, Uint8Array>
 
   constructor(name: string, key: Serde<K>, values: Sides<Serde<unknown>>, context: StoreContext) {
@@ -67,7 +73,7 @@ export class UnmatchedStore<K> implements StateStore {
     return unpacked(found.subarray(1)).map((part) => () => readStored(store, part!))
   }
 
-  /** The keys whose window has closed, earliest first. */
+  /** Yields the keys whose window has closed, earliest first. */
   *closed(isClosed: (side: Side, timestamp: number) => boolean): IterableIterator<UnmatchedKey<K>> {
     this.lookedTo = -Infinity
     const open = new Set<Side>()
@@ -76,7 +82,7 @@ export class UnmatchedStore<K> implements StateStore {
       if (open.size === SIDES.length) return
       if (isClosed(place.side, place.timestamp)) yield place
       else open.add(place.side)
-      // Kafka Streams looks at one value more, and that may be of the same key.
+      // Kafka Streams examines one more value, which may belong to the same key.
       if (open.size === SIDES.length && unpacked(values.subarray(1)).length > 1) return
     }
   }

@@ -1,5 +1,5 @@
-// A store with one value for each key and window, or with all values of each. Windows are deleted
-// when a later one starts more than the retention time after them.
+// A store with one value for each key and window, or with several if duplicates are retained. A
+// window is deleted when another window starts more than the retention time after it.
 import type { Windowed } from '../record.ts'
 import { splitTime, withTimes } from '../serdes.ts'
 import { MemoryEntries } from './entries.ts'
@@ -20,13 +20,16 @@ import {
 } from './state-store.ts'
 import { TimedEntries } from './timed-entries.ts'
 
-/** Read access to a store of windows, from KafkaStreams.getWindowStore(). */
+/** Read access to a window store, from KafkaStreams.getWindowStore(). */
 export interface ReadOnlyWindowStore<K, V> {
-  /** Value of the window that starts at `start`. */
+  /** Returns the value of the key's window that starts at `start`, or null if there is none. */
   fetch(key: K, start: number): V | null
-  /** [start, value] of all windows that start between `from` and `to`, both included. */
+  /**
+   * Returns [start, value] for each window of the key that starts between `from` and `to`, both
+   * inclusive.
+   */
   fetchRange(key: K, from: number, to: number): IterableIterator<[number, V]>
-  /** The windows of all keys that start between `from` and `to`, both included. */
+  /** Returns the windows of all keys that start between `from` and `to`, both inclusive. */
   fetchAll(from: number, to: number): IterableIterator<[Windowed<K>, V]>
   all(): IterableIterator<[Windowed<K>, V]>
 }
@@ -34,12 +37,17 @@ export interface ReadOnlyWindowStore<K, V> {
 export interface WindowStoreOptions {
   readonly windowSizeMs: number
   readonly retentionMs: number
-  /** `put` adds a value to those of its key and start, and `fetchRange` returns all. Nothing can be
-   * deleted. Default: false. */
+  /**
+   * If true, `put` adds a value instead of replacing the one with the same key and start, and
+   * `fetchRange` returns all of them. Values cannot be deleted. Default: false.
+   */
   readonly retainDuplicates?: boolean
 }
 
-/** Kafka Streams writes a counter behind the start, which is 0 where a key has one value. */
+/**
+ * Kafka Streams writes a sequence number after the window start. It is 0 unless duplicates are
+ * retained.
+ */
 const SEQUENCE_BYTES = 4
 
 /** A window store, from ProcessorContext.getStateStore(). */
@@ -89,14 +97,14 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
     }
   }
 
-  /** As `fetchRange`, with the bytes and the timestamp of each value. */
+  /** Like `fetchRange`, but returns the serialized bytes and the timestamp of each value. */
   *storedRange(key: K, from: number, to: number): IterableIterator<[number, Stored]> {
     for (const [{ time }, stored] of this.#windows.ofKey(this.#idOf(key), from, to)) {
       yield [time, stored]
     }
   }
 
-  /** Earliest windows first, then in the order of the serialized keys. */
+  /** Returns the windows ordered by start time, then by serialized key. */
   *fetchAll(from: number, to: number): IterableIterator<[Windowed<K>, V]> {
     for (const [{ id, time }, stored] of this.#windows.byTime(from, to)) {
       const window = { start: time, end: time + this.#options.windowSizeMs }

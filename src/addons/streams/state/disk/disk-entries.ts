@@ -1,7 +1,8 @@
-// Entries in a directory, as a log-structured merge tree without a log: the changelog topic is its
-// log. Changes gather in memory until `save` writes them as a run. The file `checkpoint` names the
-// runs and their place in the changelog, and is replaced in one step, so after any crash the two
-// belong together. Runs of like size are merged in the background.
+// On-disk storage for a state store: a log-structured merge (LSM) tree that uses the changelog
+// topic as its write-ahead log. Changes accumulate in memory until `save` writes them as a sorted
+// run. The file `checkpoint` lists the runs and their changelog position. It is replaced
+// atomically, so the two are consistent after any crash. Runs of similar size are merged in the
+// background.
 import { isError } from '../../../../../base/built-in-types.ts'
 import { maxOf } from '../../../../../base/arrays.ts'
 import type { Clock } from '../../../../../base/clock.ts'
@@ -22,58 +23,71 @@ export interface Disk {
   readonly cache: PageCache
 }
 
-/** Which records of a topic the entries are made of. */
+/** The position in the changelog that the saved entries reflect. */
 export interface Place {
   readonly topicId: string
-  /** [partition, the next offset to read] */
+  /** Pairs of a partition and the next offset to read. */
   readonly offsets: readonly (readonly [number, number])[]
-  /** Wall time. */
+  /** The wall-clock time at which the offsets were last known to be current. */
   readonly savedAt: number
 }
 
 interface Checkpoint {
   readonly place: Place | null
   readonly size: number
-  /** The newest first. */
+  /** The runs, newest first. */
   readonly runs: readonly (RunFacts & { readonly name: string })[]
 }
 
 export const CHECKPOINT = 'checkpoint'
-/** The first word of a checkpoint. State in another format is made anew from the changelog. */
+/**
+ * The format marker at the start of a checkpoint. State in any other format is rebuilt from the
+ * changelog.
+ */
 const FORMAT = 'samsa-streams-1'
 const OWN_FILE = /^(\d+\.run|checkpoint(\.tmp)?)$/
-/** What an entry takes in memory besides its bytes. */
+/** The estimated memory overhead of an entry, in addition to its key and value. */
 const ENTRY_BYTES = 100
 const MERGED_RUNS = 4
 const STEP_ENTRIES = 64
-/** Smaller runs count as this large, so that they are merged whatever their sizes. */
+/**
+ * Smaller runs are treated as having this size, so that they are merged even if their sizes differ.
+ */
 const SMALL_RUN_BYTES = 1024 * 1024
-/** With so many runs, writers wait for a merge. */
+/** With this many runs, writers wait for a merge to finish. */
 const MOST_RUNS = 24
 
-/** Methods throw StreamsError: STATE when the disk fails or a file is damaged, CLOSED after `close`.
- * */
+/**
+ * Entries stored in a directory. The methods throw StreamsError with the code STATE after a disk
+ * error or corruption, and with CLOSED after `close`.
+ */
 export class DiskEntries implements Entries {
   readonly #disk: Disk
   readonly #directory: string
   #changes = new MemoryEntries()
   #unsavedBytes = 0
   #size = 0
-  /** All keys below this one are deleted. A store that is emptied from the front would pass over
-   * their marks in each iteration, until a merge with the oldest run drops them. */
+  /**
+   * All keys below this one are deleted. Without this bound, every iteration over a store that is
+   * emptied from the front would scan their tombstones until a merge with the oldest run drops
+   * them.
+   */
   #floor = ''
   #saved: Omit<Checkpoint, 'runs'> = { place: null, size: 0 }
-  /** The newest first. Replaced, never changed: iterations notice it by that. */
+  /**
+   * The runs, newest first. The array is replaced, never modified, which is how iterators detect a
+   * change.
+   */
   #runs: readonly Run[] = []
   readonly #merging = new Set<Run>()
   /** The files that merges are writing. */
   readonly #outputs = new Set<FileHandle>()
   #lastNumber = 0
   #waiting: (() => void)[] = []
-  /** Set by a failure, and by `close`. */
+  /** The error that further calls throw. Set by a failure and by `close`. */
   #end: StreamsError | null = null
 
-  /** Finds what was saved. */
+  /** Opens the directory and loads its checkpoint, if it has one. */
   constructor(disk: Disk, directory: string) {
     this.#disk = disk
     this.#directory = directory
@@ -103,7 +117,7 @@ export class DiskEntries implements Entries {
     return this.#size
   }
 
-  /** Of the last `save`; null before the first. */
+  /** The changelog position of the last `save`, or null if nothing has been saved. */
   get place(): Place | null {
     return this.#saved.place
   }
@@ -151,7 +165,7 @@ export class DiskEntries implements Entries {
     }
   }
 
-  /** Writes the changes and their place. Both are on the disk when it returns. */
+  /** Writes the changes and their changelog position. Both are durable when it returns. */
   save(place: Place): void {
     this.#guarded(() => {
       if (this.#changes.size > 0) {
@@ -170,14 +184,14 @@ export class DiskEntries implements Entries {
     this.#merge()
   }
 
-  /** Resolves when merges have kept up with the writer. */
+  /** Resolves when merging has caught up enough for more writes. */
   async merged(): Promise<void> {
     while (this.#runs.length >= MOST_RUNS && this.#merging.size > 0 && this.#end === null) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve))
     }
   }
 
-  /** Changes since the last `save` are lost, and merges are given up. */
+  /** Closes the files. Changes since the last `save` are lost, and running merges are abandoned. */
   close(): void {
     this.#end ??= new StreamsError('CLOSED', 'the store has left this instance')
     for (const file of [...this.#runs.map((run) => run.file), ...this.#outputs]) letGo(file)
@@ -214,7 +228,7 @@ export class DiskEntries implements Entries {
         if (isOver()) return
       }
     }
-    // The next call of a method throws what has failed in the background.
+    // A background failure is saved and thrown by the next method call.
     const proceed = (error: Error | null | undefined, work: () => void) => {
       if (isOver()) return
       try {
@@ -228,7 +242,7 @@ export class DiskEntries implements Entries {
     inSlices(this.#disk.clock, steps(), (error) =>
       proceed(error, () => {
         const facts = writer.finish()
-        // The file must not be closed while it is synced.
+        // `close` must not close the file while it is being synced.
         this.#outputs.delete(file)
         file.syncLater((unsynced) => {
           if (isOver()) letGo(file)
@@ -278,7 +292,8 @@ export class DiskEntries implements Entries {
     const { fs } = this.#disk
     const runs = this.#runs.map(({ file, facts }) => ({ name: nameOf(file.path), ...facts }))
     const text = JSON.stringify({ ...this.#saved, runs } satisfies Checkpoint)
-    // The names of the runs have to outlast a power loss that the checkpoint outlasts.
+    // Sync the directory first, so that the run files survive any power loss that the checkpoint
+    // survives.
     fs.syncDirectory(this.#directory)
     replaceFile(fs, join(this.#directory, CHECKPOINT), `${headOf(text)}\n${text}\n`)
   }
@@ -308,10 +323,11 @@ export class DiskEntries implements Entries {
   }
 }
 
-/** Removes the entries of a directory that is not open. Files of others stay. */
+/** Deletes the entries in a directory that is not open. Unrelated files are kept. */
 export function removeEntries(fs: FileSystem, directory: string): void {
   if (fs.stat(directory) === undefined) return
-  // A checkpoint that came back after a power loss would name runs whose numbers are used again.
+  // Sync the deletion. A checkpoint that reappeared after a power loss would refer to run numbers
+  // that have been reused.
   if (removeFile(fs, join(directory, CHECKPOINT))) fs.syncDirectory(directory)
   for (const name of ownFiles(fs, directory)) fs.unlink(join(directory, name))
   if (fs.readdir(directory).length === 0) fs.rmdir(directory)
@@ -325,7 +341,7 @@ function letGo(file: FileHandle): void {
   try {
     file.close()
   } catch {
-    // The file was synced, or is of no use any more.
+    // Ignore the error, because the file has been synced or is no longer needed.
   }
 }
 
@@ -346,8 +362,10 @@ function readCheckpoint(fs: FileSystem, directory: string): Checkpoint {
   return JSON.parse(text) as Checkpoint
 }
 
-/** Neighbours of which none is much larger than the newer ones together, so that an entry is
- * written once more each time the state has grown by a factor. */
+/**
+ * Selects adjacent runs to merge, none of which is much larger than the newer ones combined. An
+ * entry is thus rewritten only once each time the state grows by a constant factor.
+ */
 function mergeable(runs: readonly Run[], busy: ReadonlySet<Run>): Run[] | null {
   const sizes = runs.map((run) => Math.max(SMALL_RUN_BYTES, run.facts.bytes))
   for (let first = 0; first < runs.length; first++) {

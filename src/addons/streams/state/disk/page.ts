@@ -1,4 +1,5 @@
-// A page: entries in the order of their keys, read with one call and searched where they are.
+// A page is a block of entries sorted by key. It is read with one call and searched in place. The
+// layout is:
 //
 //   entry    int32 key length, int32 value length (-1: deleted), float64 timestamp, key, value
 //   end      int32 position of each entry, int32 number of entries, CRC-32C of all before it
@@ -6,7 +7,7 @@ import { crc32c } from '../../../../../protocol/records/crc32c.ts'
 import { numberEntry } from '../entries.ts'
 import type { Stored } from '../state-store.ts'
 
-/** Hides the entries of its key in older runs. Known by its identity. */
+/** The tombstone, which hides the entries of its key in older runs. It is compared by identity. */
 export const DELETED: Stored = numberEntry(0)
 
 const HEAD_BYTES = 16
@@ -32,7 +33,10 @@ export class PageWriter {
     this.#bytes.set(value, at + HEAD_BYTES + key.length)
   }
 
-  /** Returns the page, valid until the next call of `add`, and begins another. */
+  /**
+   * Finishes the page and starts a new one. The returned buffer is valid until the next call of
+   * `add`.
+   */
   take(): Buffer {
     let at = this.#length
     this.#grow(4 * this.#positions.length + 8)
@@ -59,7 +63,7 @@ export class Page {
   readonly #bytes: Buffer
   readonly #positionsAt: number
 
-  /** Throws RangeError for bytes that are no page. */
+  /** Throws RangeError if the bytes are not a valid page. */
   constructor(bytes: Buffer) {
     const end = bytes.length - 4
     if (end < 4 || bytes.readInt32BE(end) !== (crc32c(bytes, 0, end) | 0)) {
@@ -74,7 +78,9 @@ export class Page {
     return this.#bytes.length
   }
 
-  /** The index of the first entry whose key is not below this one; `count` if there is none. */
+  /**
+   * Returns the index of the first entry whose key is at least `key`, or `count` if there is none.
+   */
   search(key: string): number {
     let [low, high] = [0, this.count]
     while (low < high) {
@@ -91,7 +97,7 @@ export class Page {
     return this.#bytes.toString('latin1', start, start + this.#bytes.readInt32BE(at))
   }
 
-  /** The value is a view of the page. */
+  /** Returns the entry at an index. Its value is a view of the page, not a copy. */
   stored(index: number): Stored {
     const at = this.#position(index)
     const length = this.#bytes.readInt32BE(at + 4)
@@ -116,10 +122,13 @@ export class Page {
   }
 }
 
-/** The pages that were used lately, of all stores of an instance. */
+/** Caches recently used pages for all stores of an instance. */
 export class PageCache {
   readonly #mostBytes: number
-  /** When the young half is full it becomes the old one. Pages that are used move back. */
+  /**
+   * The cache has two generations. When the young one is full, it replaces the old one. A page that
+   * is used again moves back to the young one.
+   */
   #young = new Map<number, Page>()
   #old = new Map<number, Page>()
   #youngBytes = 0
@@ -129,7 +138,7 @@ export class PageCache {
     this.#mostBytes = mostBytes
   }
 
-  /** Returns the first of so many addresses that no other file has. */
+  /** Reserves a range of cache addresses for one file and returns its start. */
   reserve(bytes: number): number {
     return (this.#nextAddress += bytes) - bytes
   }

@@ -1,7 +1,7 @@
-// A run: a file of entries in the order of their keys, written once. It is a row of sections, and a
-// last page that names them. A section has blocks of entries, an index that names its blocks, and a
-// Bloom filter of its keys; each of these is a page. A page is named by an entry with its last key,
-// its position in place of the timestamp, and its length as the value.
+// A run is an immutable file of entries sorted by key. It consists of sections, followed by a top
+// page that points to them. A section has blocks of entries, an index of its blocks and a Bloom
+// filter of its keys, and each of these is a page. A pointer to a page is an entry with the page's
+// last key, its file position in the timestamp field, and its length as the value.
 import type { FileHandle } from '../../../../../storage/fs/fs.ts'
 import { keyHash } from '../key-hash.ts'
 import type { Stored } from '../state-store.ts'
@@ -9,16 +9,16 @@ import { Page, type PageCache, PageWriter } from './page.ts'
 
 export interface RunFacts {
   readonly bytes: number
-  /** The position of the last page. */
+  /** The file position of the top page, which is the last page of the run. */
   readonly top: number
 }
 
-/** The two hashes of a key, from which its bits in a filter follow. */
+/** The two hashes of a key, from which its Bloom filter bits are derived. */
 export type Hashes = readonly [number, number]
 
 const BLOCK_BYTES = 4096
 const SECTION_BYTES = 256 * 1024
-/** One of 120 absent keys passes such a filter. */
+/** These settings give the Bloom filter a false-positive rate of about 1 in 120. */
 const FILTER_BITS_PER_KEY = 10
 const FILTER_PROBES = 7
 
@@ -35,7 +35,7 @@ export class RunWriter {
   readonly #block = new PageWriter()
   readonly #index = new PageWriter()
   readonly #top = new PageWriter()
-  /** Of the section under way. */
+  /** The pages of the current section. */
   #pages: Buffer[] = []
   #hashes: Hashes[] = []
   #written = 0
@@ -46,7 +46,7 @@ export class RunWriter {
     this.#file = file
   }
 
-  /** Keys come in their order. */
+  /** Appends an entry. Keys must be added in ascending order. */
   add(key: string, stored: Stored): void {
     this.#block.add(key, stored)
     this.#hashes.push(hashesOf(key))
@@ -56,7 +56,7 @@ export class RunWriter {
     if (this.#position - this.#written >= SECTION_BYTES) this.#endSection()
   }
 
-  /** Writes the rest. The caller syncs the file. */
+  /** Writes the remaining pages. The caller syncs the file. */
   finish(): RunFacts {
     if (this.#block.length > 0) this.#endBlock()
     if (this.#index.length > 0) this.#endSection()
@@ -115,7 +115,7 @@ function lengthIn({ value }: Stored, index: number): number {
   return (value[at]! << 24) | (value[at + 1]! << 16) | (value[at + 2]! << 8) | value[at + 3]!
 }
 
-/** Its methods throw what the file does, and RangeError for damage. */
+/** Reads a run. The methods throw file system errors, and RangeError if the file is corrupt. */
 export class Run {
   readonly file: FileHandle
   readonly facts: RunFacts
@@ -131,7 +131,9 @@ export class Run {
     this.#top = this.#read(facts.top, facts.bytes - facts.top)
   }
 
-  /** May be DELETED. */
+  /**
+   * Returns the entry of a key, which may be the tombstone DELETED, or null if the run has none.
+   */
   get(key: string, hashes: Hashes): Stored | null {
     const at = this.#top.search(key)
     if (at === this.#top.count) return null
@@ -151,8 +153,10 @@ export class Run {
     return block.key(found) === key ? block.stored(found) : null
   }
 
-  /** From this key to the end. Only the way to the first entry is cached: a long iteration must not
-   * displace the pages of others. */
+  /**
+   * Iterates from `key` to the end. Only the pages that lead to the first entry are cached, so that
+   * a long scan does not evict other pages.
+   */
   *from(key: string): IterableIterator<[string, Stored]> {
     let isFirst = true
     const pageOf = (named: Stored) =>
@@ -184,8 +188,7 @@ export class Run {
   }
 }
 
-/** Several iterations as one, in the order of the keys. Of equal keys the first iteration's counts.
- * */
+/** Merges sorted iterators into one. For equal keys, the entry of the earliest iterator wins. */
 export function* merged(
   all: readonly Iterator<[string, Stored]>[],
 ): IterableIterator<[string, Stored]> {
