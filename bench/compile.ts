@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { cacheDir } from '../test/apache/libs.ts'
-import { runProgram } from '../test/apache/program.ts'
+import { runProgram } from '../test/kit/program.ts'
 
 interface Recipe {
   readonly compiler: 'gcc' | 'go'

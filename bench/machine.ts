@@ -1,7 +1,7 @@
 // The machine and the versions of a run, so that a figure is never read without them.
 import { readFileSync } from 'node:fs'
 import { cpus, release, totalmem } from 'node:os'
-import { runProgram } from '../test/apache/program.ts'
+import { runProgram } from '../test/kit/program.ts'
 import { APACHE_VERSION } from './servers/apache.ts'
 
 export interface Machine {

@@ -4,7 +4,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { programOutput } from './apache/program.ts'
+import { programOutput } from './kit/program.ts'
 
 /** A wrong argument has to be an error: types that are not found are `any`. */
 const PROGRAM = `

@@ -20,7 +20,7 @@ import assert from 'node:assert/strict'
 import { Kafka, logLevel } from 'kafkajs'
 import { stablePort } from './apache/port.ts'
 import { checkTypes } from './package-types.ts'
-import { programOutput, startProgram, type Program } from './apache/program.ts'
+import { programOutput, startProgram, type Program } from './kit/program.ts'
 
 /** Of each client. */
 const RECORDS = 500

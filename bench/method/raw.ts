@@ -3,9 +3,9 @@
 import { readdirSync } from 'node:fs'
 import type { Cluster, Endpoint } from '../../test/apache/cluster.ts'
 import { answer, ask, list } from '../../test/interop/ask.ts'
-import { sleep, until } from '../../test/interop/trial.ts'
 import { batch } from '../../test/oracle/batch.ts'
 import { RawClient } from '../../test/oracle/raw-client.ts'
+import { sleep, until } from '../../test/kit/until.ts'
 
 export async function isAnswering(endpoint: Endpoint, timeoutMs: number): Promise<boolean> {
   const client = await RawClient.open(endpoint).catch(() => undefined)

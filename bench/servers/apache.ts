@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { classPath, requireTool } from '../../test/apache/libs.ts'
 import { formatStorage, loggingOptions, serverProperties } from '../../test/apache/node.ts'
-import { startProgram } from '../../test/apache/program.ts'
+import { startProgram } from '../../test/kit/program.ts'
 import { stablePort } from '../../test/apache/port.ts'
 import type { Place } from '../workload.ts'
 import { SETTINGS, START_MS, STOP_MS, type TlsListener, withTls } from './settings.ts'
@@ -51,10 +51,7 @@ export async function apachePlace(
       const args = [...JVM_OPTIONS, ...java, 'kafka.Kafka', properties]
       const logFile = path.join(home, 'server.log')
       const program = startProgram('java', args, { logFile, cwd: home })
-      await program.line(/Kafka Server started/, START_MS).catch(async (error: unknown) => {
-        await program.kill()
-        throw error
-      })
+      await program.ready(/Kafka Server started/, START_MS)
       return {
         name: `apache ${APACHE_VERSION}`,
         bootstrap: { host: '127.0.0.1', port },

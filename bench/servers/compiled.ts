@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { startProgram } from '../../test/apache/program.ts'
+import { startProgram } from '../../test/kit/program.ts'
 import { compiled } from '../compile.ts'
 import type { Place } from '../workload.ts'
 
@@ -17,10 +17,7 @@ export function compiledPlace(peer: 'sink' | 'mock' | 'kfake'): Place {
       const logFile = path.join(home, 'server.log')
       const args = peer === 'sink' ? ['--dir', home] : []
       const program = startProgram(compiled(peer), args, { logFile, cwd: home })
-      const said = await program.line(/listening (\d+)/, 20_000).catch(async (error: unknown) => {
-        await program.kill()
-        throw error
-      })
+      const said = await program.ready(/listening (\d+)/, 20_000)
       return {
         name: peer,
         bootstrap: { host: '127.0.0.1', port: Number(said[1]) },

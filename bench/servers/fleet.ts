@@ -2,9 +2,9 @@
 // SIGSTOP, so that what they do in the background costs nobody anything.
 import type { Cluster } from '../../test/apache/cluster.ts'
 import { stablePort } from '../../test/apache/port.ts'
-import { until } from '../../test/interop/trial.ts'
 import { isAnswering } from '../method/raw.ts'
 import type { PeerName, Place } from '../workload.ts'
+import { until } from '../../test/kit/until.ts'
 import { apachePlace } from './apache.ts'
 import { compiledPlace } from './compiled.ts'
 import { samsaPlace } from './samsa.ts'

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Cluster } from '../../test/apache/cluster.ts'
-import { startProgram } from '../../test/apache/program.ts'
+import { startProgram } from '../../test/kit/program.ts'
 import { newestNode } from '../../test/interop/prepare.ts'
 import { stablePort } from '../../test/apache/port.ts'
 import type { PeerName, Place } from '../workload.ts'
@@ -47,12 +47,7 @@ export async function samsaPlace(
         stop: async () => void (await program.stop(STOP_MS)),
         kill: () => program.kill(),
       }
-      await program
-        .line(/\[KafkaServer id=\d+\] started/, START_MS)
-        .catch(async (error: unknown) => {
-          await program.kill()
-          throw error
-        })
+      await program.ready(/\[KafkaServer id=\d+\] started/, START_MS)
       return cluster
     },
     remove: () => rmSync(home, { recursive: true, force: true }),

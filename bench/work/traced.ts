@@ -5,7 +5,7 @@ import { createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { stablePort } from '../../test/apache/port.ts'
-import { startProgram } from '../../test/apache/program.ts'
+import { startProgram } from '../../test/kit/program.ts'
 import { SETTINGS, START_MS } from '../servers/settings.ts'
 import type { Work } from './counts.ts'
 

@@ -1,11 +1,11 @@
 // Groups of the consumer protocol: how soon the others have what a leaving member had, and what members
 // cost that only say that they are there. Nothing is read, so that the coordinator alone is measured.
 import { ask, list } from '../../test/interop/ask.ts'
-import { sleep, until } from '../../test/interop/trial.ts'
 import { BenchMember } from '../load/group-member.ts'
 import { createTopics, removeTopics } from '../method/raw.ts'
 import { cpuReading, cpuSeconds } from '../method/usage.ts'
 import type { Measurement, Size, Target, Workload } from '../workload.ts'
+import { sleep, until } from '../../test/kit/until.ts'
 import { unknownSteal } from './shapes.ts'
 
 const PARTITIONS = 100

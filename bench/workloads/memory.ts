@@ -1,5 +1,4 @@
 // Resident memory: idle, while and after 1 GB goes in and out.
-import { sleep } from '../../test/interop/trial.ts'
 import { runLoad } from '../method/load.ts'
 import { recyclePages } from '../method/pages.ts'
 import { createTopics, untilProduced } from '../method/raw.ts'
@@ -7,6 +6,7 @@ import { sample } from '../method/sampler.ts'
 import { residentMegabytes } from '../method/usage.ts'
 import { TOPIC_SETTINGS } from '../servers/settings.ts'
 import type { Measurement, Row, Size, Target, Workload } from '../workload.ts'
+import { sleep } from '../../test/kit/until.ts'
 import { keepsTopics, unknownSteal } from './shapes.ts'
 
 function resident(figure: string, what: string, ratioAtMost?: number): Row {

@@ -2,7 +2,7 @@
 // again and again. The producer keeps its pace whether it is answered or not, so that a pause counts for
 // every request that it holds up.
 import path from 'node:path'
-import { runProgram } from '../../test/apache/program.ts'
+import { runProgram } from '../../test/kit/program.ts'
 import { runLoad } from '../method/load.ts'
 import { evictPages, recyclePages } from '../method/pages.ts'
 import { createTopics, removeTopics } from '../method/raw.ts'

@@ -8,7 +8,7 @@ import { requireTool, TOOLS_VERSION, type ApacheVersion } from './libs.ts'
 import { formatStorage, jvmOptions, loggingOptions } from './node.ts'
 import { serverProperties, startServer } from './node.ts'
 import { stablePort } from './port.ts'
-import { programOutput } from './program.ts'
+import { programOutput } from '../kit/program.ts'
 
 export interface ApacheOptions {
   readonly version?: ApacheVersion

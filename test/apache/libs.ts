@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import path from 'node:path'
-import { runProgram } from './program.ts'
+import { runProgram } from '../kit/program.ts'
 
 export type ApacheVersion = '4.4.0' | '4.3.1' | '3.9.2'
 

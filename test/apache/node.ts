@@ -6,7 +6,7 @@ import { existsSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { archiveOf, classPath, type ApacheVersion } from './libs.ts'
-import { startProgram, type Program } from './program.ts'
+import { startProgram, type Program } from '../kit/program.ts'
 
 const run = promisify(execFile)
 
@@ -51,13 +51,8 @@ export async function startServer(node: ApacheNode): Promise<Program> {
     logFile: path.join(node.home, 'server.log'),
     cwd: node.home,
   })
-  try {
-    // Four seconds on a machine of its own.
-    await program.line(/Kafka Server started/, 180_000)
-  } catch (error) {
-    await program.kill()
-    throw error
-  }
+  // Four seconds on a machine of its own.
+  await program.ready(/Kafka Server started/, 180_000)
   return program
 }
 

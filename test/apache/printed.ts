@@ -1,8 +1,7 @@
 // What a command line tool prints when it is given some words: for comparing two of them.
-import { spawn } from 'node:child_process'
 import path from 'node:path'
+import { Subprocess } from '../kit/subprocess.ts'
 import { apacheLibs, archiveOf, classPath, TOOLS_VERSION } from './libs.ts'
-import { endsWithUs, localEnvironment } from './program.ts'
 
 export interface Printed {
   readonly code: number | null
@@ -27,14 +26,14 @@ export function newestJavaTool(className: string): readonly string[] {
 
 export async function printedBy(words: readonly string[], input = ''): Promise<Printed> {
   const [command, ...rest] = words
-  const child = spawn(command!, rest, { env: localEnvironment() })
-  endsWithUs(child)
   let out = ''
   let error = ''
-  child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()))
-  child.stderr.on('data', (chunk: Buffer) => (error += chunk.toString()))
-  child.stdin.on('error', () => undefined)
-  child.stdin.end(input)
-  const code = await new Promise<number | null>((resolve) => child.on('close', resolve))
+  const child = new Subprocess(command!, rest, {
+    onStdout: (text) => (out += text),
+    onStderr: (text) => (error += text),
+  })
+  child.write(input)
+  child.endInput()
+  const code = await child.closed
   return { code, out, error }
 }

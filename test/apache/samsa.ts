@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { stablePort } from './port.ts'
 import type { Cluster } from './cluster.ts'
-import { startProgram } from './program.ts'
+import { startProgram } from '../kit/program.ts'
 
 export interface SamsaOptions {
   /** `--set key=value`; the profile is `kafka` unless said otherwise. */
@@ -41,12 +41,7 @@ export async function startSamsa(options: SamsaOptions = {}): Promise<Cluster> {
     logFile: path.join(home, 'server.log'),
     env: { ...process.env, ...options.env },
   })
-  try {
-    await program.line(/\[KafkaServer id=\d+\] started/, 120_000)
-  } catch (error) {
-    await program.kill()
-    throw error
-  }
+  await program.ready(/\[KafkaServer id=\d+\] started/, 120_000)
   return {
     name: 'samsa',
     bootstrap: { host: '127.0.0.1', port },

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import kafkajs from 'kafkajs'
-import { call, type Check, commit, create, numbered, send, until } from './scene.ts'
+import { until } from '../kit/until.ts'
+import { call, type Check, commit, create, numbered, send, WAIT_MS } from './scene.ts'
 import { startConsole, startWithConsole, Visitor } from './visitor.ts'
 
 const { AclOperationTypes, AclPermissionTypes, AclResourceTypes, ResourcePatternTypes } = kafkajs
@@ -79,7 +80,7 @@ export const ADMIN_CHECKS: Readonly<Record<string, Check>> = {
     await dialog.waitFor({ state: 'detached' })
     await visitor.button('Delete: Allow User:<b>alice: Read on group billing')
     await visitor.button('Delete ACL')
-    await until('two ACLs', async () => (await page.locator('tbody tr').count()) === 2)
+    await until('two ACLs', WAIT_MS, async () => (await page.locator('tbody tr').count()) === 2)
     const admin = scene.kafka.admin()
     await admin.connect()
     const { resources } = await admin.describeAcls({
@@ -167,7 +168,11 @@ export const ADMIN_CHECKS: Readonly<Record<string, Check>> = {
     const { page } = visitor
     await visitor.open('/groups?q=lagging-')
     await page.getByRole('link', { name: /^Lag/ }).click()
-    await until('the largest lag first', async () => `${await visitor.column(3, 3)}` === '95,10,0')
+    await until(
+      'the largest lag first',
+      WAIT_MS,
+      async () => `${await visitor.column(3, 3)}` === '95,10,0',
+    )
     const slow = {
       transactionalId: 'slow-payer',
       maxInFlightRequests: 1,

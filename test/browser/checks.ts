@@ -5,10 +5,11 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { Kafka, logLevel } from 'kafkajs'
-import { type Check, create, send, until } from './scene.ts'
+import { until } from '../kit/until.ts'
+import { type Check, create, send, WAIT_MS } from './scene.ts'
 import { startConsole, Visitor } from './visitor.ts'
 import { classPath, TOOLS_VERSION } from '../apache/libs.ts'
-import { programOutput, startProgram } from '../apache/program.ts'
+import { programOutput, startProgram } from '../kit/program.ts'
 import { pythonOf } from '../interop/matrix/clients/python.ts'
 import { JVM } from '../interop/toolbox.ts'
 
@@ -60,7 +61,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       await at.button('Reset offsets')
       await at.button('Reset 1 partition of greetings')
       await page.getByRole('dialog').waitFor({ state: 'detached' })
-      await until('a lag of 2', async () => {
+      await until('a lag of 2', WAIT_MS, async () => {
         return ((await page.locator('.figures').textContent()) ?? '').startsWith('2')
       })
       assert.deepEqual(at.problems, [])
@@ -91,7 +92,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     assert.equal((await visitor.column(4, 30)).length, 30)
     await visitor.open('/topics')
     await page.getByLabel('Filter by name').fill('made-h')
-    await until('records of both', async () => {
+    await until('records of both', WAIT_MS, async () => {
       return `${await visitor.column(2, 2)}` === '30,30'
     })
     assert.deepEqual(await visitor.column(1, 2), ['3', '3'])
@@ -105,7 +106,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await page.getByRole('dialog').getByRole('textbox').fill('made-here-copy')
     await visitor.button('Delete topic')
     await page.getByRole('heading', { name: 'Topics' }).waitFor()
-    await until('the topic is gone', async () => {
+    await until('the topic is gone', WAIT_MS, async () => {
       return (await page.getByRole('link', { name: 'made-here-copy' }).count()) === 0
     })
   },
@@ -133,7 +134,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await visitor.open('/topics/places')
     await visitor.column(4, 5)
     // To the oldest, whatever lies between.
-    await until('the oldest record', async () => {
+    await until('the oldest record', WAIT_MS, async () => {
       await visitor.page.locator('.rows').evaluate((list) => list.scrollTo(0, list.scrollHeight))
       return (await visitor.column(4)).at(-1) === 'n 0'
     })
@@ -147,9 +148,13 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     const messages = Array.from({ length: 300 }, (_, n) => ({ partition: n % 2, value: `b ${n}` }))
     await send(scene.kafka, 'burst', messages)
     const list = visitor.page.getByRole('table', { name: 'Records' })
-    await until('300 rows', async () => (await list.getAttribute('aria-rowcount')) === '301')
+    await until(
+      '300 rows',
+      WAIT_MS,
+      async () => (await list.getAttribute('aria-rowcount')) === '301',
+    )
     await send(scene.kafka, 'burst', [{ value: 'the last' }])
-    await until('the last on top', async () => (await visitor.column(4))[0] === 'the last')
+    await until('the last on top', WAIT_MS, async () => (await visitor.column(4))[0] === 'the last')
   },
 
   'a search finds the same each time, by text and by expression': async (visitor, scene) => {
@@ -168,7 +173,9 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       await field.fill("value.n >= 4990 && key.startsWith('k3')")
       await field.press('Enter')
       await visitor.page.getByText('1 record found, 5,000 scanned').waitFor()
-      await until('record 4993', async () => (await visitor.column(4))[0]!.includes('4993'))
+      await until('record 4993', WAIT_MS, async () =>
+        (await visitor.column(4))[0]!.includes('4993'),
+      )
     }
     await field.fill('value.nn > 3')
     await field.press('Enter')
@@ -208,7 +215,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await page.getByText('Produced to').waitFor()
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).last().click()
     await visitor.open('/topics/made')
-    await until('a tombstone', async () => (await visitor.column(4, 2))[0] === 'tombstone')
+    await until('a tombstone', WAIT_MS, async () => (await visitor.column(4, 2))[0] === 'tombstone')
     assert.deepEqual(await visitor.column(3, 2), ['a key', 'a key'])
   },
 
@@ -293,7 +300,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
         seen++
       },
     })
-    await until('all are read', async () => seen === 40)
+    await until('all are read', WAIT_MS, async () => seen === 40)
     const { page } = visitor
     await visitor.open('/groups')
     await page.getByRole('link', { name: group }).click()
@@ -313,7 +320,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     const [offsets] = await admin.fetchOffsets({ groupId: group, topics: ['read'] })
     await admin.disconnect()
     assert.deepEqual(offsets!.partitions.map(({ offset }) => offset).toSorted(), ['15', '15'])
-    await until('a lag of 10', async () => {
+    await until('a lag of 10', WAIT_MS, async () => {
       return ((await page.locator('.figures').textContent()) ?? '').startsWith('10')
     })
     await visitor.button('Delete')
@@ -457,7 +464,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await mark.waitFor()
     await visitor.button('Edit log.cleaner.threads')
     await visitor.button(/^Reset to/)
-    await until('the default', async () => (await mark.count()) === 0)
+    await until('the default', WAIT_MS, async () => (await mark.count()) === 0)
   },
 
   'axe finds nothing serious in any view, light and dark': async (_, scene) => {
@@ -591,7 +598,7 @@ async function readAll(kafka: Kafka, groupId: string, topic: string, count: numb
       seen++
     },
   })
-  await until(`${count} records read`, async () => seen === count)
+  await until(`${count} records read`, WAIT_MS, async () => seen === count)
   await consumer.disconnect()
 }
 
@@ -607,7 +614,7 @@ async function recordsOf(kafka: Kafka, topic: string): Promise<string[]> {
       found.push(JSON.stringify([key?.toString(), value?.toString('base64') ?? null, header]))
     },
   })
-  await until(`8 records in ${topic}`, async () => found.length >= 8)
+  await until(`8 records in ${topic}`, WAIT_MS, async () => found.length >= 8)
   await consumer.disconnect()
   return found.toSorted()
 }

@@ -1,7 +1,7 @@
 // `npx tsx test/browser/cost.ts [ROUNDS]`: what the console costs a broker until somebody opens it, in start
 // time and idle memory. Starts with it and without it take turns, so that a busy machine slows both.
 import { readFileSync } from 'node:fs'
-import { startProgram } from '../apache/program.ts'
+import { startProgram } from '../kit/program.ts'
 
 /** Of the kernel's clock for processes. */
 const TICK_MS = 10

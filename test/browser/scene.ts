@@ -21,7 +21,7 @@ export interface OwnConsole {
 
 export type Check = (visitor: Visitor, scene: Scene) => Promise<void>
 
-const WAIT_MS = 60_000
+export const WAIT_MS = 60_000
 
 export async function create(
   kafka: Kafka,
@@ -48,14 +48,6 @@ export async function send(kafka: Kafka, topic: string, messages): Promise<void>
   await producer.connect()
   await producer.send({ topic, messages })
   await producer.disconnect()
-}
-
-export async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
-  const end = performance.now() + WAIT_MS
-  while (!(await isSo())) {
-    if (performance.now() > end) throw new Error(`never seen: ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 100))
-  }
 }
 
 /** A group without members that stands at these offsets, by partition. */

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { Kafka, logLevel } from 'kafkajs'
-import { startProgram } from '../apache/program.ts'
-import { call, type Check, create, register, send, until } from './scene.ts'
+import { startProgram } from '../kit/program.ts'
+import { until } from '../kit/until.ts'
+import { call, type Check, create, register, send, WAIT_MS } from './scene.ts'
 import { startConsole, startWithConsole, Visitor } from './visitor.ts'
 
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')
@@ -113,6 +114,7 @@ export const SCHEMA_CHECKS: Readonly<Record<string, Check>> = {
     await visitor.button('Apply')
     await until(
       'a decoded value',
+      WAIT_MS,
       async () => `${await visitor.column(4)}` === '{"least":150,"tags":[]}',
     )
     await visitor.open('/topics/rules?q=key == 9007199254740993 %26%26 value.least > 100')

@@ -1,7 +1,8 @@
 // A person types slowly while the page refreshes itself: what was typed stays, and is what counts.
 import assert from 'node:assert/strict'
 import type { Locator } from 'playwright-core'
-import { call, type Check, commit, create, numbered, send, until } from './scene.ts'
+import { until } from '../kit/until.ts'
+import { call, type Check, commit, create, numbered, send, WAIT_MS } from './scene.ts'
 import type { Visitor } from './visitor.ts'
 
 /** Until the page has had an answer to the question that it repeats, and has drawn it. */
@@ -71,7 +72,7 @@ export const TYPING_CHECKS: Readonly<Record<string, Check>> = {
     await typeSlowly(own, offset, 'topic', ['1', '65'])
     assert.equal(await offset.inputValue(), '165')
     await page.keyboard.press('Enter')
-    await until('from 165 on', async () => (await own.column(4))[0] === '165')
+    await until('from 165 on', WAIT_MS, async () => (await own.column(4))[0] === '165')
     await page.getByLabel('Start position').selectOption('time')
     const time = page.locator('input[type=datetime-local]')
     await time.focus()
@@ -83,7 +84,7 @@ export const TYPING_CHECKS: Readonly<Record<string, Check>> = {
       assert.equal(page.url(), before)
     }
     await own.button('Go')
-    await until('from 10:30 on', async () => (await own.column(4))[0] === '30')
+    await until('from 10:30 on', WAIT_MS, async () => (await own.column(4))[0] === '30')
     await own.leave()
   },
 

@@ -2,7 +2,7 @@
 // that a record would open, is kept: there must be none.
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core'
 import type { Cluster } from '../apache/cluster.ts'
-import { startProgram } from '../apache/program.ts'
+import { startProgram } from '../kit/program.ts'
 
 const WAIT_MS = 60_000
 

@@ -1,6 +1,6 @@
 // A service of a compose file, as an engine would start it.
 import path from 'node:path'
-import { runProgram } from '../apache/program.ts'
+import { runProgram } from '../kit/program.ts'
 
 export interface Service {
   readonly environment: Readonly<Record<string, string>>

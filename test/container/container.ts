@@ -2,7 +2,7 @@
 // environment that the image names.
 import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { programOutput, runProgram, startProgram } from '../apache/program.ts'
+import { programOutput, runProgram, startProgram } from '../kit/program.ts'
 import type { Service } from './compose.ts'
 import type { Image } from './image.ts'
 import type { Networks, Side } from './networks.ts'

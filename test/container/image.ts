@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { cacheDir } from '../apache/libs.ts'
-import { runProgram } from '../apache/program.ts'
+import { runProgram } from '../kit/program.ts'
 
 export interface Image {
   /** Its file system, in which one container at a time runs. */

@@ -4,7 +4,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { endsWithUs, programOutput, runProgram } from '../apache/program.ts'
+import { programOutput, runProgram } from '../kit/program.ts'
+import { killOnExit } from '../kit/subprocess.ts'
 import type { Service } from './compose.ts'
 
 export type Side = 'host' | 'broker' | 'client'
@@ -67,7 +68,7 @@ export class Networks {
     const pairs = ports.map(({ host, container }) => `${host}:${container}:${ADDRESSES[side]}`)
     const words = ['netns', 'exec', this.name('host'), process.execPath, '-e', PROXY, ...pairs]
     const proxy = spawn('ip', words, { stdio: ['ignore', 'pipe', 'inherit'] })
-    endsWithUs(proxy)
+    killOnExit(proxy)
     await once(proxy.stdout, 'data')
     return () => proxy.kill('SIGKILL')
   }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { runProgram } from '../apache/program.ts'
+import { runProgram } from '../kit/program.ts'
 import type { Service } from './compose.ts'
 import type { Container } from './container.ts'
 import type { Image } from './image.ts'

@@ -1,4 +1,5 @@
 // A client program as a child process that reports one JSON object a line; the harness keeps them all.
+import { reached } from '../kit/until.ts'
 import { LineProcess } from './line-process.ts'
 import type { Judge } from './trial.ts'
 
@@ -28,15 +29,11 @@ export class Child {
 
   /** Resolves with the first such event, also one of the past. */
   async first(event: string, timeoutMs = 30_000): Promise<ChildEvent> {
-    const deadline = performance.now() + timeoutMs
-    for (;;) {
-      const found = this.events.find((one) => one.event === event)
-      if (found !== undefined) return found
-      if (this.hasEnded() || performance.now() > deadline) {
-        throw new Error(`no ${event} from ${this.name}:\n${this.complaints()}`)
-      }
-      await new Promise((resolve) => setTimeout(resolve, 10))
-    }
+    const find = () => this.events.find((one) => one.event === event)
+    await reached(timeoutMs, () => find() !== undefined || this.hasEnded())
+    const found = find()
+    if (found === undefined) throw new Error(`no ${event} from ${this.name}:\n${this.complaints()}`)
+    return found
   }
 
   hasEnded(): boolean {

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { type Program, programOutput, startProgram } from '../apache/program.ts'
+import { type Program, programOutput, startProgram } from '../kit/program.ts'
 import type { Trial } from './trial.ts'
 
 /** Runs a command of `bin/samsa` to its end. Rejects with its output if it fails. */

@@ -8,12 +8,13 @@ import path from 'node:path'
 import { median } from '../../bench/method/statistics.ts'
 import { below, seededRandom } from '../../base/random.ts'
 import { apacheLibs } from '../apache/libs.ts'
+import { sleep, until } from '../kit/until.ts'
 import { Child } from './child.ts'
 import { acknowledged, compare, type Entry, stored } from './ledger.ts'
 import { PYTHON, requireKcat, requirePython } from './prepare.ts'
-import { HEAL_MS, ThreeNodes } from './three-nodes.ts'
+import { HEAL_MS, SamsaCluster } from './samsa-cluster.ts'
 import { JVM } from './toolbox.ts'
-import { type Check, sleep, type Trial, until } from './trial.ts'
+import type { Check, Trial } from './trial.ts'
 
 const PARTITIONS = 6
 const PER_SECOND = '400'
@@ -28,7 +29,7 @@ export const cluster: Check = {
   async run(trial) {
     requirePython('confluent_kafka', 'python3-confluent-kafka')
     requireKcat()
-    const nodes = await ThreeNodes.start(trial)
+    const nodes = await SamsaCluster.start(trial)
     const writers = await startWriters(trial, nodes)
     await disturb(trial, nodes, writers)
     for (const { child } of writers) void child.signal('SIGTERM')
@@ -47,7 +48,7 @@ interface Writer {
   readonly child: Child
 }
 
-async function startWriters(trial: Trial, nodes: ThreeNodes): Promise<Writer[]> {
+async function startWriters(trial: Trial, nodes: SamsaCluster): Promise<Writer[]> {
   const topics = ['java', 'librdkafka', 'kafkajs'].map((client) => `ledger-${client}`)
   await nodes.createTopics(topics, PARTITIONS)
   const [java, librdkafka, kafkajs] = topics as [string, string, string]
@@ -79,7 +80,11 @@ async function startWriters(trial: Trial, nodes: ThreeNodes): Promise<Writer[]> 
 }
 
 /** One fault after another, each when the one before is healed. */
-async function disturb(trial: Trial, nodes: ThreeNodes, writers: readonly Writer[]): Promise<void> {
+async function disturb(
+  trial: Trial,
+  nodes: SamsaCluster,
+  writers: readonly Writer[],
+): Promise<void> {
   const seed = Number(trial.settings.get('seed') ?? 1)
   const random = seededRandom(seed)
   const end = performance.now() + Number(trial.settings.get('minutes') ?? 1) * 60_000

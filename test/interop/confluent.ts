@@ -2,12 +2,13 @@
 // and leaves, eager and cooperative.
 import path from 'node:path'
 import { hostPort } from '../apache/apache.ts'
-import { programOutput } from '../apache/program.ts'
+import { programOutput } from '../kit/program.ts'
+import { until } from '../kit/until.ts'
 import { createTopics } from './ask.ts'
 import { Child } from './child.ts'
 import { batchHeads } from './disk.ts'
 import { PYTHON, requirePython } from './prepare.ts'
-import { until, type Check, type Trial } from './trial.ts'
+import type { Check, Trial } from './trial.ts'
 
 const TOPIC = 'numbers'
 

@@ -4,13 +4,15 @@
 import path from 'node:path'
 import { AddPartitionsToTxn } from '../../protocol/api/24-add-partitions-to-txn.ts'
 import { apacheLibs, requireTool } from '../apache/libs.ts'
-import { programOutput } from '../apache/program.ts'
+import { programOutput } from '../kit/program.ts'
+import { NODE_IDS } from '../kit/three-nodes.ts'
+import { reached, sleep, until } from '../kit/until.ts'
 import { createTopics } from './ask.ts'
 import { Child } from './child.ts'
 import { requireKcat } from './prepare.ts'
-import { type Cut, NODES, RelayedNodes } from './relayed-nodes.ts'
+import { type Cut, RelayedNodes } from './relayed-nodes.ts'
 import { JVM } from './toolbox.ts'
-import { type Check, reached, sleep, type Trial, until } from './trial.ts'
+import type { Check, Trial } from './trial.ts'
 
 const TOPIC = 'copies'
 const TRANSACTIONAL_ID = 'impatient'
@@ -48,10 +50,10 @@ export const cutOff: Check = {
 
 async function play(trial: Trial, { what, isCoordinator, listeners }: Story): Promise<void> {
   const nodes = await RelayedNodes.start(trial)
-  await createTopics(nodes.endpoint(1), [TOPIC], NODES.length)
+  await createTopics(nodes.endpoint(1), [TOPIC], NODE_IDS.length)
   const coordinator = await nodes.coordinator(TRANSACTION, TRANSACTIONAL_ID)
   const program = path.resolve('test/interop/java/Impatient.java')
-  const words = [nodes.brokers, TOPIC, `${NODES.length}`, TRANSACTIONAL_ID]
+  const words = [nodes.brokers, TOPIC, `${NODE_IDS.length}`, TRANSACTIONAL_ID]
   const libs = path.join(apacheLibs('4.4.0'), '*')
   const producer = new Child(trial, 'producer', 'java', [...JVM, '-cp', libs, program, ...words])
   const commits = (): number => producer.of('committed').length
@@ -61,7 +63,7 @@ async function play(trial: Trial, { what, isCoordinator, listeners }: Story): Pr
   await until('one more', PATIENCE_MS, () => commits() > before)
   await sleep(150)
   nodes.cut({
-    node: NODES.find((id) => (id === coordinator) === isCoordinator)!,
+    node: NODE_IDS.find((id) => (id === coordinator) === isCoordinator)!,
     listeners,
     how: 'silent',
   })
@@ -89,6 +91,6 @@ async function judge(trial: Trial, what: string, nodes: RelayedNodes, producer: 
       .of(event)
       .map(({ number }) => number)
       .filter((number) => values.filter((value) => value === number).length !== times)
-  const found = [wrong('committed', NODES.length), wrong('aborted', 0)]
+  const found = [wrong('committed', NODE_IDS.length), wrong('aborted', 0)]
   trial.equal(`${what}: committed transactions are whole, aborted ones absent`, found, [[], []])
 }

@@ -7,10 +7,11 @@ import type { Cluster, Endpoint } from '../apache/cluster.ts'
 import { stablePort } from '../apache/port.ts'
 import { batch } from '../oracle/batch.ts'
 import { RawClient } from '../oracle/raw-client.ts'
+import { until } from '../kit/until.ts'
 import { answer, createTopics, list } from './ask.ts'
 import { untilQuiet } from './process.ts'
 import { untilServing } from './serving.ts'
-import { until, type Check, type Trial } from './trial.ts'
+import type { Check, Trial } from './trial.ts'
 
 const DESCRIPTORS = 256
 const PER_TOPIC = 100

@@ -6,7 +6,8 @@ import path from 'node:path'
 import { hostPort } from '../apache/apache.ts'
 import type { Endpoint } from '../apache/cluster.ts'
 import { stablePort } from '../apache/port.ts'
-import { logTail, runProgram, type Program } from '../apache/program.ts'
+import { logTail, runProgram, type Program } from '../kit/program.ts'
+import { sleep } from '../kit/until.ts'
 import { ask, createTopics } from './ask.ts'
 import { Child } from './child.ts'
 import {
@@ -17,8 +18,8 @@ import {
   wordCountLibs,
 } from './matrix/applications/word-count-demo.ts'
 import { PYTHON, requireKcat, requirePython } from './prepare.ts'
-import { ThreeNodes } from './three-nodes.ts'
-import { sleep, type Check, type Trial } from './trial.ts'
+import { SamsaCluster } from './samsa-cluster.ts'
+import type { Check, Trial } from './trial.ts'
 
 const PARTITIONS = 2
 const LINES_PER_SECOND = 300
@@ -80,7 +81,7 @@ async function oneBroker(
 }
 
 async function threeNodes(trial: Trial): Promise<Victim> {
-  const nodes = await ThreeNodes.start(trial)
+  const nodes = await SamsaCluster.start(trial)
   let last = 0
   return {
     bootstrap: nodes.bootstrap,

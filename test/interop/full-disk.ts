@@ -16,13 +16,14 @@ import { hostPort } from '../apache/apache.ts'
 import type { Cluster } from '../apache/cluster.ts'
 import { stablePort } from '../apache/port.ts'
 import { batch } from '../oracle/batch.ts'
+import { reached, until } from '../kit/until.ts'
 import { ask, createTopics, list } from './ask.ts'
 import { Child } from './child.ts'
 import { CODECS, GROUP, judge, judgeGroup, PARTITIONS, TOPIC } from './crash.ts'
 import { logBytes } from './disk.ts'
 import { acknowledged, compare, stored } from './ledger.ts'
 import { PYTHON, requireKcat, requirePython } from './prepare.ts'
-import { reached, until, type Check, type Trial } from './trial.ts'
+import type { Check, Trial } from './trial.ts'
 
 const DISK_MEGABYTES = 48
 /** What producers may find on a full disk: the ends of the last blocks of ten logs, and the reserve when

@@ -3,7 +3,7 @@
 // would show as a partition in a later leader epoch, and no other controller elected.
 // `--minutes=M` (1) is how long.
 import { runLoad } from '../../bench/method/load.ts'
-import { ThreeNodes } from './three-nodes.ts'
+import { SamsaCluster } from './samsa-cluster.ts'
 import type { Check } from './trial.ts'
 
 const TOPIC = 'load'
@@ -18,7 +18,7 @@ export const fullLoad: Check = {
   name: 'full-load',
   about: 'three nodes at full load: none is fenced, and the controller stays',
   async run(trial) {
-    const nodes = await ThreeNodes.start(trial, SET)
+    const nodes = await SamsaCluster.start(trial, SET)
     const { bootstrap, login } = nodes
     await nodes.createTopics([TOPIC], PARTITIONS, SETTINGS)
     const before = await nodes.whole()

@@ -2,8 +2,9 @@
 // members are processes, so that a killed one says nothing to anybody.
 import path from 'node:path'
 import { hostPort } from '../apache/apache.ts'
+import { until } from '../kit/until.ts'
 import { Child } from './child.ts'
-import { until, type Check, type Trial } from './trial.ts'
+import type { Check, Trial } from './trial.ts'
 
 const GROUP = 'riders'
 const TOPIC = 'rides'

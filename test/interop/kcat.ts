@@ -4,11 +4,12 @@ import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { hostPort } from '../apache/apache.ts'
 import type { Cluster } from '../apache/cluster.ts'
-import { programOutput } from '../apache/program.ts'
+import { programOutput } from '../kit/program.ts'
+import { until } from '../kit/until.ts'
 import { createTopics } from './ask.ts'
 import { batchHeads, logBytes, type BatchHead } from './disk.ts'
 import { requireKcat, wordList } from './prepare.ts'
-import { until, type Check, type Trial } from './trial.ts'
+import type { Check, Trial } from './trial.ts'
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
 

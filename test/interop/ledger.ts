@@ -2,7 +2,7 @@
 // the crash check. The reader is kcat, so that no code of ours is on both sides.
 import { hostPort } from '../apache/apache.ts'
 import type { Cluster } from '../apache/cluster.ts'
-import { runProgram } from '../apache/program.ts'
+import { runProgram } from '../kit/program.ts'
 import type { Child } from './child.ts'
 import type { Login } from './secured.ts'
 

@@ -1,68 +1,46 @@
-// A child process that is spoken to and answers in lines. What it says on its error output, and what is no
-// answer, is kept for the report of a failure. It knows nothing of what the lines mean.
-import { spawn, type ChildProcess } from 'node:child_process'
-import { endsWithUs, localEnvironment } from '../apache/program.ts'
+// A child process that reads and writes lines of text. Its standard error, and any line that the
+// caller cannot parse, is kept for failure reports.
+import { Subprocess } from '../kit/subprocess.ts'
 
-/** Enough for a stack or two. */
-const COMPLAINTS = 20_000
+/** Enough for one or two stack traces. */
+const MAX_ERROR_CHARACTERS = 3000
 
-export class LineProcess {
-  /** The exit code; null after a signal. Rejects when it could not be started. */
+export class LineProcess extends Subprocess {
+  /** Resolves after the last line, with the exit code or null. Rejects if the start failed. */
   readonly ended: Promise<number | null>
-  readonly #process: ChildProcess
   #hasEnded = false
-  #complaints = ''
+  #errorOutput = ''
 
   constructor(command: string, args: readonly string[], onLine: (line: string) => void) {
-    this.#process = spawn(command, args, {
-      stdio: ['pipe', 'pipe', 'pipe'],
-      env: localEnvironment(),
+    let partialLine = ''
+    super(command, args, {
+      onStdout(text) {
+        const lines = (partialLine + text).split('\n')
+        partialLine = lines.pop()!
+        for (const line of lines) onLine(line)
+      },
+      onStderr: (text) => this.complain(text),
     })
-    endsWithUs(this.#process)
-    let rest = ''
-    this.#process.stdout!.setEncoding('utf8').on('data', (chunk: string) => {
-      const lines = (rest + chunk).split('\n')
-      rest = lines.pop()!
-      for (const line of lines) onLine(line)
-    })
-    this.#process.stderr!.setEncoding('utf8').on('data', (text: string) => this.complain(text))
-    // A child that died already does not read what is said to it.
-    this.#process.stdin!.on('error', () => undefined)
-    this.ended = new Promise((resolve, reject) => {
-      this.#process.on('error', (error) => {
-        this.#hasEnded = true
-        reject(error)
-      })
-      this.#process.on('close', (code) => {
-        this.#hasEnded = true
-        resolve(code)
-      })
-    })
+    this.ended = this.closed.finally(() => (this.#hasEnded = true))
   }
 
+  /** Returns whether the process has exited and all its lines have been delivered. */
   hasEnded(): boolean {
     return this.#hasEnded
   }
 
+  /** Writes a line to the standard input of the process. */
   say(line: string): void {
-    this.#process.stdin!.write(`${line}\n`)
+    this.write(`${line}\n`)
   }
 
-  /** Nothing more will be said to it. */
-  endInput(): void {
-    this.#process.stdin!.end()
-  }
-
-  signal(signal: NodeJS.Signals): void {
-    if (!this.#hasEnded) this.#process.kill(signal)
-  }
-
+  /** Adds text to the error output that `complaints` returns. */
   complain(text: string): void {
-    this.#complaints = (this.#complaints + text).slice(-COMPLAINTS)
+    this.#errorOutput = (this.#errorOutput + text).slice(-MAX_ERROR_CHARACTERS)
   }
 
-  /** The last of what it complained of. */
+  /** Returns the end of the error output. */
   complaints(): string {
-    return this.#complaints.slice(-3000)
+    return this.#errorOutput
   }
 }

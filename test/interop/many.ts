@@ -14,10 +14,11 @@ import type { Cluster } from '../apache/cluster.ts'
 import { stablePort } from '../apache/port.ts'
 import { batch } from '../oracle/batch.ts'
 import { RawClient } from '../oracle/raw-client.ts'
+import { until } from '../kit/until.ts'
 import { answer, ask, createTopics, list } from './ask.ts'
 import { cpuMs, megabytes, residentBytes, untilQuiet } from './process.ts'
 import { untilServing } from './serving.ts'
-import { until, type Check, type Trial } from './trial.ts'
+import type { Check, Trial } from './trial.ts'
 
 const TOPICS = 10
 const PER_TOPIC = 1000

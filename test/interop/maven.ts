@@ -1,6 +1,6 @@
 // Jars from a Maven repository, pinned by a pom file, in the cache outside the tree.
 import { requireTool } from '../apache/libs.ts'
-import { runProgram } from '../apache/program.ts'
+import { runProgram } from '../kit/program.ts'
 import { fetched } from './fetched.ts'
 
 /** The directory of everything the project in `pom` needs to run. */

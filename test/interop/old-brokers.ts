@@ -3,11 +3,12 @@
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { stablePort } from '../apache/port.ts'
-import { startProgram } from '../apache/program.ts'
+import { startProgram } from '../kit/program.ts'
+import { reached, until } from '../kit/until.ts'
 import { committedOffsets } from './ask.ts'
 import { linesOf, samsa, startCounting, startNode } from './client-programs.ts'
 import { mavenLibs } from './maven.ts'
-import { type Check, reached, type Trial, until } from './trial.ts'
+import type { Check, Trial } from './trial.ts'
 
 const PATIENCE_MS = 120_000
 const RECORDS = ['a:x', 'b:y']

@@ -1,6 +1,6 @@
 // The packed tarball on Node 24: what test/package.ts does in the gate with the oldest Node that is promised.
 import path from 'node:path'
-import { programOutput } from '../apache/program.ts'
+import { programOutput } from '../kit/program.ts'
 import { newestNode } from './prepare.ts'
 import type { Check } from './trial.ts'
 

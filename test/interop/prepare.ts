@@ -5,7 +5,7 @@ import { copyFileSync, existsSync } from 'node:fs'
 import path from 'node:path'
 import { archiveClasses } from '../apache/class-archive.ts'
 import { apacheLibs } from '../apache/libs.ts'
-import { runProgram } from '../apache/program.ts'
+import { runProgram } from '../kit/program.ts'
 import { fetched, retried } from './fetched.ts'
 import { mavenLibs } from './maven.ts'
 

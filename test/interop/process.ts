@@ -1,6 +1,6 @@
 // What Linux says of a process: memory, CPU time and the time it waited for a CPU.
 import { readdirSync, readFileSync } from 'node:fs'
-import { until } from './trial.ts'
+import { until } from '../kit/until.ts'
 
 /** Resident bytes now. */
 export function residentBytes(pid: number): number {

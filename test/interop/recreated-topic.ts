@@ -1,10 +1,11 @@
 // A topic is recreated with one partition instead of six while the MQTT port, `samsa produce` and a
 // streams application write keyed records to it. All of them must continue.
 import { stablePort } from '../apache/port.ts'
-import { programOutput } from '../apache/program.ts'
+import { programOutput } from '../kit/program.ts'
+import { reached } from '../kit/until.ts'
 import { linesOf, samsa, startCounting, startNode } from './client-programs.ts'
 import { LineProcess } from './line-process.ts'
-import { type Check, reached } from './trial.ts'
+import type { Check } from './trial.ts'
 
 const PATIENCE_MS = 60_000
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f']

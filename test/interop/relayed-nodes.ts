@@ -6,13 +6,13 @@ import { connect, createServer, type Socket } from 'node:net'
 import path from 'node:path'
 import { seededRandom } from '../../base/random.ts'
 import { randomUuid } from '../../base/uuid.ts'
-import { hostPort } from '../apache/apache.ts'
 import type { Cluster, Endpoint } from '../apache/cluster.ts'
 import { stablePort } from '../apache/port.ts'
+import { NODE_IDS, type NodeAddress, ThreeNodes } from '../kit/three-nodes.ts'
+import { until } from '../kit/until.ts'
 import { ask, list } from './ask.ts'
-import { type Trial, until } from './trial.ts'
+import type { Trial } from './trial.ts'
 
-export const NODES = [1, 2, 3]
 const HOST = '127.0.0.1'
 /** Of a request's client id: behind size, key, version and correlation id. */
 const CLIENT_ID_AT = 12
@@ -49,17 +49,22 @@ interface Way {
 export class RelayedNodes {
   /** Requests that nodes have sent each other, by API key. */
   readonly requests = new Map<number, number>()
-  readonly #nodes: Cluster[] = []
+  readonly #cluster: ThreeNodes<Cluster>
   readonly #ways = new Set<Way>()
   #cut: Cut | undefined
 
+  private constructor(cluster: ThreeNodes<Cluster>) {
+    this.#cluster = cluster
+  }
+
   static async start(trial: Trial): Promise<RelayedNodes> {
-    const nodes = new RelayedNodes()
+    const cluster = await ThreeNodes.allocate<Cluster>()
+    const nodes = new RelayedNodes(cluster)
     const directory = trial.directory()
     const clusterId = randomUuid(seededRandom(1))
-    const places = await Promise.all(NODES.map((id) => nodes.#place(trial, id)))
-    const voters = places.map(({ id, relayed }) => `${id}@${HOST}:${relayed.CONTROLLER}`)
-    const started = places.map(({ id, own, relayed }) => {
+    const places = await Promise.all(cluster.addresses.map((at) => nodes.#place(trial, at)))
+    await cluster.startAll(({ id }) => {
+      const { own, relayed } = places[id - 1]!
       const named = (ports: Readonly<Record<string, number>>): string =>
         Object.entries(ports)
           .map(([name, port]) => `${name}://${HOST}:${port}`)
@@ -74,32 +79,30 @@ export class RelayedNodes {
         'listener.security.protocol.map=CLIENTS:PLAINTEXT,BROKERS:PLAINTEXT,CONTROLLER:PLAINTEXT',
         'inter.broker.listener.name=BROKERS',
         'controller.listener.names=CONTROLLER',
-        `controller.quorum.voters=${voters.join()}`,
+        `controller.quorum.voters=${cluster.voters}`,
       ]
       const properties = path.join(directory, `node${id}.properties`)
       writeFileSync(properties, `${settings.join('\n')}\n`)
       return trial.broker({ properties, port: own.CLIENTS, config: REPLICATED })
     })
-    nodes.#nodes.push(...(await Promise.all(started)))
-    // The last one to stop in order would wait for a quorum.
     trial.after(() => nodes.stop())
     await until('three brokers', 60_000, async () => {
       const reply = await ask(nodes.endpoint(1), 'Metadata', 12, { topics: [] })
-      return list(reply, 'brokers').length === NODES.length
+      return list(reply, 'brokers').length === NODE_IDS.length
     })
     return nodes
   }
 
   get brokers(): string {
-    return this.#nodes.map(({ bootstrap }) => hostPort(bootstrap)).join()
+    return this.#cluster.brokers.join()
   }
 
   endpoint(id: number): Endpoint {
-    return this.#nodes[id - 1]!.bootstrap
+    return this.#cluster.node(id).bootstrap
   }
 
   async stop(): Promise<void> {
-    for (const node of this.#nodes) await node.kill()
+    await this.#cluster.killAll()
   }
 
   /** The node that coordinates this key, once there is one. */
@@ -124,13 +127,13 @@ export class RelayedNodes {
     for (const way of this.#ways) this.#obey(way)
   }
 
-  async #place(trial: Trial, id: number) {
+  async #place(trial: Trial, { id, port, controllerPort }: NodeAddress) {
     const own = {
-      CLIENTS: await stablePort(),
+      CLIENTS: port,
       BROKERS: await stablePort(),
       CONTROLLER: await stablePort(),
     }
-    const relayed = { BROKERS: await stablePort(), CONTROLLER: await stablePort() }
+    const relayed = { BROKERS: await stablePort(), CONTROLLER: controllerPort }
     for (const listener of ['BROKERS', 'CONTROLLER'] as const) {
       const relay = createServer({ noDelay: true }, (caller) => {
         caller.on('error', () => caller.destroy())
@@ -143,7 +146,7 @@ export class RelayedNodes {
       relay.listen(relayed[listener], HOST)
       trial.after(() => void relay.close())
     }
-    return { id, own, relayed }
+    return { own, relayed }
   }
 
   #join(way: Way): void {

@@ -1,8 +1,8 @@
 // How long a broker takes from the start of its process to the first answers that a client can use.
 import type { Endpoint } from '../apache/cluster.ts'
 import { RawClient } from '../oracle/raw-client.ts'
+import { sleep } from '../kit/until.ts'
 import { answer, list } from './ask.ts'
-import { sleep } from './trial.ts'
 
 /** Asks until Metadata shows a leader for each partition of these topics and a Fetch of the first
  * topic's partitions succeeds; resolves with the milliseconds since `from`. */

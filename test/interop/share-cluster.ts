@@ -7,16 +7,17 @@ import { decodeShareRecord } from '../../src/broker/coordinator/share/record-cod
 import { recordsIn } from '../../src/simulation/clients/batches.ts'
 import type { Endpoint } from '../apache/cluster.ts'
 import { apacheLibs, requireTool } from '../apache/libs.ts'
-import { programOutput } from '../apache/program.ts'
+import { programOutput } from '../kit/program.ts'
+import { reached, sleep, until } from '../kit/until.ts'
 import { ask, list } from './ask.ts'
 import { Child } from './child.ts'
 import { acknowledged } from './ledger.ts'
 import { requireKcat } from './prepare.ts'
 import { RelayedNodes } from './relayed-nodes.ts'
 import { configureGroup, GROUP, type Place, storyOf, TOPIC } from './share-groups.ts'
-import { HEAL_MS, ThreeNodes } from './three-nodes.ts'
+import { HEAL_MS, SamsaCluster } from './samsa-cluster.ts'
 import { JVM } from './toolbox.ts'
-import { type Check, reached, sleep, type Trial, until } from './trial.ts'
+import type { Check, Trial } from './trial.ts'
 
 const PARTITIONS = 6
 const PER_SECOND = '400'
@@ -31,7 +32,7 @@ export const shareKills: Check = {
   async run(trial) {
     requireTool('java', ['-version'])
     // The whole history stays in the log.
-    const nodes = await ThreeNodes.start(trial, [
+    const nodes = await SamsaCluster.start(trial, [
       'share.coordinator.state.topic.prune.interval.ms=86400000',
     ])
     await nodes.createTopics([TOPIC], PARTITIONS)
@@ -60,7 +61,7 @@ export const shareKills: Check = {
 
 async function judge(
   trial: Trial,
-  nodes: ThreeNodes,
+  nodes: SamsaCluster,
   members: readonly Child[],
   written: readonly string[],
 ): Promise<void> {

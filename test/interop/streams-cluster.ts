@@ -6,6 +6,7 @@ import { below, seededRandom } from '../../base/random.ts'
 import { type Client, connectClient } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { moveLeader } from '../../src/testing/move-leader.ts'
+import { sleep } from '../kit/until.ts'
 import {
   expectAlive,
   judge,
@@ -16,14 +17,14 @@ import {
   stateOptions,
   topicsOf,
 } from './streams-numbers.ts'
-import { HEAL_MS, ThreeNodes } from './three-nodes.ts'
-import { type Check, sleep, type Trial } from './trial.ts'
+import { HEAL_MS, SamsaCluster } from './samsa-cluster.ts'
+import type { Check, Trial } from './trial.ts'
 
 export const streamsCluster: Check = {
   name: 'streams-cluster',
   about: 'samsa/streams on three nodes while leaders move and nodes are killed',
   async run(trial) {
-    const nodes = await ThreeNodes.start(trial)
+    const nodes = await SamsaCluster.start(trial)
     await nodes.createTopics(NAMES.flatMap(topicsOf), PARTITIONS)
     const bootstrap = [nodes.bootstrap]
     const client = await connectClient({ network: tcpNetwork(), clock: systemClock(), bootstrap })
@@ -43,7 +44,7 @@ export const streamsCluster: Check = {
 }
 
 /** Also the leaders of changelogs, repartition topics and coordinators move. */
-async function disturb(trial: Trial, nodes: ThreeNodes, client: Client): Promise<void> {
+async function disturb(trial: Trial, nodes: SamsaCluster, client: Client): Promise<void> {
   const seed = Number(trial.settings.get('seed') ?? 1)
   const random = seededRandom(seed)
   const end = performance.now() + Number(trial.settings.get('minutes') ?? 1) * 60_000

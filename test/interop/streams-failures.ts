@@ -4,9 +4,10 @@ import path from 'node:path'
 import { Codecs } from '../../protocol/records/index.ts'
 import { createTopics } from '../../src/client/admin.ts'
 import { type Client, consume, produce } from '../../src/client/index.ts'
+import { reached } from '../kit/until.ts'
 import { Child } from './child.ts'
 import { open } from './streams-instances.ts'
-import { type Check, reached, type Trial } from './trial.ts'
+import type { Check, Trial } from './trial.ts'
 
 const TOPICS = ['orders', 'payments', 'lines', 'joined', 'words', 'ticks', 'dead']
 const TIMEOUT_MS = 60_000

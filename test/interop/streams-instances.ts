@@ -13,6 +13,7 @@ import {
   produce,
 } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
+import { sleep, until } from '../kit/until.ts'
 import { Child } from './child.ts'
 import { RELEASE, releasedStreams } from './released-streams.ts'
 import {
@@ -25,8 +26,8 @@ import {
   stateOptions,
   topicsOf,
 } from './streams-numbers.ts'
-import { HEAL_MS } from './three-nodes.ts'
-import { type Check, sleep, type Trial, until } from './trial.ts'
+import { HEAL_MS } from './samsa-cluster.ts'
+import type { Check, Trial } from './trial.ts'
 
 /** The least that brokers allow. */
 const SESSION = { sessionTimeoutMs: 6000 }

@@ -3,9 +3,10 @@
 import path from 'node:path'
 import { Codecs } from '../../protocol/records/index.ts'
 import { type Client, consume, Producer } from '../../src/client/index.ts'
+import { sleep, until } from '../kit/until.ts'
 import { Child } from './child.ts'
-import { HEAL_MS } from './three-nodes.ts'
-import { sleep, type Trial, until } from './trial.ts'
+import { HEAL_MS } from './samsa-cluster.ts'
+import type { Trial } from './trial.ts'
 
 export const PARTITIONS = 4
 /** As in numbers.mjs. */

@@ -1,7 +1,8 @@
 // Apache's command line tools of one version in one JVM: start it once, run many.
 import path from 'node:path'
+import { until } from '../kit/until.ts'
 import { Child } from './child.ts'
-import { until, type Judge } from './trial.ts'
+import type { Judge } from './trial.ts'
 
 export interface ToolResult {
   readonly code: number

@@ -5,8 +5,11 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Cluster } from '../apache/cluster.ts'
 import { stablePort } from '../apache/port.ts'
-import { logTail } from '../apache/program.ts'
+import { logTail } from '../kit/program.ts'
 import { startSamsa, type SamsaOptions } from '../apache/samsa.ts'
+
+// Only for the files in matrix/ that are fingerprinted in apache.json. Import test/kit/until.ts elsewhere.
+export { sleep, until } from '../kit/until.ts'
 
 export interface Check {
   readonly name: string
@@ -149,34 +152,6 @@ export class Trial {
     }
     for (const cleanUp of this.#cleanUps.reverse()) await cleanUp()
   }
-}
-
-/** Polls; for things that another process does in its own time. */
-export async function until(
-  what: string,
-  timeoutMs: number,
-  isReached: () => boolean | Promise<boolean>,
-): Promise<void> {
-  const deadline = performance.now() + timeoutMs
-  while (!(await isReached())) {
-    if (performance.now() > deadline) throw new Error(`waited ${timeoutMs} ms for ${what}`)
-    await sleep(20)
-  }
-}
-
-/** Whether it comes to that in time. */
-export function reached(
-  timeoutMs: number,
-  isReached: () => boolean | Promise<boolean>,
-): Promise<boolean> {
-  return until('it', timeoutMs, isReached).then(
-    () => true,
-    () => false,
-  )
-}
-
-export function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms))
 }
 
 function show(value: unknown): string {

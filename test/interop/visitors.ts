@@ -10,10 +10,11 @@ import { connect as connectTls } from 'node:tls'
 import { median } from '../../bench/method/statistics.ts'
 import { ownCertificates } from '../../src/security/local-ca.ts'
 import { stablePort } from '../apache/port.ts'
-import { type Program, startProgram } from '../apache/program.ts'
+import { type Program, startProgram } from '../kit/program.ts'
 import { encodeRequest, frame } from '../oracle/codec.ts'
+import { reached, sleep } from '../kit/until.ts'
 import { megabytes, residentBytes } from './process.ts'
-import { reached, sleep, type Trial } from './trial.ts'
+import type { Trial } from './trial.ts'
 
 const VISITS_PER_MINUTE = 500
 /** Three times what Samsa allows for a handshake or a request. */

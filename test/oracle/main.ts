@@ -4,7 +4,7 @@
 // docs/differences.md does not list. The scenarios named `security`, `voters`, `at-controller` and
 // `two-nodes` have pairs of clusters of their own. The file gets Apache Kafka's answers.
 import { writeFileSync } from 'node:fs'
-import { logTail } from '../apache/program.ts'
+import { logTail } from '../kit/program.ts'
 import { listed, readDifferences, type Difference } from './differences.ts'
 import { type Pair, type PairKind, startPair } from './pair.ts'
 import { show } from './pick.ts'

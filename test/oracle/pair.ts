@@ -4,6 +4,7 @@ import { startApache } from '../apache/apache.ts'
 import type { Cluster } from '../apache/cluster.ts'
 import { stablePort } from '../apache/port.ts'
 import { startSamsa } from '../apache/samsa.ts'
+import { until } from '../kit/until.ts'
 import { apiName } from './codec.ts'
 import { listAt, numberAt, textAt } from './pick.ts'
 import type { Side } from './play.ts'
@@ -177,23 +178,20 @@ async function advertised({ door }: Launched): Promise<Ranges> {
 /** Until coordinators answer for every partition of __consumer_offsets and a producer id is there. */
 async function warmUp(door: Door, ranges: Ranges): Promise<void> {
   const client = await RawClient.open(door)
-  const until = async (api: string, version: number, request: object, at: string) => {
+  const retry = async (api: string, version: number, request: object, at: string) => {
     if (!ranges.has(api)) return
-    const deadline = performance.now() + 30_000
-    for (;;) {
+    const isReady = async () => {
       const outcome = await client.call(api, version, request as never)
-      if (outcome.kind === 'reply' && numberAt(outcome.body, at) === 0) return
-      if (performance.now() > deadline || outcome.kind !== 'reply') {
-        throw new Error(`${api} is not ready: ${outcome.kind}`)
-      }
-      await new Promise((resolve) => setTimeout(resolve, 50))
+      if (outcome.kind !== 'reply') throw new Error(`${api} is not ready: ${outcome.kind}`)
+      return numberAt(outcome.body, at) === 0
     }
+    await until(`${api} to succeed`, 30_000, isReady, 50)
   }
-  await until('FindCoordinator', 0, { key: 'warm-up' }, 'errorCode')
+  await retry('FindCoordinator', 0, { key: 'warm-up' }, 'errorCode')
   for (let i = 0; i < 150; i++) {
-    await until('OffsetFetch', 7, { groupId: `warm-up-${i}`, topics: null }, 'errorCode')
+    await retry('OffsetFetch', 7, { groupId: `warm-up-${i}`, topics: null }, 'errorCode')
   }
   const producer = { transactionalId: null, transactionTimeoutMs: 1000 }
-  await until('InitProducerId', 0, producer, 'errorCode')
+  await retry('InitProducerId', 0, producer, 'errorCode')
   client.close()
 }

@@ -1,7 +1,7 @@
 // Runs npm without a shell. On Windows `npm` is a batch file, so this runs npm's script with Node.
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { runProgram } from '../apache/program.ts'
+import { runProgram } from '../kit/program.ts'
 
 export function npm(args: readonly string[], cwd: string): void {
   runProgram(process.execPath, [npmScript(), ...args], { cwd })

@@ -1,12 +1,12 @@
 // A user's project with the tarball installed, and the processes that a runtime runs in it.
 // Standard input and output are files, because Node under Wine cannot use Unix pipes.
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { cp } from 'node:fs/promises'
 import path from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { endsWithUs, localEnvironment, logTail } from '../apache/program.ts'
+import { logTail } from '../kit/program.ts'
+import { Subprocess } from '../kit/subprocess.ts'
+import { until } from '../kit/until.ts'
 import { npm } from './npm.ts'
 import type { Runtime } from './runtimes.ts'
 
@@ -72,23 +72,16 @@ export class Project {
     const [executable, ...args] = [...this.runtime.launcher, ...command]
     // The first command starts without a code cache, and later ones use it, as a user's do.
     const own = { NO_COLOR: '1', XDG_CACHE_HOME: this.path('cache'), ...this.runtime.env }
-    const env = { ...localEnvironment(), ...own }
-    const spawned = spawn(executable!, args, { cwd: this.directory, env, stdio })
+    const env = { ...process.env, ...own }
+    const spawned = new Subprocess(executable!, args, { cwd: this.directory, env, stdio })
     for (const descriptor of stdio) closeSync(descriptor)
-    endsWithUs(spawned)
-    const exited = new Promise<number | null>((resolve, reject) => {
-      spawned.once('exit', resolve).once('error', reject)
-    })
     const child: Child = {
-      exited,
-      isRunning: () => spawned.exitCode === null && spawned.signalCode === null,
+      exited: spawned.exited,
+      isRunning: () => spawned.isRunning(),
       stdout: () => readFileSync(`${prefix}.out`, 'utf8'),
       describe: () =>
         [`> ${command.join(' ')}`, logTail(`${prefix}.out`), logTail(`${prefix}.err`)].join('\n'),
-      async kill() {
-        spawned.kill('SIGKILL')
-        await exited.catch(() => undefined)
-      },
+      kill: () => spawned.kill(),
     }
     this.#children.push(child)
     return child
@@ -118,17 +111,18 @@ export class Project {
 
   /** Retries `check` until it does not throw. The timeout of the step ends the retries. */
   async eventually(check: () => unknown): Promise<void> {
-    while (!this.#isClosed) {
+    const passes = async () => {
+      if (this.#isClosed) throw new Error('The smoke test has ended')
       try {
         await check()
         this.#lastPollError = undefined
-        return
+        return true
       } catch (error) {
         this.#lastPollError = error as Error
+        return false
       }
-      await sleep(POLL_INTERVAL_MS)
     }
-    throw new Error('The smoke test has ended')
+    await until('the check to pass', Infinity, passes, POLL_INTERVAL_MS)
   }
 
   async withTimeout(step: Promise<void>): Promise<void> {

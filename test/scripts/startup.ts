@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { formatStorage, serverProperties, startServer } from '../apache/node.ts'
 import { stablePort } from '../apache/port.ts'
 import { javaTool, type Printed, printedBy } from '../apache/printed.ts'
-import { programOutput } from '../apache/program.ts'
+import { programOutput } from '../kit/program.ts'
 
 const CLASSES = {
   topics: 'TopicCommand',

@@ -20,7 +20,8 @@ import { scanMetadataLog } from '../../src/broker/raft/scan.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { explain } from '../broker/controller/explained.ts'
 import { GOLDEN, linesOf } from '../broker/controller/golden-records.ts'
-import { startThree, type ThreeNodes } from './three-nodes.ts'
+import { until } from '../kit/until.ts'
+import { startComparedCluster, type ComparedCluster } from './compared-cluster.ts'
 
 const MIN = 'min.insync.replicas'
 const [TOPIC, BROKER] = [2, 4]
@@ -50,8 +51,8 @@ interface Told {
   readonly records: readonly MetadataRecord[]
 }
 
-async function lived(name: ThreeNodes['name']): Promise<Told> {
-  const cluster = await startThree(name, home, '3.9')
+async function lived(name: ComparedCluster['name']): Promise<Told> {
+  const cluster = await startComparedCluster(name, home, '3.9')
   const answers: string[] = []
   await live(cluster, (line) => {
     process.stdout.write(`${name}: ${line}\n`)
@@ -73,7 +74,7 @@ function minimumIn({ name, value }: MetadataRecord): string | undefined {
   return `${value.value} for ${value.resourceType} '${value.resourceName}'`
 }
 
-async function live(cluster: ThreeNodes, tell: (line: string) => void): Promise<void> {
+async function live(cluster: ComparedCluster, tell: (line: string) => void): Promise<void> {
   const alter = async (resourceType: number, resourceName: string, value: string | null) => {
     const configs = [{ name: MIN, configOperation: value === null ? 1 : 0, value }]
     const resources = [{ resourceType, resourceName, configs }]
@@ -83,14 +84,10 @@ async function live(cluster: ThreeNodes, tell: (line: string) => void): Promise<
     const { errorCode, errorMessage } = responses[0]!
     tell(`${MIN} of '${resourceName}' to ${value}: ${errorCode} ${errorMessage}`)
   }
-  const until = async (text: RegExp): Promise<void> => {
-    const end = performance.now() + MOST_WAIT_MS
+  const waitForState = async (text: RegExp): Promise<void> => {
     let state = ''
-    while (!text.test(state)) {
-      if (performance.now() > end) throw new Error(`${text} does not come about: ${state}`)
-      await pause(200)
-      state = await described(cluster, 'pair')
-    }
+    const matches = async () => text.test((state = await described(cluster, 'pair')))
+    await until(() => `${text}. The last state was: ${state}`, MOST_WAIT_MS, matches, 200)
     tell(state)
   }
   const features = ['metadata.version', 'eligible.leader.replicas.version']
@@ -108,34 +105,34 @@ async function live(cluster: ThreeNodes, tell: (line: string) => void): Promise<
     { ...manual, name: 'one', configs: [{ name: MIN, value: '1' }] },
   ]
   await ask(cluster, (client) => client.send(CreateTopics, { topics }, { to: 'controller' }))
-  await until(/^1 leads, in sync 1,2;/)
+  await waitForState(/^1 leads, in sync 1,2;/)
   // A clean stop, and then the leader is gone: the other one is eligible.
   await cluster.stop(2)
-  await until(/in sync 1; eligible 2;/)
+  await waitForState(/in sync 1; eligible 2;/)
   await cluster.kill(1)
   await cluster.start(2)
-  await until(/^2 leads/)
+  await waitForState(/^2 leads/)
   await cluster.start(1)
-  await until(/in sync 1,2;/)
+  await waitForState(/in sync 1,2;/)
   // Both die, one after the other: the last leader leads, and nobody before it is back.
   await cluster.kill(1)
-  await until(/in sync 2; eligible 1;/)
+  await waitForState(/in sync 2; eligible 1;/)
   await cluster.kill(2)
   await cluster.start(1)
-  await until(/^-1 leads/)
+  await waitForState(/^-1 leads/)
   await cluster.start(2)
-  await until(/^2 leads, in sync 1,2;/)
+  await waitForState(/^2 leads, in sync 1,2;/)
   // Another minimum, and nobody is eligible any more.
   await cluster.stop(1)
-  await until(/in sync 2; eligible 1;/)
+  await waitForState(/in sync 2; eligible 1;/)
   await alter(TOPIC, 'pair', '1')
-  await until(/in sync 2; eligible ;/)
+  await waitForState(/in sync 2; eligible ;/)
   await alter(BROKER, '', '1')
   await cluster.start(1)
-  await until(/in sync 1,2;/)
+  await waitForState(/in sync 1,2;/)
 }
 
-async function described(cluster: ThreeNodes, name: string): Promise<string> {
+async function described(cluster: ComparedCluster, name: string): Promise<string> {
   const reply = await ask(cluster, (client) =>
     client.send(DescribeTopicPartitions, { topics: [{ name }] }),
   )
@@ -147,7 +144,7 @@ async function described(cluster: ThreeNodes, name: string): Promise<string> {
 }
 
 /** Of any broker that is there. */
-async function ask<T>(cluster: ThreeNodes, run: (client: Client) => Promise<T>): Promise<T> {
+async function ask<T>(cluster: ComparedCluster, run: (client: Client) => Promise<T>): Promise<T> {
   const bootstrap = cluster.addresses.map((address) => {
     const [host, port] = address.split(':')
     return { host: host!, port: Number(port) }

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { javaTool, type Printed, printedBy } from '../apache/printed.ts'
 import { STEPS, type Step, type Tool } from './steps.ts'
-import { startThree, type ThreeNodes } from './three-nodes.ts'
+import { startComparedCluster, type ComparedCluster } from './compared-cluster.ts'
 
 const CLASSES: Readonly<Record<Tool, string>> = {
   topics: 'org.apache.kafka.tools.TopicCommand',
@@ -28,7 +28,10 @@ process.on('exit', () => rmSync(home, { recursive: true, force: true }))
 /** Files that were written, by what is in them. */
 const files = new Map<string, string>()
 
-const clusters = [await startThree('Apache', home, '4.4'), await startThree('Samsa', home, '4.4')]
+const clusters = [
+  await startComparedCluster('Apache', home, '4.4'),
+  await startComparedCluster('Samsa', home, '4.4'),
+]
 let failed = 0
 for (const step of STEPS) {
   const [theirs, ours] = await Promise.all(clusters.map((cluster) => run(step, cluster)))
@@ -45,7 +48,7 @@ process.stdout.write(`${STEPS.length - failed} passed, ${failed} failed\n`)
 process.exit(failed === 0 ? 0 : 1)
 
 /** What is to be the same for both. */
-async function run(step: Step, cluster: ThreeNodes): Promise<string> {
+async function run(step: Step, cluster: ComparedCluster): Promise<string> {
   if ('stop' in step) await cluster.stop(step.stop)
   else if ('kill' in step) await cluster.kill(step.kill)
   else if ('start' in step) await cluster.start(step.start)
@@ -60,7 +63,7 @@ async function run(step: Step, cluster: ThreeNodes): Promise<string> {
   return ''
 }
 
-function give(step: Extract<Step, { tool: Tool }>, cluster: ThreeNodes): Promise<Printed> {
+function give(step: Extract<Step, { tool: Tool }>, cluster: ComparedCluster): Promise<Printed> {
   const servers = ['--bootstrap-server', cluster.addresses.slice(0, 2).join(',')]
   const words = step.words.map((word) => (word.startsWith('{') ? fileOf(word) : word))
   // Some tools have a command of their own before the options.
@@ -83,7 +86,7 @@ function fileOf(text: string): string {
   return name
 }
 
-function comparable({ code, out, error }: Printed, cluster: ThreeNodes): string {
+function comparable({ code, out, error }: Printed, cluster: ComparedCluster): string {
   let text = `${out}\n${error}`
   for (const [i, address] of cluster.addresses.entries()) {
     text = text

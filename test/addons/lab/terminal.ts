@@ -10,6 +10,7 @@ import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { readLesson } from '../../../src/addons/lab/lesson.ts'
 import { stablePort } from '../../apache/port.ts'
+import { until } from '../../kit/until.ts'
 import { lessonFiles } from './lesson-files.ts'
 
 const MOST_MS = 120_000
@@ -48,14 +49,14 @@ symlinkSync(path.resolve('.'), `${folder}/node_modules/samsa`)
 symlinkSync(path.resolve('node_modules/kafkajs'), `${folder}/node_modules/kafkajs`)
 try {
   type(`samsa cluster start --port ${port} --no-console`)
-  await until(/nodes are ready/)
+  await waitForOutput(/nodes are ready/)
   const cluster = [...running][0]
   const wanted = process.argv.slice(2)
   for (const [name, text] of lessonFiles()) {
     if (wanted.length > 0 && !wanted.includes(name.slice(0, 2))) continue
     printed = ''
     await typeAll(readLesson(text).steps.at(-1)!.text)
-    await until(PRINTED[name.slice(0, 2)]!)
+    await waitForOutput(PRINTED[name.slice(0, 2)]!)
     await interrupt([...running].filter((child) => child !== cluster))
     process.stdout.write(`${process.env['VERBOSE'] === undefined ? '' : printed}ok ${name}\n`)
   }
@@ -110,11 +111,12 @@ async function ended(child: ChildProcess, code: number): Promise<void> {
   assert.equal(child.exitCode, code, printed)
 }
 
-async function until(form: RegExp): Promise<void> {
-  for (let waited = 0; !form.test(printed); waited += 200) {
-    assert.ok(waited < MOST_MS, `${form} is not in:\n${printed}`)
-    await setTimeout(200)
-  }
+function waitForOutput(pattern: RegExp): Promise<void> {
+  return until(
+    () => `${pattern} in:\n${printed}`,
+    MOST_MS,
+    () => pattern.test(printed),
+  )
 }
 
 async function interrupt(children: readonly ChildProcess[]): Promise<void> {

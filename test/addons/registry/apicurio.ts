@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { stablePort } from '../../apache/port.ts'
-import { type Program, runProgram, startProgram } from '../../apache/program.ts'
+import { type Program, runProgram, startProgram } from '../../kit/program.ts'
 import { fetched } from '../../interop/fetched.ts'
 import { mavenLibs } from '../../interop/maven.ts'
 

@@ -6,7 +6,7 @@ import { Agent, get } from 'node:http'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { stablePort } from '../../apache/port.ts'
-import { type Program, startProgram } from '../../apache/program.ts'
+import { type Program, startProgram } from '../../kit/program.ts'
 import { apicurio } from './apicurio.ts'
 
 const SCHEMAS = 100

@@ -6,7 +6,7 @@ import { systemClock } from '../../../base/clock.ts'
 import { bootstrapOf } from '../../../src/cli/shared/connection.ts'
 import { connectClient } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
-import type { Program } from '../../apache/program.ts'
+import type { Program } from '../../kit/program.ts'
 import { cpuMs } from './figures.ts'
 
 const ANSWER_MS = 1000

@@ -3,7 +3,7 @@
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { startProgram } from '../../apache/program.ts'
+import { startProgram } from '../../kit/program.ts'
 import { checkDebezium } from './debezium.ts'
 import { checkFigures } from './figures.ts'
 import { checkLarge } from './large.ts'

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import path from 'node:path'
 import descriptor from 'protobufjs/ext/descriptor.js'
-import { programOutput, runProgram } from '../../apache/program.ts'
+import { programOutput, runProgram } from '../../kit/program.ts'
 import { fetched } from '../../interop/fetched.ts'
 import { pythonWith } from '../../interop/matrix/clients/python.ts'
 import { installed } from '../../interop/prepare.ts'

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { hostPort, startApache } from '../../apache/apache.ts'
 import type { Cluster } from '../../apache/cluster.ts'
 import { stablePort } from '../../apache/port.ts'
-import { startProgram } from '../../apache/program.ts'
+import { startProgram } from '../../kit/program.ts'
 import { startSamsa } from '../../apache/samsa.ts'
 
 const V2 = 'application/vnd.kafka.v2+json'

@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { apacheLibs, requireTool } from '../libs.ts'
-import { runProgram } from '../program.ts'
+import { runProgram } from '../../kit/program.ts'
 import { writeStreamsGolden } from '../streams/main.ts'
 import { dynamicBounds } from './dynamic-bounds.ts'
 

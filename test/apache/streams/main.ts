@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { below, seededRandom } from '../../../base/random.ts'
 import { mavenLibs } from '../../interop/maven.ts'
-import { runProgram } from '../program.ts'
+import { runProgram } from '../../kit/program.ts'
 
 const SOURCES = path.resolve('test', 'apache', 'streams')
 const OUTPUT = path.resolve('test', 'golden', 'streams')

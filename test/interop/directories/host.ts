@@ -6,7 +6,7 @@ import type { Endpoint } from '../../apache/cluster.ts'
 import type { ApacheVersion } from '../../apache/libs.ts'
 import { formatStorage, serverProperties, startServer } from '../../apache/node.ts'
 import { stablePort } from '../../apache/port.ts'
-import { logTail, startProgram, type Program } from '../../apache/program.ts'
+import { logTail, startProgram, type Program } from '../../kit/program.ts'
 import type { Trial } from '../trial.ts'
 
 export type BrokerName = 'samsa' | ApacheVersion
@@ -39,13 +39,14 @@ export async function newPlace(
   trial: Trial,
   options: Partial<Pick<Place, 'standalone' | 'release'>> & {
     config?: Readonly<Record<string, string>>
+    port?: number
     controllerPort?: number
   } = {},
 ): Promise<Place> {
   const home = trial.directory()
   const dataDir = path.join(home, 'data')
   const properties = path.join(home, 'server.properties')
-  const port = await stablePort()
+  const port = options.port ?? (await stablePort())
   // Every program here knows 3.9.
   const { standalone = false, release = '3.9', config = {} } = options
   const controllerPort = options.controllerPort ?? (await stablePort())
@@ -107,12 +108,7 @@ async function startSamsa(place: Place): Promise<Program> {
   const settings = ['samsa.profile=kafka', `samsa.release.version=${place.release}`]
   const set = settings.flatMap((setting) => ['--set', setting])
   const program = samsa(place, ['start', place.properties, ...set])
-  try {
-    await program.line(/\[KafkaServer id=\d+\] started/, 120_000)
-  } catch (error) {
-    await program.kill()
-    throw error
-  }
+  await program.ready(/\[KafkaServer id=\d+\] started/, 120_000)
   return program
 }
 

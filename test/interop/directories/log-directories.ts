@@ -1,7 +1,8 @@
 // A node with two log directories changes hands in the middle of moves between them: each program
 // ends the moves that the other began, and clients see the same before and after.
 import path from 'node:path'
-import { until, type Trial } from '../trial.ts'
+import type { Trial } from '../trial.ts'
+import { until } from '../../kit/until.ts'
 import { type BrokerName, format, newPlace, type Running, start } from './host.ts'
 import { differences, viewOf } from './view.ts'
 import { list, type Message, Wire } from './wire.ts'

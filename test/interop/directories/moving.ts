@@ -6,7 +6,7 @@ import path from 'node:path'
 import { TOOLS_VERSION, type ApacheVersion } from '../../apache/libs.ts'
 import { jvmOptions, loggingOptions } from '../../apache/node.ts'
 import { stablePort } from '../../apache/port.ts'
-import { startProgram } from '../../apache/program.ts'
+import { startProgram } from '../../kit/program.ts'
 import type { Trial } from '../trial.ts'
 
 const DOCUMENT = 'docs/moving.md'

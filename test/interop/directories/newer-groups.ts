@@ -1,6 +1,6 @@
 // Groups of the newer protocols in a directory that changes hands (KIP-848, KIP-1071): their members go on with
 // what they had, whoever coordinates them, and one of them goes or comes each time.
-import { sleep } from '../trial.ts'
+import { sleep } from '../../kit/until.ts'
 import { list, type Message, Wire } from './wire.ts'
 
 const TOPIC = 'places'

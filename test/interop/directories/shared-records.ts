@@ -1,7 +1,7 @@
 // A share group in a directory that changes hands (KIP-932): what one side was told of records holds on the
 // other, and those that a member had and said nothing of are delivered again.
 import { buildBatch } from '../../../protocol/records/builder.ts'
-import { until } from '../trial.ts'
+import { until } from '../../kit/until.ts'
 import type { Running } from './host.ts'
 import { list, type Message, Wire } from './wire.ts'
 

@@ -1,11 +1,11 @@
 // Three nodes, each a broker and a controller, change hands together: whoever runs them elects a leader of the
 // quorum, has every record and every committed offset, and goes on with the groups.
 import { randomBytes } from 'node:crypto'
-import { hostPort } from '../../apache/apache.ts'
-import { stablePort } from '../../apache/port.ts'
-import { programOutput } from '../../apache/program.ts'
+import { programOutput } from '../../kit/program.ts'
 import { requireKcat } from '../prepare.ts'
-import { reached, type Trial, until } from '../trial.ts'
+import type { Trial } from '../trial.ts'
+import { NODE_IDS, ThreeNodes } from '../../kit/three-nodes.ts'
+import { reached, until } from '../../kit/until.ts'
 import { type BrokerName, type Ending, format, newPlace, type Place, type Running } from './host.ts'
 import { start } from './host.ts'
 import { NEWEST_OF } from './levels.ts'
@@ -21,7 +21,6 @@ export interface Trio {
   readonly ending: Ending
 }
 
-const IDS = [1, 2, 3]
 const TOPIC = 'orders'
 const PARTITIONS = 6
 const EACH_TIME = 1000
@@ -42,7 +41,8 @@ export function titleOfTrio({ one, other, voters, ending }: Trio): string {
 export async function threeNodes(trial: Trial, trio: Trio): Promise<void> {
   requireKcat()
   const { one, other, ending } = trio
-  const nodes = new Nodes(trial, titleOfTrio(trio), await newPlaces(trial, trio))
+  const cluster: Cluster = await ThreeNodes.allocate()
+  const nodes = new Nodes(trial, titleOfTrio(trio), cluster, await newPlaces(trial, cluster, trio))
   await nodes.start(one)
   await nodes.begin()
   await nodes.goOn(0)
@@ -55,24 +55,28 @@ export async function threeNodes(trial: Trial, trio: Trio): Promise<void> {
   await nodes.end('kill')
 }
 
-async function newPlaces(trial: Trial, { one, voters }: Trio): Promise<readonly Place[]> {
+type Cluster = ThreeNodes<Running & { kill(): Promise<void> }>
+
+async function newPlaces(
+  trial: Trial,
+  cluster: Cluster,
+  { one, voters }: Trio,
+): Promise<readonly Place[]> {
   const isStatic = voters === 'static'
-  const ports: number[] = []
-  for (const _ of IDS) ports.push(await stablePort())
-  const controllers = ports.map((port) => `127.0.0.1:${port}`)
   const quorum = isStatic
-    ? { 'controller.quorum.voters': controllers.map((at, i) => `${IDS[i]}@${at}`).join(',') }
-    : { 'controller.quorum.bootstrap.servers': controllers.join(',') }
-  const directories = controllers.map((at, i) => {
-    return `${IDS[i]}@${at}:${randomBytes(16).toString('base64url').replace(/^-/, 'A')}`
+    ? { 'controller.quorum.voters': cluster.voters }
+    : { 'controller.quorum.bootstrap.servers': cluster.controllers.join(',') }
+  const directories = cluster.controllers.map((at, i) => {
+    return `${NODE_IDS[i]}@${at}:${randomBytes(16).toString('base64url').replace(/^-/, 'A')}`
   })
   const places: Place[] = []
-  for (const [i, controllerPort] of ports.entries()) {
+  for (const { id, port, controllerPort } of cluster.addresses) {
     const place = await newPlace(trial, {
       standalone: !isStatic,
       release: NEWEST_OF['4.4.0'].name,
+      port,
       controllerPort,
-      config: { ...CONFIG, ...quorum, 'node.id': String(IDS[i]) },
+      config: { ...CONFIG, ...quorum, 'node.id': String(id) },
     })
     await format(place, one, isStatic ? [] : ['--initial-controllers', directories.join(',')])
     places.push(place)
@@ -93,38 +97,42 @@ class Nodes {
   readonly #trial: Trial
   readonly #what: string
   readonly #places: readonly Place[]
-  #running: readonly Running[] = []
+  readonly #cluster: Cluster
   #groups: NewerGroups | undefined
   #produced = 0
 
-  constructor(trial: Trial, what: string, places: readonly Place[]) {
+  constructor(trial: Trial, what: string, cluster: Cluster, places: readonly Place[]) {
     this.#trial = trial
     this.#what = what
+    this.#cluster = cluster
     this.#places = places
   }
 
   async start(name: BrokerName): Promise<void> {
-    this.#running = await Promise.all(this.#places.map((place) => start(this.#trial, place, name)))
+    await this.#cluster.startAll(async ({ id }) => {
+      const running = await start(this.#trial, this.#places[id - 1]!, name)
+      return { ...running, kill: () => running.end('kill') }
+    })
   }
 
   async end(how: Ending): Promise<void> {
     if (how === 'kill') {
-      await Promise.all(this.#running.map((node) => node.end('kill')))
+      await this.#cluster.killAll()
       return
     }
-    const last = this.#running.at(-1)!
-    for (const node of this.#running) {
+    const last = this.#cluster.nodes.at(-1)!
+    for (const node of this.#cluster.nodes) {
       // One of three is no quorum any more, and Apache Kafka asks for minutes whether it may stop.
       await node.end(node === last && node.name !== 'samsa' ? 'kill' : 'stop')
     }
   }
 
   async begin(): Promise<void> {
-    const wire = await Wire.open(this.#running[0]!.endpoint)
+    const wire = await Wire.open(this.#cluster.node(1).endpoint)
     const topic = { name: TOPIC, numPartitions: PARTITIONS, replicationFactor: -1, configs: [] }
     await wire.done('CreateTopics', 6, { topics: [topic], timeoutMs: 30_000 })
     wire.close()
-    const features = await finalizedLevels(this.#running[0]!)
+    const features = await finalizedLevels(this.#cluster.node(1))
     await this.#atCoordinator(async (at) => {
       this.#groups = await NewerGroups.begin(at, features)
     })
@@ -149,7 +157,7 @@ class Nodes {
 
   /** What was acknowledged before is there, with all replicas in sync. */
   async judge(): Promise<void> {
-    const { name } = this.#running[0]!
+    const { name } = this.#cluster.node(1)
     const say = (fact: string) => `${this.#what}: ${name} ${fact}`
     const expected = Array.from({ length: this.#produced }, (_, i) => i).join()
     let keys: readonly number[] = []
@@ -166,11 +174,11 @@ class Nodes {
       const committed = list(topic!, 'partitions')[0]!['committedOffset']
       this.#trial.equal(say('has the committed offset'), committed, this.#produced)
     })
-    const wire = await Wire.open(this.#running[0]!.endpoint)
+    const wire = await Wire.open(this.#cluster.node(1).endpoint)
     await until('all replicas to be in sync', 60_000, async () => {
       const reply = await wire.done('Metadata', 12, { topics: [{ name: TOPIC }] })
       const partitions = list(list(reply, 'topics')[0]!, 'partitions')
-      return partitions.every(({ isrNodes }) => (isrNodes as number[]).length === IDS.length)
+      return partitions.every(({ isrNodes }) => (isrNodes as number[]).length === NODE_IDS.length)
     })
     wire.close()
     this.#trial.expect(say('has all replicas in sync'), true)
@@ -187,11 +195,11 @@ class Nodes {
   }
 
   #addresses(): string {
-    return this.#running.map(({ endpoint }) => hostPort(endpoint)).join(',')
+    return this.#cluster.brokers.join(',')
   }
 
   async #atCoordinator(run: (wire: Wire) => Promise<void>): Promise<void> {
-    const any = await Wire.open(this.#running[0]!.endpoint)
+    const any = await Wire.open(this.#cluster.node(1).endpoint)
     const asked = { keyType: 0, coordinatorKeys: [GROUP] }
     const [found] = list(await any.done('FindCoordinator', 4, asked), 'coordinators')
     any.close()

@@ -1,7 +1,7 @@
 // Transactions: ended ones, which every reader has to see in the same way afterwards, and one that is left
 // open by one side and ended by the next.
 import { buildBatch } from '../../../protocol/records/builder.ts'
-import { until } from '../trial.ts'
+import { until } from '../../kit/until.ts'
 import type { Running } from './host.ts'
 import { list, type Message, Wire } from './wire.ts'
 

@@ -1,7 +1,7 @@
 // Everything that clients can see of a broker, as lines that two brokers must have in common: topics and
 // their ids, what is configured, every stored byte, offsets by time and epoch, groups, quotas.
 import { createHash } from 'node:crypto'
-import { reached } from '../trial.ts'
+import { reached } from '../../kit/until.ts'
 import type { Running } from './host.ts'
 import { describedGroup } from './newer-groups.ts'
 import { list, type Message, Wire } from './wire.ts'

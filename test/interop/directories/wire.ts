@@ -4,7 +4,7 @@ import type { Endpoint } from '../../apache/cluster.ts'
 import type { Message } from '../../oracle/codec.ts'
 import { RawClient } from '../../oracle/raw-client.ts'
 import { list } from '../ask.ts'
-import { sleep } from '../trial.ts'
+import { sleep } from '../../kit/until.ts'
 
 export { list, type Message }
 

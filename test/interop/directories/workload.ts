@@ -2,8 +2,8 @@
 // survive, through the wire alone, so that the same bytes go to whoever runs.
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { buildBatch, type BatchFields, type NewRecord } from '../../../protocol/records/builder.ts'
+import { until } from '../../kit/until.ts'
 import type { Running } from './host.ts'
-import { until } from '../trial.ts'
 import {
   endedTransactions,
   endOpen,

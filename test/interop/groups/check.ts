@@ -9,7 +9,8 @@ import { ask, createTopics, list } from '../ask.ts'
 import { Child } from '../child.ts'
 import { acknowledged } from '../ledger.ts'
 import { PYTHON, requirePython } from '../prepare.ts'
-import { sleep, until, type Check, type Trial } from '../trial.ts'
+import type { Check, Trial } from '../trial.ts'
+import { sleep, until } from '../../kit/until.ts'
 import {
   forgotten,
   type GroupMember,

@@ -1,7 +1,7 @@
 // The member programs of README.md, one for each client library, and what their lines say together.
 import path from 'node:path'
 import { apacheLibs, requireTool } from '../../apache/libs.ts'
-import { runProgram } from '../../apache/program.ts'
+import { runProgram } from '../../kit/program.ts'
 import { Child } from '../child.ts'
 import { fetched } from '../fetched.ts'
 import { pythonOf } from '../matrix/clients/python.ts'

@@ -1,12 +1,13 @@
 // The clients that work through a hand-over (Clients.java), and the judgement of what they and the logs hold.
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { runProgram } from '../../apache/program.ts'
+import { runProgram } from '../../kit/program.ts'
 import { Child } from '../child.ts'
 import { fetched } from '../fetched.ts'
 import { mavenLibs } from '../maven.ts'
 import { JVM } from '../toolbox.ts'
-import { type Trial, until } from '../trial.ts'
+import type { Trial } from '../trial.ts'
+import { until } from '../../kit/until.ts'
 import { PARTITIONS, PATIENCE_MS, type Scene, TOPICS } from './scene.ts'
 
 const PER_SECOND = '40'

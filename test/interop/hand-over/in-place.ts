@@ -2,7 +2,8 @@
 // what may go wrong on the way.
 import path from 'node:path'
 import { Disk } from '../full-disk.ts'
-import { sleep, type Trial } from '../trial.ts'
+import type { Trial } from '../trial.ts'
+import { sleep } from '../../kit/until.ts'
 import { Clients, judgeReplicas } from './clients.ts'
 import { freePorts, Scene, type SceneOptions, succeeded } from './scene.ts'
 

@@ -23,9 +23,11 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { clientSecurity } from '../../../src/security/client-security.ts'
 import { securedNetwork } from '../../../src/security/secured-network.ts'
 import { stablePort } from '../../apache/port.ts'
-import { endsWithUs, localEnvironment } from '../../apache/program.ts'
+import { killOnExit } from '../../kit/program.ts'
 import { securedLogin } from '../secured.ts'
-import { sleep, type Trial, until } from '../trial.ts'
+import type { Trial } from '../trial.ts'
+import { sleep, until } from '../../kit/until.ts'
+import { localEnvironment } from '../../kit/subprocess.ts'
 import { type Release, SMALL_JVM, unpack } from './distribution.ts'
 
 export const TOPICS = ['in', 'out', 'counts']
@@ -139,7 +141,7 @@ export class Scene {
   program([name, ...words]: readonly string[], variables: NodeJS.ProcessEnv = {}): Running {
     const env = { ...localEnvironment(), ...SMALL_JVM, ...variables }
     const child = spawn(name!, words, { env, stdio: ['ignore', 'pipe', 'pipe'] })
-    endsWithUs(child)
+    killOnExit(child)
     let printed = ''
     let hasEnded = false
     for (const output of [child.stdout, child.stderr]) {

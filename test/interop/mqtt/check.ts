@@ -1,6 +1,6 @@
 // MQTT with real programs: the clients of five languages, and fleets of devices under which everything is
 // killed. `--scenario=TEXT` plays the parts with that in their name.
-import { runProgram } from '../../apache/program.ts'
+import { runProgram } from '../../kit/program.ts'
 import { requireInstalled, requireKcat, requirePython } from '../prepare.ts'
 import type { Check, Trial } from '../trial.ts'
 import { clients } from './clients.ts'

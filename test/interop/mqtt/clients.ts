@@ -5,7 +5,7 @@
 // In MQTT 5 both messages have a user property `trace`. Each client prints a line of JSON.
 import path from 'node:path'
 import { requireTool } from '../../apache/libs.ts'
-import { programOutput, runProgram } from '../../apache/program.ts'
+import { programOutput, runProgram } from '../../kit/program.ts'
 import { fetched } from '../fetched.ts'
 import { mavenLibs } from '../maven.ts'
 import { installed, PYTHON } from '../prepare.ts'

@@ -2,10 +2,11 @@
 // and every message has to be in Kafka at the end, in the order of its device. They send by themselves, or
 // answer commands that kcat writes to Kafka. The reader is kcat.
 import path from 'node:path'
-import { programOutput } from '../../apache/program.ts'
+import { programOutput } from '../../kit/program.ts'
 import { Child } from '../child.ts'
 import { PYTHON } from '../prepare.ts'
-import { sleep, type Trial, until } from '../trial.ts'
+import type { Trial } from '../trial.ts'
+import { sleep, until } from '../../kit/until.ts'
 import { PROGRAMS, startBehindMosquitto, startOwnPort } from './parts.ts'
 
 const DEVICES = 20

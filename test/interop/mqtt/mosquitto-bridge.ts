@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { stablePort } from '../../apache/port.ts'
-import { programOutput, startProgram } from '../../apache/program.ts'
+import { programOutput, startProgram } from '../../kit/program.ts'
 import type { Trial } from '../trial.ts'
 import { Part, startOwnPort } from './parts.ts'
 

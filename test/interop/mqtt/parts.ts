@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { stablePort } from '../../apache/port.ts'
-import { type Program, startProgram } from '../../apache/program.ts'
+import { type Program, startProgram } from '../../kit/program.ts'
 import type { Trial } from '../trial.ts'
 
 export const PROGRAMS = path.resolve('test', 'interop', 'mqtt', 'programs')

@@ -7,7 +7,7 @@ import { unsecuredToken } from '../../../src/security/jwt.ts'
 import { hostPort, startApache } from '../../apache/apache.ts'
 import type { Cluster } from '../../apache/cluster.ts'
 import { stablePort } from '../../apache/port.ts'
-import { programOutput } from '../../apache/program.ts'
+import { programOutput } from '../../kit/program.ts'
 import type { Check, Trial } from '../trial.ts'
 import {
   type Mechanism,

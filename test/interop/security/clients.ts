@@ -3,7 +3,7 @@
 import { readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { apacheLibs, requireTool } from '../../apache/libs.ts'
-import { programOutput, runProgram } from '../../apache/program.ts'
+import { programOutput, runProgram } from '../../kit/program.ts'
 import { fetched } from '../fetched.ts'
 import { installed, newestNode, requireKcat } from '../prepare.ts'
 import { JVM } from '../toolbox.ts'

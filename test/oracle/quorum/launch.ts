@@ -7,7 +7,7 @@ import { startApache } from '../../apache/apache.ts'
 import type { Cluster, Endpoint } from '../../apache/cluster.ts'
 import { serverProperties } from '../../apache/node.ts'
 import { stablePort } from '../../apache/port.ts'
-import { programOutput } from '../../apache/program.ts'
+import { programOutput } from '../../kit/program.ts'
 import { startSamsa } from '../../apache/samsa.ts'
 
 export interface LaunchedQuorum {

@@ -11,7 +11,7 @@ import {
   parseSchema,
   SCHEMA_TYPES,
 } from '../../../../src/addons/registry/formats/format.ts'
-import { runProgram } from '../../../apache/program.ts'
+import { runProgram } from '../../../kit/program.ts'
 import { mavenLibs } from '../../../interop/maven.ts'
 import { apicurio } from '../apicurio.ts'
 import { DIFFERENCES } from './differences.ts'

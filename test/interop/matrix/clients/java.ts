@@ -4,7 +4,7 @@
 import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { requireTool } from '../../../apache/libs.ts'
-import { runProgram } from '../../../apache/program.ts'
+import { runProgram } from '../../../kit/program.ts'
 import { fetched } from '../../fetched.ts'
 import { mavenLibs } from '../../maven.ts'
 import { JVM } from '../../toolbox.ts'

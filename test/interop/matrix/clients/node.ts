@@ -2,7 +2,7 @@
 // because one client needs it and another takes its zstd from there.
 import { readdirSync } from 'node:fs'
 import path from 'node:path'
-import { runProgram } from '../../../apache/program.ts'
+import { runProgram } from '../../../kit/program.ts'
 import { installed, newestNode } from '../../prepare.ts'
 import type { ClientProgram } from '../client-program.ts'
 

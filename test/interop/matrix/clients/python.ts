@@ -1,7 +1,7 @@
 // Programs of Python clients, each library in a virtual environment of its own under the cache, from a
 // file of exact versions; and kcat, whose program is Python too.
 import path from 'node:path'
-import { runProgram } from '../../../apache/program.ts'
+import { runProgram } from '../../../kit/program.ts'
 import { fetched } from '../../fetched.ts'
 import { PYTHON, requireKcat } from '../../prepare.ts'
 import type { ClientProgram } from '../client-program.ts'

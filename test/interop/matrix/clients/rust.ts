@@ -3,7 +3,7 @@
 import { copyFileSync, cpSync, readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { requireTool } from '../../../apache/libs.ts'
-import { runProgram } from '../../../apache/program.ts'
+import { runProgram } from '../../../kit/program.ts'
 import { fetched } from '../../fetched.ts'
 import type { ClientProgram } from '../client-program.ts'
 

@@ -1,4 +1,5 @@
-// `samsa cluster start` as a process of the harness, and its commands.
+// Runs `samsa cluster start` and sends commands to it. That command launches the nodes itself, so
+// checks that use this class also test the product's launcher.
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { systemClock } from '../../base/clock.ts'
@@ -10,14 +11,15 @@ import { connectClient } from '../../src/client/index.ts'
 import type { Network } from '../../src/net/network.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { stablePort } from '../apache/port.ts'
+import { until } from '../kit/until.ts'
 import { Child } from './child.ts'
 import { type Login, securedLogin } from './secured.ts'
-import { type Trial, until } from './trial.ts'
+import type { Trial } from './trial.ts'
 
 /** A cluster that takes longer to recover from one fault does not. */
 export const HEAL_MS = 120_000
 
-export class ThreeNodes {
+export class SamsaCluster {
   readonly directory: string
   readonly bootstrap: { readonly host: string; readonly port: number }
   /** undefined: all listeners are open. */
@@ -34,7 +36,7 @@ export class ThreeNodes {
   }
 
   /** `set`: configuration of all nodes. */
-  static async start(trial: Trial, set: readonly string[] = []): Promise<ThreeNodes> {
+  static async start(trial: Trial, set: readonly string[] = []): Promise<SamsaCluster> {
     const directory = path.join(trial.directory(), 'cluster')
     mkdirSync(directory)
     const login = trial.isSecure ? await securedLogin(trial.directory()) : undefined
@@ -52,7 +54,7 @@ export class ThreeNodes {
         await launcher.first('ready')
         // Its directory is removed after that.
         trial.after(async () => void (await sendCommand(directory, { name: 'stop' })))
-        return new ThreeNodes(directory, port, login)
+        return new SamsaCluster(directory, port, login)
       } catch (error) {
         // One of the next ports may be taken.
         if (attempt === 5 || !String(error).includes('is taken')) throw error

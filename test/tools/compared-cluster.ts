@@ -2,10 +2,10 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { type ApacheNode, formatStorage, serverProperties, startServer } from '../apache/node.ts'
-import { stablePort } from '../apache/port.ts'
-import { type Program, startProgram } from '../apache/program.ts'
+import { type Program, startProgram } from '../kit/program.ts'
+import { type NodeAddress, ThreeNodes } from '../kit/three-nodes.ts'
 
-export interface ThreeNodes {
+export interface ComparedCluster {
   readonly name: 'Apache' | 'Samsa'
   /** Addresses for clients, of node 1 to 3. */
   readonly addresses: readonly string[]
@@ -20,26 +20,22 @@ export interface ThreeNodes {
 }
 
 const CLUSTER_ID = 'b3JhY2xlLW9mLXNhbXNhMQ'
-const IDS = [1, 2, 3]
 
 /** `release`: whose feature levels both have. */
-export async function startThree(
-  name: ThreeNodes['name'],
+export async function startComparedCluster(
+  name: ComparedCluster['name'],
   home: string,
   release: '3.9' | '4.4',
-): Promise<ThreeNodes> {
-  const ports = await Promise.all(IDS.map(() => stablePort()))
-  const controllerPorts = await Promise.all(IDS.map(() => stablePort()))
-  const controllers = controllerPorts.map((port) => `127.0.0.1:${port}`)
-  const voters = controllers.map((address, i) => `${IDS[i]}@${address}`).join(',')
-  const nodes = IDS.map((id, i): ApacheNode => {
+): Promise<ComparedCluster> {
+  const cluster = await ThreeNodes.allocate<Program>()
+  const nodes = cluster.addresses.map(({ id, port, controllerPort }): ApacheNode => {
     const place = path.join(home, `${name}-${id}`)
     const properties = path.join(place, 'server.properties')
     const dataDir = dataDirOf({ home: place })
     mkdirSync(dataDir, { recursive: true })
     const config = {
       'node.id': String(id),
-      'controller.quorum.voters': voters,
+      'controller.quorum.voters': cluster.voters,
       'broker.rack': `rack-${id}`,
       'offsets.topic.replication.factor': '3',
       'offsets.topic.num.partitions': '3',
@@ -52,29 +48,25 @@ export async function startThree(
         'samsa.release.version': release,
       }),
     }
-    const [port, controllerPort] = [ports[i]!, controllerPorts[i]!]
     writeFileSync(properties, serverProperties({ dataDir, port, controllerPort, config }))
     return { version: '4.4.0', home: place, properties, heapMegabytes: 384 }
   })
-  const running = new Map<number, Program>()
-  async function start(id: number): Promise<void> {
-    const node = nodes[id - 1]!
-    running.set(id, name === 'Apache' ? await startServer(node) : await startSamsaNode(node))
-  }
+  const launch = ({ id }: NodeAddress) =>
+    (name === 'Apache' ? startServer : startSamsaNode)(nodes[id - 1]!)
   const level = ['--release-version', release]
   if (name === 'Apache') for (const node of nodes) await formatStorage(node, CLUSTER_ID, level)
-  await Promise.all(IDS.map((id) => start(id)))
+  await cluster.startAll(launch)
   return {
     name,
-    addresses: ports.map((port) => `127.0.0.1:${port}`),
-    controllers,
+    addresses: cluster.brokers,
+    controllers: cluster.controllers,
     dataDir: (id) => dataDirOf(nodes[id - 1]!),
-    start,
+    start: (id) => cluster.start(id, launch),
     async stop(id) {
-      await running.get(id)!.stop(30_000)
+      await cluster.node(id).stop(30_000)
     },
     async kill(id) {
-      await running.get(id)!.kill()
+      await cluster.node(id).kill()
     },
     async replaceDisk(id) {
       const node = nodes[id - 1]!
@@ -93,6 +85,6 @@ function dataDirOf({ home }: Pick<ApacheNode, 'home'>): string {
 async function startSamsaNode({ home, properties }: ApacheNode): Promise<Program> {
   const logFile = path.join(home, 'server.log')
   const program = startProgram(process.execPath, ['bin/samsa', 'start', properties], { logFile })
-  await program.line(/\[KafkaServer id=\d+\] started/, 120_000)
+  await program.ready(/\[KafkaServer id=\d+\] started/, 120_000)
   return program
 }
