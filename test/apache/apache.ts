@@ -12,21 +12,21 @@ import { programOutput } from '../kit/program.ts'
 
 export interface ApacheOptions {
   readonly version?: ApacheVersion
-  /** `--release-version` of the format, for instance "3.9"; the version's own default without it. */
+  /** The `--release-version` for formatting, such as "3.9" (default: that of `version`). */
   readonly releaseVersion?: string
-  /** Keys of server.properties, on top of a minimal combined node. */
+  /** Settings that override the server.properties of a minimal combined node. */
   readonly config?: Readonly<Record<string, string>>
   readonly clusterId?: string
   readonly heapMegabytes?: number
-  /** Its voters can change (kraft.version 1). */
+  /** Uses a dynamic quorum (kraft.version 1) instead of static voters. */
   readonly standalone?: boolean
-  /** Default: a free one. */
+  /** Default: a free port. */
   readonly controllerPort?: number
   /** More options for the JVM. */
   readonly jvm?: readonly string[]
 }
 
-/** Starts it and waits until it serves (about 4 s with the format). */
+/** Formats and starts a broker, and waits until it is ready. This takes about 4 s. */
 export async function startApache(options: ApacheOptions = {}): Promise<Cluster> {
   requireTool('java', ['-version'])
   const version = options.version ?? '4.4.0'
@@ -65,8 +65,11 @@ export interface ToolOptions {
   readonly timeoutMs?: number
 }
 
-/** Runs one of Apache's tools by its class name and gives what it printed; rejects unless it ends
- * with 0. `tool('org.apache.kafka.tools.TopicCommand', ['--list', '--bootstrap-server', ...])` */
+/**
+ * Runs one of Apache Kafka's tools by class name and resolves with its output. Rejects if the exit
+ * code is not 0. Example: `tool('org.apache.kafka.tools.TopicCommand', ['--list',
+ * '--bootstrap-server', ...])`
+ */
 export async function tool(
   className: string,
   args: readonly string[],

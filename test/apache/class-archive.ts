@@ -1,5 +1,6 @@
-// Apache Kafka's classes as the JVM has them in memory: with them a broker or tool starts in six tenths of
-// the time. Kept beside the jars; without one, or with one of another JVM, all works as it did.
+// Builds a JVM class data sharing archive of Apache Kafka's classes, which cuts the start-up time
+// of a broker or tool by about 40%. It is stored next to the jars. Everything still works if the
+// archive is missing or was built by another JVM.
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -7,10 +8,12 @@ import { archiveOf, type ApacheVersion } from './libs.ts'
 import { formatStorage, serverProperties, startServer } from './node.ts'
 import { stablePort } from './port.ts'
 
-/** To write 60 MB, after the broker has stopped. */
+/** Allows time for the JVM to write the 60 MB archive after the broker has stopped. */
 const STOP_MS = 60_000
 
-/** Made by a broker that starts and stops; about ten seconds, once. */
+/**
+ * Builds the archive, unless it exists, by starting and stopping a broker. This takes about 10 s.
+ */
 export async function archiveClasses(version: ApacheVersion): Promise<void> {
   const archive = archiveOf(version)
   if (existsSync(archive)) return
@@ -25,7 +28,7 @@ export async function archiveClasses(version: ApacheVersion): Promise<void> {
     const node = { version, home, properties }
     await formatStorage(node, 'Y2xhc3Nlcy1vZi1rYWZrYQ')
     const server = await startServer({ ...node, jvm: [`-XX:ArchiveClassesAtExit=${fresh}`] })
-    // Killed while it wrote, it leaves a part of one.
+    // A JVM that is killed while writing leaves a partial archive.
     const isWhole = (await server.stop(STOP_MS)) !== null && existsSync(fresh)
     if (isWhole) renameSync(fresh, archive)
     else rmSync(fresh, { force: true })

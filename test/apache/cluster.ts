@@ -1,5 +1,5 @@
-// What a scenario may know of a running broker, whoever built it: where it listens, which cluster it
-// is, and how to stop it. Which program answers is the launcher's knowledge (apache.ts, samsa.ts).
+// The interface through which scenarios use a running broker without knowing whether it is Apache
+// Kafka (apache.ts) or Samsa (samsa.ts).
 
 export interface Endpoint {
   readonly host: string
@@ -7,17 +7,20 @@ export interface Endpoint {
 }
 
 export interface Cluster {
-  /** For the reader of a report: "apache 4.4.0", "samsa". */
+  /** The name shown in reports, such as "apache 4.4.0" or "samsa". */
   readonly name: string
   readonly bootstrap: Endpoint
   readonly clusterId: string
   readonly pid: number
   /** The configured data directory. */
   readonly dataDir: string
-  /** Everything the process printed. */
+  /** The path of the file that holds the process's output. */
   readonly logFile: string
-  /** SIGTERM, then SIGKILL after ten seconds; removes the temp directory unless asked to keep it. */
+  /**
+   * Sends SIGTERM, then SIGKILL after ten seconds. Removes the temporary directory unless `keep` is
+   * set.
+   */
   stop(options?: { keep?: boolean; graceMs?: number }): Promise<void>
-  /** SIGKILL, and the directory stays: for crash tests. */
+  /** Sends SIGKILL and keeps the directory, for crash tests. */
   kill(): Promise<void>
 }

@@ -1,5 +1,6 @@
-// The jars of Apache Kafka, resolved by Maven from the pinned pom files beside this one into a cache
-// outside the tree (TEST_CACHE_DIR, else ~/.cache/samsa). A missing java or mvn is an error, never a skip.
+// Downloads Apache Kafka's jars with Maven, using the pinned pom files in this folder. They are
+// cached in TEST_CACHE_DIR (default: ~/.cache/samsa). If java or mvn is missing, tests fail rather
+// than skip.
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -8,7 +9,7 @@ import { runProgram } from '../kit/program.ts'
 
 export type ApacheVersion = '4.4.0' | '4.3.1' | '3.9.2'
 
-/** The newest whose command line tools resolve. */
+/** The newest version whose command line tools Maven can resolve. */
 export const TOOLS_VERSION: ApacheVersion = '4.3.1'
 
 export function cacheDir(): string {
@@ -17,7 +18,9 @@ export function cacheDir(): string {
   return dir
 }
 
-/** The directory of jars of that version; downloads it at the first call (about 6 s and 58 MB). */
+/**
+ * Returns the directory of a version's jars. The first call downloads them (about 6 s and 58 MB).
+ */
 export function apacheLibs(version: ApacheVersion): string {
   const pom = path.resolve('test', 'apache', `pom-${version}.xml`)
   const digest = createHash('sha256').update(readFileSync(pom)).digest('hex').slice(0, 12)
@@ -40,19 +43,19 @@ export function apacheLibs(version: ApacheVersion): string {
   return libs
 }
 
-/** Java's wildcard class path; no shell is involved, so it needs no quotes. */
+/** Returns a wildcard class path. It needs no quoting, because no shell is involved. */
 export function classPath(version: ApacheVersion): string {
   return path.join(apacheLibs(version), '*')
 }
 
-/** Where class-archive.ts puts the classes of that version. */
+/** Returns the path of the archive that class-archive.ts builds for a version. */
 export function archiveOf(version: ApacheVersion): string {
   return path.join(apacheLibs(version), 'classes.jsa')
 }
 
 const required = new Set<string>()
 
-/** `of` is what brings the command, for the reader. */
+/** Throws if `command` cannot be run. `of` names the software to install, for the error message. */
 export function requireTool(
   command: string,
   versionArgs: readonly string[],

@@ -1,5 +1,5 @@
-// `npm run apache -- [--version 4.4.0] [--release-version 3.9] [--set key=value ...]`: starts an Apache
-// Kafka to look at by hand, prints its address and stops it at Ctrl-C.
+// `npm run apache -- [--version 4.4.0] [--release-version 3.9] [--set key=value ...]` starts Apache
+// Kafka for manual testing and prints its address. Ctrl-C stops it.
 import { hostPort, startApache } from './apache.ts'
 import type { ApacheVersion } from './libs.ts'
 

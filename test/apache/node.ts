@@ -1,6 +1,5 @@
-// One Apache Kafka process on a directory of its own or of somebody else's: its server.properties, its
-// format, its start. Who chose the place and removes it is the caller's affair (apache.ts,
-// test/interop/directories).
+// Configures, formats and starts one Apache Kafka node. The caller chooses its directory and
+// removes it afterwards (see apache.ts and test/interop/directories).
 import { execFile } from 'node:child_process'
 import { existsSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -10,48 +9,48 @@ import { startProgram, type Program } from '../kit/program.ts'
 
 const run = promisify(execFile)
 
-/** What stays the same, whichever broker runs on the directory. */
+/** The settings of a node that are the same whether Samsa or Apache Kafka runs on its directory. */
 export interface NodePlace {
   readonly dataDir: string
   readonly port: number
   readonly controllerPort: number
-  /** A quorum that can change (kraft.version 1) instead of static voters. */
+  /** Uses a dynamic quorum (kraft.version 1) instead of static voters. */
   readonly standalone?: boolean
-  /** Keys of server.properties, on top of a minimal combined node. */
+  /** Settings that override the server.properties of a minimal combined node. */
   readonly config?: Readonly<Record<string, string>>
 }
 
 export interface ApacheNode {
   readonly version: ApacheVersion
-  /** Where its log configuration and its log go. */
+  /** The directory for the node's logging configuration and log file. */
   readonly home: string
   /** The path of its server.properties. */
   readonly properties: string
   readonly heapMegabytes?: number
-  /** Loggers that say more than warnings. */
+  /** Loggers to set to INFO. All others log at WARN. */
   readonly info?: readonly string[]
-  /** More options of the JVM. */
+  /** Additional JVM options. */
   readonly jvm?: readonly string[]
 }
 
-/** `kafka-storage.sh format`, about one second. */
+/** Runs the equivalent of `kafka-storage.sh format`, which takes about one second. */
 export async function formatStorage(
   node: ApacheNode,
   clusterId: string,
   options: readonly string[] = [],
 ): Promise<void> {
   const format = ['format', '-t', clusterId, '-c', node.properties, ...options]
-  // What it says of a failure is in the error.
+  // On failure, the error includes the tool's output.
   await run('java', [...javaOf(node), 'kafka.tools.StorageTool', ...format], { timeout: 120_000 })
 }
 
-/** `kafka-server-start.sh`, until it serves. */
+/** Runs the equivalent of `kafka-server-start.sh` and waits until the node is ready. */
 export async function startServer(node: ApacheNode): Promise<Program> {
   const program = startProgram('java', [...javaOf(node), 'kafka.Kafka', node.properties], {
     logFile: path.join(node.home, 'server.log'),
     cwd: node.home,
   })
-  // Four seconds on a machine of its own.
+  // This takes four seconds on an idle machine.
   await program.ready(/Kafka Server started/, 180_000)
   return program
 }
@@ -83,11 +82,13 @@ export function serverProperties(place: NodePlace): string {
   return `${lines.join('\n')}\n`
 }
 
-/** The classes of that version, and what starts fast: the cheap compiler, which also leaves more of a small
- * machine to what is tested, and the archive of the classes. */
+/**
+ * Returns the class path and the JVM options for a fast start: the class archive, and only the C1
+ * compiler, which also leaves more CPU for the code under test.
+ */
 export function jvmOptions(version: ApacheVersion, heapMegabytes: number): string[] {
   const archive = archiveOf(version)
-  // Of an archive that does not fit the JVM would speak on the output of the tools.
+  // Without -Xlog:disable, the JVM would warn about an incompatible archive in the tools' output.
   const shared = existsSync(archive) ? [`-XX:SharedArchiveFile=${archive}`, '-Xlog:disable'] : []
   return [
     '-cp',
@@ -101,7 +102,10 @@ export function jvmOptions(version: ApacheVersion, heapMegabytes: number): strin
   ]
 }
 
-/** Warnings on the error output, for both logging libraries; and the line that says it serves. */
+/**
+ * Writes configurations for log4j 1 and 2, and returns the JVM options that select them. Warnings
+ * and the "started" line go to standard error.
+ */
 export function loggingOptions(home: string, info: readonly string[] = []): string[] {
   const log4j2 = path.join(home, 'log4j2.properties')
   const log4j = path.join(home, 'log4j.properties')

@@ -1,13 +1,22 @@
 import { createServer } from 'node:net'
 
-/** Below the range that outgoing connections take theirs from: a broker can come back to its port. */
+/**
+ * These ports are below the ephemeral range, so no outgoing connection takes a broker's port while
+ * it restarts.
+ */
 const FIRST = 20_000
 const MANY = 12_000
 
-/** Harnesses that run at the same time begin far from each other. */
+/**
+ * Starts at an offset derived from the process ID, so that concurrent harnesses use different
+ * ports.
+ */
 let next = process.pid * 997
 
-/** Free, and given to nobody else: it stays free until its broker starts, and between two starts. */
+/**
+ * Returns a free port that this process hands out only once, so it stays free until its broker
+ * starts and during restarts.
+ */
 export async function stablePort(): Promise<number> {
   for (;;) {
     const port = FIRST + (next++ % MANY)

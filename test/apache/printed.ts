@@ -1,4 +1,5 @@
-// What a command line tool prints when it is given some words: for comparing two of them.
+// Runs a command line tool and captures its output and exit code, so that two tools can be
+// compared.
 import path from 'node:path'
 import { Subprocess } from '../kit/subprocess.ts'
 import { apacheLibs, archiveOf, classPath, TOOLS_VERSION } from './libs.ts'
@@ -9,14 +10,17 @@ export interface Printed {
   readonly error: string
 }
 
-/** The start of a command line that runs a class of Apache Kafka's tools. */
+/** Returns the command, without arguments, that runs one of Apache Kafka's tool classes. */
 export function javaTool(className: string): readonly string[] {
   const archive = [`-XX:SharedArchiveFile=${archiveOf(TOOLS_VERSION)}`, '-Xshare:auto']
   const quick = ['-XX:TieredStopAtLevel=1', ...archive, '-Dlog4j2.level=OFF']
   return ['java', ...quick, '-cp', classPath(TOOLS_VERSION), className]
 }
 
-/** The same with the classes of Apache Kafka 4.4.0 where it has them, such as its feature levels. */
+/**
+ * Like `javaTool`, but prefers the classes of Apache Kafka 4.4.0, for example for its feature
+ * levels.
+ */
 export function newestJavaTool(className: string): readonly string[] {
   const older = ['tools', 'clients'].map((name) => `kafka-${name}-${TOOLS_VERSION}.jar`)
   const jars = older.map((name) => path.join(apacheLibs(TOOLS_VERSION), name))

@@ -1,4 +1,4 @@
-// Only for test/interop/matrix/applications. Editing those files changes their fingerprints in
-// apache.json and requires a new run against Apache Kafka. At that run, import test/kit/program.ts
-// there and delete this file.
+// Exists only for files in test/interop whose fingerprints are recorded in matrix/apache.json.
+// Editing them requires a new run against Apache Kafka. At that run, make them import
+// test/kit/program.ts and delete this file.
 export { logTail, type Program, runProgram, startProgram } from '../kit/program.ts'

@@ -1,5 +1,5 @@
-// Starts this checkout's own `bin/samsa` as another process, in a temp directory on a free port, behind
-// the same interface as Apache Kafka's launcher.
+// Starts this checkout's `bin/samsa` as a child process, in a temporary directory and on a free
+// port. It has the same interface as the Apache Kafka launcher.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -8,16 +8,16 @@ import type { Cluster } from './cluster.ts'
 import { startProgram } from '../kit/program.ts'
 
 export interface SamsaOptions {
-  /** `--set key=value`; the profile is `kafka` unless said otherwise. */
+  /** Settings to pass with `--set`. The profile defaults to `kafka`. */
   readonly config?: Readonly<Record<string, string>>
-  /** Continues this directory instead of a fresh one; it is not removed at stop. */
+  /** An existing data directory to use instead of a new one. `stop` does not remove it. */
   readonly dataDir?: string
   readonly port?: number
-  /** The path of a server.properties, which names directory and port as well. */
+  /** The path of a server.properties file, which must also set the directory and the port. */
   readonly properties?: string
-  /** Most descriptors it may have (ulimit -n). */
+  /** The limit on open file descriptors (`ulimit -n`). */
   readonly openFiles?: number
-  /** On top of this process's own environment. */
+  /** Variables to add to this process's environment. */
   readonly env?: Readonly<Record<string, string>>
 }
 
@@ -30,7 +30,7 @@ export async function startSamsa(options: SamsaOptions = {}): Promise<Cluster> {
   const args = ['bin/samsa', 'start', ...(properties === undefined ? place : [properties])]
   const config: Record<string, string> = { 'samsa.profile': 'kafka', ...options.config }
   for (const [key, value] of Object.entries(config)) args.push('--set', `${key}=${value}`)
-  // The shell becomes the program, so that its pid is the broker's.
+  // `exec` replaces the shell, so the child's process ID is the broker's.
   const limited = [`ulimit -n ${options.openFiles} && exec "$0" "$@"`, process.execPath, ...args]
   const isLimited = options.openFiles !== undefined
   const [command, words] = [

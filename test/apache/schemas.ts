@@ -7,7 +7,7 @@ import path from 'node:path'
 import { apacheLibs, requireTool } from './libs.ts'
 
 const JARS = /^kafka-(clients|metadata|raft|storage|(group|share|transaction)-coordinator)-4/
-/** Where the jars keep them. */
+/** The folders in the jars that contain schemas. */
 const FOLDERS = ['common/message', 'common/metadata', 'message']
 
 requireTool('jar', ['--version'])

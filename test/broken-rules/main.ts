@@ -1,12 +1,16 @@
-// `npx tsx test/broken-rules/main.ts [TEXT]`: takes each rule out of the source as the tests see it, and
-// fails where no test notices. With TEXT only the rules whose names have it. Of a rule that is searched for
-// by seeds it names the first seed that fails, and sees that this one passes with the rule in place.
+// Mutation testing for protocol rules. `npx tsx test/broken-rules/main.ts [TEXT]` disables each
+// rule in turn and fails if no test notices. TEXT selects the rules whose names contain it. For a
+// rule with `seeds`, it reports the first failing seed and checks that this seed passes with the
+// rule intact.
 import { spawnSync } from 'node:child_process'
 import { type Rule, rules } from './rules.ts'
 
 const wanted = rules.filter(({ name }) => name.includes(process.argv[2] ?? ''))
 
-/** What vitest says where one of the files has a test that fails. Throws where they do not run. */
+/**
+ * Runs the test files and returns Vitest's output if a test fails. Throws if the files cannot be
+ * run.
+ */
 function failureOf(files: readonly string[], broken?: Rule, seeds?: string): string | undefined {
   const env = {
     ...process.env,
@@ -21,7 +25,9 @@ function failureOf(files: readonly string[], broken?: Rule, seeds?: string): str
   throw new Error(`vitest run ${files.join(' ')} ends with ${run.status}:\n${said}`)
 }
 
-/** How the loss of the rule was found. */
+/**
+ * Disables the rule and describes how the tests detected that. Returns undefined if they did not.
+ */
 function search(rule: Rule): string | undefined {
   const failure = failureOf(rule.found, rule, rule.seeds)
   if (failure === undefined) return undefined

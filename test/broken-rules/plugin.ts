@@ -1,4 +1,5 @@
-// Gives the tests a source without one of its rules: BROKEN_RULE is the place of the rule in rules.ts.
+// A Vite plugin that disables one rule in the source under test. BROKEN_RULE is the rule's index in
+// rules.ts.
 import path from 'node:path'
 import type { Plugin } from 'vitest/config'
 import { rules } from './rules.ts'

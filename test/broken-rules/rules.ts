@@ -1,16 +1,16 @@
-// Rules of Apache Kafka's protocols whose loss shows only in a rare order of events, each with the
-// source that keeps it, that source without the rule, and the tests that have to fail then.
-// `npx tsx test/broken-rules/main.ts` breaks them one by one.
+// Rules of Kafka's protocols that matter only in rare orderings of events. Each entry has the
+// source text that implements the rule, a replacement that breaks it, and the tests that must then
+// fail. `npx tsx test/broken-rules/main.ts` breaks them one at a time.
 
 export interface Rule {
   readonly name: string
   readonly file: string
-  /** Stands there once. */
+  /** The source text to replace. It must occur exactly once in the file. */
   readonly text: string
   readonly broken: string
-  /** Test files, of which one has to fail. */
+  /** Test files, at least one of which must fail. */
   readonly found: readonly string[]
-  /** The files play these seeds instead of their own, until one fails. */
+  /** A range of seeds that the test files run instead of their defaults, until one fails. */
   readonly seeds?: string
 }
 
@@ -27,10 +27,10 @@ const schedules = ['test/broker/raft/quorum.test.ts']
 const eligible = ['test/broker/controller/eligible-leaders.test.ts']
 const events = ['test/broker/controller/eligible-random.test.ts']
 const migration = ['test/broker/coordinator/group/consumer/migration.test.ts']
-/** As `npm run sim -- --groups --seeds 1-200` plays them. */
+/** The same runs as `npm run sim -- --groups --seeds 1-200`. */
 const byShortRuns = { found: ['test/simulation/groups.test.ts'], seeds: '1-200' }
 
-/** KIP-853 */
+/** KIP-853: dynamic controller quorums. */
 const voters: readonly Rule[] = [
   {
     name: 'the last change of the voters is committed before the next',
@@ -132,7 +132,7 @@ const voters: readonly Rule[] = [
   },
 ]
 
-/** KIP-966 */
+/** KIP-966: eligible leader replicas. */
 const eligibleLeaders: readonly Rule[] = [
   {
     name: 'who leaves an ISR that is too small stays eligible',
@@ -252,7 +252,7 @@ const mixedGroups: readonly Rule[] = [
   },
 ]
 
-/** KIP-890, KIP-932: what waits for a coordinator that is away. */
+/** KIP-890 and KIP-932: operations that wait for an unavailable coordinator. */
 const absentCoordinators: readonly Rule[] = [
   {
     name: 'writes of two epochs do not make each other ask again',

@@ -1,5 +1,5 @@
-// A context for commands that touches no process: files in memory, collected output, chosen input
-// and signals.
+// A `CommandContext` for tests. Files are in memory, output is captured, and the test supplies
+// input and signals.
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import type { CommandContext } from '../../src/cli/context.ts'

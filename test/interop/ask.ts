@@ -1,4 +1,5 @@
-// Single questions to a broker through our codec: what the checks ask besides their real clients.
+// Sends single requests to a broker with Samsa's own codec, for checks that need more than their
+// real clients offer.
 import type { Endpoint } from '../apache/cluster.ts'
 import { RawClient } from '../oracle/raw-client.ts'
 import type { Message } from '../oracle/codec.ts'
@@ -46,7 +47,7 @@ export async function createTopics(
   if (refused.length > 0) throw new Error(`topics refused: ${JSON.stringify(refused)}`)
 }
 
-/** Committed offsets of a group by partition; null: every topic it has. */
+/** Returns all committed offsets of a group, keyed by `topic-partition`. */
 export async function committedOffsets(
   endpoint: Endpoint,
   groupId: string,

@@ -1,4 +1,4 @@
-// A client program as a child process that reports one JSON object a line; the harness keeps them all.
+// Runs a client as a child process that prints one JSON event per line, and collects the events.
 import { reached } from '../kit/until.ts'
 import { LineProcess } from './line-process.ts'
 import type { Judge } from './trial.ts'
@@ -11,11 +11,11 @@ export interface ChildEvent {
 export class Child {
   readonly name: string
   readonly events: ChildEvent[] = []
-  /** The exit code; null after a signal. */
+  /** Resolves with the exit code, or with null after a signal. */
   readonly ended: Promise<number | null>
   readonly #process: LineProcess
 
-  /** It is killed when the trial ends, if it still lives. */
+  /** Starts the process. It is killed when the trial ends, if it is still running. */
   constructor(trial: Pick<Judge, 'after'>, name: string, command: string, args: readonly string[]) {
     this.name = name
     this.#process = new LineProcess(command, args, (line) => this.#event(line))
@@ -27,7 +27,7 @@ export class Child {
     return this.events.filter((one) => one.event === event)
   }
 
-  /** Resolves with the first such event, also one of the past. */
+  /** Resolves with the first event of this type, even if it arrived before the call. */
   async first(event: string, timeoutMs = 30_000): Promise<ChildEvent> {
     const find = () => this.events.find((one) => one.event === event)
     await reached(timeoutMs, () => find() !== undefined || this.hasEnded())

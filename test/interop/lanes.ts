@@ -1,13 +1,18 @@
-/** Programs that start and wait for each other leave half of a machine of two cores idle. */
+/**
+ * With one lane, processes that start up and wait for each other leave half of a two-core machine
+ * idle.
+ */
 const LANES = 2
 
-/** Does all the work, two at a time, each begun in its turn; when one fails the others still go to their
- * ends, and then it throws the first failure. */
+/**
+ * Runs the tasks in order, two at a time. If one fails, the others still run, and the first error
+ * is thrown at the end.
+ */
 export async function inLanes(work: readonly (() => Promise<void>)[]): Promise<void> {
   const waiting = work.values()
   const failures: unknown[] = []
   const lane = async () => {
-    // One iterator for all lanes: each takes what is next.
+    // The lanes share one iterator, so each takes the next task that has not started.
     for (const one of waiting) await one().catch((error: unknown) => failures.push(error))
   }
   await Promise.all(Array.from({ length: LANES }, lane))

@@ -1,17 +1,20 @@
-// What producers were promised, and what a consumer that starts at the beginning finds: the comparison behind
-// the crash check. The reader is kcat, so that no code of ours is on both sides.
+// Compares the records that were acknowledged to producers with those that a consumer reads from
+// the beginning, for the crash check. The consumer is kcat, so that the comparison does not depend
+// on Samsa's own client.
 import { hostPort } from '../apache/apache.ts'
 import type { Cluster } from '../apache/cluster.ts'
 import { runProgram } from '../kit/program.ts'
 import type { Child } from './child.ts'
 import type { Login } from './secured.ts'
 
-/** A record's number, and where it was said to be or was found. */
+/** A record's ID, and the partition and offset at which it was acknowledged or found. */
 export type Entry = readonly [id: number, partition: number, offset: number | typeof IMPLIED]
 
-/** In place of an offset: librdkafka acknowledged a batch by itself, because a later one of the
- * partition succeeded while it waited for its retry. It does so against Apache Kafka too. A broker's
- * answer without an offset is not this case, and fails the comparison. */
+/**
+ * Replaces the offset when librdkafka acknowledged a batch itself, because a later batch for the
+ * partition succeeded while this one was waiting for a retry. It does the same against Apache
+ * Kafka. A broker response without an offset is a different case, and fails the comparison.
+ */
 export const IMPLIED = 'implied'
 
 function isAt([, partition, offset]: Entry, place: string | undefined): boolean {
@@ -25,7 +28,10 @@ export interface Findings {
   readonly disordered: string[]
 }
 
-/** What was read of a producer so far: a long run asks for it many times a second. */
+/**
+ * Caches the entries parsed so far for each producer, because a long run requests them many times a
+ * second.
+ */
 const readSoFar = new WeakMap<Child, { events: number; entries: Entry[] }>()
 
 export function acknowledged(producer: Child): readonly Entry[] {
@@ -38,13 +44,16 @@ export function acknowledged(producer: Child): readonly Entry[] {
   return found.entries
 }
 
-/** All records of a topic, in the order of each partition; the number is the value or a header. */
+/**
+ * Reads all records of a topic, in order within each partition. `number` says whether the record's
+ * ID is in its value or in a header.
+ */
 export function stored(
   broker: Pick<Cluster, 'bootstrap'> & { readonly login?: Login | undefined },
   topic: string,
   number: 'value' | 'header',
 ): Entry[] {
-  // Its patience with a machine that has other work is 5 s unless it is told.
+  // `-m 60` raises kcat's metadata timeout from 5 s, which is too short on a busy machine.
   const properties = Object.entries(broker.login?.properties ?? {})
   const login = properties.flatMap(([name, value]) => ['-X', `${name}=${value}`])
   const at = ['-b', hostPort(broker.bootstrap), ...login]
@@ -64,7 +73,10 @@ export function stored(
   })
 }
 
-/** Of a topic that keeps everything: each promised record is in its place, once, in order. */
+/**
+ * Checks a topic that retains everything: each acknowledged record must be at its offset, exactly
+ * once and in order.
+ */
 export function compare(promised: readonly Entry[], found: readonly Entry[]): Findings {
   const places = new Map<number, string>()
   const twice: string[] = []
@@ -83,10 +95,10 @@ export function compare(promised: readonly Entry[], found: readonly Entry[]): Fi
   return { missing, twice, disordered }
 }
 
-/** Keys of one record each, the first ones: every later compaction has to keep them. */
+/** The first records each have a unique key, so every compaction must keep them. */
 const KEYS_WRITTEN_ONCE = 50
 
-/** As ledger.py draws them. */
+/** Returns a record's key. This must match ledger.py. */
 function keyOf(id: number, keys: number): number {
   return id < KEYS_WRITTEN_ONCE ? keys + id : (id * 7919) % keys
 }
@@ -95,8 +107,11 @@ function isTombstone(id: number): boolean {
   return id % 10 === 3
 }
 
-/** Of a compacted topic: of each key nothing older stands behind the last promised record, which is
- * there, unless it is a tombstone that has gone with all before it. */
+/**
+ * Checks a compacted topic. For each key, the last acknowledged record (or a newer one) must be
+ * present, and no older record may follow it. The exception is a tombstone, which may have been
+ * removed along with all earlier records.
+ */
 export function compareKeys(
   promised: readonly Entry[],
   found: readonly Entry[],
@@ -121,7 +136,8 @@ export function compareKeys(
     if (isAt(entry, place)) inPlace.add(id)
     else elsewhere.set(id, place)
   }
-  // One that stands in its place too follows it or a newer one, which is told above.
+  // A record that is also at its correct offset has already been reported above, as a duplicate or
+  // as out of order.
   for (const [id, place] of elsewhere) {
     const [, partition, offset] = entries.get(id)!
     if (!inPlace.has(id)) missing.push(`${id} at ${partition} ${offset}, now ${place}`)

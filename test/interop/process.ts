@@ -1,14 +1,14 @@
-// What Linux says of a process: memory, CPU time and the time it waited for a CPU.
+// Reads a process's memory use, CPU time and run queue time from Linux's /proc.
 import { readdirSync, readFileSync } from 'node:fs'
 import { until } from '../kit/until.ts'
 
-/** Resident bytes now. */
+/** Returns the current resident set size in bytes. */
 export function residentBytes(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8')
   return Number(status.match(/VmRSS:\s+(\d+) kB/)![1]) * 1024
 }
 
-/** CPU milliseconds of all its threads since the start. */
+/** Returns the CPU time that the process's threads have used, in milliseconds. */
 export function cpuMs(pid: number): number {
   let nanoseconds = 0
   for (const thread of readdirSync(`/proc/${pid}/task`)) {
@@ -19,13 +19,15 @@ export function cpuMs(pid: number): number {
   return nanoseconds / 1e6
 }
 
-/** Milliseconds that its first thread was ready to run while others had the CPU. */
+/** Returns how long the main thread has been runnable but waiting for a CPU, in milliseconds. */
 export function waitedMs(pid: number): number {
   return Number(readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')[1]) / 1e6
 }
 
-/** Looks again and again until the process has neither worked nor waited for a CPU for a while:
- * what it was asked for is done, also what it does behind its answers. */
+/**
+ * Polls until the process has neither used nor waited for a CPU for a while, which means that it
+ * has also finished its background work.
+ */
 export async function untilQuiet(pid: number): Promise<void> {
   let cpu = cpuMs(pid)
   let waited = waitedMs(pid)
@@ -39,7 +41,10 @@ export async function untilQuiet(pid: number): Promise<void> {
   })
 }
 
-/** Between two looks, which are 20 ms apart. Who only wakes up now and then may have to wait too. */
+/**
+ * The limits apply between two samples, which are 20 ms apart. Even an idle process wakes up
+ * occasionally and may then wait for a CPU.
+ */
 const QUIET_MS = 4
 const MOST_WAIT_MS = 15
 const QUIET_LOOKS = 10

@@ -1,6 +1,6 @@
-// Three nodes as processes of their own, which reach each other through relays of the harness: the way
-// between two of them can be cut while clients reach both. A relay knows who calls from the client id
-// of the first request.
+// Runs three nodes that reach each other through TCP relays, so that a check can cut a node off
+// from the others while clients still reach all of them. A relay identifies the calling node by the
+// client ID of its first request.
 import { writeFileSync } from 'node:fs'
 import { connect, createServer, type Socket } from 'node:net'
 import path from 'node:path'
@@ -14,11 +14,13 @@ import { ask, list } from './ask.ts'
 import type { Trial } from './trial.ts'
 
 const HOST = '127.0.0.1'
-/** Of a request's client id: behind size, key, version and correlation id. */
+/**
+ * The offset of the client ID in a request, after the size, API key, version and correlation ID.
+ */
 const CLIENT_ID_AT = 12
 const REPLICATED = {
   'default.replication.factor': '3',
-  // Others go on without a node that is cut off.
+  // Removes an isolated node from the ISR quickly, so that the others can continue.
   'replica.lag.time.max.ms': '3000',
   'offsets.topic.replication.factor': '3',
   'offsets.topic.num.partitions': '3',
@@ -32,9 +34,9 @@ type Listener = 'BROKERS' | 'CONTROLLER'
 
 export interface Cut {
   readonly node: number
-  /** Between it and the other nodes, in both directions. */
+  /** The listeners on which traffic between this node and the others is cut, in both directions. */
   readonly listeners: readonly Listener[]
-  /** `silent`: bytes wait, as behind a broken cable. `refusing`: connections end at once. */
+  /** `silent` holds back data, like a broken cable. `refusing` closes connections immediately. */
   readonly how: 'silent' | 'refusing'
 }
 
@@ -47,7 +49,7 @@ interface Way {
 }
 
 export class RelayedNodes {
-  /** Requests that nodes have sent each other, by API key. */
+  /** The number of requests that the nodes have sent each other, by API key. */
   readonly requests = new Map<number, number>()
   readonly #cluster: ThreeNodes<Cluster>
   readonly #ways = new Set<Way>()
@@ -105,7 +107,7 @@ export class RelayedNodes {
     await this.#cluster.killAll()
   }
 
-  /** The node that coordinates this key, once there is one. */
+  /** Waits until the key has a coordinator, and returns its node ID. */
   async coordinator(keyType: number, key: string): Promise<number> {
     let found = -1
     await until(`a coordinator of ${key}`, 60_000, async () => {
@@ -186,7 +188,10 @@ export class RelayedNodes {
   }
 }
 
-/** Nodes call themselves `node-1` or `broker-1-fetcher`. */
+/**
+ * Returns the ID of the node that sent a request. Nodes use client IDs such as `node-1` or
+ * `broker-1-fetcher`.
+ */
 function nodeOf(request: Buffer): number {
   const from = CLIENT_ID_AT + 2
   const clientId = request.toString('utf8', from, from + request.readInt16BE(CLIENT_ID_AT))

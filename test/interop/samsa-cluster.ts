@@ -16,13 +16,13 @@ import { Child } from './child.ts'
 import { type Login, securedLogin } from './secured.ts'
 import type { Trial } from './trial.ts'
 
-/** A cluster that takes longer to recover from one fault does not. */
+/** A cluster that has not recovered from a fault within this time is considered stuck. */
 export const HEAL_MS = 120_000
 
 export class SamsaCluster {
   readonly directory: string
   readonly bootstrap: { readonly host: string; readonly port: number }
-  /** undefined: all listeners are open. */
+  /** The credentials of a secured cluster, or undefined if no listener requires authentication. */
   readonly login: Login | undefined
   readonly #observer: Observer
   readonly #network: Network
@@ -35,7 +35,7 @@ export class SamsaCluster {
     this.#observer = new Observer({ network: async () => network, clock: systemClock() })
   }
 
-  /** `set`: configuration of all nodes. */
+  /** `set` lists `key=value` settings for all nodes. */
   static async start(trial: Trial, set: readonly string[] = []): Promise<SamsaCluster> {
     const directory = path.join(trial.directory(), 'cluster')
     mkdirSync(directory)
@@ -52,11 +52,11 @@ export class SamsaCluster {
       ])
       try {
         await launcher.first('ready')
-        // Its directory is removed after that.
+        // Cleanups run in reverse order, so the cluster stops before its directory is removed.
         trial.after(async () => void (await sendCommand(directory, { name: 'stop' })))
         return new SamsaCluster(directory, port, login)
       } catch (error) {
-        // One of the next ports may be taken.
+        // The cluster also needs the ports that follow `port`, and one of them may be in use.
         if (attempt === 5 || !String(error).includes('is taken')) throw error
       }
     }
@@ -97,7 +97,7 @@ export class SamsaCluster {
     return this.#observer.look((await this.command({ name: 'status' })) as LauncherStatus)
   }
 
-  /** All nodes run, and each partition has its three replicas in sync. */
+  /** Waits until all nodes are running and every partition has three in-sync replicas. */
   async whole(): Promise<ClusterView> {
     let view = await this.look()
     await until('all replicas to be in sync', HEAL_MS, async () => {

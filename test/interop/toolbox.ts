@@ -1,4 +1,5 @@
-// Apache's command line tools of one version in one JVM: start it once, run many.
+// Runs Apache Kafka's command line tools in one long-lived JVM, to avoid starting a JVM for each
+// command.
 import path from 'node:path'
 import { until } from '../kit/until.ts'
 import { Child } from './child.ts'
@@ -21,7 +22,7 @@ export class Toolbox {
     this.#jvm = new Child(judge, libs, 'java', [...JVM, '-cp', path.join(libs, '*'), program])
   }
 
-  /** Runs one tool to its end, with `input` as its stdin. */
+  /** Runs a tool to completion, with `input` as its standard input. */
   async run(className: string, args: readonly string[], input = ''): Promise<ToolResult> {
     const fields = [input, className, ...args].map((text) => Buffer.from(text).toString('base64'))
     this.#jvm.say(fields.join(' '))

@@ -1,5 +1,5 @@
-// What a check is given: a place to say what it expects and measured, temp directories and brokers that
-// end with it.
+// A `Trial` is one run of an interoperability check. It records assertions and measurements, and
+// provides temporary directories and brokers that are cleaned up when the check ends.
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -8,38 +8,42 @@ import { stablePort } from '../apache/port.ts'
 import { logTail } from '../kit/program.ts'
 import { startSamsa, type SamsaOptions } from '../apache/samsa.ts'
 
-// Only for the files in matrix/ that are fingerprinted in apache.json. Import test/kit/until.ts elsewhere.
+// Exported only for the files whose fingerprints are recorded in matrix/apache.json. All other
+// files import test/kit/until.ts.
 export { sleep, until } from '../kit/until.ts'
 
 export interface Check {
   readonly name: string
   readonly about: string
-  /** It mostly waits for its programs: it runs beside the other checks, on a port of its own. */
+  /**
+   * Set if the check mostly waits for other processes. It then runs in parallel with the other
+   * checks, on its own port.
+   */
   readonly isMostlyAsleep?: boolean
   run(trial: Trial): Promise<void>
 }
 
-/** Where a story says what it expects, and what has to end with it. */
+/** The part of a trial that a scenario needs to make assertions and register cleanups. */
 export type Judge = Pick<Trial, 'expect' | 'equal' | 'after'>
 
 export interface TrialOptions {
-  /** Every combination, where a check has a chosen few. */
+  /** Runs every combination in checks that normally run only a selection. */
   readonly isFull?: boolean
-  /** Takes each line of the report. */
+  /** Called with each line of the report. */
   readonly print: (line: string) => void
-  /** Logs and directories of a check that fails stay for whoever looks for the cause. */
+  /** Keeps the logs and directories of a failed check, for debugging. */
   readonly keepsFailed: boolean
-  /** samsa.profile. */
+  /** The value of `samsa.profile`. */
   readonly profile: string
-  /** `--name=value` of the command line. */
+  /** The `--name=value` options from the command line. */
   readonly settings?: ReadonlyMap<string, string>
-  /** Files that a check generates are to be written, not only compared. */
+  /** Writes the files that a check generates, instead of only comparing them. */
   readonly isWriting?: boolean
-  /** Clusters ask for TLS and a login on each listener. */
+  /** Makes clusters require TLS and authentication on every listener. */
   readonly isSecure?: boolean
 }
 
-/** What Apache's own server.properties says for one node. */
+/** The single-node settings from Apache Kafka's sample server.properties. */
 const SINGLE_NODE = {
   'offsets.topic.replication.factor': '1',
   'transaction.state.log.replication.factor': '1',
@@ -48,7 +52,7 @@ const SINGLE_NODE = {
 }
 
 export class Trial {
-  /** Asked for: every combination, where a check has a chosen few. */
+  /** Whether to run every combination in checks that normally run only a selection. */
   readonly isFull: boolean
   readonly settings: ReadonlyMap<string, string>
   readonly isWriting: boolean
@@ -74,7 +78,7 @@ export class Trial {
     this.#keepsFailed = options.keepsFailed
   }
 
-  /** One line of the report; a failure does not stop the check. */
+  /** Records an assertion as one line of the report. A failure does not stop the check. */
   expect(what: string, isTrue: boolean, found?: unknown): void {
     if (isTrue) this.passed++
     else this.failures.push(what)
@@ -87,23 +91,29 @@ export class Trial {
     this.expect(what, isEqual, isEqual ? undefined : { found, expected })
   }
 
-  /** A bound on time, CPU or memory: outside it the machine may be busy, so this fails nothing. */
+  /**
+   * Reports whether a limit on time, CPU or memory was met. Exceeding it is not a failure, because
+   * the machine may be busy.
+   */
   bound(what: string, isWithin: boolean, found?: unknown): void {
     if (isWithin) this.#print(`  ok     ${what}`)
     else this.#print(`  slow   ${what}${found === undefined ? '' : `: ${show(found)}`}`)
   }
 
-  /** A measured number. */
+  /** Reports a measurement. */
   figure(what: string, value: string | number): void {
     this.#print(`         ${what}: ${value}`)
   }
 
-  /** Runs when the check ends, last first. */
+  /** Registers a cleanup. Cleanups run in reverse order when the check ends. */
   after(cleanUp: () => Promise<void> | void): void {
     this.#cleanUps.push(cleanUp)
   }
 
-  /** A part of a check with a trial of its own: what it started ends with it, and the next part runs after a crash. */
+  /**
+   * Runs part of a check in a nested trial, which is cleaned up when the part ends. If the part
+   * throws, that counts as a failure and the check continues.
+   */
   async part(name: string, play: (trial: Trial) => Promise<void>): Promise<void> {
     this.#print(`  ${name}`)
     const own = new Trial({ ...this.#options, print: (line) => this.#print(`  ${line}`) })
@@ -141,7 +151,10 @@ export class Trial {
     return cluster
   }
 
-  /** `hasCrashed`: the check threw, which is a failure without a line of its own. */
+  /**
+   * Runs the cleanups. `hasCrashed` means that the check threw, which is a failure that is not
+   * listed in `failures`.
+   */
   async end(hasCrashed: boolean): Promise<void> {
     const isFailed = hasCrashed || this.failures.length > 0
     this.#isKept = this.#keepsFailed && isFailed

@@ -1,4 +1,4 @@
-// A broker with an authorizer, and users who log in at it. Nobody may do anything at first but `admin`.
+// A broker with an authorizer and three SASL users. Initially only `admin` has any permissions.
 import { CreateAcls } from '../../protocol/api/30-create-acls.ts'
 import { SaslHandshake } from '../../protocol/api/17-sasl-handshake.ts'
 import { SaslAuthenticate } from '../../protocol/api/36-sasl-authenticate.ts'
@@ -15,7 +15,7 @@ import { RawLink } from './raw-link.ts'
 const USERS = ['admin', 'alice', 'bob'].map((name) => `user_${name}="${name}"`).join(' ')
 const MODULE = `org.apache.kafka.common.security.plain.PlainLoginModule required ${USERS};`
 
-/** Of a broker that has an authorizer; ANONYMOUS is the broker itself. */
+/** Broker settings that enable the authorizer. The broker itself connects as ANONYMOUS. */
 export const WITH_ACLS = [
   'listeners=PLAINTEXT://localhost:9092,CLIENTS://localhost:9094',
   'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CLIENTS:SASL_PLAINTEXT',
@@ -38,7 +38,7 @@ export class AclBench {
     return new AclBench(await BrokerBench.start({ set: [...WITH_ACLS, ...set] }))
   }
 
-  /** A connection of that user. */
+  /** Opens a connection that is authenticated as `user`. */
   as(user: string): RawLink {
     const link = new RawLink(this.broker.clock, this.broker.network, { port: 9094 })
     link.ask(SaslHandshake, 1, { mechanism: 'PLAIN' })
@@ -46,12 +46,12 @@ export class AclBench {
     return link
   }
 
-  /** ALLOW for exactly that name. */
+  /** Adds ALLOW ACLs for literal resource names. */
   allow(user: string, ...rights: readonly Right[]): void {
     this.#add(user, rights, 3)
   }
 
-  /** DENY for exactly that name. */
+  /** Adds DENY ACLs for literal resource names. */
   deny(user: string, ...rights: readonly Right[]): void {
     this.#add(user, rights, 2)
   }

@@ -1,5 +1,6 @@
-// Certificates of any shape for tests: authorities, those between, old digests, short keys, other
-// purposes. They are valid from 2020 to 2120, so on virtual time and on the machine's.
+// Issues test certificates: root and intermediate CAs, and certificates with weak digests, short
+// keys or restricted usage. By default they are valid from 2020 to 2120, which covers both virtual
+// and real time.
 import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
 import * as der from '../../src/security/der.ts'
 
@@ -7,18 +8,18 @@ export interface Issued {
   readonly name: string
   readonly privateKey: KeyObject
   readonly certificate: string
-  /** Key and chain without the root, as a key store in PEM. */
+  /** A PEM key store with the private key and the chain, without the root CA. */
   readonly store: string
   readonly chain: string
 }
 
 export interface Wishes {
-  /** Signs it; without one it is an authority that signs itself. */
+  /** The issuer. Without one, the certificate is a self-signed CA. */
   readonly by?: Issued
   readonly isAuthority?: boolean
   readonly hosts?: readonly string[]
   readonly digest?: 'sha256' | 'sha1' | 'md5'
-  /** An RSA key of that size in place of P-256. */
+  /** Uses an RSA key of this size instead of a P-256 key. */
   readonly bits?: number
   readonly isOnlyForServers?: boolean
   readonly untilMs?: number

@@ -1,2 +1,2 @@
-// The lab's record batches, under the name that tests import.
+// Re-exports the simulation's record batch helpers under the path that tests import.
 export * from '../../src/simulation/clients/batches.ts'

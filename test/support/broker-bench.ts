@@ -1,5 +1,5 @@
-// A whole broker on memory seams: time moves when a test says so, files are in memory and may fail
-// or lose power, connections never leave the process.
+// Runs a complete broker in memory. The test controls the clock, the file system can fail or lose
+// power, and connections never leave the process.
 import { expect } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
@@ -21,21 +21,21 @@ import { memoryFiles } from './memory-files.ts'
 export const DATA = '/data'
 
 export interface BenchOptions {
-  /** key=value settings, over small defaults. */
+  /** `key=value` settings that override the harness's defaults. */
   readonly set?: readonly string[]
   readonly seed?: number
-  /** Wall time of the first start, in milliseconds. */
+  /** The wall-clock time of the first start, in milliseconds. */
   readonly epoch?: number
   /** Puts files in place before the first start. */
   readonly prepare?: (files: FileSystem) => void
-  /** Of the file system, as on macOS. */
+  /** Makes the file system case-insensitive, as on macOS. */
   readonly ignoresCase?: boolean
-  /** The file system has the rules of NTFS. */
+  /** Makes the file system follow the rules of NTFS. */
   readonly isWindows?: boolean
-  /** The broker remembers what its clients ask and are refused. */
+  /** Enables telemetry, which records the clients' requests and errors. */
   readonly isWatched?: boolean
   readonly interceptor?: Interceptor
-  /** What the name server knows. */
+  /** DNS entries, from host name to addresses. */
   readonly names?: ReadonlyMap<string, readonly string[]>
 }
 
@@ -47,17 +47,20 @@ const SMALL = [
 ]
 
 export class BrokerBench {
-  /** Of the running process: a restart gets a new one, on which wall time goes on. */
+  /**
+   * The clock of the current process. `crash` replaces it with one that continues from the same
+   * wall-clock time.
+   */
   clock: VirtualClock
   readonly memory: MemoryFileSystem
-  /** Between the broker and `memory`; decides nothing until told to. */
+  /** The fault injection layer between the broker and `memory`. It injects nothing by default. */
   files: FaultyFileSystem
-  /** Lines of the log, without the time. */
+  /** The broker's log lines, without timestamps. */
   readonly lines: string[] = []
-  /** What `failed` was called with. */
+  /** The errors that the broker passed to its `failed` callback. */
   readonly failures: unknown[] = []
   network: Network
-  /** Of the last start. */
+  /** The internals of the most recently started broker. */
   parts: BrokerInternals | undefined
   readonly #options: BenchOptions
   #broker: RunningBroker | undefined
@@ -86,7 +89,7 @@ export class BrokerBench {
     return bench
   }
 
-  /** Starts the broker on what the files hold, with `set` in place of the first settings. */
+  /** Starts the broker on the existing files. `set` replaces the settings given in the options. */
   async start(set = this.#options.set ?? []): Promise<void> {
     const { seed = 1, isWatched = false, interceptor } = this.#options
     const seams = {
@@ -122,7 +125,7 @@ export class BrokerBench {
     this.#broker = undefined
   }
 
-  /** kill -9, or a power loss: nothing of the process goes on. */
+  /** Simulates SIGKILL or a power loss. None of the broker's pending work runs afterwards. */
   crash(survives: (path: string) => Survival = () => 'written'): void {
     this.memory.crash(survives)
     this.clock = new VirtualClock(this.clock.now() + 1)
@@ -143,7 +146,7 @@ export class BrokerBench {
     this.clock.advance(ms)
   }
 
-  /** Lets turns and promises run until `promise` settles; time does not move. */
+  /** Runs ticks and promise callbacks until `promise` settles, without advancing time. */
   async settled<Value>(promise: Promise<Value>): Promise<Value> {
     const state = { done: false }
     const finish = (): void => {

@@ -1,10 +1,10 @@
-// A client of a broker on memory seams, and time that moves while something is waited for.
+// Connects a client to an in-memory broker, and advances virtual time while a test waits.
 import { Codecs } from '../../protocol/records/index.ts'
 import { type Client, connectClient, consume, type ConsumedRecord } from '../../src/client/index.ts'
 import type { Network } from '../../src/net/network.ts'
 import type { BrokerBench } from './broker-bench.ts'
 
-/** Lets turns and time run while `work` waits. */
+/** Runs ticks and advances virtual time until `work` settles. */
 export async function passing<Value>(bench: BrokerBench, work: Promise<Value>): Promise<Value> {
   const state = { isDone: false }
   const finish = (): void => {
@@ -19,7 +19,7 @@ export async function passing<Value>(bench: BrokerBench, work: Promise<Value>): 
   return work
 }
 
-/** Lets turns and time run until `isTrue`. */
+/** Runs ticks and advances virtual time until `isTrue` returns true. */
 export function until(bench: BrokerBench, isTrue: () => boolean): Promise<void> {
   const { clock } = bench
   return passing(
@@ -39,7 +39,7 @@ export function clientOf(bench: BrokerBench, network: Network = bench.network): 
   return passing(bench, connectClient({ network, clock: bench.clock, bootstrap }))
 }
 
-/** All records of a topic. */
+/** Reads all records of a topic. */
 export async function recordsOf(client: Client, topic: string): Promise<ConsumedRecord[]> {
   const found: ConsumedRecord[] = []
   for await (const records of consume(client, topic, { codecs: new Codecs() })) {

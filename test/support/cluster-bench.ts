@@ -1,5 +1,5 @@
-// The lab's cluster in tests: started as a whole, asked in single requests, and failing the test where
-// nothing comes of it.
+// Extends the simulated cluster for tests. It starts all nodes together, sends single requests, and
+// throws if a wait times out.
 import { expect } from 'vitest'
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import type { RunningBroker } from '../../src/broker/broker.ts'
@@ -29,7 +29,7 @@ export class ClusterBench extends Cluster {
     return node.broker!
   }
 
-  /** Gives the others a turn to notice. */
+  /** Kills a node, then runs pending ticks so that the other nodes can notice. */
   async kill(id: number, survives?: (path: string) => Survival): Promise<void> {
     this.killNow(id, survives)
     await this.settle()
@@ -41,7 +41,7 @@ export class ClusterBench extends Cluster {
     await this.until(() => this.node(id) === undefined)
   }
 
-  /** The values in the log of a partition, as they lie on the disk of a node. */
+  /** Returns the record values in a partition's segment files on one node. */
   valuesOnDisk(id: number, partition: string): string[] {
     const disk = this.disk(id)!
     const directory = `/data/${partition}`
@@ -59,7 +59,7 @@ export class ClusterBench extends Cluster {
     return new RawLink(this.clock, this.wires.shared, { port: controllerPort(id) })
   }
 
-  /** A partition for each list of brokers. */
+  /** Creates a topic with one partition for each list of replicas. */
   async createTopic(name: string, ...replicas: (readonly number[])[]): Promise<void> {
     const assignments = replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }))
     const topic = { name, numPartitions: -1, replicationFactor: -1, assignments, configs: [] }
@@ -69,7 +69,7 @@ export class ClusterBench extends Cluster {
     expect(created.reply!.topics).toMatchObject([{ name, errorCode: 0 }])
   }
 
-  /** Lets time pass in small steps until `isTrue`; fails after `mostMs`. */
+  /** Advances virtual time in small steps until `isTrue` returns true. Throws after `timeoutMs`. */
   async until(isTrue: () => boolean, mostMs = 60_000): Promise<void> {
     const end = this.clock.monotonic() + mostMs
     for (;;) {

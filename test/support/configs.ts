@@ -1,4 +1,4 @@
-// Describing and changing configurations, one key at a time.
+// Helpers that describe and alter configurations, one key at a time.
 import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
@@ -12,7 +12,7 @@ export const DELETE = 1
 export const APPEND = 2
 export const SUBTRACT = 3
 
-/** Sources of values. */
+/** The values of `configSource` in a DescribeConfigs response. */
 export const TOPIC_CONFIG = 1
 export const DYNAMIC_BROKER = 2
 export const CLUSTER_DEFAULT = 3
@@ -52,7 +52,7 @@ export interface ConfigChange {
   readonly validateOnly?: boolean
 }
 
-/** Gives the error code. */
+/** Alters one key and returns the error code. */
 export function changeConfig(
   link: RawLink,
   name: string,

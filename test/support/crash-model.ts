@@ -1,6 +1,6 @@
-// A mixed workload that is killed at any moment, and what a client may hold against the broker
-// afterwards: whatever was acknowledged is there, exactly once and in order; what was deleted stays
-// deleted; committed offsets never go back.
+// Runs a mixed workload, crashes the broker at a random point and checks its guarantees after the
+// restart. Acknowledged records must be present exactly once and in order, deleted topics must stay
+// deleted, and committed offsets must never go backwards.
 import { expect } from 'vitest'
 import { below, type Random, seededRandom } from '../../base/random.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
@@ -21,7 +21,7 @@ import { append, createTopic, newTopic, produceDraft, produced, readAll } from '
 const STABLE = 'stable'
 const PARTITIONS = 2
 const NAMES = ['x0', 'x1', 'x2']
-/** A producer may have so many batches on their way. */
+/** The maximum number of unacknowledged batches per partition. */
 const IN_FLIGHT = 5
 
 interface Batch {
@@ -30,16 +30,19 @@ interface Batch {
   readonly acks: number
 }
 
-/** kill: what was written stays. power failure: what was synced stays, of the rest anything. */
+/**
+ * A kill preserves everything that was written. A power failure preserves synced data and an
+ * arbitrary part of the rest.
+ */
 type End = 'kill' | 'power failure'
 
 const SURVIVALS: readonly Survival[] = ['synced', 'torn', 'written']
 
-/** A request of this incarnation. */
+/** A request that was sent since the broker last started. */
 interface InFlight {
   readonly link: RawLink
   readonly sent: Sent<unknown>
-  /** Looks at the reply, if there is one. */
+  /** Updates the model from the response, if one arrived. */
   settled(): void
 }
 
@@ -51,13 +54,16 @@ export class CrashModel {
   #committer: RawLink
   #admin: RawLink
   #producerId = -1
-  /** Of each partition: every value that was ever sent, and the batches not acknowledged yet. */
+  /** For each partition, every value that was sent. `#open` holds the unacknowledged batches. */
   readonly #sent: string[][] = [[], []]
   readonly #open: Batch[][] = [[], []]
   readonly #acknowledged = [0, 0]
   #commitSent = 0
   #commitAcknowledged = 0
-  /** What is known of a topic: its id, null for deleted; undefined when a request was cut off. */
+  /**
+   * Each topic's ID, null if it is deleted, or undefined if a request for it has an unknown
+   * outcome.
+   */
   readonly #topics = new Map<string, string | null | undefined>(NAMES.map((name) => [name, null]))
   readonly #flying: InFlight[] = []
   crashes = 0
@@ -84,8 +90,10 @@ export class CrashModel {
     return model
   }
 
-  /** Sends some requests and kills the broker somewhere on their way; then looks at what is
-   * left. */
+  /**
+   * Sends some requests, crashes the broker while they are in flight, restarts it and checks its
+   * state.
+   */
   async round(): Promise<void> {
     for (let count = 1 + below(this.#random, 8); count > 0; count--) this.#sendSomething()
     this.#run()
@@ -101,8 +109,10 @@ export class CrashModel {
     this.#checkRecords()
   }
 
-  /** Some turns, all of them, up to a file operation in the middle of one, or beyond a
-   * failed one. */
+  /**
+   * Runs the broker to a random point: for a few ticks, until it is idle, until it dies during a
+   * file operation, or past a failed file operation.
+   */
   #run(): void {
     const { clock } = this.#bench
     const how = below(this.#random, 5)
@@ -114,7 +124,7 @@ export class CrashModel {
     if (how === 2) {
       this.#failOnce(below(this.#random, 30))
       this.#bench.advance(10_000)
-      // Nobody is left waiting.
+      // Every request on an open connection must have received a response.
       for (const { link, sent } of this.#flying) {
         if (link.state() === 'open') expect(sent.reply).toBeDefined()
       }
@@ -127,7 +137,8 @@ export class CrashModel {
     this.crashes++
     if (this.#end === 'kill') return this.#bench.crash()
     const any = (): Survival => SURVIVALS[below(this.#random, SURVIVALS.length)]!
-    // What is lost of one log and kept of a later segment would be a hole, as in Apache Kafka.
+    // All files of the topic survive in the same way. Losing data from one segment but keeping a
+    // later one would leave a gap, as it would in Apache Kafka.
     const ofRecords = any()
     this.#bench.crash((path) => {
       return path.includes(`/${STABLE}-`) ? ofRecords : any()
@@ -137,7 +148,7 @@ export class CrashModel {
   async #killWhileStarting(): Promise<void> {
     this.#killAfter(below(this.#random, 80))
     const [outcome] = await Promise.allSettled([this.#bench.start()])
-    // It fails, if it came that far; it never hangs.
+    // The start fails if it reaches the fatal operation, but it must never hang.
     if (outcome.status === 'rejected') expect(outcome.reason).not.toHaveProperty('matcherResult')
     this.#crash()
   }
@@ -149,7 +160,7 @@ export class CrashModel {
     files.decide(({ index }) => (index >= last ? { kind: 'die', bytes } : undefined))
   }
 
-  /** One operation fails; the broker lives on for a while. */
+  /** Makes one file operation fail without killing the broker. */
   #failOnce(operations: number): void {
     const { files } = this.#bench
     const at = files.operations.length + operations
@@ -180,7 +191,7 @@ export class CrashModel {
     this.#watch(link, sent, () => {
       if (sent.reply === undefined) return
       const { errorCode, baseOffset } = produced(sent.reply)
-      // A dying disk may refuse; what it acknowledges must be there.
+      // A failing disk may cause an error, but an acknowledged batch must be stored.
       if (errorCode !== errors.NONE) return
       expect(baseOffset).toBe(batch.sequence)
       open.splice(open.indexOf(batch), 1)
@@ -190,7 +201,8 @@ export class CrashModel {
 
   #draft(partition: number, { sequence, values, acks }: Batch) {
     const producer = { producerId: this.#producerId, producerEpoch: 0, baseSequence: sequence }
-    // What a power failure took leaves a gap in the sequence of an idempotent producer.
+    // Idempotence is off for power failures, because lost records would leave a gap in the sequence
+    // numbers.
     const fields = this.#end === 'kill' ? producer : {}
     return produceDraft(STABLE, batchOf(values, fields), { partition, acks })
   }
@@ -209,7 +221,7 @@ export class CrashModel {
 
   #createOrDelete(name: string): void {
     const known = this.#topics.get(name)
-    // One request at a time on a name, so that its outcome is known.
+    // Only one request per topic is in flight, so that its outcome is unambiguous.
     if (known === undefined) return
     this.#topics.set(name, undefined)
     const link = this.#admin
@@ -240,7 +252,7 @@ export class CrashModel {
       if (known !== undefined) expect(`${name} ${id}`).toBe(`${name} ${known}`)
       this.#topics.set(name, id)
       if (id === null) continue
-      // Only records of this topic, never of an earlier one with its name.
+      // The topic must not contain records from an earlier topic with the same name.
       const values = readAll(this.#admin, name)
       expect(values.every((value) => value === id)).toBe(true)
       append(this.#admin, name, [id])
@@ -263,14 +275,15 @@ export class CrashModel {
       const found = readAll(this.#producer, STABLE, partition)
       expect(found).toEqual(all.slice(0, found.length))
       if (this.#end === 'power failure') {
-        // Records wait for the page cache, as in Apache Kafka: some of the last may be gone.
+        // As in Apache Kafka, records stay in the page cache, so the most recent ones may be lost.
         all.length = found.length
         this.#open[partition] = []
         this.#acknowledged[partition] = found.length
         continue
       }
       expect(found.length).toBeGreaterThanOrEqual(this.#acknowledged[partition]!)
-      // An idempotent producer sends again what it does not know of: nothing may come twice.
+      // An idempotent producer resends its unacknowledged batches, which must not create
+      // duplicates.
       for (const batch of this.#open[partition]!.splice(0)) {
         const reply = produced(this.#producer.ask(Produce, 9, this.#draft(partition, batch)))
         expect([reply.errorCode, reply.baseOffset]).toEqual([errors.NONE, batch.sequence])

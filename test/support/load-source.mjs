@@ -1,5 +1,6 @@
-// For `node --import`: lets Node load TypeScript files as ES modules of its own. Through Vite, which parses and
-// rewrites each module, the first test of a broker costs five seconds more of CPU; tsx names every closure at run time.
+// A loader for `node --import` that lets Node load TypeScript files as native ES modules. The
+// alternatives are slower. Vite parses and rewrites each module, which adds five seconds of CPU to
+// the first broker test, and tsx names every closure at run time.
 import { createHash } from 'node:crypto'
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import module from 'node:module'
@@ -9,7 +10,8 @@ import { transformSync, version } from 'esbuild'
 /** Transformed files by the hash of their input. Transforming costs more than most test files. */
 const CACHE = new URL('../../node_modules/.cache/test-source/', import.meta.url)
 
-// Before Node 26, which deprecates that, hooks run in a thread of their own, from a second copy of this file.
+// Node 26 deprecates `module.register`. On earlier versions, the hooks run in a separate thread,
+// from a second copy of this file.
 if (Number.parseInt(process.versions.node) >= 26) module.registerHooks({ load })
 else if (!import.meta.url.endsWith('?hooks')) module.register(`${import.meta.url}?hooks`)
 

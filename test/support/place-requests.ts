@@ -1,5 +1,5 @@
-// A request of any API about one topic and partition, made from the API's schema: fields are filled by
-// their names, so that a new API or version needs no line here.
+// Builds a request for any API that refers to one topic and partition. Fields are filled in by name
+// from the API's schema, so a new API or version needs no change here.
 import type { Kind, Member } from '../../protocol/schema/kind.ts'
 import type { Api } from '../../protocol/schema/message.ts'
 import { batchOf } from './batches.ts'
@@ -16,7 +16,10 @@ const TOPIC_NAMES = /^(topic|topicName|resourceName|topicNames|subscribedTopicNa
 const PARTITIONS = /^(index|partition|partitionIndex|partitions|partitionIndexes)$/
 const TOPIC_RESOURCE = 2
 
-/** As clients fill them. A request that waits where it should refuse waits long. */
+/**
+ * Typical client values. Timeouts are long, so that a request that waits instead of failing is
+ * noticed.
+ */
 const USUAL: Fields = {
   timeoutMs: 30_000,
   maxWaitMs: 30_000,
@@ -39,13 +42,13 @@ const USUAL: Fields = {
   forgottenTopicsData: [],
 }
 
-/** Whether requests of the API can name a topic, and a partition. */
+/** Returns whether the API's requests can refer to a topic and to a partition. */
 export function whatItNames({ request }: Api): { topic: boolean; partition: boolean } {
   const roles = rolesIn(request.kind, '')
   return { topic: roles.has('topic') || roles.has('topicId'), partition: roles.has('partition') }
 }
 
-/** `fields` are taken for every field of their names, at any depth. */
+/** Builds the request. A value in `fields` is used for every field of that name, at any depth. */
 export function requestAbout(api: Api, version: number, place: Place, fields: Fields): Fields {
   const given = { ...USUAL, records: batchOf(['v']), ...fields }
   const fill = (kind: Kind, parent: string): Fields => {

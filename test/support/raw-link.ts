@@ -1,5 +1,5 @@
-// A client connection that speaks in single requests of any API and version, over the network in
-// memory. Replies are decoded in the order of the requests; whatever else arrives is a failure.
+// A client connection on the in-memory network that sends single requests of any API and version.
+// Responses must arrive in request order, and anything else throws.
 import { Reader } from '../../protocol/wire/reader.ts'
 import { Writer } from '../../protocol/wire/writer.ts'
 import {
@@ -12,7 +12,7 @@ import type { Api, RequestDraft, ResponseOf } from '../../protocol/schema/messag
 import type { VirtualClock } from '../../base/virtual-clock.ts'
 import type { Network, Socket } from '../../src/net/network.ts'
 
-/** A request that was sent; `reply` is there once it was answered. */
+/** A request that was sent. `reply` is set when the response arrives. */
 export interface Sent<Reply> {
   reply: Reply | undefined
 }
@@ -62,12 +62,12 @@ export class RawLink {
     return this.#state
   }
 
-  /** Sends a request and does not wait, not even for the end of the turn. */
+  /** Sends a request without waiting or running any tick. */
   send<A extends Api>(api: A, version: number, draft: RequestDraft<A>): Sent<ResponseOf<A>> {
     return this.exchange(api, version, encode(api.request, version, draft as never))
   }
 
-  /** As `send`, with a body that may be wrong. */
+  /** Like `send`, but takes an encoded body, which may be malformed. */
   exchange<A extends Api>(api: A, version: number, body: Uint8Array): Sent<ResponseOf<A>> {
     const sent: Sent<ResponseOf<A>> = { reply: undefined }
     const correlationId = this.#write(api.key, version, body)
@@ -80,12 +80,15 @@ export class RawLink {
     return sent
   }
 
-  /** Sends a request that has no reply. */
+  /** Sends a request that gets no response. */
   sendOnly<A extends Api>(api: A, version: number, draft: RequestDraft<A>): void {
     this.#write(api.key, version, encode(api.request, version, draft as never))
   }
 
-  /** Sends a request of any key and version; the reply is the bytes after the correlation id. */
+  /**
+   * Sends a request with any API key and version. The reply is the raw bytes after the correlation
+   * ID.
+   */
   sendAny(apiKey: number, version: number, body: Uint8Array): Sent<Buffer> {
     const sent: Sent<Buffer> = { reply: undefined }
     const correlationId = this.#write(apiKey, version, body)
@@ -98,7 +101,7 @@ export class RawLink {
     return sent
   }
 
-  /** Sends a request, lets the turns settle without time passing, and gives the reply. */
+  /** Sends a request, runs pending ticks without advancing time, and returns the response. */
   ask<A extends Api>(api: A, version: number, draft: RequestDraft<A>): ResponseOf<A> {
     const sent = this.send(api, version, draft)
     this.#clock.settle()

@@ -1,4 +1,5 @@
-// The requests that most tests of the whole broker make, in the versions that name topics.
+// Helpers for the requests that most broker tests send. They use API versions that identify topics
+// by name.
 import { expect } from 'vitest'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
@@ -10,7 +11,7 @@ import type { RequestDraft, ResponseOf } from '../../protocol/schema/message.ts'
 import { batchOf, recordsIn, valuesIn } from './batches.ts'
 import type { RawLink, Sent } from './raw-link.ts'
 
-/** Makes a topic and gives its id. */
+/** Creates a topic and returns its ID. */
 export function createTopic(
   link: RawLink,
   name: string,
@@ -56,12 +57,12 @@ export function produceDraft(
   return { acks, timeoutMs, topicData }
 }
 
-/** What the one partition of a Produce answered. */
+/** Returns the result for the only partition in a Produce response. */
 export function produced(reply: ResponseOf<typeof Produce> | undefined): Produced {
   return reply!.responses[0]!.partitionResponses[0]!
 }
 
-/** Appends one batch of these values; they are stored, or the test fails. Gives their offset. */
+/** Produces the values as one batch and returns its base offset. Fails the test on an error. */
 export function append(
   link: RawLink,
   topic: string,
@@ -108,19 +109,22 @@ export function sendFetch(
   return link.send(Fetch, 12, fetchDraft(topic, fields))
 }
 
-/** What the one partition of a Fetch answered. */
+/** Returns the result for the only partition in a Fetch response. */
 export function fetched(reply: ResponseOf<typeof Fetch> | undefined): Fetched {
   return reply!.responses[0]!.partitions[0]!
 }
 
-/** The values in a partition from `offset` on. */
+/** Returns the values that one Fetch request reads, starting at `fields.offset`. */
 export function read(link: RawLink, topic: string, fields: FetchFields = {}): string[] {
   const found = fetched(link.ask(Fetch, 12, fetchDraft(topic, fields)))
   expect(found.errorCode).toBe(errors.NONE)
   return valuesIn(found.records)
 }
 
-/** All values in a partition; one Fetch never reads beyond a segment. */
+/**
+ * Returns all values in a partition. It fetches repeatedly, because one Fetch never reads past the
+ * end of a segment.
+ */
 export function readAll(link: RawLink, topic: string, partition = 0): string[] {
   const values: string[] = []
   for (let offset = 0; ;) {

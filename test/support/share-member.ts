@@ -1,4 +1,5 @@
-// A member of a share group on a raw link: its session, what it acquires and what it says of it.
+// A share group member that sends single requests. It tracks its share session, and fetches and
+// acknowledges records.
 import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
 import { ShareFetch } from '../../protocol/api/78-share-fetch.ts'
 import { ShareAcknowledge } from '../../protocol/api/79-share-acknowledge.ts'
@@ -8,14 +9,14 @@ import { errorName, errors } from '../../protocol/errors.ts'
 import { ACKNOWLEDGE } from '../../src/broker/share/share-partition.ts'
 import { valuesIn } from './batches.ts'
 
-/** The cluster knows share groups from now on. */
+/** Enables share groups by raising `share.version`. */
 export function enableShareGroups(link, level = 2) {
   const feature = { feature: 'share.version', maxVersionLevel: level, upgradeType: 1 }
   const reply = link.ask(UpdateFeatures, 1, { timeoutMs: 1000, featureUpdates: [feature] })
   if (reply.errorCode !== errors.NONE) throw new Error(reply.errorMessage)
 }
 
-/** Has __share_group_state made. */
+/** Sends FindCoordinator, which creates `__share_group_state`, and returns the error name. */
 export function findShareCoordinator(link, groupId, topicId) {
   const reply = link.ask(FindCoordinator, 6, {
     keyType: 2,
@@ -24,7 +25,7 @@ export function findShareCoordinator(link, groupId, topicId) {
   return errorName(reply.coordinators[0].errorCode)
 }
 
-/** As the group coordinator does it for a group that subscribes to the topic. */
+/** Initializes share state, as the group coordinator does when a group subscribes to the topic. */
 export function initializeGroup(link, groupId, topicId, { partitions = 1, startOffset = 0 } = {}) {
   const states = Array.from({ length: partitions }, (_, partition) => ({
     partition,
@@ -75,14 +76,14 @@ export class ShareMember {
     }
   }
 
-  /** A fetch that is not answered yet. */
+  /** Sends a ShareFetch request without waiting for the response. */
   send(fields = {}) {
     const draft = this.draft(fields)
     if (draft.shareSessionEpoch >= 0) this.#epoch = draft.shareSessionEpoch + 1
     return this.#link.send(ShareFetch, 2, draft)
   }
 
-  /** The whole reply. */
+  /** Sends a ShareFetch request and returns the complete response. */
   ask(fields = {}) {
     const draft = this.draft(fields)
     const reply = this.#link.ask(ShareFetch, 2, draft)
@@ -90,7 +91,10 @@ export class ShareMember {
     return reply
   }
 
-  /** Of the one partition: values, and where they stand, as "first-last xDELIVERIES". */
+  /**
+   * Fetches from one partition. Returns the values, and the acquired ranges as "first-last
+   * xDELIVERIES".
+   */
   fetch(fields = {}) {
     return sharedIn(this.ask(fields))
   }
@@ -112,7 +116,7 @@ export class ShareMember {
   }
 }
 
-/** An error has its name in `error`. */
+/** Summarizes a ShareFetch response. On failure, `error` holds the error name. */
 export function sharedIn(reply): { error?: string; acquired?: string[]; values?: string[] } {
   if (reply.errorCode !== errors.NONE) return { error: errorName(reply.errorCode) }
   const partition = reply.responses[0]?.partitions[0]

@@ -1,4 +1,5 @@
-// The requests between a partition's leader and the share coordinator, about one share partition.
+// Sends the requests that a partition leader sends to the share coordinator, one share partition at
+// a time.
 import { InitializeShareGroupState } from '../../protocol/api/83-initialize-share-group-state.ts'
 import { ReadShareGroupState } from '../../protocol/api/84-read-share-group-state.ts'
 import { WriteShareGroupState } from '../../protocol/api/85-write-share-group-state.ts'

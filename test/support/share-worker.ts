@@ -1,5 +1,5 @@
-// A program that takes records as a member of a share group, over a client: heartbeats, sessions, and
-// what it says of each record. It joins again when the group has forgotten it.
+// A share consumer built on `Client`. It sends heartbeats, maintains a share session and
+// acknowledges each record. It rejoins if the group no longer knows it.
 import { ShareGroupHeartbeat } from '../../protocol/api/76-share-group-heartbeat.ts'
 import { ShareFetch } from '../../protocol/api/78-share-fetch.ts'
 import { ShareAcknowledge } from '../../protocol/api/79-share-acknowledge.ts'
@@ -20,19 +20,22 @@ interface Taken {
 }
 
 export class ShareWorker {
-  /** `value xDELIVERIES`, in the order in which they came. */
+  /** The records received, in order, each formatted as `value xDELIVERIES`. */
   readonly taken: string[] = []
-  /** Error codes of what it said in vain. */
+  /** The error codes of failed acknowledgements. */
   readonly refused: number[] = []
   readonly #client: Client
   readonly #about
   readonly #topics: readonly string[]
-  /** Returns one of ACKNOWLEDGE, or null where it never ends: the member takes no more then. */
+  /**
+   * Processes a record and returns an `ACKNOWLEDGE` type. Null simulates processing that hangs,
+   * after which the worker stops fetching.
+   */
   readonly #work: (record: Taken) => number | null | Promise<number>
   #epoch = JOINING
   #sessionEpoch = 0
   #assigned: readonly { readonly topicId: string; readonly partitions: readonly number[] }[] = []
-  /** Says what became of records with its next fetch. */
+  /** Whether acknowledgements are sent with the next fetch instead of in their own request. */
   readonly #saysLater: boolean
   #unsaid = []
   #isStuck = false

@@ -1,13 +1,16 @@
-// A process of its own that runs a few lines over modules of the source, for what a process alone can
-// show: signals, closed pipes, locks that die with their owner.
+// Runs a short script that imports source modules in a separate process. Use it for behaviour that
+// needs a real process, such as signals, closed pipes and locks that are released on exit.
 import { type ChildProcess, spawn, type StdioOptions } from 'node:child_process'
 import path from 'node:path'
 import { build } from 'esbuild'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
 
-/** `script` is TypeScript whose imports are relative to the root of the project; it has no input of its
- * own, for it comes there: a whole broker is too long for an argument. */
+/**
+ * Starts `script`, which is TypeScript with imports relative to the project root. The script cannot
+ * read standard input, which carries the bundle because a bundled broker is too long for an
+ * argument.
+ */
 export async function startSource(
   script: string,
   [, ...outputs]: Exclude<StdioOptions, string>,
@@ -17,7 +20,7 @@ export async function startSource(
   return child
 }
 
-/** The same lines as one program. */
+/** Bundles `script` and its imports into one JavaScript program. */
 export async function sourceProgram(script: string): Promise<string> {
   const { outputFiles } = await build({
     stdin: { contents: script, resolveDir: ROOT, loader: 'ts' },
@@ -32,7 +35,7 @@ export function firstOutput(child: ChildProcess): Promise<string> {
   return new Promise((resolve) => child.stdout!.once('data', (text) => resolve(String(text))))
 }
 
-/** Settles with the exit code, or the signal that ended the process. */
+/** Resolves with the exit code, or with the signal that terminated the process. */
 export function ended(child: ChildProcess): Promise<number | string | null> {
   return new Promise((resolve) => child.once('exit', (code, signal) => resolve(code ?? signal)))
 }

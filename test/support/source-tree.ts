@@ -1,5 +1,5 @@
-// The source as data, for the tests that read it: which files there are, what they import, and
-// their text without comments and strings. Reads the checkout once.
+// Reads the source tree for tests that inspect it: the list of files, their imports, and their text
+// without comments and strings.
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -7,16 +7,16 @@ import path from 'node:path'
 export interface SourceFile {
   readonly path: string
   readonly text: string
-  /** The text with comments and the contents of strings blanked; lines stay where they are. */
+  /** The text with comments and quoted strings replaced by spaces. Line numbers are preserved. */
   readonly code: string
   readonly imports: readonly string[]
-  /** Without those that are gone when the types are. */
+  /** The imports without `import type` statements. */
   readonly valueImports: readonly string[]
 }
 
 export const root = path.resolve(import.meta.dirname, '../..')
 
-/** All files that git tracks or would track, relative to the root, existing only. */
+/** Returns all existing files that Git tracks or does not ignore, relative to the root. */
 export function listFiles(): string[] {
   const out = execFileSync('git', ['ls-files', '-coz', '--exclude-standard'], { cwd: root })
   const names = out.toString().split('\0')
@@ -45,7 +45,7 @@ function resolve(from: string, specifier: string): string {
   return path.posix.normalize(path.posix.join(path.posix.dirname(from), specifier))
 }
 
-/** Blanks comments, and what stands inside quotes, with spaces. Template text stays. */
+/** Replaces comments and quoted strings with spaces. Template literals are kept. */
 function blank(text: string): string {
   return text.replaceAll(
     /\/\*[\s\S]*?\*\/|\/\/[^\n]*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"/g,

@@ -1,5 +1,5 @@
-// Vitest maps the lines of a stack back to the source only for modules that it has loaded itself. This
-// does it for those that came through load-source.mjs. Vitest runs this file before each file of tests.
+// Vitest applies source maps to stack traces only for modules that it loaded itself. This file
+// applies them for modules loaded by load-source.mjs. Vitest runs it before each test file.
 import { findSourceMap } from 'node:module'
 
 const ofVitest = Error.prepareStackTrace

@@ -1,6 +1,6 @@
-// The cluster on virtual time with TLS between its nodes. Nothing is encrypted, but a connection
-// comes about only where each side's certificate is signed by one that the other trusts. Clients of
-// the test come in without a certificate.
+// A simulated cluster with mutual TLS between its nodes. Nothing is encrypted, but a connection
+// succeeds only if each side's certificate is signed by a CA that the other side trusts. The test's
+// own clients connect without a certificate.
 import { X509Certificate } from 'node:crypto'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import * as listenerSecurity from '../../src/broker/assembly/listener-security.ts'
@@ -22,10 +22,10 @@ const STORES = ['ssl.keystore.location=/own.pem', 'ssl.truststore.location=/trus
 type Files = Readonly<Record<string, string>>
 
 export class TlsCluster extends ClusterBench {
-  /** What each listener shows and asks now, by port. */
+  /** The current TLS settings of each listener, by port. */
   readonly served = new Map<number, ServerTls>()
 
-  /** Boots all nodes. `filesOf` names `/own.pem` and `/trust.pem`. */
+  /** Boots all nodes. `filesOf` returns the contents of `/own.pem` and `/trust.pem` for a node. */
   constructor(
     filesOf: (id: number) => Files,
     options: ClusterOptions & { readonly stores?: readonly string[] } = {},
@@ -68,12 +68,12 @@ export class TlsCluster extends ClusterBench {
     put(this.disk(id)!, files)
   }
 
-  /** The certificate of the listener on that port. */
+  /** Returns the certificate that the listener on this port presents. */
   shown(port: number): string {
     return `${this.served.get(port)!.chain[0]!.trim()}\n`
   }
 
-  /** IncrementalAlterConfigs for one node; null deletes. */
+  /** Sends IncrementalAlterConfigs for one node. A null value deletes the key. */
   async alter(
     id: number,
     values: Readonly<Record<string, string | null>>,
@@ -85,7 +85,7 @@ export class TlsCluster extends ClusterBench {
     const resources = [{ resourceType: 4, resourceName: `${id}`, configs }]
     const sent = link.send(IncrementalAlterConfigs, 1, { resources, validateOnly })
     await this.until(() => sent.reply !== undefined)
-    // The answer may overtake the image.
+    // The response can arrive before the node has applied the new metadata image.
     await this.pass(100)
     const { errorCode, errorMessage } = sent.reply!.responses[0]!
     return { errorCode, errorMessage }

@@ -1,5 +1,5 @@
-// A transactional producer as libraries are: it finds its coordinator and the leaders, sends again
-// what got no answer, and starts anew with another epoch where it cannot go on.
+// A transactional producer that behaves like a client library. It discovers its coordinator and the
+// partition leaders, and retries requests that time out or fail with a retriable error.
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
@@ -30,11 +30,11 @@ const RETRIABLE: ReadonlySet<number> = new Set([
 const ANSWER_MS = 5_000
 const PAUSE_MS = 100
 
-/** The links of one program to the nodes of a cluster. */
+/** One client's connections to the nodes of a cluster. */
 export class Links {
   readonly bench: ClusterBench
   readonly #links = new Map<number, RawLink>()
-  /** Nodes that run. */
+  /** The IDs of the running nodes. */
   readonly alive: Set<number>
 
   constructor(bench: ClusterBench, alive: Set<number>) {
@@ -42,7 +42,7 @@ export class Links {
     this.alive = alive
   }
 
-  /** undefined where there was no answer. */
+  /** Sends a request to a node. Resolves with undefined if no response arrives. */
   async ask<A extends Api>(
     to: number,
     ...[api, version, draft]: [A, number, RequestDraft<A>]
@@ -89,7 +89,10 @@ export class Links {
     return reply?.coordinators[0]?.nodeId ?? -1
   }
 
-  /** Asks whoever is in charge until there is an answer that stays. */
+  /**
+   * Sends a request to the node that `inCharge` returns, and retries until the result is success or
+   * a non-retriable error.
+   */
   async settled(
     inCharge: () => Promise<number>,
     ask: (to: number) => Promise<number | undefined>,
@@ -108,7 +111,10 @@ export class Links {
 export class TxnClient {
   readonly id: string
   readonly #links: Links
-  /** transaction.version 2: partitions are added by writing, and each end brings a new epoch. */
+  /**
+   * Whether to use transaction.version 2, in which Produce adds partitions implicitly and every
+   * EndTxn bumps the epoch.
+   */
   readonly #isNew: boolean
   #producerId = -1
   #epoch = -1

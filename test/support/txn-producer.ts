@@ -1,4 +1,5 @@
-// A transactional producer in single requests, as the classic protocol has them.
+// A transactional producer that sends the classic protocol's requests one at a time, without
+// retries.
 import { expect } from 'vitest'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
@@ -23,7 +24,10 @@ export class TxnProducer {
     this.id = id
   }
 
-  /** Has __transaction_state made, and its shards elected. */
+  /**
+   * Sends FindCoordinator, which creates `__transaction_state` and elects its shards. Returns the
+   * error name.
+   */
   findCoordinator(): string {
     const draft = { keyType: 1, coordinatorKeys: [this.id] }
     return errorName(this.#link.ask(FindCoordinator, 4, draft).coordinators[0]!.errorCode)
@@ -74,7 +78,7 @@ export class TxnProducer {
     return errorName(this.#link.ask(EndTxn, 3, draft).errorCode)
   }
 
-  /** A whole transaction; all of its steps succeed, or the test fails. */
+  /** Runs a complete transaction, and fails the test if any step returns an error. */
   run(topic: string, values: readonly string[], committed: boolean): void {
     expect(this.add(topic)).toBe('NONE')
     expect(this.produce(topic, values)).toBe('NONE')
@@ -82,7 +86,7 @@ export class TxnProducer {
   }
 }
 
-/** What a consumer with isolation.level=read_committed sees. */
+/** Returns the values that a consumer with `isolation.level=read_committed` sees. */
 export function readCommitted(link: RawLink, topic: string, partition = 0): string[] {
   const draft = { ...fetchDraft(topic, { partition }), isolationLevel: 1 }
   const found = fetched(link.ask(Fetch, 12, draft))

@@ -1,5 +1,5 @@
-// Whole brokers in one process whose voters can change (KIP-853): the first of them are formatted
-// with their votes, the others without, and ask for one here.
+// A simulated cluster with a dynamic quorum (KIP-853). The first nodes are formatted as voters. The
+// others start as observers, and `add` makes them voters.
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { formatDirectory } from '../../src/broker/controller/format.ts'
@@ -18,7 +18,9 @@ function listener(id: number) {
 export class VotingCluster {
   readonly cluster: Cluster
 
-  /** `isFixed`: the configuration names the voters, at kraft.version 0. */
+  /**
+   * With `isFixed`, the quorum is static (kraft.version 0) and the configuration lists the voters.
+   */
   constructor(voters: number, set: readonly string[] = [], isFixed = false) {
     const ids = Array.from({ length: voters }, (_, i) => i + 1)
     const servers = ids.map((id) => `127.0.0.1:${controllerPort(id)}`).join(',')

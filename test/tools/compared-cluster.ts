@@ -1,4 +1,5 @@
-// Three combined nodes of one cluster, of Apache Kafka or of Samsa, from the same server.properties.
+// Runs a three-node cluster of either Apache Kafka or Samsa with the same server.properties, so
+// that the two can be compared.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { type ApacheNode, formatStorage, serverProperties, startServer } from '../apache/node.ts'
@@ -7,21 +8,21 @@ import { type NodeAddress, ThreeNodes } from '../kit/three-nodes.ts'
 
 export interface ComparedCluster {
   readonly name: 'Apache' | 'Samsa'
-  /** Addresses for clients, of node 1 to 3. */
+  /** The client addresses of nodes 1 to 3. */
   readonly addresses: readonly string[]
   readonly controllers: readonly string[]
   dataDir(id: number): string
   start(id: number): Promise<void>
-  /** SIGTERM, and the directory stays. */
+  /** Sends SIGTERM and keeps the data directory. */
   stop(id: number): Promise<void>
   kill(id: number): Promise<void>
-  /** What a node that was killed finds when it starts: an empty disk. */
+  /** Empties the data directory of a node that is not running, as if its disk had been replaced. */
   replaceDisk(id: number): Promise<void>
 }
 
 const CLUSTER_ID = 'b3JhY2xlLW9mLXNhbXNhMQ'
 
-/** `release`: whose feature levels both have. */
+/** Starts the cluster with the feature levels of `release`. */
 export async function startComparedCluster(
   name: ComparedCluster['name'],
   home: string,
@@ -40,7 +41,7 @@ export async function startComparedCluster(
       'offsets.topic.replication.factor': '3',
       'offsets.topic.num.partitions': '3',
       'min.insync.replicas': '2',
-      // It would come at a time of its own on each of them.
+      // Automatic rebalancing would happen at different times in the two clusters.
       'auto.leader.rebalance.enable': 'false',
       ...(name === 'Samsa' && {
         'samsa.profile': 'kafka',

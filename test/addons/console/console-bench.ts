@@ -1,4 +1,5 @@
-// The console's calls against a real broker on memory seams. Searches run in place, not in a thread.
+// Runs the console's API calls against a real in-memory broker. Searches run inline, not in a
+// worker thread.
 import { seededRandom } from '../../../base/random.ts'
 import { connectClient, produce } from '../../../src/client/index.ts'
 import type { OutgoingRecord, ProduceOptions } from '../../../src/client/index.ts'
@@ -17,7 +18,7 @@ export class ConsoleBench {
   readonly broker: BrokerBench
   readonly around: ClusterSession
 
-  /** With `isWatched` it belongs to the broker, as that of `samsa start`. */
+  /** With `isWatched`, the console can query the broker directly, as it can under `samsa start`. */
   constructor(broker: BrokerBench, isWatched = false, registry?: RegistryOptions) {
     this.broker = broker
     const { network, clock } = broker
@@ -53,9 +54,9 @@ export class ConsoleBench {
     return new ConsoleBench(await BrokerBench.start({ set, isWatched: true }), true)
   }
 
-  /** Lets virtual time run while `work` waits. */
+  /** Advances virtual time until `work` settles. */
   async run<T>(work: Promise<T>): Promise<T> {
-    // HTTP takes real turns of the event loop.
+    // HTTP requests to the registry need real ticks of the event loop.
     if (this.around.options.registry !== undefined) return played(this.broker.clock, work)
     const state = { isDone: false }
     const finish = () => {
@@ -69,7 +70,7 @@ export class ConsoleBench {
     return work
   }
 
-  /** The answer of a call. */
+  /** Makes an API call and resolves with its response. */
   ask<Name extends keyof Calls>(name: Name, asked: Calls[Name]['asked']) {
     const call = calls[name] as (
       around: ClusterSession,
@@ -81,7 +82,7 @@ export class ConsoleBench {
     )
   }
 
-  /** All lines of a call that ends. */
+  /** Makes a streaming API call and collects its lines. The stream must be finite. */
   async lines<Name extends keyof Calls>(name: Name, asked: Calls[Name]['asked']) {
     const call = calls[name] as (
       around: ClusterSession,

@@ -1,4 +1,5 @@
-// `samsa mirror` and its source on one virtual clock, each with its own network and files.
+// Runs `samsa mirror` and its source cluster on one virtual clock. Each has its own network and
+// file system.
 import assert from 'node:assert'
 import { seededRandom } from '../../../base/random.ts'
 import type { VirtualClock } from '../../../base/virtual-clock.ts'
@@ -26,9 +27,9 @@ export const SMALL = [
 ]
 
 export interface MirrorRun {
-  /** Without the times. */
+  /** Returns the output so far, without timestamps. */
   printed(): string
-  /** The exit code, or the sentence of the failure; undefined while it runs. */
+  /** The exit code or the error message. It is undefined while the command is running. */
   outcome: number | string | undefined
   stop(): Promise<number | string | undefined>
 }
@@ -36,7 +37,7 @@ export interface MirrorRun {
 export class MirrorBench {
   readonly clock: VirtualClock
   files: MemoryFileSystem
-  /** Of the local broker that was started last. */
+  /** The internals of the most recently started local broker. */
   parts: BrokerInternals | undefined
   readonly #source: () => Network
   readonly #network: Network
@@ -49,7 +50,10 @@ export class MirrorBench {
     this.files = this.#newFiles()
   }
 
-  /** With one broker as the source. `intervene` sees the requests of the mirror. */
+  /**
+   * Creates a harness with one broker as the source. `hooks.intervene` can intercept the mirror's
+   * requests.
+   */
   static async withSource(set: readonly string[] = []) {
     const asked: string[] = []
     const hooks: { intervene?: (request: ArrivedRequest) => Intervention | null } = {}
@@ -63,7 +67,7 @@ export class MirrorBench {
     return { bench, source, there: source.link(), asked, hooks }
   }
 
-  /** To the local broker. */
+  /** Opens a connection to the local broker. */
   link(): RawLink {
     return new RawLink(this.clock, this.#network, {})
   }
@@ -94,7 +98,7 @@ export class MirrorBench {
     return run
   }
 
-  /** Starts a mirror, and lets it catch up. */
+  /** Starts a mirror and waits until it has caught up. */
   async follow(...words: string[]): Promise<MirrorRun> {
     const run = this.start('--refresh', '1s', ...words)
     await this.until(() => run.printed().includes('Caught up') || run.outcome !== undefined)
@@ -108,7 +112,10 @@ export class MirrorBench {
     return run
   }
 
-  /** `samsa start` on the directory of the copy. */
+  /**
+   * Starts a broker on the mirror's directory, as `samsa start` would, and calls `use` with a
+   * connection to it.
+   */
   async served<Result>(use: (link: RawLink) => Result): Promise<Result> {
     const config = loadConfig({ set: [...SMALL, 'log.dirs=/copy'], port: 9092 })
     const starting = startBrokerOn(this.#seams(), { config, log: silentLogger })
@@ -118,7 +125,7 @@ export class MirrorBench {
     return result
   }
 
-  /** kill -9: the next start finds the files as they are now. */
+  /** Simulates SIGKILL: the next start finds the files as they are now. */
   async kill(run: MirrorRun): Promise<void> {
     const left = this.#newFiles()
     const copy = (path: string): void => {
@@ -146,7 +153,7 @@ export class MirrorBench {
     await this.until(() => isOver, ms + 1)
   }
 
-  /** Time moves only when neither turns nor promises are left. */
+  /** Runs until `isTrue`. Time advances only when no tick or promise is pending. */
   async until(isTrue: () => boolean, mostMs = 30_000): Promise<void> {
     const end = this.clock.monotonic() + mostMs
     for (;;) {
@@ -175,7 +182,7 @@ export function commit(link: RawLink, groupId: string, name: string, committedOf
   assert.equal(reply.topics[0]!.partitions[0]!.errorCode, 0)
 }
 
-/** As `topic offset metadata`. */
+/** Returns a group's committed offsets, each formatted as `topic offset metadata`. */
 export function committed(link: RawLink, groupId: string): string[] {
   const { groups } = link.ask(OffsetFetch, 8, { groups: [{ groupId, topics: null }] })
   return groups[0]!.topics.flatMap(({ name, partitions }) =>

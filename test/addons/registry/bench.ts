@@ -1,4 +1,5 @@
-// Registries on virtual time: one in memory, or several over a broker's topic, asked over HTTP.
+// Runs schema registries on virtual time and calls them over HTTP. `inMemory` starts one without a
+// broker, and `onKafka` can start several that share a topic.
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { createTopics } from '../../../src/client/admin.ts'
@@ -17,7 +18,10 @@ import { createLogger, silentLogger } from '../../../base/logger.ts'
 import { played } from '../../net/rest/played.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
 
-/** An Avro record with these fields; a name alone is a string without a default. */
+/**
+ * Returns an Avro record schema with these fields. A plain name stands for a string field without a
+ * default.
+ */
 export function avro(...fields): { schema: string } {
   const all = fields.map((each) =>
     typeof each === 'string' ? { name: each, type: 'string' } : each,
@@ -29,7 +33,10 @@ export function withDefault(name: string) {
   return { name, type: 'string', default: '' }
 }
 
-/** `ask('GET /subjects')` resolves with the answer, or with the error's code; `whole` with both. */
+/**
+ * Returns HTTP helpers for a registry. `ask('GET /subjects')` resolves with the response body, or
+ * with the error code on failure. `whole` resolves with the status and the body.
+ */
 export function askerOf(
   seams: { clock: VirtualClock; network: Network },
   port: number,
@@ -94,8 +101,11 @@ export async function onKafka(set: string[] = [], options = {}) {
     clock,
     client,
     lines,
-    /** `cut()` ends its connections to the broker for good, as a killed process does. `hold(text)`
-     * keeps back the next request with that text, and returns what sends it. */
+    /**
+     * Starts a registry. Its `cut()` permanently closes its connections to the broker, as if the
+     * process were killed. Its `hold(text)` delays the next request that contains `text`, and
+     * returns a function that sends it.
+     */
     async start(port = 8081, more = {}, identity = {}) {
       const sockets = new Set<{ destroy(): void }>()
       let isCut = false
@@ -150,7 +160,7 @@ export async function onKafka(set: string[] = [], options = {}) {
         createTopics(client, [{ name: '_schemas', numPartitions: 1, configs, ...topic }]),
       )
     },
-    /** Pairs of key and value. */
+    /** Produces `[key, value]` pairs to `_schemas`. */
     async write(records: (string | null)[][]) {
       const bytes = (text) => (text === null ? null : Buffer.from(text))
       const all = records.map(([key, value]) => ({ key: bytes(key), value: bytes(value) }))

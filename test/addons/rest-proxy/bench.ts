@@ -1,4 +1,4 @@
-// A proxy, a broker and a registry on virtual time, asked over HTTP.
+// Runs a REST proxy, a broker and a schema registry on virtual time, and calls the proxy over HTTP.
 import { seededRandom } from '../../../base/random.ts'
 import { Client } from '../../../src/client/index.ts'
 import { examine } from '../../../src/addons/registry/bundled-formats.ts'
@@ -15,9 +15,14 @@ export const PROXY = { host: 'localhost', port: 8082 }
 export const typeOf = (format: string) => `application/vnd.kafka.${format}.v2+json`
 export const base64 = (text: string) => Buffer.from(text).toString('base64')
 
-/** Callers are who they say they are. `ask('GET /topics')` resolves with the answer, or with the
- * error's code; `whole` with status, type and text too. `~` stands for the cluster of version 3.
- * `running` is a broker to use in place of a new one, with its own registry on port 8081. */
+/**
+ * Starts a proxy that accepts any username without checking a password.
+ *
+ * `ask('GET /topics')` resolves with the response body, or with the error code on failure. `whole`
+ * also returns the status, content type and raw text. A leading `~` in a path stands for
+ * `/v3/clusters/<id>`. Pass `running` to use an existing broker that already has a registry on port
+ * 8081.
+ */
 export async function proxied({
   set = [] as string[],
   hasRegistry = true,
@@ -82,14 +87,16 @@ export async function proxied({
     ask,
     pass: (ms: number) => passed(clock, ms),
     stored: (topic: string) => play(recordsOf(client, topic)),
-    /** JSON values to a partition. */
+    /** Produces JSON values to a partition. */
     send: (topic: string, partition: number, ...values) =>
       ask(
         `POST /topics/${topic}/partitions/${partition}`,
         { records: values.map((value) => ({ value })) },
         { 'content-type': typeOf('json') },
       ),
-    /** The URL of a new instance in the group `g`, subscribed to these topics. */
+    /**
+     * Creates a consumer instance in group `g`, subscribes it to the topics and returns its URL.
+     */
     async instance(settings = {}, ...topics: string[]): Promise<string> {
       const usual = { format: 'json', 'auto.offset.reset': 'earliest' }
       const { base_uri: url } = await ask('POST /consumers/g', { ...usual, ...settings })

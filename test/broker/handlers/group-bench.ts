@@ -1,5 +1,6 @@
-// Plays group requests against their handlers over a real coordinator with logs in memory. Requests
-// and replies go through their bytes, so that every field fits its version.
+// Sends group requests to their handlers, backed by a real coordinator with in-memory logs.
+// Requests and responses are encoded and decoded, which checks that every field is valid in its
+// version.
 import { Deadlines } from '../../../base/deadlines.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
@@ -22,7 +23,7 @@ export class GroupBench {
   readonly coordinator: GroupCoordinatorService
   readonly #image: Pick<MetadataImage, 'topicsByName' | 'topicsById'>
 
-  /** Knows one topic, orders, with two partitions. */
+  /** The cluster has one topic, `orders`, with two partitions. */
   constructor(changes: Changes = {}, elected = true) {
     const settings = settingsWith(changes)
     this.coordinator = new GroupCoordinatorService({
@@ -54,7 +55,9 @@ export class GroupBench {
     }
   }
 
-  /** `answered` is called when the reply is there, possibly before this returns. */
+  /**
+   * Sends a request. `answered` is called with the response, possibly before this method returns.
+   */
   ask<A extends Api>(
     handler: Handler,
     api: A,
@@ -83,7 +86,7 @@ export class GroupBench {
     if (result !== later) finish(result)
   }
 
-  /** The reply of a request that is answered at once. */
+  /** Sends a request and returns its response. Throws if the response is not immediate. */
   now<A extends Api>(
     handler: Handler,
     api: A,

@@ -1,5 +1,6 @@
-// A group shard under a real machine host, an in-memory log that commits at once and a manual
-// clock. Tests speak to it as clients would; it remembers answers and records.
+// Runs a group coordinator shard in a real state machine host, with a manual clock and an in-memory
+// log that commits immediately. Tests send it requests as clients would, and inspect its responses
+// and records.
 import { Deadlines } from '../../../../base/deadlines.ts'
 import { seededRandom } from '../../../../base/random.ts'
 import type { BrokerGroupConfig, GroupConfig } from '../../../../src/config/group.ts'
@@ -43,12 +44,15 @@ const DEFAULTS = groupSettings(
   { brokers: new Map(), config: () => new Map() },
 )
 
-/** Keys of the broker, keys of every group, and what is worked out from others. */
+/** Overrides for broker settings, for the settings of every group, and for derived settings. */
 export type Changes = Partial<
   BrokerGroupConfig & GroupConfig & Pick<GroupCoordinatorConfig, 'ghostEviction' | 'maxBatchBytes'>
 >
 
-/** Apache Kafka's defaults, but that a first rebalance waits for nobody. */
+/**
+ * Returns Apache Kafka's defaults with `changes` applied, except that the initial rebalance delay
+ * is 0.
+ */
 export function settingsWith(changes: Changes = {}, before = DEFAULTS): GroupCoordinatorConfig {
   const ofGroups = { ...before.of(''), ...changes }
   return { ...before, ...changes, broker: { ...before.broker, ...changes }, of: () => ofGroups }
@@ -116,7 +120,7 @@ export class ShardBench {
     return this.#host.state()
   }
 
-  /** The log of this life becomes the past of the next. */
+  /** Rebuilds the shard's state by replaying its log, as a new leader does. */
   restart(): void {
     this.#host.lead()
   }
@@ -125,7 +129,9 @@ export class ShardBench {
     this.#host.submit(input)
   }
 
-  /** Asks; `answered` is called when the shard answers, possibly before this returns. */
+  /**
+   * Sends a request. `answered` is called with the response, possibly before this method returns.
+   */
   ask<Kind extends keyof GroupExchange>(
     kind: Kind,
     request: GroupExchange[Kind]['request'],
@@ -144,7 +150,7 @@ export class ShardBench {
     this.#host.submit({ kind, token, caller, request } as GroupRequest, token)
   }
 
-  /** The answer of a request that is answered at once. */
+  /** Sends a request and returns its response. Throws if the response is not immediate. */
   now<Kind extends keyof GroupExchange>(
     kind: Kind,
     request: GroupExchange[Kind]['request'],
