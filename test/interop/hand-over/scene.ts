@@ -23,11 +23,10 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { clientSecurity } from '../../../src/security/client-security.ts'
 import { securedNetwork } from '../../../src/security/secured-network.ts'
 import { stablePort } from '../../apache/port.ts'
-import { killOnExit } from '../../kit/program.ts'
 import { securedLogin } from '../secured.ts'
 import type { Trial } from '../trial.ts'
 import { sleep, until } from '../../kit/until.ts'
-import { localEnvironment } from '../../kit/subprocess.ts'
+import { killOnExit, localEnvironment } from '../../kit/subprocess.ts'
 import { type Release, SMALL_JVM, unpack } from './distribution.ts'
 
 export const TOPICS = ['in', 'out', 'counts']
