@@ -1,5 +1,5 @@
-// Records of aborted transactions among fetched ones: brokers send them too, and say in the reply
-// which transactions they belong to. The consumer leaves them out.
+// Identifies the records of aborted transactions in fetched data. Brokers return these records too
+// and list the aborted transactions in the Fetch response, so the consumer has to filter them out.
 import {
   BatchView,
   CONTROL_TYPES,
@@ -12,7 +12,10 @@ export interface AbortedTransaction {
   readonly firstOffset: number
 }
 
-/** Tells of offsets in the fetched `bytes` whether their records were aborted. */
+/**
+ * Returns a function that checks whether an offset in the fetched `bytes` belongs to an aborted
+ * transaction.
+ */
 export function abortedAmong(
   bytes: Uint8Array,
   aborted: readonly AbortedTransaction[],

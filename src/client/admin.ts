@@ -1,6 +1,7 @@
-// The administrative requests that commands, console, test fixture and streams share: it finds and
-// asks coordinators, lists groups and transactions of all nodes, and changes topics. Refusals for
-// single topics and groups are returned as Kafka's codes; the callers word them.
+// Admin requests shared by the commands, the console, the test fixture and streams: finding and
+// calling coordinators, listing the groups and transactions of all brokers, and changing topics.
+// Errors for individual topics and groups are returned as Kafka error codes, and the caller turns
+// them into messages.
 import { ZERO_UUID } from '../../base/uuid.ts'
 import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
 import { ListGroups } from '../../protocol/api/16-list-groups.ts'
@@ -19,13 +20,13 @@ import { ClientError, KafkaError } from './errors.ts'
 
 /** FindCoordinator's key types. The key of share state is `group:topicId:partition`. */
 const KEY_TYPES = { group: 0, transaction: 1, share: 2 } as const
-/** The first version of FindCoordinator that takes a list of keys. */
+/** The first version of FindCoordinator that accepts a list of keys. */
 const MANY_KEYS = 4
 /** The first version of CreateTopics that accepts -1 for the broker's defaults. */
 const FIRST_WITH_DEFAULTS = 4
 const RETRY_MS = 100
 
-/** The coordinator is elsewhere, or has not loaded its partition yet. */
+/** Errors that mean the coordinator has moved, is unavailable or is still loading its partition. */
 const MOVING: ReadonlySet<number> = new Set([
   errors.COORDINATOR_LOAD_IN_PROGRESS,
   errors.COORDINATOR_NOT_AVAILABLE,
@@ -35,23 +36,31 @@ const MOVING: ReadonlySet<number> = new Set([
 export type CoordinatorKind = keyof typeof KEY_TYPES
 
 export interface CoordinatorOptions {
-  /** How long one call keeps trying. Default: the client's request timeout. */
+  /** How long each call keeps retrying, in milliseconds. Default: the client's request timeout. */
   readonly patienceMs?: number
-  /** Also keeps trying while no broker answers, or while the coordinator's address has never been
-   * reached. For programs that outlive a restart of the cluster; a command fails at once. */
+  /**
+   * Also retry while no broker responds, or while the coordinator's address has never been
+   * reachable. Use this in long-running applications that must survive a cluster restart. Default:
+   * false, so that commands fail immediately.
+   */
   readonly waitsForBrokers?: boolean
 }
 
 export interface Question<Reply> {
-  /** Sends the request to this node. Called again for each attempt. */
+  /** Sends the request to the given broker. It is called again for each attempt. */
   readonly send: (to: number) => Promise<Reply>
-  /** The error code that decides about another attempt. */
+  /** Extracts the error code that determines whether the request is retried. */
   readonly errorOf: (reply: Reply) => number | undefined
-  /** Codes that are retried besides those of a moving coordinator: CONCURRENT_TRANSACTIONS. */
+  /**
+   * Error codes to retry in addition to the coordinator errors, such as CONCURRENT_TRANSACTIONS.
+   */
   readonly retries?: readonly number[]
 }
 
-/** The coordinator of one group or transactional id. It remembers the node between requests. */
+/**
+ * Sends requests to the coordinator of a group, transactional id or share partition. The
+ * coordinator's node id is cached between requests.
+ */
 export class Coordinator {
   readonly #client: Client
   readonly #kind: CoordinatorKind
@@ -71,20 +80,24 @@ export class Coordinator {
     this.#options = options
   }
 
-  /** The node id; asks again while there is no coordinator. Rejects with KafkaError. */
+  /**
+   * Returns the coordinator's node id, retrying while no coordinator is available. Rejects with
+   * KafkaError.
+   */
   find(): Promise<number> {
     return this.#find(this.#deadline())
   }
 
-  /** The next request looks the coordinator up again. */
+  /** Clears the cached coordinator, so that the next request looks it up again. */
   forget(): void {
     this.#nodeId = undefined
   }
 
   /**
-   * Sends a request, and sends it again while the coordinator moves or loads, or after its
-   * connection was lost: the request has to be safe to repeat. When patience ends, the last reply
-   * is returned or the last failure thrown. Other error codes are left in the reply.
+   * Sends a request to the coordinator and retries it while the coordinator is moving or loading,
+   * or after a lost connection. The request must therefore be safe to repeat. When `patienceMs` has
+   * elapsed, returns the last response or throws the last error. The caller must check the response
+   * for other error codes.
    */
   async ask<Reply>({ send, errorOf, retries = [] }: Question<Reply>): Promise<Reply> {
     const deadline = this.#deadline()
@@ -131,7 +144,7 @@ export class Coordinator {
     throw new KafkaError(errorCode, what)
   }
 
-  /** True for a failure of the connection to `node` that another attempt may not meet. */
+  /** Returns whether `error` is a connection failure to `node` that is worth retrying. */
   #isPassing(error: unknown, node: 'coordinator' | 'any'): boolean {
     if (error instanceof PeerError) return LOST.has(error.code)
     if (!(error instanceof ClientError)) return false
@@ -153,17 +166,20 @@ export class Coordinator {
 const LOST: ReadonlySet<PeerError['code']> = new Set([
   'CONNECT_FAILED',
   'CONNECTION_LOST',
-  // It ended in this turn, and the client has not heard of it yet.
+  // The connection closed during this tick, and the client has not been notified yet.
   'CLOSED',
   'REQUEST_TIMED_OUT',
 ] as const)
 
-/** Node id of the group's coordinator; asks again while there is none. Rejects with KafkaError. */
+/**
+ * Returns the node id of the group's coordinator, retrying while none is available. Rejects with
+ * KafkaError.
+ */
 export function coordinatorOf(client: Client, groupId: string): Promise<number> {
   return new Coordinator(client, 'group', groupId).find()
 }
 
-/** One request to the coordinator of a group; see `Coordinator.ask`. */
+/** Sends one request to a group's coordinator. See `Coordinator.ask` for the retry rules. */
 export function askGroupCoordinator<Reply>(
   client: Client,
   groupId: string,
@@ -172,16 +188,19 @@ export function askGroupCoordinator<Reply>(
   return new Coordinator(client, 'group', groupId).ask(question)
 }
 
-/** How a list of the whole cluster treats a node that is down or still loads its coordinators:
- * 'whole' waits for loading ones and rejects otherwise, 'partial' leaves their entries out. */
+/**
+ * How a cluster-wide listing handles a broker that is down or is still loading its coordinators.
+ * 'whole' waits for brokers that are loading and rejects on any other failure. 'partial' omits the
+ * entries of those brokers.
+ */
 export type Completeness = 'whole' | 'partial'
 
-/** With the node that coordinates it. */
+/** A group from a ListGroups response, with the node id of its coordinator. */
 export type ListedGroup = ResponseOf<typeof ListGroups>['groups'][number] & {
   readonly node: number
 }
 
-/** The groups of all nodes, each once. */
+/** Lists the groups of all brokers, without duplicates. */
 export async function listGroups(
   client: Client,
   completeness: Completeness = 'whole',
@@ -190,11 +209,11 @@ export async function listGroups(
     client.send(ListGroups, { statesFilter: [], typesFilter: [] }, { to }),
   )
   const listed = replies.flatMap(({ node, reply }) => reply.groups.map((one) => ({ ...one, node })))
-  // While a coordinator moves, the old and the new node may both list a group.
+  // While a coordinator is moving, both the old and the new broker may list the same group.
   return [...new Map(listed.map((group) => [group.groupId, group])).values()]
 }
 
-/** The group as its coordinator lists it; undefined where there is none. */
+/** Returns the group as listed by its coordinator, or undefined if the group does not exist. */
 export async function findGroup(client: Client, groupId: string): Promise<ListedGroup | undefined> {
   const { node, reply } = await askGroupCoordinator(client, groupId, {
     send: async (to) => {
@@ -232,7 +251,7 @@ async function askAllNodes<Reply extends { readonly errorCode: number }>(
   })
 }
 
-/** Kafka's answer for one topic or group. */
+/** The result of an admin request for one topic or group. */
 export interface Outcome {
   readonly errorCode: number
   readonly errorMessage: string | null
@@ -248,10 +267,12 @@ export async function deleteGroup(client: Client, groupId: string): Promise<Outc
 
 export interface NewTopic {
   readonly name: string
-  /** Default: the broker's, like the replication factor. */
+  /** If this or `replicationFactor` is omitted, the broker's default applies. */
   readonly numPartitions?: number
   readonly replicationFactor?: number
-  /** The replicas of each partition, instead of the two counts. */
+  /**
+   * Explicit replicas for each partition, used instead of `numPartitions` and `replicationFactor`.
+   */
   readonly assignments?: readonly {
     readonly partitionIndex: number
     readonly brokerIds: readonly number[]
@@ -263,7 +284,10 @@ export interface TopicOutcome extends Outcome {
   readonly name: string
 }
 
-/** Resolves when the controller has decided: brokers may learn of it a moment later. */
+/**
+ * Creates topics. Resolves when the controller has responded, which may be shortly before the
+ * brokers know about the new topics.
+ */
 export function createTopics(
   client: Client,
   wanted: readonly NewTopic[],
@@ -299,7 +323,7 @@ export function deleteTopics(
   })
 }
 
-/** Gives each topic `count` partitions in all. */
+/** Increases the number of partitions of each topic to `count`. */
 export function growTopics(
   client: Client,
   names: readonly string[],
@@ -312,7 +336,10 @@ export function growTopics(
   })
 }
 
-/** Any broker forwards to a KRaft controller. With ZooKeeper only the controller itself answers. */
+/**
+ * Sends a request that the controller must handle. In KRaft mode any broker forwards it. In
+ * ZooKeeper mode the broker returns NOT_CONTROLLER, and the request is resent to the controller.
+ */
 async function askController<Result extends TopicOutcome>(
   client: Client,
   send: (to: 'any' | 'controller') => Promise<readonly Result[]>,
@@ -332,7 +359,10 @@ export type DescribedTransaction = ResponseOf<
 
 const OPEN = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 
-/** The transactions of all nodes; with 'all' also transactional ids without an open one. */
+/**
+ * Describes the open transactions on all brokers. With 'all', also includes transactional ids that
+ * have no open transaction.
+ */
 export async function listTransactions(
   client: Client,
   which: 'open' | 'all',
@@ -351,7 +381,10 @@ export async function listTransactions(
     .filter(({ errorCode }) => errorCode === errors.NONE)
 }
 
-/** undefined for an id that no producer has used. Rejects with KafkaError. */
+/**
+ * Describes the transaction of a transactional id, or returns undefined if the id is unknown.
+ * Rejects with KafkaError.
+ */
 export async function describeTransaction(
   client: Client,
   transactionalId: string,
@@ -367,8 +400,10 @@ export async function describeTransaction(
   throw new KafkaError(found?.errorCode ?? errors.UNKNOWN_SERVER_ERROR, transactionalId)
 }
 
-/** Acts as a new producer with this id: the old one is fenced, and its open transaction aborted.
- * Resolves with Kafka's error code. */
+/**
+ * Aborts an open transaction by initializing a new producer with the same transactional id, which
+ * also fences the old producer. Resolves with the Kafka error code.
+ */
 export async function abortTransaction(
   client: Client,
   { transactionalId, transactionTimeoutMs }: DescribedTransaction,
@@ -377,6 +412,6 @@ export async function abortTransaction(
     send: (to) => client.send(InitProducerId, { transactionalId, transactionTimeoutMs }, { to }),
     errorOf: (reply) => reply.errorCode,
   })
-  // Apache Kafka answers before the partitions have their markers.
+  // Apache Kafka returns CONCURRENT_TRANSACTIONS while it is still writing the abort markers.
   return errorCode === errors.CONCURRENT_TRANSACTIONS ? errors.NONE : errorCode
 }

@@ -1,12 +1,13 @@
-// How the leader of a classic group shares out partitions, and the bytes in which members tell it
-// their topics. Knows nothing of joining.
+// Partition assignment for classic consumer groups, and the encoding of subscriptions and
+// assignments. The counterparts in the Java client are ConsumerPartitionAssignor and
+// ConsumerProtocol. Joining the group is handled in group-member.ts.
 import {
   ConsumerProtocolAssignment,
   ConsumerProtocolSubscription,
 } from '../../protocol/state/blobs.ts'
 import { decodeFirstVersion, encodePrefixed } from '../../protocol/state/prefixed.ts'
 
-/** Partitions by topic. */
+/** Maps each topic name to its assigned partitions. */
 export type Assignment = Map<string, readonly number[]>
 
 export interface Subscriber {
@@ -16,25 +17,33 @@ export interface Subscriber {
 }
 
 export interface Assignor {
-  /** All members of a group need an assignor of this name. */
+  /** The protocol name. All members of a group must use an assignor with the same name. */
   readonly name: string
-  /** The number in front of subscription and assignment. Their layout is that of version 0 whatever
-   * it says, as with kafkajs. */
+  /**
+   * The version number written at the start of subscriptions and assignments. As in kafkajs, the
+   * layout is always that of version 0, regardless of this number.
+   */
   readonly version: number
-  /** What this member tells the leader besides its topics. */
+  /** Returns the user data that this member sends to the group leader with its subscription. */
   userData(): Uint8Array | null
-  /** By member id. `counts` has the number of partitions of each subscribed topic that exists. */
+  /**
+   * Returns the assignment for each member id. `counts` holds the partition count of each
+   * subscribed topic that exists.
+   */
   assign(
     members: readonly Subscriber[],
     counts: ReadonlyMap<string, number>,
   ): Promise<ReadonlyMap<string, Assignment>>
-  /** After `assign`: what the leader tells a member besides its partitions. Default: no bytes. */
+  /**
+   * Returns the user data that the leader sends to a member with its assignment. Called after
+   * `assign`. Default: empty.
+   */
   userDataFor?(memberId: string): Uint8Array
-  /** Gets what the leader has told this member, before its join ends. */
+  /** Called with the user data of this member's assignment, before the join completes. */
   assigned?(userData: Uint8Array | null): void
 }
 
-/** Of each topic, neighbouring partitions go to one member. */
+/** The range assignor, which gives each member a contiguous range of each topic's partitions. */
 export const RANGE: Assignor = {
   name: 'range',
   version: 0,
@@ -62,7 +71,7 @@ export function subscriptionBytes(assignor: Assignor, topics: readonly string[])
   return encodePrefixed(ConsumerProtocolSubscription, versions, draft)
 }
 
-/** Throws MalformedFrame. */
+/** Decodes a member's subscription. Throws MalformedFrame. */
 export function subscriberOf(memberId: string, bytes: Uint8Array): Subscriber {
   const { topics, userData } = decodeFirstVersion(ConsumerProtocolSubscription, bytes)
   return { memberId, topics, userData }
@@ -81,13 +90,13 @@ export function assignmentBytes(
   return encodePrefixed(ConsumerProtocolAssignment, { prefix: version, version: 0 }, draft)
 }
 
-/** Throws MalformedFrame. */
+/** Returns the user data of an encoded assignment. Throws MalformedFrame. */
 export function userDataOf(assignment: Uint8Array): Uint8Array | null {
   if (assignment.length === 0) return null
   return decodeFirstVersion(ConsumerProtocolAssignment, assignment).userData
 }
 
-/** Throws MalformedFrame. */
+/** Decodes an assignment. Throws MalformedFrame. */
 export function assignmentOf(bytes: Uint8Array): Assignment {
   if (bytes.length === 0) return new Map()
   const { assignedPartitions } = decodeFirstVersion(ConsumerProtocolAssignment, bytes)

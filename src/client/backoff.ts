@@ -1,9 +1,9 @@
-// The pauses between the attempts of one job of a consumer or producer, which grow while it fails.
+// Exponential backoff between the retries of one consumer or producer operation.
 import type { Client } from './client.ts'
 
 const FIRST_MS = 50
 const LONGEST_MS = 1000
-/** Shorter failures are not reported: leaders move and topics are created all the time. */
+/** Shorter outages are not reported, because leader changes and topic creation are routine. */
 const REPORT_AFTER_MS = 750
 
 export class Backoff {
@@ -14,20 +14,20 @@ export class Backoff {
   #failingSince: number | undefined
   #isReported = false
 
-  /** `trouble` is called once for each outage that lasts for about a second or longer. */
+  /** The callback is called once for each outage that lasts about a second or longer. */
   constructor(client: Client, trouble?: (error: Error) => void) {
     this.#client = client
     this.#trouble = trouble
   }
 
-  /** Counts a failure, and returns the pause before the next attempt. */
+  /** Records a failure and returns the delay before the next attempt, in milliseconds. */
   failed(error: Error): number {
     const ms = this.#ms
     this.#ms = Math.min(2 * ms, LONGEST_MS)
     if (ms > FIRST_MS) this.#client.askAnother()
     const now = this.#client.clock.monotonic()
     this.#failingSince ??= now
-    // Measured in time and not in attempts, because one attempt can take a whole request timeout.
+    // The outage is measured in time, because a single attempt can take a whole request timeout.
     if (
       !this.#isReported &&
       (now - this.#failingSince >= REPORT_AFTER_MS || this.#ms === LONGEST_MS)

@@ -1,4 +1,4 @@
-// Lets a loop sleep until something has happened that it has to look at.
+// Lets a loop sleep until it is notified of new work, like a condition variable.
 import type { Clock } from '../../base/clock.ts'
 
 export class Bell {
@@ -9,7 +9,10 @@ export class Bell {
     this.#clock = clock
   }
 
-  /** Resolves at the next ring, at `deadline` (monotonic), or when the signal is aborted. */
+  /**
+   * Resolves at the next notification, at `deadline` (monotonic time), or when the signal is
+   * aborted.
+   */
   wait(deadline: number, signal?: AbortSignal): Promise<void> {
     if (signal?.aborted === true) return Promise.resolve()
     return new Promise((resolve) => {

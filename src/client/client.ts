@@ -1,5 +1,6 @@
-// A small client: finds brokers, speaks the versions they have, and knows who leads what. For the
-// command line, tests and tools. Consumer and Producer are built on it.
+// A small Kafka client that discovers brokers, negotiates API versions and caches partition
+// leaders, like NetworkClient and Metadata in the Java client. The command line, tests and tools
+// use it, and Consumer and Producer are built on it.
 import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import { Deadlines } from '../../base/deadlines.ts'
@@ -19,22 +20,31 @@ export interface ClientOptions {
   readonly network: Network
   readonly clock: Clock
   readonly bootstrap: readonly Address[]
-  /** Requests that any broker answers go to a bootstrap address while one answers. */
+  /**
+   * Send requests that any broker can handle to a bootstrap address, as long as one is reachable.
+   * Default: false.
+   */
   readonly prefersBootstrap?: boolean | undefined
-  /** Default 'samsa'. */
+  /** The client.id sent with every request. Default: 'samsa'. */
   readonly clientId?: string
-  /** Default 30,000. */
+  /** How long to wait for a response, in milliseconds (request.timeout.ms). Default: 30,000. */
   readonly requestTimeoutMs?: number
-  /** Time for a new connection to learn the broker's versions. Default: the request timeout. */
+  /**
+   * How long a new connection may take to connect and negotiate API versions, in milliseconds.
+   * Default: the request timeout.
+   */
   readonly setupTimeoutMs?: number
 }
 
 export interface SendOptions {
-  /** Default: the highest that both sides know. */
+  /**
+   * The API version to use. Default: the highest version that both the client and the broker
+   * support.
+   */
   readonly version?: number
-  /** Limits the negotiated version, for a request that later versions cannot express. */
+  /** Caps the negotiated version, for a request that later versions cannot express. */
   readonly maxVersion?: number
-  /** Node id, 'controller', or 'any' (default). */
+  /** Where to send the request: a node id, 'controller' or 'any'. Default: 'any'. */
   readonly to?: number | 'any' | 'controller'
   readonly timeoutMs?: number
 }
@@ -42,27 +52,36 @@ export interface SendOptions {
 export type TopicMetadata = ResponseOf<typeof Metadata>['topics'][number]
 export type ClusterMetadata = ResponseOf<typeof Metadata>
 
-/** What a client and its forks know of the cluster. */
+/** Cached cluster state, shared between a client and its forks. */
 interface Known {
   brokers: Map<number, Address>
   controllerId: number
-  /** The bootstrap address that told of the brokers. */
+  /** The first address at which the client reached the cluster. */
   answered: Address | undefined
-  /** Addresses that have led to a broker: one that stops answering later is down. */
+  /**
+   * Addresses that have been reached at least once. If such an address fails later, the broker is
+   * down rather than misconfigured.
+   */
   readonly reached: Set<string>
-  /** Addresses that have failed, the latest last: all others are asked before them. */
+  /**
+   * Addresses that have failed, with the most recent failure last. They are tried after all other
+   * addresses.
+   */
   readonly failed: Set<string>
   readonly topics: Map<string, TopicMetadata>
 }
 
-/** Replies are at most this long: fetch.max.bytes and what stands around it. */
+/** The maximum response size. It leaves room for fetch.max.bytes plus protocol overhead. */
 const MAX_REPLY_BYTES = 256 * 1024 * 1024
 const RETRY_MS = 50
-/** DescribeCluster's endpoint type. */
+/** The DescribeCluster endpoint type that selects controllers. */
 const CONTROLLERS = 2
 
-/** Connects to the first bootstrap address that answers. Rejects with ClientError NO_BROKER, which
- * has a cause where something listens and ended the connection. */
+/**
+ * Creates a client and connects to the first reachable bootstrap address. Rejects with the
+ * ClientError NO_BROKER if there is none. That error has a `cause` if a server accepted the
+ * connection but then closed it or sent an invalid response.
+ */
 export async function connectClient(options: ClientOptions): Promise<Client> {
   const client = new Client(options)
   await client.bootstrap()
@@ -76,7 +95,7 @@ export class Client {
   readonly #deadlines: Deadlines
   readonly #pool = new BufferPool(1024 * 1024)
   readonly #links = new Map<string, Promise<Link>>()
-  /** Connections that are not closed, also those whose broker has not answered yet. */
+  /** All connections that are not closed, including those that are still being established. */
   readonly #peers = new Set<Peer>()
   readonly #forks = new Set<Client>()
   #parent: Client | undefined
@@ -97,8 +116,11 @@ export class Client {
     this.#deadlines = new Deadlines(options.clock)
   }
 
-  /** A client of the same cluster with connections of its own, for requests that wait: a
-   * connection answers in order. It is closed with this one at the latest. */
+  /**
+   * Returns a client for the same cluster that has its own connections. Use it for long-running
+   * requests, which would otherwise delay later requests because a connection returns responses in
+   * order. Closing this client also closes its forks.
+   */
   fork(): Client {
     const fork = new Client(this.#options)
     fork.#known = this.#known
@@ -133,7 +155,10 @@ export class Client {
     throw new ClientError('NO_BROKER', `no broker answers (${failures.join('; ')})`, turnedAway)
   }
 
-  /** In the order in which they are tried for a request that any broker answers. */
+  /**
+   * Returns the addresses in the order in which they are tried for a request that any broker can
+   * handle.
+   */
   #addresses(): Address[] {
     const { bootstrap, prefersBootstrap = false } = this.#options
     const brokers = this.#known.brokers.values()
@@ -143,8 +168,10 @@ export class Client {
     return known.toSorted((one, other) => rank(one) - rank(other))
   }
 
-  /** Requests that any broker answers go to another one from now on. A broker that is cut off from
-   * its controller keeps naming the leaders and coordinators that it knew. */
+  /**
+   * Switches to a different broker for requests that any broker can handle. This helps when a
+   * broker is cut off from the controller and keeps returning stale leaders and coordinators.
+   */
   askAnother(): void {
     if (this.#known.brokers.size < 2 || this.#options.prefersBootstrap === true) return
     this.#putLast(textOf(this.#addresses()[0]!))
@@ -156,8 +183,10 @@ export class Client {
     this.#known.failed.add(address)
   }
 
-  /** One request and its reply. Error codes inside the reply are the caller's affair. Rejects with
-   * PeerError or ClientError. */
+  /**
+   * Sends a request and returns the response. The caller must check the error codes in the
+   * response. Rejects with PeerError or ClientError.
+   */
   async send<Q extends Shape, R extends Shape>(
     api: Api<Q, R>,
     draft: DraftOf<Q>,
@@ -174,7 +203,7 @@ export class Client {
     })
   }
 
-  /** The connection to a node; made if it is not there. */
+  /** Returns the connection to a node, opening it if necessary. */
   async link(to: SendOptions['to'] = 'any'): Promise<Link> {
     if (to === 'any') return this.bootstrap()
     if (!this.#known.brokers.has(to === 'controller' ? this.#known.controllerId : to))
@@ -195,19 +224,24 @@ export class Client {
     }
   }
 
-  /** Notes where a broker is now. One that leads no partition of this client may move without any
-   * metadata being asked for. */
+  /**
+   * Updates the address of a known broker. A broker that leads none of this client's partitions can
+   * change its address without triggering a metadata refresh.
+   */
   relocate(nodeId: number, address: Address): void {
     if (this.#known.brokers.has(nodeId)) this.#known.brokers.set(nodeId, address)
   }
 
-  /** Some broker was reached at the address that the cluster names for it. */
+  /** Whether at least one broker has been reached at its advertised address. */
   get hasReachedAdvertised(): boolean {
     const { brokers, reached } = this.#known
     return [...brokers.values()].some((address) => reached.has(textOf(address)))
   }
 
-  /** The bootstrap address is that of a controller, which serves no Metadata (KIP-919). */
+  /**
+   * Returns whether the bootstrap address belongs to a controller, which does not serve Metadata
+   * requests (KIP-919).
+   */
   async isAtControllers(): Promise<boolean> {
     return (await this.bootstrap()).range(Metadata) === undefined
   }
@@ -223,14 +257,20 @@ export class Client {
     this.#known.controllerId = controllerId
   }
 
-  /** A broker that is down never answers NOT_LEADER_OR_FOLLOWER: its topics are asked for anew. */
+  /**
+   * Drops the cached metadata of the topics in which this broker leads a partition. A broker that
+   * is down cannot trigger a refresh by returning NOT_LEADER_OR_FOLLOWER.
+   */
   #forgetLeader(nodeId: number): void {
     for (const [name, { partitions }] of this.#known.topics) {
       if (partitions.some(({ leaderId }) => leaderId === nodeId)) this.forget(name)
     }
   }
 
-  /** A broker that answers where it was asked and names an address that does not lead to it. */
+  /**
+   * Turns a connection failure into an UNREACHABLE error if the cluster was reached but this
+   * advertised address never was. Returns other errors unchanged.
+   */
   #unreachable(address: Address, error: unknown): unknown {
     const answered = this.#known.answered
     const isConnecting = error instanceof PeerError && error.code === 'CONNECT_FAILED'
@@ -242,7 +282,10 @@ export class Client {
     return new ClientError('UNREACHABLE', message, error)
   }
 
-  /** Asks for metadata of these topics (null: all, []: none) and remembers it. */
+  /**
+   * Fetches and caches the metadata of the given topics. Pass null for all topics, or an empty
+   * array for brokers only.
+   */
   async metadata(
     topics: readonly string[] | null,
     allowAutoTopicCreation = false,
@@ -261,13 +304,18 @@ export class Client {
     return reply
   }
 
-  /** A topic whose partitions all have a leader; asks again until the request timeout. Rejects with
-   * KafkaError. */
+  /**
+   * Returns a topic's metadata. If it is not cached, retries until every partition has a leader or
+   * the request timeout expires. Rejects with KafkaError.
+   */
   topic(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
     return this.#topic(name, allowAutoTopicCreation, 'every')
   }
 
-  /** The same with one leader at least, for those who go on with the partitions that have one. */
+  /**
+   * Like `topic`, but requires only one partition to have a leader. Use it if the caller can
+   * proceed with the available partitions.
+   */
   topicInService(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
     return this.#topic(name, allowAutoTopicCreation, 'some')
   }
@@ -294,12 +342,12 @@ export class Client {
     return this.#known.topics.get(name)
   }
 
-  /** What is remembered of a topic was wrong; the next use asks again. */
+  /** Drops a topic's cached metadata, so that the next use fetches it again. */
   forget(topic: string): void {
     this.#known.topics.delete(topic)
   }
 
-  /** Others have their turn: for long work. */
+  /** Yields to the event loop. Call it during long computations so that other work can run. */
   pause(): Promise<void> {
     return new Promise((resolve) => this.clock.endOfTurn(resolve))
   }
@@ -308,7 +356,7 @@ export class Client {
     return new Promise((resolve) => this.clock.at(this.clock.monotonic() + ms, resolve))
   }
 
-  /** Closes every connection; requests without a reply fail with CLOSED. */
+  /** Closes all connections. Pending requests fail with CLOSED. */
   async close(): Promise<void> {
     this.#isClosed = true
     if (this.#parent !== undefined) this.#parent.#forks.delete(this)
@@ -363,14 +411,17 @@ function textOf({ host, port }: Address): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
-/** Something listens there. A listener without TLS resets the connection during the handshake. */
+/**
+ * Returns whether a server accepted the connection but then closed it or sent an invalid response.
+ * For example, a plaintext listener resets the connection during a TLS handshake.
+ */
 function isTurnedAway(error: unknown): boolean {
   if (!(error instanceof PeerError)) return false
   const { code } = (error.cause ?? {}) as { readonly code?: string }
   return ['CONNECTION_LOST', 'MALFORMED_REPLY'].includes(error.code) || code === 'ECONNRESET'
 }
 
-/** Which partitions of a topic need a leader. */
+/** Whether all partitions of a topic must have a leader, or only at least one. */
 type Led = 'every' | 'some'
 
 function problemOf(topic: TopicMetadata, led: Led): number {

@@ -1,5 +1,5 @@
-// Consuming without a group: offsets are explicit, partitions are all of the topic or a few. Reads
-// uncommitted records too, unless asked for committed ones; commits nothing.
+// Consumes some or all partitions of a topic without a consumer group, and never commits offsets.
+// It reads uncommitted records too, unless the `committed` option is set.
 import { isMap } from '../../base/built-in-types.ts'
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
@@ -14,42 +14,66 @@ import { hasOlderEpoch } from './leader-epochs.ts'
 
 export const LATEST = -1
 export const EARLIEST = -2
-/** The end for readers of committed records: before the first transaction that is open. */
+/**
+ * Selects the last stable offset, which is where the log ends for read_committed consumers: the
+ * start of the earliest open transaction.
+ */
 export const LAST_STABLE = 'last stable'
 
 export interface ConsumedRecord extends DecodedRecord {
   readonly partition: number
-  /** -1: the producer is not idempotent. */
+  /** The producer id, or -1 if the producer is not idempotent. */
   readonly producerId: number
   readonly isTransactional: boolean
-  /** Present where the timestamp is the broker's. */
+  /** Set if the broker assigned the timestamp (LogAppendTime). */
   readonly isLogAppendTime?: true
 }
 
-/** The oldest record, the next one, or the first from a time on. */
+/**
+ * Where to start reading: at the oldest record, at the end of the log, or at the first record at or
+ * after a timestamp.
+ */
 export type StartingPoint = 'earliest' | 'latest' | { readonly timestamp: number }
 
 export interface ConsumeOptions {
   readonly codecs: Codecs
-  /** Where to begin: 'earliest' (default), 'latest', a time, or an offset per partition. */
+  /**
+   * Where to start: 'earliest', 'latest', a timestamp, or an offset for each partition. Default:
+   * 'earliest'.
+   */
   readonly from?: StartingPoint | Map<number, number>
-  /** Where to go on from an offset that the log does not have; with undefined the reading fails.
-   * Default: the end after `from: 'latest'`, none after offsets, otherwise the oldest record. */
+  /**
+   * Returns where to resume when an offset is out of range, or undefined to fail instead. By
+   * default, the reader resumes at the end if `from` is 'latest', fails if `from` holds explicit
+   * offsets, and otherwise resumes at the oldest record.
+   */
   readonly reset?: () => StartingPoint | undefined
-  /** All records of the partition before this place have been taken from the iteration. It also
-   * moves past markers and aborted records, and with a reset. */
+  /**
+   * Called with a partition's new position after the caller has consumed all records before it. The
+   * position also moves past transaction markers and aborted records, and changes on an offset
+   * reset.
+   */
   readonly moved?: (partition: number, place: CommittedPlace) => void
-  /** Default: all. */
+  /** The partitions to read. Default: all. */
   readonly partitions?: readonly number[]
-  /** Goes on at the end; otherwise it stops at the end that was there at the start. */
+  /**
+   * Keep waiting for new records. By default, reading stops at the end offsets that the partitions
+   * had when it started.
+   */
   readonly follow?: boolean
-  /** Only records of transactions that were committed, and those outside of any. */
+  /**
+   * Skip the records of aborted and open transactions (isolation.level=read_committed). Default:
+   * false.
+   */
   readonly committed?: boolean
   /** Ends the iteration when aborted. */
   readonly signal?: AbortSignal
   readonly maxWaitMs?: number
   readonly maxBytes?: number
-  /** metadata.max.age.ms: a follower finds new partitions within this time. Default 60,000. */
+  /**
+   * With `follow`, new partitions are discovered within this many milliseconds
+   * (metadata.max.age.ms). Default: 60,000.
+   */
   readonly metadataMaxAgeMs?: number
   /** Makes the reader wait out any outage once it has its starting offsets. Called with the error
    * when reading stalls, and with null when it resumes. Without it, a lost connection rejects at
@@ -62,8 +86,11 @@ const MAX_RETRY_MS = 1000
 const METADATA_MAX_AGE_MS = 60_000
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
-/** The offsets that answer `place` (a time, LATEST or EARLIEST) for some partitions; -1: no
- * record is that young. Asks again while a leader changes. Rejects with KafkaError. */
+/**
+ * Looks up an offset in each of the given partitions, by timestamp or by LATEST, EARLIEST or
+ * LAST_STABLE. The result is -1 if no record is at or after the timestamp. Retries during leader
+ * changes. Rejects with KafkaError.
+ */
 export async function listOffsets(
   client: Client,
   topic: string,
@@ -82,7 +109,10 @@ export async function listOffsets(
   }
 }
 
-/** A new leader names no end until its high watermark has reached that of the old one. */
+/**
+ * Errors caused by a leader change. A new leader returns OFFSET_NOT_AVAILABLE until its high
+ * watermark has caught up with the previous leader's.
+ */
 const LEADER_CHANGES: ReadonlySet<number> = new Set([
   errors.NOT_LEADER_OR_FOLLOWER,
   errors.OFFSET_NOT_AVAILABLE,
@@ -117,9 +147,12 @@ async function askLeaders(
   return offsets
 }
 
-/** Records as they come, in order within a partition. A follower of all partitions also reads those
- * that are added later. If the topic is recreated, a follower that may reset its offsets reads the
- * new topic from its start; other readers reject. Rejects with KafkaError, PeerError, ... */
+/**
+ * Yields a topic's records as they arrive, in order within each partition. When following all
+ * partitions, it also reads partitions that are added later. If the topic is recreated, a reader
+ * that has `follow` set and may reset its offsets reads the new topic from the beginning, and any
+ * other reader fails. Rejects with KafkaError, PeerError or ClientError.
+ */
 export async function* consume(
   client: Client,
   topic: string,
@@ -133,7 +166,7 @@ export async function* consume(
   yield* new TopicReader(client, { topic: found, positions, ends }, options).read()
 }
 
-/** Rejects with KafkaError. */
+/** Resolves the `from` option to an offset for each partition. Rejects with KafkaError. */
 export async function startingOffsets(
   client: Client,
   topic: string,
@@ -143,7 +176,7 @@ export async function startingOffsets(
   const from = options.from ?? 'earliest'
   if (isMap(from)) return new Map(from)
   if (from === 'earliest') return listOffsets(client, topic, partitions, EARLIEST)
-  // The records of an open transaction are still to come for a reader of committed ones.
+  // A read_committed consumer must not skip the records of a transaction that is still open.
   const end = options.committed === true ? LAST_STABLE : LATEST
   const latest = await listOffsets(client, topic, partitions, end)
   if (from === 'latest') return latest
@@ -152,7 +185,10 @@ export async function startingOffsets(
   return byTime
 }
 
-/** The partitions by the node that leads them. Throws KafkaError for one that is not there. */
+/**
+ * Groups partitions by the node id of their leader. Throws KafkaError if a partition does not
+ * exist.
+ */
 export function byLeader(
   topic: TopicMetadata,
   partitions: readonly number[],
@@ -181,7 +217,7 @@ interface Fetched {
   readonly error?: Error
 }
 
-/** The end of the pause after partitions have failed. */
+/** Signals that the retry backoff of these failed partitions is over. */
 interface PauseEnded {
   readonly paused: readonly number[]
 }
@@ -190,11 +226,11 @@ interface ReaderStart {
   readonly topic: TopicMetadata
   /** The next offset of each partition that is still to be read. */
   readonly positions: Map<number, number>
-  /** null for a follower. */
+  /** The offset at which to stop in each partition, or null if `follow` is set. */
   readonly ends: ReadonlyMap<number, number> | null
 }
 
-/** The fetch loop of `consume`: at most one Fetch at a time for each leader and each partition. */
+/** The fetch loop of `consume`. Each leader and each partition has at most one Fetch in flight. */
 class TopicReader {
   readonly #client: Client
   readonly #options: ConsumeOptions
@@ -205,11 +241,13 @@ class TopicReader {
   /** The id that the topic had before it was last recreated. */
   #formerId: string | undefined
   #refreshAt: number
-  /** By the leader of a Fetch, or by the partitions that pause. */
+  /**
+   * In-flight fetches, keyed by leader, and running backoffs, keyed by their list of partitions.
+   */
   readonly #running = new Map<number | readonly number[], Promise<Fetched | PauseEnded>>()
-  /** Partitions that are part of a running Fetch or pause. */
+  /** Partitions that are in an in-flight Fetch or are backing off. */
   readonly #busy = new Set<number>()
-  /** Since when each partition has been failing, in monotonic time. */
+  /** The monotonic time at which each failing partition started to fail. */
   readonly #failingSince = new Map<number, number>()
   #isReported = false
 
@@ -350,7 +388,8 @@ class TopicReader {
       throw error
     }
     const isRecreated = found.topicId !== this.#topic.topicId
-    // The broker that responded has not heard of the new topic, partitions or leaders yet.
+    // Ignore stale metadata from a broker that does not know the new topic, partitions or leaders
+    // yet.
     const lacksPartitions = !isRecreated && found.partitions.length < this.#topic.partitions.length
     if (found.topicId === this.#formerId || lacksPartitions || hasOlderEpoch(found, this.#topic)) {
       this.#client.forget(this.#name)
@@ -369,7 +408,10 @@ class TopicReader {
     }
   }
 
-  /** The offsets of the deleted topic mean nothing in the new one. */
+  /**
+   * Restarts at offset 0 after the topic was recreated, because the old offsets do not apply to the
+   * new topic. Throws if the reader may not reset its offsets.
+   */
   #restart(followsAll: boolean): void {
     if (this.#ends !== null || resetOf(this.#options) === undefined) {
       const what = `topic ${this.#name} was deleted and recreated while it was being read`
@@ -386,8 +428,10 @@ class TopicReader {
   }
 }
 
-/** The records of what was fetched, and moves the positions on. Of a batch that unfolds to much
- * they come in parts. Throws ClientError. */
+/**
+ * Yields the fetched records and advances the positions. A batch that is large after decompression
+ * is yielded in several parts. Throws ClientError.
+ */
 async function* recordsOf(
   client: Client,
   { answers, wanted }: Pick<Fetched, 'answers' | 'wanted'>,
@@ -412,7 +456,8 @@ async function* recordsOf(
         records = []
         await client.pause()
       } else if (positions.has(partition)) {
-        // Moving it to the end lets other partitions come first in the next fetch.
+        // Reinserting the partition at the end of the map puts the other partitions first in the
+        // next fetch.
         positions.delete(partition)
         positions.set(partition, nextOffset)
         reached.set(partition, { offset: nextOffset, leaderEpoch: partitionLeaderEpoch })
@@ -423,7 +468,10 @@ async function* recordsOf(
   for (const [partition, place] of reached) moved?.(partition, place)
 }
 
-/** Of whole batches; the last batch of a reply may be cut. Throws ClientError. */
+/**
+ * Decodes the complete batches in `bytes`, ignoring a truncated last batch. Throws ClientError if a
+ * batch is invalid.
+ */
 export function* decodedParts(bytes: Uint8Array, codecs: Codecs): Generator<DecodedPart, void> {
   const fault = yield* decodeParts(bytes, codecs, MAX_DECOMPRESSED_BYTES)
   if (fault !== undefined) throw new ClientError('BAD_BATCH', fault.reason)

@@ -1,6 +1,7 @@
-// One member of a consumer group in the consumer protocol (KIP-848): the coordinator assigns, and
-// the member gives up what it should before others get it. The caller sends heartbeats in time, and
-// joins again when one says so, as with a member in the classic protocol.
+// A group member that uses the consumer protocol (KIP-848). The coordinator computes the
+// assignment, and a member must release partitions before other members receive them. As with the
+// classic protocol, the caller must send heartbeats on time and call `join` again when a heartbeat
+// returns false.
 import { ConsumerGroupHeartbeat } from '../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
@@ -15,15 +16,20 @@ const REBALANCE_TIMEOUT_MS = 300_000
 const RETRY_MS = 100
 
 export interface ConsumerProtocolOptions {
-  /** Chosen by the member, once for its life: a UUID. */
+  /** A UUID that the member generates once and keeps for its lifetime. */
   readonly memberId: string
-  /** Names, or a pattern of RE2 for the names of topics. */
+  /** The topics to subscribe to, as a list of names or an RE2 regular expression. */
   readonly topics: readonly string[] | { readonly pattern: string }
-  /** Of a static member. */
+  /** The group.instance.id, which makes this a static member. */
   readonly instanceId?: string
-  /** `uniform` or `range`; default: the first of the broker. */
+  /**
+   * The server-side assignor, `uniform` or `range`. Default: the first assignor configured on the
+   * broker.
+   */
   readonly assignor?: string | undefined
-  /** How long the member may take to give up partitions. Default 300,000. */
+  /**
+   * How long the member may take to release revoked partitions, in milliseconds. Default: 300,000.
+   */
   readonly rebalanceTimeoutMs?: number | undefined
 }
 
@@ -40,9 +46,9 @@ export class ConsumerProtocolMember {
   #coordinator = -1
   #epoch = JOINING
   #owned: readonly OwnedTopic[] = []
-  /** What the coordinator wants the member to own, and it does not own yet. */
+  /** The assignment received from the coordinator, if the member has not applied it yet. */
   #wanted: readonly OwnedTopic[] | undefined
-  /** The coordinator may not know what the member owns. */
+  /** Whether the next heartbeat must include the subscription and the owned partitions. */
   #hasToTell = true
   #intervalMs = 0
 
@@ -52,35 +58,38 @@ export class ConsumerProtocolMember {
     this.#options = options
   }
 
-  /** The node that gets its heartbeats; -1 while it knows none. */
+  /** The node id of the group coordinator, or -1 if it is unknown. */
   get coordinator(): number {
     return this.#coordinator
   }
 
-  /** For commits of this member. */
+  /** Returns the member id and epoch to send with offset commits. */
   committer(): Committer {
     const { memberId } = this.#options
     return { memberId, generationId: this.#epoch, isOfConsumerProtocol: true }
   }
 
-  /** How long the coordinator lets pass between heartbeats. */
+  /** The heartbeat interval set by the coordinator. */
   get intervalMs(): number {
     return this.#intervalMs
   }
 
-  /** The coordinator hears of it with the next heartbeat. */
+  /** Changes the subscription. The next heartbeat sends it to the coordinator. */
   subscribe(topics: readonly string[]): void {
     this.#options = { ...this.#options, topics }
     this.#hasToTell = true
   }
 
-  /** Resolves with what this member is to read from now on. The caller reads nothing any more
-   * but `keeps`: the coordinator is told so, and gives others what they wait for. Rejects with
-   * KafkaError. */
+  /**
+   * Joins the group or applies a new assignment, and resolves with the member's partitions. The
+   * caller must have stopped reading all partitions except `keeps`, because the coordinator may
+   * then give the released partitions to other members. Rejects with KafkaError.
+   */
   async join(keeps: Assignment = new Map()): Promise<Assignment> {
     do {
       if (this.#wanted !== undefined) {
-        // The caller has to give up more first; the next heartbeat tells it.
+        // The caller must release more partitions first. The next heartbeat reports this by
+        // returning false.
         if (!this.#covers(this.#wanted, keeps)) break
         this.#owned = this.#wanted
         this.#wanted = undefined
@@ -98,14 +107,20 @@ export class ConsumerProtocolMember {
     })
   }
 
-  /** False when the member is to read something else: join again. Rejects with KafkaError. */
+  /**
+   * Sends a heartbeat. Returns false if the assignment has changed and the caller must call `join`
+   * again. Rejects with KafkaError.
+   */
   async heartbeat(): Promise<boolean> {
     await this.#beat()
     if (this.#epoch === JOINING || this.#wanted !== undefined) return false
     return !(await this.#learnNames())
   }
 
-  /** After a heartbeat that said false: what the member may go on reading while it joins again. */
+  /**
+   * Returns the partitions that the member may keep reading while it rejoins. Call it after
+   * `heartbeat` has returned false.
+   */
   kept(): Assignment {
     const kept: Assignment = new Map()
     const next = this.#wanted ?? this.#owned
@@ -150,9 +165,13 @@ export class ConsumerProtocolMember {
     return null
   }
 
-  /** A static member may say that it comes back: its partitions wait for it. */
+  /**
+   * Leaves the group. A static member can set `comesBack` to keep its partitions reserved until it
+   * returns.
+   */
   async leave({ comesBack = false, client = this.#client } = {}): Promise<void> {
-    // Also while it joins: the coordinator may have taken it in already.
+    // A member that is still joining must leave too, because the coordinator may already have added
+    // it.
     if (this.#coordinator < 0) return
     const { memberId, instanceId = null } = this.#options
     const memberEpoch = comesBack ? LEAVING_FOR_A_WHILE : LEAVING
@@ -191,9 +210,10 @@ export class ConsumerProtocolMember {
   #refused(reply: ResponseOf<typeof ConsumerGroupHeartbeat>): KafkaError | null {
     const { errorCode, errorMessage } = reply
     this.#hasToTell = true
-    // A member that is rejected while it joins pauses before the next attempt.
+    // A member that is rejected while joining takes the retry path below, which waits between
+    // attempts.
     if (isForgotten(errorCode) && this.#epoch !== JOINING) {
-      // Others have its partitions.
+      // The member has lost its partitions, so it rejoins as a new member.
       this.#beginAgain()
       return null
     }
@@ -209,13 +229,16 @@ export class ConsumerProtocolMember {
     const named: Assignment = new Map()
     for (const { topicId, partitions } of this.#owned) {
       const name = this.#topicNames.get(topicId)
-      // One that was deleted since, or is too new for the broker that was asked.
+      // The name is unknown if the topic was deleted, or if the broker's metadata does not include
+      // it yet.
       if (name !== undefined) named.set(name, partitions)
     }
     return named
   }
 
-  /** True when a topic that the member owns has got its name. */
+  /**
+   * Looks up the names of assigned topics that are known only by id. Returns true if it found any.
+   */
   async #learnNames(): Promise<boolean> {
     const unnamed = this.#owned.filter(({ topicId }) => !this.#topicNames.has(topicId))
     if (unnamed.length === 0) return false

@@ -1,6 +1,6 @@
-// A consumer with the verbs of Java's: subscribe or assign, poll, commit, seek. Partitions change
-// hands only during a poll, so the caller's work on records never overlaps with their next owner's.
-// It outlives brokers that go away. Knows nothing of what becomes of the records.
+// A consumer modeled on Java's KafkaConsumer, with subscribe, assign, poll, commit and seek.
+// Partitions are revoked only during a poll, so the caller's processing never overlaps with that of
+// a partition's next owner. The consumer keeps working through broker outages.
 import { errors } from '../../protocol/errors.ts'
 import { Coordinator } from './admin.ts'
 import type { Assignment } from './assignor.ts'
@@ -20,38 +20,55 @@ import { type GroupNews, Membership, type MembershipOptions, type Topics } from 
 import { byTopic, nameOf, numbersByTopic, type TopicPartition } from './topic-partition.ts'
 
 export interface ConsumerOptions extends FetcherOptions, MembershipOptions {
-  /** Stays open when the consumer is closed, and may serve many: requests that wait go over
-   * connections of the consumer's own. */
+  /**
+   * The client to use. It can be shared, and it stays open when the consumer is closed. The
+   * consumer opens its own connections for long-running requests.
+   */
   readonly client: Client
-  /** Needed to subscribe and to commit. */
+  /** The consumer group (group.id). Required for subscribing and committing. */
   readonly groupId?: string
-  /** Commits the positions behind what earlier polls have returned: at this interval during polls,
-   * before partitions are given up, and at the close. Default: never. */
+  /**
+   * Enables auto-commit at this interval, in milliseconds. The positions after the records returned
+   * by earlier polls are committed during polls, before partitions are revoked, and on close.
+   * Default: no auto-commit.
+   */
   readonly autoCommitIntervalMs?: number | undefined
-  /** Told of an automatic commit that failed. It costs no record, so the reading goes on. */
+  /** Called when an auto-commit fails. No records are lost, so the consumer continues. */
   readonly uncommitted?: (error: Error) => void
 }
 
-/** Both are called during a poll, which waits for them and rejects if they do. */
+/**
+ * Rebalance callbacks, like Java's ConsumerRebalanceListener. Both run inside `poll`, which waits
+ * for them and rejects if they reject.
+ */
 export interface RebalanceListener {
-  /** Before the consumer joins, also with no partitions. They are still assigned, but a commit may
-   * be refused: the group can have gone on without this member. */
+  /**
+   * Called before the consumer joins or rejoins the group, even if the list is empty. The
+   * partitions are still assigned, but a commit may be rejected if the group has already rebalanced
+   * without this member.
+   */
   revoked?(partitions: readonly TopicPartition[]): Promise<void> | void
-  /** After it has joined, with the partitions that are new to it. They may be sought. */
+  /**
+   * Called after the consumer has joined, with the newly assigned partitions. The callback may call
+   * `seek` on them.
+   */
   assigned?(partitions: readonly TopicPartition[]): Promise<void> | void
 }
 
 export interface PollOptions {
-  /** How long to wait when there is nothing to return. */
+  /** How long to wait if no records are available, in milliseconds. */
   readonly timeoutMs: number
-  /** Of keys, values and headers. A first record that is larger comes alone. Default 8 MiB. */
+  /**
+   * The maximum total size of the returned keys, values and headers. If the first record exceeds
+   * it, that record is returned alone. Default: 8 MiB.
+   */
   readonly maxBytes?: number | undefined
   readonly maxRecords?: number | undefined
-  /** Ends the wait. */
+  /** Makes the poll return early when aborted. */
   readonly signal?: AbortSignal
 }
 
-/** The offset of the next record to read. */
+/** A partition with the offset of the next record to read. */
 export interface TopicPartitionOffset extends TopicPartition {
   readonly offset: number
   readonly leaderEpoch?: number
@@ -61,7 +78,10 @@ export interface TopicPartitionOffset extends TopicPartition {
 }
 
 const POLL_BYTES = 8 * 1024 * 1024
-/** A commit is repeated so often while the member learns its new epoch. */
+/**
+ * How many times a commit is attempted while the member waits for its new epoch
+ * (STALE_MEMBER_EPOCH).
+ */
 const STALE_COMMITS = 10
 const STALE_COMMIT_MS = 50
 
@@ -73,14 +93,20 @@ export class Consumer {
   readonly #bell: Bell
   #membership: Membership | undefined
   #listener: RebalanceListener = {}
-  /** By name: the positions in the partitions that were given up for the join under way. */
+  /**
+   * The positions of the partitions that were revoked for the current rebalance, keyed by partition
+   * name.
+   */
   #earlier = new Map<string, Position | undefined>()
   #state: 'idle' | 'polling' | 'closed' = 'idle'
-  /** Commits follow each other, so that a repeated one never overwrites a later one. */
+  /** Commits run one at a time, so that a retried commit never overwrites a later one. */
   #commits: Promise<unknown> = Promise.resolve()
   #commitAt: number
-  /** New partitions are committed as soon as their positions are known: a process that is killed
-   * then must not begin at a later end next time. */
+  /**
+   * Whether newly assigned partitions still need their first auto-commit. It happens as soon as
+   * their positions are known. Otherwise a process that is killed early would reset to a later log
+   * end on restart and skip records.
+   */
   #hasNewPartitions = false
 
   constructor(options: ConsumerOptions) {
@@ -111,7 +137,10 @@ export class Consumer {
     this.#bell.ring()
   }
 
-  /** Reads these partitions without joining a group. Those that it had keep their positions. */
+  /**
+   * Assigns these partitions manually, without joining a group. Partitions that were already
+   * assigned keep their positions.
+   */
   assign(partitions: readonly TopicPartition[]): void {
     this.#needOpen()
     if (this.#membership !== undefined) throw exclusive()
@@ -119,7 +148,7 @@ export class Consumer {
     this.#bell.ring()
   }
 
-  /** Gives up all partitions, also assigned ones, and leaves the group. */
+  /** Releases all partitions, including manually assigned ones, and leaves the group. */
   async unsubscribe(): Promise<void> {
     const membership = this.#membership
     const committing = this.#autoCommit()
@@ -134,31 +163,40 @@ export class Consumer {
     return this.#fetcher.partitions()
   }
 
-  /** False from the moment when it is known that partitions may change hands, until a poll has
-   * taken the next assignment. */
+  /**
+   * Returns false from the time a rebalance is detected until a poll has applied the new
+   * assignment.
+   */
   isSettled(): boolean {
     return this.#membership?.isSettled() ?? true
   }
 
-  /** Has the next poll give up all partitions and ask the group for them again. */
+  /** Makes the next poll revoke all partitions and rejoin the group. */
   rejoin(): void {
     this.#membership?.rejoin()
   }
 
-  /** Leaves the group as after `maxPollIntervalMs`: commits fail, and the next poll joins. */
+  /**
+   * Leaves the group as if `maxPollIntervalMs` had expired. Commits fail until the next poll has
+   * rejoined.
+   */
   async stepOut(): Promise<void> {
     await this.#membership?.stepOut()
   }
 
-  /** For offsets that a transaction commits in the name of this member. */
+  /**
+   * Returns the member id and generation for committing offsets in a transaction, like
+   * `groupMetadata()` in Java.
+   */
   committer(): Committer {
     return this.#membership?.committer() ?? { memberId: '', generationId: -1 }
   }
 
   /**
-   * Resolves when a position has moved; with nothing after the timeout, the signal or a close.
-   * One poll at a time. Rejects with what trying again does not mend (KafkaError, ClientError,
-   * NoOffset); no record is lost by that, and the next poll tries again.
+   * Returns the next records. Resolves as soon as the position of a partition has moved, or with an
+   * empty array on timeout, abort or close. Only one poll may run at a time. Rejects on
+   * non-retriable errors (KafkaError, ClientError, NoOffset). No records are lost in that case, and
+   * the next poll tries again.
    */
   async poll(options: PollOptions): Promise<Polled[]> {
     this.#needOpen()
@@ -188,7 +226,7 @@ export class Consumer {
       const polled = this.#fetcher.take({ bytes: maxBytes, records: maxRecords, isEmpty: true })
       if (polled.length === 0) this.#fetcher.check()
       this.#fetcher.locate()
-      // The next records travel while the caller works on these.
+      // Prefetch the next records while the caller processes these.
       this.#fetcher.fetch()
       if (polled.length > 0 || clock.monotonic() >= deadline) return polled
       await this.#bell.wait(Math.min(deadline, this.#commitAt), options.signal)
@@ -219,18 +257,22 @@ export class Consumer {
     }
   }
 
-  /** Returns the partitions that are new. */
+  /** Replaces the assignment and returns the partitions that were added. */
   #own(partitions: readonly TopicPartition[]): TopicPartition[] {
     const names = new Set(partitions.map(nameOf))
     for (const one of this.assignment()) if (!names.has(nameOf(one))) this.#fetcher.remove(one)
     const added = partitions.filter((one) => !this.#fetcher.has(one))
-    // The member's own position is ahead where it does not commit, or could not.
+    // The earlier position is ahead of the committed offset if the member does not commit or its
+    // commit failed.
     for (const one of added) this.#fetcher.add(one, this.#earlier.get(nameOf(one)))
     this.#hasNewPartitions ||= added.length > 0
     return added
   }
 
-  /** The next poll goes on from there. Throws RangeError for a partition that is not assigned. */
+  /**
+   * Sets the position from which the next poll reads. Throws RangeError if the partition is not
+   * assigned.
+   */
   seek(partition: TopicPartition, to: number | StartingPoint): void {
     if (typeof to === 'number' && !(Number.isSafeInteger(to) && to >= 0)) {
       throw new RangeError(`${to} is not an offset`)
@@ -239,8 +281,11 @@ export class Consumer {
     this.#bell.ring()
   }
 
-  /** The offset of the next record that a poll returns; it is looked up if need be. Rejects as
-   * `poll`, and with REQUEST_TIMED_OUT after the client's request timeout. */
+  /**
+   * Returns the offset of the next record that `poll` will return, looking it up if necessary.
+   * Rejects with the same errors as `poll`, or with REQUEST_TIMED_OUT after the client's request
+   * timeout.
+   */
   async position(partition: TopicPartition): Promise<number> {
     const { clock, requestTimeoutMs } = this.#client
     const deadline = clock.monotonic() + requestTimeoutMs
@@ -257,7 +302,7 @@ export class Consumer {
     }
   }
 
-  /** Polls leave the partition out until it is resumed or assigned anew. */
+  /** Stops returning records from the partition until it is resumed or reassigned. */
   pause(partition: TopicPartition): void {
     this.#fetcher.pause(partition, true)
   }
@@ -267,13 +312,19 @@ export class Consumer {
     this.#bell.ring()
   }
 
-  /** Default: the positions in all partitions. Rejects with KafkaError, PeerError, ClientError. */
+  /**
+   * Commits the given offsets, or by default the current positions of all assigned partitions.
+   * Rejects with KafkaError, PeerError or ClientError.
+   */
   async commit(offsets: readonly TopicPartitionOffset[] = this.#positions()): Promise<void> {
     const group = this.#needGroup()
     if (offsets.length > 0) await this.#commit(group, offsets)
   }
 
-  /** The group's offsets; partitions without one are left out. Rejects as `commit`. */
+  /**
+   * Returns the group's committed offsets, omitting partitions that have none. Rejects with the
+   * same errors as `commit`.
+   */
   async committed(partitions: readonly TopicPartition[]): Promise<TopicPartitionOffset[]> {
     const places = await stablePlaces(this.#client, this.#needGroup(), numbersByTopic(partitions))
     return partitions.flatMap(({ topic, partition }) => {
@@ -282,7 +333,10 @@ export class Consumer {
     })
   }
 
-  /** Commits if that is automatic, leaves the group, and closes its own connections. */
+  /**
+   * Commits the positions if auto-commit is enabled, leaves the group and closes the consumer's own
+   * connections.
+   */
   async close(): Promise<void> {
     if (this.#state === 'closed') return
     this.#state = 'closed'
@@ -310,7 +364,7 @@ export class Consumer {
     for (const { topic, topicId } of offsets)
       if (topicId !== undefined) topicIds.set(topic, topicId)
     const membership = this.#membership
-    // A commit that has to wait must not pass for one of a later generation.
+    // Capture the generation now, so that a queued commit is not sent under a later generation.
     let committer = this.committer()
     const commit = this.#commits.then(async () => {
       for (let attempt = 1; ; attempt++) {
@@ -337,7 +391,7 @@ export class Consumer {
     if (this.#hasNewPartitions && this.#positions().length === this.assignment().length) {
       this.#hasNewPartitions = false
     } else if (clock.monotonic() < this.#commitAt) return
-    // None is begun while this one waits for a coordinator.
+    // Do not start another auto-commit until this one has finished.
     this.#commitAt = Infinity
     void this.#autoCommit().then(() => {
       this.#commitAt = clock.monotonic() + autoCommitIntervalMs
@@ -345,7 +399,7 @@ export class Consumer {
     })
   }
 
-  /** Never rejects. */
+  /** Commits the current positions if auto-commit is enabled. Never rejects. */
   async #autoCommit(): Promise<void> {
     const { autoCommitIntervalMs, uncommitted } = this.#options
     if (autoCommitIntervalMs === undefined || this.#group === undefined) return

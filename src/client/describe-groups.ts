@@ -1,5 +1,6 @@
-// Groups of all protocols, their members and what each of these is assigned. Four requests describe
-// the four protocols; here their answers get one form. Who is told refusals is the caller's affair.
+// Describes groups, their members and their assignments. Each of the four group types has its own
+// describe request, and this module converts the responses to one common format. Reporting errors
+// is left to the caller.
 import { DescribeGroups } from '../../protocol/api/15-describe-groups.ts'
 import { ConsumerGroupDescribe } from '../../protocol/api/69-consumer-group-describe.ts'
 import { ShareGroupDescribe } from '../../protocol/api/77-share-group-describe.ts'
@@ -16,7 +17,7 @@ export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 
 export interface TopicPartitions {
   readonly topic: string
-  /** In ascending order. */
+  /** The partition numbers, in ascending order. */
   readonly partitions: readonly number[]
 }
 
@@ -24,36 +25,43 @@ export interface DescribedMember {
   readonly memberId: string
   readonly instanceId: string | null
   readonly clientId: string
-  /** As Java writes an address: /127.0.0.1. */
+  /** The client's address in Java's format, such as /127.0.0.1. */
   readonly clientHost: string
   readonly assigned: readonly TopicPartitions[]
-  /** What it will have when it has given up and taken over what it should; null where the protocol
-   * knows no target or does not tell it. */
+  /**
+   * The target assignment, which the member will have once reconciliation is complete. It is null
+   * if the protocol does not have or does not report one.
+   */
   readonly target: readonly TopicPartitions[] | null
-  /** null in the classic protocol. */
+  /** The member epoch, or null in the classic protocol. */
   readonly epoch: number | null
-  /** Whether it speaks the group's own protocol and not the classic one; null where that is not
-   * told. */
+  /**
+   * Whether the member uses the group's own protocol rather than the classic one, or null if the
+   * broker does not report it.
+   */
   readonly isUpgraded: boolean | null
 }
 
 export interface DescribedGroup {
   readonly groupId: string
   readonly type: GroupType
-  /** Anything but NONE: nothing else is known. */
+  /** If this is not NONE, the fields that describe the group are meaningless. */
   readonly errorCode: number
   readonly errorMessage: string | null
   readonly state: string
-  /** Of the classic protocol: who shares out the partitions, or empty as long as nobody has. */
+  /**
+   * The protocol type of a classic group, such as 'consumer'. It may be empty, and is always empty
+   * for other group types.
+   */
   readonly protocolType: string
   readonly assignor: string
-  /** null in the classic protocol, like that of the assignment. */
+  /** The group epoch. Both this and `assignmentEpoch` are null in the classic protocol. */
   readonly epoch: number | null
   readonly assignmentEpoch: number | null
   readonly members: readonly DescribedMember[]
 }
 
-/** Groups of one type that this node coordinates. */
+/** Describes groups of one type. `to` must be their coordinator. */
 export async function describeGroups(
   client: Client,
   type: GroupType,
@@ -95,8 +103,10 @@ export async function describeGroups(
   }
 }
 
-/** A group of consumers, in whichever protocol: like Java's admin client, asks for one of the
- * consumer protocol first. Rejects with GroupRefusal. */
+/**
+ * Describes a consumer group that uses either protocol. Like Java's admin client, it tries the
+ * consumer protocol first and falls back to the classic one. Rejects with GroupRefusal.
+ */
 export async function describeConsumerGroup(
   client: Client,
   groupId: string,
@@ -110,13 +120,13 @@ export async function describeConsumerGroup(
   const isOther = OTHER_PROTOCOL.has(first.group?.errorCode ?? errors.UNSUPPORTED_VERSION)
   const { to, group } = isOther ? await ask('classic') : first
   if (group?.errorCode === errors.NONE) return { ...group, coordinator: to }
-  // The first answer says more about a group of another type than the classic one does.
+  // For a group of another type, the first response has a more informative message than the classic
+  // one.
   const message = first.group?.errorMessage ?? group?.errorMessage ?? null
   throw new GroupRefusal(group?.errorCode ?? errors.UNSUPPORTED_VERSION, groupId, message)
 }
 
-/** A group of any protocol, with what its coordinator says of it now; undefined where there is
- * none. */
+/** Describes a group of any type, or returns undefined if the group does not exist. */
 export async function describeGroup(
   client: Client,
   groupId: string,
@@ -132,7 +142,10 @@ export async function describeGroup(
   return found!.errorCode === errors.NONE ? found : undefined
 }
 
-/** As ListGroups writes it; brokers before 3.8 write none. */
+/**
+ * Parses the group type in a ListGroups response. Brokers before Apache Kafka 3.8 send none, which
+ * means 'classic'.
+ */
 export function groupTypeOf(text: string): GroupType {
   return TYPES.find((type) => type === text.toLowerCase()) ?? 'classic'
 }
@@ -144,9 +157,9 @@ const OTHER_PROTOCOL: ReadonlySet<number> = new Set([
   errors.UNSUPPORTED_VERSION,
 ])
 
-/** The coordinator does not describe the group. */
+/** The coordinator returned an error when asked to describe the group. */
 export class GroupRefusal extends KafkaError {
-  /** In the broker's words. */
+  /** The broker's error message, if it sent one. */
   readonly reason: string | null
 
   constructor(errorCode: number, groupId: string, reason: string | null) {
@@ -155,7 +168,7 @@ export class GroupRefusal extends KafkaError {
   }
 }
 
-/** undefined from a broker that is older than the protocol. */
+/** Describes one group, or returns undefined if the broker is too old to support the group type. */
 async function describeOne(
   client: Client,
   type: GroupType,
@@ -174,7 +187,8 @@ type ClassicGroup = ResponseOf<typeof DescribeGroups>['groups'][number]
 
 function classicGroup(group: ClassicGroup): DescribedGroup {
   const { groupId, errorMessage, groupState: state, protocolType, protocolData } = group
-  // Before version 6 a group that does not exist was described as a dead one.
+  // Before version 6 of DescribeGroups, a group that does not exist is reported with the state
+  // Dead.
   const isMissing = group.errorCode === errors.NONE && state === 'Dead'
   return {
     groupId,
@@ -267,7 +281,10 @@ function sorted(partitions: readonly number[]): number[] {
 type StreamsGroup = ResponseOf<typeof StreamsGroupDescribe>['groups'][number]
 type Tasks = StreamsGroup['members'][number]['assignment']
 
-/** A task reads its partition of every source topic of its subtopology. */
+/**
+ * Converts a streams group. A task is listed as reading its partition of every source topic of its
+ * subtopology.
+ */
 function streamsGroup(group: StreamsGroup): DescribedGroup {
   const sources = new Map(
     group.topology?.subtopologies?.map((each) => [

@@ -1,14 +1,15 @@
-// What a client can fail with beyond the connection itself (PeerError): an answer that is an error
-// code, or no broker that can be asked.
+// The client's error types. KafkaError wraps an error code from a broker, and ClientError reports a
+// failure on the client side. Connection failures are reported as PeerError, which is defined with
+// the network code.
 import { isError } from '../../base/built-in-types.ts'
 import { errorFacts, errorName, errors } from '../../protocol/errors.ts'
 import { PeerError } from '../net/peer.ts'
 import { LoginRefused, LoginUnanswered } from '../net/session.ts'
 
-/** A broker answered with an error code. */
+/** An error that carries a Kafka error code, usually from a broker's response. */
 export class KafkaError extends Error {
   override readonly name = 'KafkaError'
-  /** Kafka's name of the code. */
+  /** The name of the error code, such as NOT_LEADER_OR_FOLLOWER. */
   readonly code: string
   readonly errorCode: number
   readonly isRetriable: boolean
@@ -21,13 +22,18 @@ export class KafkaError extends Error {
   }
 }
 
-/** The error of one partition in a read. CORRUPT_MESSAGE is retriable only for producers: here it
- * means that the broker's log is damaged. */
+/**
+ * Creates the error for a partition that could not be read. CORRUPT_MESSAGE is retriable only for
+ * producers. In a read it means that the broker's log is damaged.
+ */
 export function readError(errorCode: number, what: string): KafkaError {
   return new KafkaError(errorCode, what, errorCode === errors.CORRUPT_MESSAGE ? false : undefined)
 }
 
-/** Nobody could be asked. */
+/**
+ * A failure that has no Kafka error code, such as an unreachable cluster, failed authentication or
+ * a closed client.
+ */
 export class ClientError extends Error {
   override readonly name = 'ClientError'
   readonly code:
@@ -44,7 +50,7 @@ export class ClientError extends Error {
   }
 }
 
-/** The group has no offset in these partitions, and auto.offset.reset is `none`. */
+/** The group has no committed offset for these partitions, and auto.offset.reset is `none`. */
 export class NoOffset extends Error {
   override readonly name = 'NoOffset'
   readonly partitions: readonly string[]
@@ -55,7 +61,7 @@ export class NoOffset extends Error {
   }
 }
 
-/** Whether trying again may help: the cluster can get over it by itself. */
+/** Returns whether the error is transient, so that a retry may succeed. */
 export function isPassing(error: unknown): error is KafkaError | ClientError | PeerError {
   if (error instanceof KafkaError) return error.isRetriable
   if (error instanceof ClientError) {
@@ -64,11 +70,12 @@ export function isPassing(error: unknown): error is KafkaError | ClientError | P
   }
   if (!(error instanceof PeerError)) return false
   if (error.cause instanceof LoginRefused) return error.cause instanceof LoginUnanswered
-  // CLOSED too: the connection may have ended in this turn. A closed client throws ClientError.
+  // CLOSED is retriable too, because the connection may have closed during this tick. A closed
+  // client throws ClientError instead.
   return error.code !== 'MALFORMED_REPLY'
 }
 
-/** Whether a broker answered with one of these codes. */
+/** Returns whether `error` is a KafkaError with one of the given error codes. */
 export function hasCode(error: unknown, ...codes: readonly number[]): error is KafkaError {
   return error instanceof KafkaError && codes.includes(error.errorCode)
 }

@@ -1,4 +1,5 @@
-// One Fetch to one leader: batches as bytes, for readers that decide by themselves what to decode.
+// Sends a single Fetch request to one leader and returns the raw batches, for callers that do their
+// own decoding.
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { AbortedTransaction } from './aborted.ts'
@@ -9,25 +10,31 @@ export interface FetchLimits {
   readonly maxWaitMs: number
   readonly maxBytes: number
   readonly partitionMaxBytes: number
-  /** Up to the last stable offset only; the reply then names the aborted transactions. */
+  /**
+   * Read only up to the last stable offset (read_committed). The response then lists the aborted
+   * transactions.
+   */
   readonly committed: boolean
 }
 
 export interface FetchedBatches {
   readonly partition: number
   readonly errorCode: number
-  /** Whole batches; the last one may be cut. */
+  /** The raw record batches. The last batch may be truncated. */
   readonly bytes: Uint8Array
   readonly aborted: readonly AbortedTransaction[]
   readonly highWatermark: number
-  /** Only told to readers of committed records; otherwise -1. */
+  /** The last stable offset. It may be -1 unless `committed` is set. */
   readonly lastStableOffset: number
   readonly logStartOffset: number
 }
 
 const NOTHING = new Uint8Array(0)
 
-/** `wanted`: the next offset of each partition. Rejects with KafkaError, PeerError, ClientError. */
+/**
+ * Fetches batches from one leader. `wanted` maps each partition to its fetch offset. Rejects with
+ * KafkaError, PeerError or ClientError.
+ */
 export async function fetchBatches(
   client: Client,
   from: {

@@ -1,17 +1,17 @@
-// The records of one partition in the answer to a Fetch. They stay bytes until they are taken, so
-// that a poll decodes no more than it hands out.
+// Holds one partition's records from a Fetch response, like CompletedFetch in the Java client.
+// Batches are decoded lazily, so that a poll decodes little more than it returns.
 import type { DecodedPart } from '../../protocol/records/decode-parts.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import { type AbortedTransaction, abortedAmong } from './aborted.ts'
 import { type ConsumedRecord, decodedParts } from './consume.ts'
 import type { CommittedPlace } from './group-offsets.ts'
 
-/** What a poll may still take. */
+/** The number of records and bytes that a poll may still return. */
 export interface Room {
   records: number
-  /** Of keys, values and headers. */
+  /** The remaining size of keys, values and headers. */
   bytes: number
-  /** The first record of a poll is taken whatever its size. */
+  /** True until the poll has its first record, which is returned regardless of its size. */
   isEmpty: boolean
 }
 
@@ -24,7 +24,10 @@ export interface FetchedPartition {
 
 export class Fetched {
   readonly highWatermark: number
-  /** Behind all that was taken or passed over: markers, aborted and compacted records. */
+  /**
+   * The position after everything that was returned or skipped. Transaction markers, aborted
+   * records and gaps from compaction are skipped.
+   */
   place: CommittedPlace
   isDrained = false
   readonly #partition: number
@@ -41,8 +44,11 @@ export class Fetched {
     this.#isAborted = abortedAmong(answer.bytes, answer.aborted)
   }
 
-  /** Appends records to `taken` while they fit. Throws ClientError at a batch that cannot be read;
-   * `place` and `taken` hold what came before it. */
+  /**
+   * Appends records to `taken` while they fit within the poll's limits. Throws ClientError if a
+   * batch cannot be decoded, and the position and `taken` then reflect the records before that
+   * batch.
+   */
   take(room: Room, taken: ConsumedRecord[]): void {
     for (;;) {
       if (this.#part === undefined) {
@@ -59,7 +65,9 @@ export class Fetched {
     }
   }
 
-  /** False when a record does not fit. */
+  /**
+   * Takes records from one decoded part. Returns false if it stopped because a record did not fit.
+   */
   #takeOf({ records, batch }: DecodedPart, room: Room, taken: ConsumedRecord[]): boolean {
     const { producerId, isTransactional, isLogAppendTime } = batch
     const partition = this.#partition
@@ -96,7 +104,10 @@ export class Fetched {
   }
 }
 
-/** At least 1, so that a limit of bytes also bounds empty records. */
+/**
+ * Returns the record's size. The minimum is 1, so that a byte limit also limits the number of empty
+ * records.
+ */
 function sizeOf({ key, value, headers }: DecodedRecord): number {
   let bytes = (key?.length ?? 0) + (value?.length ?? 0)
   for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0)

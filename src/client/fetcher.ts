@@ -1,6 +1,7 @@
-// The partitions that a consumer reads: their leaders, its position in each, and the records that
-// were fetched and not yet taken. It has one Fetch under way for each leader, and sends requests
-// only when it is told to. Knows nothing of groups.
+// Fetches records for a consumer, like Fetcher and SubscriptionState in the Java client. It tracks
+// each assigned partition's leader, position and buffered records. It keeps at most one Fetch in
+// flight per leader, and sends requests only when the consumer calls it. Group membership is
+// handled elsewhere.
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs } from '../../protocol/records/index.ts'
@@ -23,38 +24,49 @@ import { topicOffsets } from './topic-offsets.ts'
 
 export interface FetcherOptions {
   readonly codecs: Codecs
-  /** auto.offset.reset, asked each time that it is needed; undefined is `none`. Default: latest. */
+  /**
+   * Returns the auto.offset.reset policy whenever a partition needs one. Returning undefined means
+   * `none`. Default: 'latest'.
+   */
   readonly reset?: (partition: TopicPartition) => StartingPoint | undefined
-  /** isolation.level=read_committed. Default: false. */
+  /** Read only committed records (isolation.level=read_committed). Default: false. */
   readonly onlyCommitted?: boolean
-  /** fetch.max.wait.ms. Default 500. */
+  /** How long the broker may wait for records (fetch.max.wait.ms). Default: 500. */
   readonly fetchMaxWaitMs?: number
-  /** fetch.min.bytes. Default 1. */
+  /** How many bytes the broker waits for before it responds (fetch.min.bytes). Default: 1. */
   readonly fetchMinBytes?: number
-  /** fetch.max.bytes: so much of each leader waits in memory at most. Default 50 MiB. */
+  /**
+   * The maximum size of a Fetch response (fetch.max.bytes), which also limits the data buffered per
+   * leader. Default: 50 MiB.
+   */
   readonly fetchMaxBytes?: number
   readonly metadataMaxAgeMs?: number
   readonly trouble?: (error: Error) => void
 }
 
-/** What a poll has read of one partition. */
+/** The result of a poll for one partition. */
 export interface Polled extends TopicPartition {
-  /** A topic that was made anew has another one. */
+  /** The topic id, which changes if the topic is recreated. */
   readonly topicId: string
-  /** Empty where the position has only moved past markers or aborted records, or was reset. */
+  /**
+   * The records. The list is empty if the position was reset or only moved past transaction markers
+   * or aborted records.
+   */
   readonly records: readonly ConsumedRecord[]
-  /** The position before and behind them. */
+  /** The position before these records. `nextOffset` is the position after them. */
   readonly fromOffset: number
   readonly nextOffset: number
   readonly highWatermark: number
 }
 
 export interface FetcherOwner {
-  /** The group's offsets, by topic and partition. */
+  /** Returns the group's committed offsets by topic and partition. */
   committed(
     partitions: readonly TopicPartition[],
   ): Promise<Map<string, Map<number, CommittedPlace>>>
-  /** Records, positions or a failure have come, or a request may be sent again. */
+  /**
+   * Called when records, positions or an error have arrived, or when a request can be sent again.
+   */
   changed(): void
 }
 
@@ -70,19 +82,24 @@ interface Leader {
   readonly topicId: string
 }
 
-/** A seek replaces the whole reading, so that answers to earlier requests find it gone. */
+/**
+ * The fetch state of one partition. A seek replaces the whole object, so that responses to earlier
+ * requests are recognized as stale.
+ */
 interface Reading extends TopicPartition {
   place: CommittedPlace | undefined
-  /** Where to look for the place while there is none. */
+  /** How to look up the position while it is unknown. */
   start: StartingPoint | 'committed'
-  /** The position of an earlier assignment: it counts where it is ahead of the committed offset.
-   * It is ignored if the topic was recreated since. */
+  /**
+   * The position from an earlier assignment. It is used if it is ahead of the committed offset,
+   * unless the topic has been recreated.
+   */
   readonly earlier: Position | undefined
   leader: Leader | undefined
-  /** False while the leader has to be asked for. */
+  /** False if the leader needs to be looked up. */
   isLed: boolean
   isPaused: boolean
-  /** The position was reset or moved back, and no poll has told so. */
+  /** Whether the position was reset or moved back and no poll has reported that yet. */
   hasJumped: boolean
   fetched: Fetched | undefined
 }
@@ -92,18 +109,27 @@ type Answer = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number
 const FETCH_WAIT_MS = 500
 const FETCH_BYTES = 50 * 1024 * 1024
 const PARTITION_BYTES = 1024 * 1024
-/** Of Fetch, since Apache Kafka 2.7. */
+/** The first Fetch version with `lastFetchedEpoch` (Apache Kafka 2.7). */
 const LAST_FETCHED_EPOCH_VERSION = 12
 
 export class Fetcher {
   readonly #client: Client
-  /** A Fetch waits for records, and holds up what is behind it. */
+  /**
+   * A client with separate connections, because a Fetch that waits for records blocks the requests
+   * after it.
+   */
   readonly #own: Client
   readonly #options: FetcherOptions
   readonly #owner: FetcherOwner
-  /** By name. A partition that has given records moves to the end, so that none starves. */
+  /**
+   * The assigned partitions, keyed by name. A partition moves to the end after it returns records,
+   * so that no partition starves.
+   */
   readonly #readings = new Map<string, Reading>()
-  /** 'leaders', 'committed', 'starts', and the node id of each leader. */
+  /**
+   * Background jobs. The keys are 'leaders', 'committed', 'starts' and, for fetches, the leader's
+   * node id.
+   */
   readonly #jobs = new Map<string | number, { isBusy: boolean; readonly backoff: Backoff }>()
   #failure: Error | undefined
   #leadersAt: number
@@ -124,7 +150,10 @@ export class Fetcher {
     return this.#readings.has(nameOf(partition))
   }
 
-  /** Begins at the group's offset, or at `earlier` if that is ahead of it. */
+  /**
+   * Adds a partition. Reading starts at the group's committed offset, or at `earlier` if that is
+   * further ahead.
+   */
   add({ topic, partition }: TopicPartition, earlier?: Position): void {
     const flags = { isLed: false, isPaused: false, hasJumped: false }
     const unknown = { place: undefined, leader: undefined, fetched: undefined }
@@ -136,12 +165,15 @@ export class Fetcher {
     this.#readings.delete(nameOf(partition))
   }
 
-  /** Undefined while it is being looked up. */
+  /** Returns the partition's position, or undefined while it is being looked up. */
   place(partition: TopicPartition): CommittedPlace | undefined {
     return this.#reading(partition).place
   }
 
-  /** The position, or the earlier one while the committed offset is still being looked up. */
+  /**
+   * Returns the position with its topic id. While the committed offset is being looked up, returns
+   * the position from the earlier assignment.
+   */
   position(partition: TopicPartition): Position | undefined {
     const { place, leader, start, earlier } = this.#reading(partition)
     if (place !== undefined) return { offset: place.offset, topicId: leader?.topicId }
@@ -172,14 +204,14 @@ export class Fetcher {
     return this.#readings.get(nameOf(reading)) === reading
   }
 
-  /** Throws, once, what trying again does not mend. */
+  /** Throws the pending non-retriable error, if there is one, and clears it. */
   check(): void {
     const failure = this.#failure
     this.#failure = undefined
     if (failure !== undefined) throw failure
   }
 
-  /** Takes fetched records and moves the positions on. */
+  /** Returns buffered records and advances the positions. */
   take(room: Room): Polled[] {
     const polled: Polled[] = []
     const waiting = [...this.#readings].filter(([, one]) => one.fetched && !one.isPaused)
@@ -215,7 +247,7 @@ export class Fetcher {
     return polled
   }
 
-  /** Asks for the leaders and positions that are not known. */
+  /** Starts looking up any leaders and positions that are unknown. */
   locate(): void {
     const all = [...this.#readings.values()]
     const now = this.#client.clock.monotonic()
@@ -227,7 +259,7 @@ export class Fetcher {
       return this.#findLeaders(unled)
     })
     const unplaced = all.filter(({ place }) => place === undefined)
-    // An earlier position can only be judged when the topic's current id is known.
+    // An earlier position can be validated only after the topic's current id is known.
     const committed = unplaced.filter(
       ({ start, earlier, isLed }) => start === 'committed' && (isLed || earlier === undefined),
     )
@@ -236,8 +268,10 @@ export class Fetcher {
     this.#run('starts', others, () => this.#findStarts(others))
   }
 
-  /** Sends a Fetch to each leader whose records have all been taken. An earlier one would wait for
-   * the silent partitions while the busy ones run dry. */
+  /**
+   * Sends a Fetch to each leader that has no buffered records left. A Fetch sent sooner would cover
+   * only the idle partitions and wait for them while the busy partitions run out of records.
+   */
   fetch(): void {
     const byLeader = new Map<number, Reading[]>()
     for (const reading of this.#readings.values()) {
@@ -258,7 +292,10 @@ export class Fetcher {
     return this.#own.close()
   }
 
-  /** Starts the job, unless it has nothing to do, is under way, or pauses after a failure. */
+  /**
+   * Starts the job unless it has no partitions, is already running or is backing off after a
+   * failure.
+   */
   #run(name: string | number, readings: readonly Reading[], work: () => Promise<void>): void {
     if (readings.length === 0) return
     const job = this.#jobs.get(name) ?? { isBusy: false, backoff: this.#backoff() }
@@ -306,7 +343,7 @@ export class Fetcher {
     const { place, leader: known = leader } = reading
     reading.leader = leader
     if (known.topicId === leader.topicId || place === undefined) return
-    // The topic was made anew: offsets and epochs of the old one say nothing about its log.
+    // The topic was recreated, so the old offsets and leader epochs do not apply to its log.
     reading.fetched = undefined
     if (this.#reset(reading)) reading.hasJumped = true
     else reading.place = { offset: place.offset, leaderEpoch: NO_EPOCH }
@@ -327,7 +364,7 @@ export class Fetcher {
     if (undefinedOnes.length > 0) throw new NoOffset(undefinedOnes)
   }
 
-  /** False where auto.offset.reset is `none`. */
+  /** Applies the auto.offset.reset policy. Returns false if the policy is `none`. */
   #reset(reading: Reading): boolean {
     const start = this.#resetOf(reading)
     if (start === undefined) return false
@@ -341,7 +378,10 @@ export class Fetcher {
     return reset({ topic, partition })
   }
 
-  /** Of those readings that have the same starting point as the first. */
+  /**
+   * Looks up the start offsets of the partitions that have the same starting point as the first
+   * one.
+   */
   async #findStarts(all: readonly Reading[]): Promise<void> {
     const start = all[0]!.start as StartingPoint
     const readings = all.filter((one) => timeOf(one.start) === timeOf(start))
@@ -352,10 +392,11 @@ export class Fetcher {
       }))
       return { name, partitions }
     })
-    // The records of an open transaction are still to come for a reader of committed ones.
+    // A read_committed consumer must not skip the records of a transaction that is still open.
     const end = this.#options.onlyCommitted === true ? LAST_STABLE : LATEST
     try {
-      // The end is asked for first: a record that comes meanwhile is then found by its time.
+      // Look up the end offset first, so that the timestamp lookup finds any record that arrives in
+      // between.
       const edges = await topicOffsets(this.#client, topics, start === 'earliest' ? EARLIEST : end)
       const byTime =
         typeof start === 'string'
@@ -384,11 +425,11 @@ export class Fetcher {
       topicId: group[0]!.leader!.topicId,
       partitions: group.map(({ partition, place, leader }) => ({
         partition,
-        // A former leader must not say that the offset is out of range.
+        // Sending the epoch prevents a former leader from reporting the offset as out of range.
         currentLeaderEpoch: leader!.epoch,
         fetchOffset: place!.offset,
-        // The leader says whether its log has what was read before (KIP-320). It would call a
-        // position with an epoch beyond its own out of range.
+        // The leader uses this epoch to detect log truncation (KIP-320). An epoch newer than the
+        // leader's is omitted, because the leader would report the position as out of range.
         lastFetchedEpoch: place!.leaderEpoch <= leader!.epoch ? place!.leaderEpoch : NO_EPOCH,
         partitionMaxBytes: PARTITION_BYTES,
       })),
@@ -412,12 +453,12 @@ export class Fetcher {
     if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'fetch')
     const problems = new Problems()
     for (const { topic: named, topicId, partitions } of reply.responses) {
-      // Up to version 12 a topic is answered by its name, from 13 on by its id.
+      // The response identifies topics by name up to version 12, and by id from version 13.
       const topic = named || (topics.find((each) => each.topicId === topicId)?.topic ?? '')
       for (const answer of partitions) {
         const { reading, from } =
           asked.get(nameOf({ topic, partition: answer.partitionIndex })) ?? {}
-        // The partition may have moved, and its new leader may have answered first.
+        // The partition may have moved to a new leader that responded first.
         if (reading === undefined || reading.place !== from || reading.fetched) continue
         if (this.#isCurrent(reading)) this.#answered(reading, answer, problems)
       }
@@ -440,13 +481,17 @@ export class Fetcher {
     } else {
       reading.isLed = false
       const what = `fetch ${nameOf(reading)}`
-      // Java's consumer goes on after this one too, although it is not listed as retriable.
+      // Java's consumer also retries after UNKNOWN_SERVER_ERROR, although it is not marked as
+      // retriable.
       if (errorCode !== errors.UNKNOWN_SERVER_ERROR) problems.add(errorCode, what)
       else problems.add(errors.LEADER_NOT_AVAILABLE, `${what} (UNKNOWN_SERVER_ERROR)`)
     }
   }
 
-  /** The leader has lost records that were read, and may have others at their offsets. */
+  /**
+   * Handles log truncation. The leader has lost records that were already read, and may have
+   * different records at those offsets.
+   */
   #diverged(reading: Reading, end: Answer['divergingEpoch'], problems: Problems): void {
     const offset = Math.min(end.endOffset, reading.place!.offset)
     if (offset < reading.place!.offset) {
@@ -460,7 +505,10 @@ export class Fetcher {
   }
 }
 
-/** The errors of single partitions in one answer. */
+/**
+ * Collects the partition errors of one response, and keeps the first non-retriable error or else
+ * the last error.
+ */
 class Problems {
   #worst: KafkaError | undefined
 
@@ -473,14 +521,15 @@ class Problems {
   }
 }
 
-/** The leader, or an error code. */
+/** Returns the partition's leader, or an error code if no usable leader is known. */
 function leaderOf(reading: Reading, topic: TopicMetadata | undefined): Leader | number {
   if (topic !== undefined && topic.errorCode !== errors.NONE) return topic.errorCode
   const found = topic?.partitions.find((each) => each.partitionIndex === reading.partition)
   if (topic === undefined || found === undefined) return errors.UNKNOWN_TOPIC_OR_PARTITION
   const { leaderId: nodeId, leaderEpoch: epoch } = found
   const known = reading.leader
-  // The broker that was asked is behind one that was asked before.
+  // A lower epoch means that this broker's metadata is older than what the consumer has already
+  // seen.
   const isStale = known?.topicId === topic.topicId && epoch < known.epoch
   if (nodeId < 0 || isStale) return errors.LEADER_NOT_AVAILABLE
   return { nodeId, epoch, topicId: topic.topicId }

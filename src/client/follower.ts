@@ -1,6 +1,6 @@
-// Reads the committed records of many topics at once, for as long as it takes: one request at a
-// time for each leader, whatever the number of topics. Knows neither groups nor commits; whoever
-// takes the records may hold the reading up.
+// Continuously reads the committed records of many topics, with one Fetch in flight per leader
+// regardless of the number of topics. It uses no consumer group and commits no offsets. A slow
+// `take` callback applies backpressure.
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
@@ -14,14 +14,19 @@ import { hasOlderEpoch } from './leader-epochs.ts'
 import { nameOf, runsByTopic, type TopicPartition } from './topic-partition.ts'
 
 export interface FollowerOptions {
-  /** For the reading alone: a request that waits for records holds up those behind it. */
+  /**
+   * A client used only for fetching, because a Fetch that waits for records blocks the requests
+   * after it.
+   */
   readonly client: Client
-  /** For questions that must not wait. */
+  /** A second client for offset lookups, which must not wait behind a Fetch. */
   readonly asking: Client
   readonly codecs: Codecs
-  /** Takes the records of a partition; the next ones are read when it settles. */
+  /**
+   * Called with the records of one partition. The next records are read after its promise settles.
+   */
   readonly take: (from: TopicPartition, records: readonly DecodedRecord[]) => Promise<void> | void
-  /** A topic is not there any more. */
+  /** Called when a topic has been deleted or recreated. The follower stops reading that topic. */
   readonly gone: (topic: string) => void
   /** Called once for each failure that persists. The follower keeps retrying. */
   readonly trouble?: ((error: Error) => void) | undefined
@@ -36,7 +41,7 @@ const OF_A_DELETED_TOPIC: readonly number[] = [
   errors.INCONSISTENT_TOPIC_ID,
 ]
 
-/** A topic as a Fetch asks for it. */
+/** One topic entry of a Fetch request. */
 interface Wanted {
   readonly topic: string
   readonly topicId: string
@@ -53,13 +58,16 @@ export class Follower {
   readonly #options: FollowerOptions
   /** The next offset of each partition, by topic. */
   readonly #topics = new Map<string, Map<number, number>>()
-  /** The newest metadata of the topic that the offsets belong to, from its first fetch on. */
+  /**
+   * The latest metadata for each topic, kept from its first fetch. It identifies the topic that the
+   * offsets belong to.
+   */
   readonly #metadata = new Map<string, TopicMetadata>()
   /** Running deliveries, by partition name. */
   readonly #deliveries = new Map<string, Promise<void>>()
-  /** Leaders that are being read from. */
+  /** The leaders that have a running fetch loop. */
   readonly #reading = new Set<number>()
-  /** By leader. */
+  /** The retry backoff for each leader. */
   readonly #backoffs = new Map<number, Backoff>()
   /** The value of `#served` when each partition last returned records. Fetches list the partitions
    * in this order. */
@@ -72,7 +80,10 @@ export class Follower {
     this.#options = options
   }
 
-  /** `from`: the next offset of each partition; others are read from their beginning. */
+  /**
+   * Starts reading a topic. `from` maps partitions to their start offsets, and any other partition
+   * is read from the beginning.
+   */
   add(topic: string, from: ReadonlyMap<number, number>): void {
     if (this.#isClosed || this.#topics.has(topic)) return
     this.#topics.set(topic, new Map(from))
@@ -90,7 +101,7 @@ export class Follower {
     this.#topics.clear()
   }
 
-  /** Starts to read from every leader that is not read from yet, and looks up unknown leaders. */
+  /** Starts a fetch loop for every leader that has none, and looks up unknown leaders. */
   #spread(): void {
     for (const name of this.#topics.keys()) {
       for (const { leaderId } of this.#metadataOf(name)?.partitions ?? []) {
@@ -102,8 +113,10 @@ export class Follower {
     if (!this.#isLookingUp && this.#leaderless().length > 0) void this.#lookUp()
   }
 
-  /** The cached metadata of a topic. A recreated topic counts as gone, and outdated metadata is
-   * discarded. */
+  /**
+   * Returns a topic's cached metadata. A recreated topic is reported as gone, and stale metadata is
+   * discarded.
+   */
   #metadataOf(name: string): TopicMetadata | undefined {
     const { client } = this.#options
     const found = client.cachedTopic(name)
@@ -118,7 +131,7 @@ export class Follower {
     return undefined
   }
 
-  /** Topics with a partition whose leader is not known. */
+  /** Returns the topics that have a partition with an unknown leader. */
   #leaderless(): string[] {
     const { client } = this.#options
     return [...this.#topics.keys()].filter(
@@ -126,7 +139,9 @@ export class Follower {
     )
   }
 
-  /** Asks for metadata until all leaders are known; other partitions are read meanwhile. */
+  /**
+   * Refreshes metadata until all leaders are known. The other partitions are read in the meantime.
+   */
   async #lookUp(): Promise<void> {
     const { client, trouble } = this.#options
     const backoff = new Backoff(client, trouble)
@@ -152,7 +167,9 @@ export class Follower {
     this.#spread()
   }
 
-  /** Reads until nothing is left that this node leads. Never rejects. */
+  /**
+   * Fetches from a broker until it leads none of the partitions or a fetch fails. Never rejects.
+   */
   async #readFrom(leader: number): Promise<void> {
     const { client, trouble } = this.#options
     const backoff = this.#backoffs.get(leader) ?? new Backoff(client, trouble)
@@ -175,7 +192,10 @@ export class Follower {
     this.#spread()
   }
 
-  /** The partitions of a leader. Those that were served last come last, so that none starves. */
+  /**
+   * Returns the partitions to fetch from a leader. The most recently served partitions come last,
+   * so that no partition starves.
+   */
   #wanted(leader: number): Wanted[] {
     const led = [...this.#topics].flatMap(([topic, positions]) => {
       const { topicId = '', partitions = [] } = this.#metadataOf(topic) ?? {}
@@ -210,7 +230,7 @@ export class Follower {
     if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'fetch')
     let failure: Error | undefined
     for (const { topic, topicId, partitions } of reply.responses) {
-      // Up to version 12 a topic is answered by its name, from 13 on by its id.
+      // The response identifies topics by name up to version 12, and by id from version 13.
       const name = topic || (topics.find((each) => each.topicId === topicId)?.topic ?? '')
       const positions = asked.get(name)
       for (const answer of partitions) {
@@ -230,7 +250,10 @@ export class Follower {
     if (failure !== undefined) throw failure
   }
 
-  /** After a leader change, `take` may still be busy with the former leader's records. */
+  /**
+   * Delivers a partition's records after any earlier delivery has finished. After a leader change,
+   * `take` may still be processing records from the former leader.
+   */
   async #deliverInOrder(
     source: TopicPartition,
     positions: Map<number, number>,
@@ -262,7 +285,7 @@ export class Follower {
     let found: DecodedRecord[] = []
     try {
       for (const part of decodedParts(records, codecs)) {
-        // After a leader change, two responses can overlap: the position only moves forward.
+        // After a leader change two responses can overlap, so the position must only move forward.
         const from = positions.get(partition) ?? 0
         const committed = isAborted(part.batch.baseOffset) ? [] : part.records
         for (const record of committed) if (record.offset >= from) found.push(record)
@@ -275,7 +298,7 @@ export class Follower {
         await client.pause()
       }
     } finally {
-      // Also the records before a batch that cannot be decoded.
+      // Deliver these records even if a later batch could not be decoded.
       if (found.length > 0) await take(source, found)
     }
   }

@@ -1,7 +1,7 @@
-// One member of a consumer group, in the classic protocol: joins, shares the partitions out when it
-// is the leader, and leaves. The caller sends heartbeats in time, and joins again when one says so.
-// Samsa's programs use this protocol unless they are told otherwise, for brokers before Apache
-// Kafka 4.0 know no other.
+// A consumer group member that uses the classic protocol. It joins the group, assigns the
+// partitions if it is the leader, and leaves. The caller must send heartbeats on time and call
+// `join` again when a heartbeat returns false. Samsa's tools use this protocol by default, because
+// brokers before Apache Kafka 4.0 support no other.
 import { JoinGroup } from '../../protocol/api/11-join-group.ts'
 import { Heartbeat } from '../../protocol/api/12-heartbeat.ts'
 import { LeaveGroup } from '../../protocol/api/13-leave-group.ts'
@@ -25,13 +25,16 @@ import type { Committer } from './group-offsets.ts'
 
 const SESSION_TIMEOUT_MS = 45_000
 const REBALANCE_TIMEOUT_MS = 300_000
-/** The coordinator answers JoinGroup when the rebalance timeout is over at the latest. */
+/**
+ * Extra time to wait for a JoinGroup response, which the coordinator can delay for the whole
+ * rebalance timeout.
+ */
 const JOIN_LAPSE_MS = 5000
 const RETRY_MS = 100
-/** The first version of LeaveGroup that takes a list of members. */
+/** The first version of LeaveGroup that accepts a list of members. */
 const FIRST_MANY_MEMBERS = 3
 
-/** The group has gone on, or is about to: the member has to join again. */
+/** Error codes that mean the group is rebalancing or has rebalanced, so the member must rejoin. */
 export const OF_A_REBALANCE: readonly number[] = [
   errors.REBALANCE_IN_PROGRESS,
   errors.ILLEGAL_GENERATION,
@@ -39,11 +42,11 @@ export const OF_A_REBALANCE: readonly number[] = [
 ]
 
 export interface GroupMemberOptions {
-  /** Default 45,000, as of other clients. */
+  /** The session.timeout.ms. Default: 45,000, as in other clients. */
   readonly sessionTimeoutMs?: number | undefined
-  /** How long the group waits for this member to join again. Default 300,000. */
+  /** How long the group waits for this member to rejoin, in milliseconds. Default: 300,000. */
   readonly rebalanceTimeoutMs?: number | undefined
-  /** Default: range. */
+  /** The partition assignor. Default: range. */
   readonly assignor?: Assignor | undefined
 }
 
@@ -59,7 +62,10 @@ export class GroupMember {
   #memberId = ''
   #generationId = -1
   #lastErrorCode: number = errors.NONE
-  /** Of a leader: the topics of all members, and their partitions when it shared them out. */
+  /**
+   * Set only on the group leader. It holds the topics of all members and their partition counts at
+   * the time of the assignment.
+   */
   #shared: { readonly topics: string[]; readonly counts: ReadonlyMap<string, number> } | undefined
 
   constructor(
@@ -77,23 +83,28 @@ export class GroupMember {
     this.#topics = topics
   }
 
-  /** The node that got its last request; -1 before the first. */
+  /**
+   * The node id of the coordinator that received the last request, or -1 before the first request.
+   */
   get coordinator(): number {
     return this.#nodeId
   }
 
-  /** For commits of this member. */
+  /** Returns the member id and generation to send with offset commits. */
   committer(): Committer {
     return { memberId: this.#memberId, generationId: this.#generationId }
   }
 
-  /** Counts from the next join on. */
+  /** Changes the subscription. The change takes effect at the next join. */
   subscribe(topics: readonly string[]): void {
     this.#topics = topics
   }
 
-  /** Resolves with what this member is to read, when all members have joined. Rejects with
-   * KafkaError, and with a retriable one if attempts keep failing for the request timeout. */
+  /**
+   * Joins the group and resolves with this member's assignment once all members have joined.
+   * Rejects with KafkaError. If attempts keep failing for the request timeout, the error is the
+   * retriable REQUEST_TIMED_OUT.
+   */
   async join(): Promise<Assignment> {
     const { clock, requestTimeoutMs } = this.#client
     let deadline: number | undefined
@@ -122,7 +133,7 @@ export class GroupMember {
     }
     const timeoutMs = this.#rebalanceTimeoutMs + JOIN_LAPSE_MS
     const reply = await this.#send((to) => this.#client.send(JoinGroup, draft, { to, timeoutMs }))
-    // The first answer gives the id with which to join.
+    // The first response only provides the member id to join with.
     if (reply.errorCode === errors.MEMBER_ID_REQUIRED) {
       this.#memberId = reply.memberId
       return this.#ask()
@@ -170,12 +181,18 @@ export class GroupMember {
     return new Map(found.map(({ name, partitions }) => [name!, partitions.length]))
   }
 
-  /** True for a leader that has shared out while a subscribed topic did not exist. */
+  /**
+   * Returns true if this member is the leader and a subscribed topic did not exist when it computed
+   * the assignment.
+   */
   missesTopics(): boolean {
     return this.#shared !== undefined && this.#shared.counts.size < this.#shared.topics.length
   }
 
-  /** True for a leader whose group's topics have other partitions by now: it has to join again. */
+  /**
+   * Returns true if this member is the leader and the partition counts have changed since the
+   * assignment. It must then rejoin.
+   */
   async isOutdated(): Promise<boolean> {
     if (this.#shared === undefined) return false
     const { topics, counts } = this.#shared
@@ -183,8 +200,11 @@ export class GroupMember {
     return topics.some((topic) => now.get(topic) !== counts.get(topic))
   }
 
-  /** False when the group shares out anew: join again. Rejects with KafkaError, and with a
-   * retriable one while no coordinator answers: the member keeps its partitions then. */
+  /**
+   * Sends a heartbeat. Returns false if the group is rebalancing and the caller must call `join`
+   * again. Rejects with KafkaError. The error is retriable while no coordinator is available, and
+   * the member then keeps its partitions.
+   */
   async heartbeat(): Promise<boolean> {
     const draft = {
       groupId: this.#groupId,
@@ -198,8 +218,11 @@ export class GroupMember {
     return !this.#hasToRejoin(reply.errorCode)
   }
 
-  /** Asks once: a member that cannot say goodbye is expelled when its session ends. `client` is
-   * for a member whose own connection waits for the answer to JoinGroup. */
+  /**
+   * Leaves the group without retrying. If the request fails, the coordinator removes the member
+   * when its session expires. Pass another `client` if the member's own connection is blocked by a
+   * pending JoinGroup.
+   */
   async leave({ client = this.#client } = {}): Promise<void> {
     if (this.#memberId === '') return
     const member = { groupId: this.#groupId, memberId: this.#memberId }
@@ -207,7 +230,10 @@ export class GroupMember {
     await leaveGroup(client, this.#nodeId, member)
   }
 
-  /** One attempt. After a failure the next one looks the coordinator up again. */
+  /**
+   * Sends a request to the coordinator once. After a failure, the next request looks up the
+   * coordinator again.
+   */
   async #send<Reply extends { readonly errorCode: number }>(
     send: (to: number) => Promise<Reply>,
   ): Promise<Reply> {
@@ -227,11 +253,15 @@ export class GroupMember {
     this.#client.askAnother()
   }
 
-  /** Throws KafkaError for what joining again does not mend. */
+  /**
+   * Returns whether the error code requires the member to rejoin. Throws KafkaError if rejoining
+   * would not help.
+   */
   #hasToRejoin(errorCode: number): boolean {
     if (errorCode === errors.NONE) return false
     this.#lastErrorCode = errorCode
-    // After ILLEGAL_GENERATION the id stays: the group would wait for a member that gave it up.
+    // The member id is kept after ILLEGAL_GENERATION, because the group would otherwise wait for
+    // the abandoned id to rejoin.
     if (errorCode === errors.UNKNOWN_MEMBER_ID) this.#memberId = ''
     if (OF_A_REBALANCE.includes(errorCode) || isRetriable(errorCode)) return true
     throw new KafkaError(errorCode, `group ${this.#groupId}`)

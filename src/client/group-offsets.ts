@@ -1,4 +1,4 @@
-// Offsets that a consumer group has committed.
+// Fetches and commits the offsets of a consumer group.
 import { ZERO_UUID } from '../../base/uuid.ts'
 import { OffsetCommit } from '../../protocol/api/08-offset-commit.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
@@ -8,7 +8,10 @@ import { askGroupCoordinator, Coordinator } from './admin.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
 
-/** OffsetCommit: 9 adds the epoch of a member, and 10 takes topic ids instead of names. */
+/**
+ * OffsetCommit versions. Version 9 adds the member epoch, and version 10 uses topic ids instead of
+ * names.
+ */
 const COMMIT_VERSIONS = { classic: 8, withEpoch: 9, byId: 10 } as const
 /** The first versions of OffsetFetch with `requireStable` and with a list of groups. */
 const FIRST_STABLE = 7
@@ -19,22 +22,22 @@ export type GroupOffsets = Map<string, Map<number, number>>
 
 export const NO_EPOCH = -1
 
-/** A place in a partition as the group has committed it. */
+/** An offset with its leader epoch and metadata, like OffsetAndMetadata in the Java client. */
 export interface CommittedPlace {
   readonly offset: number
-  /** Of the last record before it, or -1. */
+  /** The leader epoch of the last record before the offset, or -1 if it is unknown. */
   readonly leaderEpoch: number
-  /** Text of the committer's choice. */
+  /** Arbitrary text that is stored with the committed offset. */
   readonly metadata?: string
 }
 
-/** A group and its coordinator, which is remembered between requests. */
+/** A group id with its cached coordinator. */
 export interface KnownGroup {
   readonly groupId: string
   readonly coordinator: Coordinator
 }
 
-/** What the group has committed, of all topics. Rejects with KafkaError. */
+/** Returns the group's committed offsets for all topics. Rejects with KafkaError. */
 export async function committedOffsets(client: Client, groupId: string): Promise<GroupOffsets> {
   const places = await committedPlaces(client, groupId)
   return new Map(
@@ -45,7 +48,7 @@ export async function committedOffsets(client: Client, groupId: string): Promise
   )
 }
 
-/** The same with leader epochs. */
+/** Like `committedOffsets`, but also returns the leader epoch of each offset. */
 export async function committedPlaces(
   client: Client,
   groupId: string,
@@ -70,8 +73,11 @@ export async function committedPlaces(
   )
 }
 
-/** What the group has committed in these partitions; those without an offset are left out. While a
- * transaction is about to change one, it rejects with UNSTABLE_OFFSET_COMMIT. */
+/**
+ * Returns the group's committed offsets for the given partitions, omitting partitions that have
+ * none. Rejects with UNSTABLE_OFFSET_COMMIT while an open transaction has a pending commit for one
+ * of them.
+ */
 export async function stablePlaces(
   client: Client,
   { groupId, coordinator }: KnownGroup,
@@ -102,11 +108,14 @@ export async function stablePlaces(
 
 export interface OffsetQuery {
   readonly groupId: string
-  /** null: all topics. */
+  /** The partitions to query, or null for all topics. */
   readonly topics:
     | readonly { readonly name: string; readonly partitionIndexes: readonly number[] }[]
     | null
-  /** Ignored before Apache Kafka 2.5, as by Java's consumer. */
+  /**
+   * Fail if a transactional offset commit is pending. As in Java's consumer, this is ignored for
+   * brokers before Apache Kafka 2.5.
+   */
   readonly requireStable?: boolean
 }
 
@@ -129,12 +138,15 @@ export async function fetchOffsets(
 
 export interface Committer {
   readonly memberId: string
-  /** Its epoch in the consumer protocol. */
+  /** The group generation, or the member epoch in the consumer protocol. */
   readonly generationId: number
   readonly isOfConsumerProtocol?: boolean
 }
 
-/** Commits for a member, or for a group without members. Rejects with KafkaError. */
+/**
+ * Commits offsets on behalf of a member. Without `committer`, the group must have no members.
+ * Rejects with KafkaError.
+ */
 export function commitOffsets(
   client: Client,
   groupId: string,
@@ -151,8 +163,10 @@ export function commitOffsets(
   return commitPlaces(client, { groupId, coordinator }, places, committer)
 }
 
-/** The same with leader epochs. If `topicIds` has the ids of all topics, a broker of Apache Kafka
- * 4.2 or later rejects the offsets of a topic that was recreated since. */
+/**
+ * Like `commitOffsets`, but also commits leader epochs. If `topicIds` has the ids of all topics,
+ * brokers from Apache Kafka 4.2 on reject the offsets of a topic that has been recreated.
+ */
 export async function commitPlaces(
   client: Client,
   { groupId, coordinator, topicIds }: KnownGroup & { readonly topicIds?: Map<string, string> },

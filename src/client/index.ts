@@ -1,4 +1,4 @@
-// Public entry of samsa/client.
+// The public entry point of samsa/client.
 export { abortedAmong } from './aborted.ts'
 export { Coordinator, coordinatorOf } from './admin.ts'
 export type { Assignment, Assignor, Subscriber } from './assignor.ts'

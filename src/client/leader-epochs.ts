@@ -1,4 +1,4 @@
-// Recognises metadata from a broker that lags behind the controller, by its leader epochs.
+// Uses leader epochs to detect stale metadata from a broker that lags behind the controller.
 import { ZERO_UUID } from '../../base/uuid.ts'
 import type { TopicMetadata } from './client.ts'
 

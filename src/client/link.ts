@@ -1,5 +1,5 @@
-// A connection to one broker whose versions are known: the first exchange is ApiVersions. Request
-// timeouts do not run while the broker throttles the connection.
+// A connection to one broker that starts with an ApiVersions request to negotiate API versions.
+// Request timeouts are extended while the broker throttles the connection.
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
 import { errors } from '../../protocol/errors.ts'
@@ -11,21 +11,27 @@ import { Peer, PeerError } from '../net/peer.ts'
 import type { Call, PeerOptions } from '../net/peer.ts'
 import { ClientError, KafkaError } from './errors.ts'
 
-/** By API key: in older versions the broker delays the response itself, so the throttle is over
- * when the response arrives. Only Produce (0) and Fetch (1) are throttled for long. */
+/**
+ * The first version of each API (by key) in which the client must wait out the throttle time. In
+ * older versions the broker delays the response instead, so the throttle is over when the response
+ * arrives. Only Produce (0) and Fetch (1) are listed, because only they are throttled for long.
+ */
 const FIRST_CLIENT_THROTTLED: Readonly<Record<number, number>> = { 0: 6, 1: 8 }
 
 type Served = Pick<Api, 'key' | 'name' | 'versions'>
 
 export interface LinkCall<Q extends Shape, R extends Shape> extends Omit<Call<Q, R>, 'version'> {
-  /** Default: the highest that both sides know. */
+  /**
+   * The API version to use. Default: the highest version that both the client and the broker
+   * support.
+   */
   readonly version?: number
-  /** Limits the negotiated version, for a request that later versions cannot express. */
+  /** Caps the negotiated version, for a request that later versions cannot express. */
   readonly maxVersion?: number
 }
 
 export interface LinkOptions extends PeerOptions {
-  /** For connecting and the versions together. */
+  /** The total time allowed for connecting and negotiating API versions. */
   readonly setupTimeoutMs?: number | undefined
 }
 
@@ -44,8 +50,11 @@ export class Link {
     this.peer = new Peer(options)
   }
 
-  /** Connects and learns the versions. Rejects with PeerError, KafkaError or ClientError. `begun`
-   * receives the connection before it is established, so that the caller can close it. */
+  /**
+   * Connects and negotiates API versions. Rejects with PeerError, KafkaError or ClientError. The
+   * callback receives the connection before it is established, so that the caller can close it
+   * early.
+   */
   static async open(options: LinkOptions, begun?: (peer: Peer) => void): Promise<Link> {
     const link = new Link(options)
     begun?.(link.peer)
@@ -72,17 +81,26 @@ export class Link {
     return this.peer.state() === 'open'
   }
 
-  /** What the broker advertises for an API. */
+  /**
+   * Returns the version range that the broker advertises for an API, or undefined if it does not
+   * support the API.
+   */
   range(api: { readonly key: number }): VersionRange | undefined {
     return this.#ranges.get(api.key)
   }
 
-  /** The level of a feature of the cluster when the connection was made; 0 if it has none. */
+  /**
+   * Returns the finalized level that a cluster feature had when the connection was opened, or 0 if
+   * it had none.
+   */
   featureLevel(feature: string): number {
     return this.#features.find(({ name }) => name === feature)?.maxVersionLevel ?? 0
   }
 
-  /** The highest version up to `maxVersion` that both sides know, or undefined. */
+  /**
+   * Returns the highest version up to `maxVersion` that both sides support, or undefined if there
+   * is none.
+   */
   version(api: Served, maxVersion = Infinity): number | undefined {
     const theirs = this.range(api)
     if (theirs === undefined) return undefined
@@ -90,17 +108,24 @@ export class Link {
     return highest >= Math.max(theirs.min, api.versions.min) ? highest : undefined
   }
 
-  /** How much longer the broker throttles this connection because of a quota (KIP-219). */
+  /**
+   * Returns how many more milliseconds the broker will throttle this connection because of a quota
+   * (KIP-219).
+   */
   throttledMs(): number {
     return Math.max(0, this.#throttledUntil - this.#options.clock.monotonic())
   }
 
-  /** The reply, which the caller may keep. Rejects with PeerError or ClientError. */
+  /**
+   * Sends a request and returns the response, whose buffers the caller may keep. Rejects with
+   * PeerError or ClientError.
+   */
   async call<Q extends Shape, R extends Shape>(call: LinkCall<Q, R>): Promise<Read<R>> {
     const { api } = call
     const version = call.version ?? this.#versionOrThrow(api, call.maxVersion)
     const theirMax = this.range(api)?.max ?? Infinity
-    // The broker would close the connection, which looks like an outage and is retried.
+    // Fail here, because the broker would close the connection, which looks like an outage and
+    // would be retried.
     if (version > theirMax && api.key !== ApiVersions.key) {
       throw this.#unsupported(`supports ${api.name} only up to version ${theirMax}, not ${version}`)
     }
@@ -114,7 +139,7 @@ export class Link {
     }
   }
 
-  /** Sends a request that has no reply (Produce with acks=0). */
+  /** Sends a request that has no response (Produce with acks=0). */
   send<Q extends Shape, R extends Shape>(api: Api<Q, R>, draft: DraftOf<Q>): void {
     this.peer.send(api, this.#versionOrThrow(api), draft)
   }
@@ -136,7 +161,10 @@ export class Link {
     return `${this.peer.address.host}:${this.peer.address.port}`
   }
 
-  /** The timeout is kept here and not in the peer, because a throttle postpones it. */
+  /**
+   * Sends a request with a timeout. The timeout is tracked here rather than in the peer because
+   * throttling extends it.
+   */
   #exchange<Q extends Shape, R extends Shape>(call: Call<Q, R>): Promise<Read<R>> {
     const { clock, deadlines, requestTimeoutMs } = this.#options
     const timeoutMs = call.timeoutMs ?? requestTimeoutMs

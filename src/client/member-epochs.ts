@@ -1,10 +1,10 @@
-// The epochs with which members of a group say where they stand, in the protocols where the
-// coordinator assigns: consumer (KIP-848), share (KIP-932) and streams groups (KIP-1071).
+// Special member epochs in the group protocols with server-side assignment: consumer groups
+// (KIP-848), share groups (KIP-932) and streams groups (KIP-1071).
 import { errors } from '../../protocol/errors.ts'
 
 export const JOINING = 0
 export const LEAVING = -1
-/** A static member that comes back. */
+/** Sent by a static member that leaves temporarily and intends to return. */
 export const LEAVING_FOR_A_WHILE = -2
 
 const FORGOTTEN: ReadonlySet<number> = new Set([
@@ -13,7 +13,10 @@ const FORGOTTEN: ReadonlySet<number> = new Set([
   errors.GROUP_ID_NOT_FOUND,
 ])
 
-/** The group has gone on without the member, or has vanished with its last one: it joins again. */
+/**
+ * Returns whether the error means that the member was removed or fenced, or that the group no
+ * longer exists. The member must then rejoin.
+ */
 export function isForgotten(errorCode: number): boolean {
   return FORGOTTEN.has(errorCode)
 }

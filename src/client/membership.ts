@@ -1,6 +1,6 @@
-// Keeps a consumer in its group, in any protocol: sends heartbeats, watches the topics, and
-// joins when the consumer has given up its partitions. It runs beside the consumer's caller, on a
-// connection of its own. Knows nothing of records and offsets.
+// Manages a consumer's group membership for every group protocol. It sends heartbeats, watches for
+// topic changes and rejoins after the consumer has released its partitions. It runs in the
+// background on its own connections, and does not deal with records or offsets.
 import { errors } from '../../protocol/errors.ts'
 import type { Assignment, Assignor } from './assignor.ts'
 import { Backoff } from './backoff.ts'
@@ -12,48 +12,75 @@ import { GroupMember } from './group-member.ts'
 import type { Committer } from './group-offsets.ts'
 import { StreamsGroupMember, type StreamsProtocolOptions } from './streams-group-member.ts'
 
-/** Names, or a test for all topics of the cluster. */
+/**
+ * A subscription, given as a list of topic names or as a predicate that is applied to every topic
+ * in the cluster.
+ */
 export type Topics = readonly string[] | ((name: string, isInternal: boolean) => boolean)
 
 export type GroupProtocol =
   | {
       readonly name: 'classic'
-      /** Default: range. */
+      /** The client-side partition assignor. Default: range. */
       readonly assignor?: Assignor
-      /** Default 45,000. */
+      /** The session.timeout.ms. Default: 45,000. */
       readonly sessionTimeoutMs?: number
     }
   | {
       readonly name: 'consumer'
-      /** A UUID, for the life of the consumer. */
+      /** A UUID that stays the same for the lifetime of the consumer. */
       readonly memberId: string
-      /** `uniform` or `range`; default: the first of the broker. */
+      /**
+       * The server-side assignor, `uniform` or `range`. Default: the first assignor configured on
+       * the broker.
+       */
       readonly assignor?: string | undefined
     }
   | ({ readonly name: 'streams' } & StreamsProtocolOptions)
 
 export interface MembershipOptions {
-  /** Default: classic. */
+  /** The group protocol and its settings. Default: classic. */
   readonly protocol?: GroupProtocol
-  /** Default: 3,000, or in the consumer protocol what the coordinator says. */
+  /**
+   * The heartbeat.interval.ms. Default: 3,000 in the classic protocol, and otherwise the interval
+   * set by the coordinator.
+   */
   readonly heartbeatIntervalMs?: number
-  /** How long the group waits for the next poll in a rebalance. Default 300,000. */
+  /**
+   * How long the group waits for this consumer's next poll during a rebalance, in milliseconds.
+   * Default: 300,000.
+   */
   readonly rebalanceTimeoutMs?: number
-  /** Without a poll for so long the member leaves, and joins with the next one. Default 300,000. */
+  /**
+   * If no poll happens for this many milliseconds, the member leaves the group and rejoins at the
+   * next poll (max.poll.interval.ms). Default: 300,000.
+   */
   readonly maxPollIntervalMs?: number
-  /** New topics, partitions and leaders are found within this time. Default 300,000. */
+  /**
+   * New topics, partitions and leaders are discovered within this many milliseconds
+   * (metadata.max.age.ms). Default: 300,000.
+   */
   readonly metadataMaxAgeMs?: number
-  /** allow.auto.create.topics, for topics that are subscribed by name. Default: false. */
+  /**
+   * Let the broker create missing topics that are subscribed to by name (allow.auto.create.topics).
+   * Default: false.
+   */
   readonly createsTopics?: boolean
-  /** Told when the cluster has failed for a while, in a way that may pass. */
+  /**
+   * Called when a retriable error persists, or when a subscribed topic is missing. The consumer
+   * keeps retrying.
+   */
   readonly trouble?: (error: Error) => void
-  /** Told when a coordinator has renewed the session, with the time of the request. */
+  /**
+   * Called when the coordinator has renewed the session, with the monotonic time at which the
+   * request was sent.
+   */
   readonly heard?: (sentAt: number, coordinator: number) => void
 }
 
-/** What the consumer has to do next. */
+/** A membership event that the consumer must handle in its next poll. */
 export type GroupNews =
-  /** Give up all partitions but these, then call `join`. */
+  /** The consumer must release all partitions except `keeps` and then call `join`. */
   | { readonly kind: 'revoke'; readonly keeps: Assignment }
   | { readonly kind: 'assign'; readonly assignment: Assignment }
   | { readonly kind: 'fail'; readonly error: Error }
@@ -61,13 +88,19 @@ export type GroupNews =
 export const METADATA_MAX_AGE_MS = 300_000
 const HEARTBEAT_MS = 3000
 const MAX_POLL_INTERVAL_MS = 300_000
-/** A topic that is being created is waited for so many times before the member joins without it. */
+/**
+ * How many times the member waits for a topic to be auto-created before it joins without that
+ * topic.
+ */
 const CREATION_WAITS = 20
 const CREATION_MS = 50
 
 export class Membership {
   readonly #client: Client
-  /** JoinGroup waits for the other members, and holds up what is behind it. */
+  /**
+   * A client with separate connections, because JoinGroup waits for the other members and blocks
+   * the requests after it.
+   */
   readonly #own: Client
   readonly #options: MembershipOptions
   readonly #member: GroupMember | ConsumerProtocolMember | StreamsGroupMember
@@ -76,18 +109,24 @@ export class Membership {
   readonly #backoff: Backoff
   #topics: Topics
   #names: readonly string[] = []
-  /** 'outside' and 'due' wait for the consumer's call of `join`; only 'due' sends heartbeats. */
+  /**
+   * In 'outside' (not in the group) and 'due' (must rejoin), the member waits for the consumer to
+   * call `join`. Heartbeats continue in 'due' but not in 'outside'.
+   */
   #state: 'outside' | 'joining' | 'stable' | 'due' | 'closed' = 'outside'
-  /** What the consumer goes on reading during the join. */
+  /** The partitions that the consumer keeps reading during the join. */
   #keeps: Assignment = new Map()
-  /** The next join is to begin without partitions, whatever the protocol allows. */
+  /**
+   * Whether all partitions must be revoked before the next join, even if the protocol allows
+   * keeping some.
+   */
   #givesUpAll = false
   #news: GroupNews | undefined
   #lookAt = 0
-  /** Infinity during a poll. */
+  /** When the last poll ended (monotonic time), or Infinity while a poll is running. */
   #polledAt = Infinity
 
-  /** `changed` is called when there is news. */
+  /** The `changed` callback is called when there is a new event for the consumer. */
   constructor(
     client: Client,
     wish: { readonly groupId: string; readonly topics: Topics; readonly changed: () => void },
@@ -115,26 +154,32 @@ export class Membership {
     return this.#member.committer()
   }
 
-  /** False from the moment when it is known that partitions may change hands. */
+  /**
+   * Returns false from the time a rebalance is detected until the consumer has taken the new
+   * assignment.
+   */
   isSettled(): boolean {
     return this.#state === 'stable' && this.#news === undefined && !this.#givesUpAll
   }
 
-  /** 'revoke' is repeated until the consumer calls `join`; the others are told once. */
+  /**
+   * Returns the next event, if any. 'revoke' is repeated until the consumer calls `join`, and other
+   * events are returned once.
+   */
   news(): GroupNews | undefined {
     const news = this.#news
     this.#news = undefined
     if (news?.kind === 'fail') return news
     const state = this.#state
     const isDue = state === 'due' || state === 'outside' || (state === 'stable' && this.#givesUpAll)
-    // An assignment that is outdated already is passed over.
+    // If another rebalance is already due, the pending assignment is outdated and is skipped.
     if (!isDue) return news
     const member = this.#member
     const keepsSome = 'kept' in member && state === 'due' && !this.#givesUpAll
     return { kind: 'revoke', keeps: keepsSome ? member.kept() : new Map() }
   }
 
-  /** The consumer reads nothing any more but `keeps`. */
+  /** Starts joining. The consumer must have stopped reading all partitions except `keeps`. */
   join(keeps: Assignment): void {
     if (this.#state === 'closed') return
     this.#keeps = keeps
@@ -143,7 +188,9 @@ export class Membership {
     this.#bell.ring()
   }
 
-  /** Has the consumer give up all partitions and join again, also after a join under way. */
+  /**
+   * Makes the consumer release all partitions and rejoin, even if a join is already in progress.
+   */
   rejoin(topics = this.#topics): void {
     this.#topics = topics
     this.#givesUpAll = true
@@ -154,13 +201,13 @@ export class Membership {
     this.#polledAt = isPolling ? Infinity : this.#client.clock.monotonic()
   }
 
-  /** Leaves the group until the consumer's next call of `join`. */
+  /** Leaves the group until the consumer calls `join` again. */
   stepOut(): Promise<void> {
     this.#tell('outside')
     return this.#leave()
   }
 
-  /** Leaves the group, if a coordinator answers. */
+  /** Stops the heartbeats and leaves the group if the coordinator is reachable. */
   async close(): Promise<void> {
     this.#state = 'closed'
     this.#bell.ring()
@@ -168,11 +215,11 @@ export class Membership {
   }
 
   async #leave(): Promise<void> {
-    // A member that cannot say goodbye is expelled when its session ends.
+    // If the request fails, the coordinator removes the member when its session expires.
     await this.#member.leave({ client: this.#client }).catch(() => undefined)
   }
 
-  /** Sends one request at a time. Never rejects. */
+  /** The background loop that sends joins and heartbeats, one request at a time. Never rejects. */
   async #live(): Promise<void> {
     const { clock } = this.#client
     let dueAt = Infinity
@@ -189,7 +236,7 @@ export class Membership {
           await this.#bell.wait(clock.monotonic() + this.#backoff.failed(error))
           dueAt = 0
         } else {
-          // The next poll is told, and the one after it tries again.
+          // The next poll throws this error, and the poll after that tries to join again.
           this.#tell('outside', { kind: 'fail', error: asError(error) })
           dueAt = Infinity
         }
@@ -234,7 +281,8 @@ export class Membership {
     if (sentAt - this.#polledAt > (this.#options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS)) {
       return this.stepOut()
     }
-    // Heartbeats go on during a rebalance: the session must outlast the work until the next poll.
+    // Heartbeats continue during a rebalance, because the session must stay alive until the next
+    // poll.
     const isCurrent = await this.#member.heartbeat()
     if (isCurrent) this.#options.heard?.(sentAt, this.#member.coordinator)
     if (!this.#is('stable')) return
@@ -253,7 +301,10 @@ export class Membership {
     return true
   }
 
-  /** Rejects with KafkaError for a topic that is refused. One that is missing may come later. */
+  /**
+   * Resolves the subscription to topic names. Rejects with KafkaError if a topic has a
+   * non-retriable error. A missing topic stays in the list, because it may be created later.
+   */
   async #findNames(): Promise<readonly string[]> {
     const wanted = this.#topics
     if (typeof wanted === 'function') {

@@ -1,6 +1,6 @@
-// The time at which a record takes its turn when partitions are merged. A partition keeps the order
-// of its offsets, so a record with a wrong clock would hold back all that come after it in the
-// list: it takes the time of a neighbour instead.
+// Computes the timestamp by which a record is sorted when partitions are merged. Each partition
+// stays in offset order, so a record with a skewed timestamp would hold back all the records that
+// follow it. Such a record is sorted by the timestamp of a nearby record instead.
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Client } from './client.ts'
@@ -11,13 +11,16 @@ export interface Stamped {
   readonly timestamp: number
 }
 
-/** Records after the next one that are looked at. */
+/** How many neighboring records are examined to detect a skewed timestamp. */
 export const NEIGHBOURS = 8
-/** Clocks that differ by less are not called wrong. */
+/** Timestamps that are out of order by no more than this are not treated as skewed. */
 const SKEW_MS = 60_000
 
-/** Towards older records. `older`: its neighbours, the nearest first. `latest`: the record with the
- * largest timestamp of the partition, which speaks for any number of records written after it. */
+/**
+ * Returns a record's sort timestamp when reading backwards. `older` holds the preceding records,
+ * nearest first. `latest` is the record with the partition's largest timestamp, which can correct
+ * any number of records written after it.
+ */
 export function turnTowardsOlder(
   record: Stamped,
   older: readonly Stamped[],
@@ -31,16 +34,22 @@ export function turnTowardsOlder(
   return (witness ?? record).timestamp
 }
 
-/** Towards newer records. `newer`: its neighbours, the nearest first. */
+/**
+ * Returns a record's sort timestamp when reading forwards. `newer` holds the following records,
+ * nearest first.
+ */
 export function turnTowardsNewer(record: Stamped, newer: readonly Stamped[]): number {
   return (newer.find(({ timestamp }) => timestamp < record.timestamp - SKEW_MS) ?? record).timestamp
 }
 
-/** KIP-734, from version 7 of ListOffsets on. */
+/** Asks ListOffsets for the record with the largest timestamp (KIP-734). Requires version 7. */
 const MAX_TIMESTAMP = -3
 const WITH_MAX_TIMESTAMP = 7
 
-/** The record with the largest timestamp of each partition, where its leader tells. */
+/**
+ * Returns the offset and timestamp of the record with the largest timestamp in each partition.
+ * Partitions whose leader cannot report it are omitted.
+ */
 export async function latestRecords(
   client: Client,
   topic: string,

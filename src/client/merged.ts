@@ -1,7 +1,7 @@
-// Some records of a topic in the order of their time, from any place on and in either direction.
-// Partitions are merged by timestamp (merge-times.ts) and keep their own order, so that the same
-// place always gives the same records. Brokers read forwards only: towards older records this reads
-// small windows.
+// Reads a page of a topic's records in timestamp order, starting at any offsets and in either
+// direction. Partitions are merged by timestamp (see merge-times.ts) and each stays in offset
+// order, so the same start offsets always return the same records. Brokers can only read forwards,
+// so reading backwards fetches small windows of offsets.
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import { abortedAmong } from './aborted.ts'
@@ -17,34 +17,46 @@ import {
   turnTowardsOlder,
 } from './merge-times.ts'
 
-/** undecided: readers of committed records do not see it yet. */
+/**
+ * The outcome of a record's transaction. 'undecided' means that read_committed consumers cannot see
+ * the record yet.
+ */
 export type Outcome = 'committed' | 'aborted' | 'undecided'
 
-/** A record with what its batch says of it. */
+/** A record with its partition and the producer information from its batch. */
 export interface PlacedRecord extends DecodedRecord {
   readonly partition: number
-  /** -1: the producer is not idempotent. */
+  /** The producer id, or -1 if the producer is not idempotent. */
   readonly producerId: number
-  /** null: outside of transactions. */
+  /** The outcome of the record's transaction, or null if the record is not transactional. */
   readonly transaction: Outcome | null
 }
 
 export interface MergeOptions<Row> {
   readonly codecs: Codecs
   readonly towards: 'older' | 'newer'
-  /** Towards older records: those before these offsets. Towards newer ones: from these on. */
+  /**
+   * The start offset of each partition. It is exclusive when reading towards older records, and
+   * inclusive when reading towards newer ones.
+   */
   readonly from: ReadonlyMap<number, number>
-  /** The last place to go to: log start, or log end. */
+  /**
+   * The offset at which to stop in each partition: the log start offset when reading backwards, or
+   * the log end offset when reading forwards.
+   */
   readonly until: ReadonlyMap<number, number>
   readonly count: number
-  /** Takes from a record what is kept of it; the bytes are lent. */
+  /**
+   * Converts a record to a result row. The record's bytes are borrowed, so copy any that the row
+   * keeps.
+   */
   readonly row: (record: PlacedRecord) => Row
   readonly signal?: AbortSignal
 }
 
 export interface Merged<Row> {
   readonly rows: Row[]
-  /** Where the next call goes on. */
+  /** The offsets to pass as `from` to read the next page. */
   readonly next: Map<number, number>
   readonly isAll: boolean
 }
@@ -53,19 +65,22 @@ interface Kept<Row> extends Stamped {
   readonly row: () => Row
 }
 
-/** One partition: what was read and not given out yet, and the range that is being read. */
+/** The read state of one partition: its buffered records and the range that remains to be read. */
 interface Lane<Row> {
   readonly partition: number
-  /** Older: the offset before which nothing was read yet. Newer: the next offset to read. */
+  /**
+   * When reading backwards, the lowest offset fetched so far. When reading forwards, the next
+   * offset to fetch.
+   */
   at: number
   until: number
-  /** In the order of the offsets. */
+  /** The buffered records, in offset order. */
   kept: Kept<Row>[]
-  /** Records already given out of `kept`, towards newer records. */
+  /** How many of the buffered records have been returned. Used only when reading forwards. */
   given: number
-  /** How many offsets the next window has. */
+  /** The number of offsets in the next window. */
   span: number
-  /** The time at which its next record takes its turn, once that is known. */
+  /** The sort timestamp of the partition's next record, once it has been computed. */
   turn: number | undefined
 }
 
@@ -77,7 +92,10 @@ const LEAST_PARTITION_BYTES = 64 * 1024
 const MOST_PARTITION_BYTES = 4 * 1024 * 1024
 const LARGE_BYTES = 64 * 1024
 
-/** Rejects with KafkaError, PeerError, ClientError. */
+/**
+ * Reads up to `count` records from a topic, merging its partitions by timestamp. Rejects with
+ * KafkaError, PeerError or ClientError.
+ */
 export async function readMerged<Row>(
   client: Client,
   topic: string,
@@ -131,7 +149,10 @@ function isAtEnd({ at, until }: Lane<unknown>, isOlder: boolean): boolean {
   return isOlder ? at <= until : at >= until
 }
 
-/** The lane whose next record has its turn; of the same time, that of the lowest partition. */
+/**
+ * Returns the partition whose next record comes first in the read direction. On a tie, the first
+ * partition in the list wins.
+ */
 function nextLane<Row>(lanes: readonly Lane<Row>[], isOlder: boolean): Lane<Row> | undefined {
   let best: Lane<Row> | undefined
   let time = 0
@@ -151,7 +172,10 @@ interface Window<Row> {
   readonly lane: Lane<Row>
   at: number
   to: number
-  /** Beyond the last stable offset, which readers of committed records do not pass. */
+  /**
+   * Whether the window has reached the last stable offset, so that the rest must be fetched with
+   * read_uncommitted.
+   */
   isUndecided: boolean
   /** Monotonic time of the first retriable error since the last successful fetch. */
   failingSince?: number | undefined
@@ -256,14 +280,20 @@ async function take<Row>(
   } else if (!isUndecided && window.at >= lastStableOffset) window.isUndecided = true
 }
 
-/** Most of what was decoded is not given out, but large records must not wait in memory. */
+/**
+ * Returns a function that creates the row. Most decoded records are never returned, so rows are
+ * created lazily. Large records are converted immediately so that their bytes can be freed.
+ */
 function rowOf<Row>(record: PlacedRecord, row: (record: PlacedRecord) => Row): () => Row {
   if ((record.value?.length ?? 0) < LARGE_BYTES) return () => row(record)
   const made = row(record)
   return () => made
 }
 
-/** The first batch of a window may begin before it: what it has is decoded anyway. */
+/**
+ * Returns the first offset to keep. When reading backwards, the window is extended to the start of
+ * its first batch, because those records are decoded anyway.
+ */
 function firstWanted<Row>(
   { lane, at }: Window<Row>,
   baseOffset: number,
@@ -274,7 +304,10 @@ function firstWanted<Row>(
   return lane.at
 }
 
-/** Retention may take what is being read; leaders may move. Rejects with KafkaError. */
+/**
+ * Handles a fetch error by skipping offsets that retention has deleted, or by retrying after a
+ * leader change. Rejects with KafkaError.
+ */
 async function recover<Row>(
   client: Client,
   topic: string,

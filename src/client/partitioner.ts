@@ -1,10 +1,10 @@
-// Which partition a record goes to: by the hash of its key, as Apache Kafka's Java clients do, so
-// that keys meet their partitions whoever produced them.
+// Chooses a record's partition from the hash of its key. It uses the same hash as Apache Kafka's
+// Java client, so a key maps to the same partition with either client.
 
 const SEED = 0x9747b28c
 const MIX = 0x5bd1e995
 
-/** The 32-bit murmur2 of the bytes, as a signed number. */
+/** Returns the 32-bit murmur2 hash of the bytes as a signed integer. */
 export function murmur2(bytes: Uint8Array): number {
   const length = bytes.length
   let hash = SEED ^ length

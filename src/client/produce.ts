@@ -1,5 +1,6 @@
-// Producing records: partitions by key, one batch per partition and request, leaders asked in
-// parallel, and again when the leader has moved. Without idempotence: a lost answer may duplicate.
+// Produces a list of records in one call. Records are partitioned by key, each request holds one
+// batch per partition, and requests go to all leaders in parallel. Retriable errors such as a
+// leader change are retried. The writes are not idempotent, so a retry can create duplicates.
 import { pushAll } from '../../base/arrays.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { errors } from '../../protocol/errors.ts'
@@ -11,28 +12,31 @@ import { partitionOfKey } from './partitioner.ts'
 import { splitIntoRequests } from './request-size.ts'
 
 export interface OutgoingRecord extends Omit<NewRecord, 'timestamp' | 'offsetDelta'> {
-  /** Milliseconds; default: now. */
+  /** The timestamp in milliseconds since the epoch. Default: the current time. */
   readonly timestamp?: number
-  /** Default: by the key, or in turn without one. */
+  /** The target partition. Default: chosen by the key's hash, or round-robin if there is no key. */
   readonly partition?: number | null
 }
 
 export interface ProduceOptions {
-  /** -1 (default): all in-sync replicas; 1: the leader; 0: no answer at all. */
+  /**
+   * Which replicas must acknowledge a write: -1 for all in-sync replicas, 1 for the leader only, or
+   * 0 for no acknowledgement. Default: -1.
+   */
   readonly acks?: -1 | 0 | 1
   readonly compression?: CompressionType
-  /** Needed for any compression. */
+  /** The compression codecs. Required unless `compression` is 'none'. */
   readonly codecs?: Codecs
 }
 
 export interface Produced {
   readonly partition: number
-  /** -1 with acks=0. */
+  /** The offset of the batch's first record, or -1 with acks=0. */
   readonly baseOffset: number
   readonly count: number
 }
 
-/** Records of one batch are at most about this many bytes. */
+/** The approximate maximum size of a batch before compression. */
 const BATCH_BYTES = 512 * 1024
 const RETRY_MS = 50
 
@@ -42,8 +46,10 @@ interface Batch {
   readonly count: number
 }
 
-/** Appends `records` in their order per partition. Rejects with KafkaError, PeerError,
- * ClientError. */
+/**
+ * Appends `records` to a topic, preserving their order within each partition. Rejects with
+ * KafkaError, PeerError or ClientError.
+ */
 export async function produce(
   client: Client,
   topic: string,
@@ -87,7 +93,7 @@ function split(
   return queues
 }
 
-/** Takes as many records from the front as one batch holds. */
+/** Removes and returns as many records from the front of the queue as fit in one batch. */
 function takeBatch(queue: NewRecord[]): NewRecord[] {
   let bytes = 0
   let count = 0

@@ -1,21 +1,26 @@
-// The records that a producer holds, by topic and partition, and how they become batches.
+// The producer's record queues for each topic and partition, and the code that builds batches from
+// them. The counterpart in the Java client is RecordAccumulator.
 import { buildBatch, COMPRESSION_TYPES } from '../../protocol/records/index.ts'
 import type { Codecs, CompressionType, NewRecord } from '../../protocol/records/index.ts'
 import type { TopicMetadata } from './client.ts'
 
-/** Records of one batch are at most about this many bytes. */
+/** The approximate maximum size of a batch before compression. */
 export const BATCH_BYTES = 512 * 1024
 const RECORD_OVERHEAD = 32
 
-/** Told once for each record: null when Kafka has it, or why it never will. The offset is -1
- * where Kafka has not said it. */
+/**
+ * Called once for each record, with null if Kafka has accepted it or with the error if delivery has
+ * failed. The offset is -1 if the broker did not report one.
+ */
 export type Delivered = (error: Error | null, offset?: number, partition?: number) => void
 
 export interface ProducerRecord extends NewRecord {
-  /** Default: by the key, or in turn without one. */
+  /** The target partition. Default: chosen by the key's hash, or round-robin if there is no key. */
   readonly partition?: number | null
-  /** Asked when the topic is not there. False: it is not created for the sake of this record. A
-   * rejection counts as a failure to find the topic. */
+  /**
+   * Called if the topic does not exist. Return false to prevent this record from auto-creating it.
+   * A rejected promise is treated as a failed topic lookup.
+   */
   readonly mayCreate?: ((topic: string) => boolean | Promise<boolean>) | undefined
 }
 
@@ -30,54 +35,74 @@ export interface Identity {
   readonly producerEpoch: number
 }
 
-/** Of records that Kafka does not compare with earlier ones. */
+/**
+ * The producer id and epoch of a non-idempotent producer, whose records the broker does not
+ * deduplicate.
+ */
 export const ANONYMOUS: Identity = { producerId: -1, producerEpoch: -1 }
 
 export interface Batch {
   readonly bytes: Buffer
   readonly records: readonly Queued[]
-  /** An attempt may have been appended. Only the same bytes are then recognised as a retry. */
+  /**
+   * Whether an earlier attempt may have been appended. If so, the broker recognizes a retry only if
+   * the batch is unchanged.
+   */
   isInDoubt: boolean
-  /** An attempt named the topic without its id, so it may have reached a recreated topic. */
+  /**
+   * Whether an attempt identified the topic by name instead of by id, and so may have reached a
+   * recreated topic.
+   */
   wasSentByName: boolean
   /** Consecutive attempts after which the broker closed the connection without a response. */
   drops: number
 }
 
-/** One partition: the records that wait, and the batch that has no answer yet. */
+/**
+ * The state of one partition: its queued records and the batch that has not been acknowledged yet.
+ */
 export interface Lane {
   readonly topic: Topic
   readonly partition: number
   queue: Queued[]
   batch: Batch | null
-  /** A request with a batch of this lane has no answer yet: no other may leave before it. */
+  /**
+   * Whether a request for this partition is in flight. No other batch may be sent until it
+   * completes.
+   */
   isSent: boolean
   identity: Identity | null
   sequence: number
-  /** Records of the next batch at most; less after a refusal that one of many may have caused. */
+  /**
+   * The maximum number of records in the next batch. It is halved after an error that a single
+   * record may have caused.
+   */
   most: number
   failures: number
 }
 
 export interface Topic {
   readonly name: string
-  /** null: has to be asked for. */
+  /** The topic's metadata, or null if it needs to be fetched. */
   found: TopicMetadata | null
-  /** The id and partition count by which the records in the lanes were placed. */
+  /** The topic id and partition count that were used to partition the queued records. */
   placedBy: { readonly topicId: string; readonly count: number } | null
   /** The id that the topic had before it was last recreated. */
   formerId: string | null
-  /** When `found` was last set, in monotonic time. */
+  /** When the metadata was last fetched, in monotonic time. */
   foundAt: number
   isAsked: boolean
-  /** Counts records without a key. */
+  /** The round-robin counter for records without a key. */
   turn: number
   /** Records whose partition is not known yet. */
   unplaced: Queued[]
   readonly lanes: Map<number, Lane>
 }
 
-/** For a record without a key: the next partition that has a leader, where any has. */
+/**
+ * Returns the next partition in round-robin order for a record without a key. Partitions without a
+ * leader are skipped, unless none has a leader.
+ */
 export function inTurn(topic: Topic, { partitions }: TopicMetadata): number {
   for (let left = partitions.length; ; left--) {
     const { partitionIndex, leaderId } = partitions[topic.turn++ % partitions.length]!
@@ -122,7 +147,7 @@ export function nextBatch(
   }
 }
 
-/** Returns the records of a batch that was not appended to the front of the queue. */
+/** Moves the records of a batch that was not appended back to the front of the queue. */
 export function unbatch(lane: Lane): void {
   lane.queue = [...lane.batch!.records, ...lane.queue]
   lane.batch = null
@@ -134,7 +159,7 @@ function sizeOf({ key, value, headers }: NewRecord): number {
   return bytes
 }
 
-/** Each `mayCreate` of the records that wait, once. */
+/** Returns the distinct `mayCreate` callbacks of the topic's pending records. */
 export function creatorsOf({ unplaced, lanes }: Topic): Set<ProducerRecord['mayCreate']> {
   const placed = [...lanes.values()].flatMap(({ queue, batch }) => [queue, batch?.records ?? []])
   return new Set([unplaced, ...placed].flat().map(({ record }) => record.mayCreate))
@@ -142,7 +167,7 @@ export function creatorsOf({ unplaced, lanes }: Topic): Set<ProducerRecord['mayC
 
 export async function mayBeCreated(topic: Topic): Promise<boolean> {
   const refusing = new Set<ProducerRecord['mayCreate']>()
-  // Records of others may come while one is asked.
+  // Loop, because records with other callbacks may arrive while a callback is being awaited.
   for (;;) {
     const unasked = [...creatorsOf(topic)].filter((may) => !refusing.has(may))
     if (unasked.length === 0) return false

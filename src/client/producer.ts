@@ -1,8 +1,8 @@
-// A producer that stays: records are taken one by one and told one by one when Kafka has them. It
-// is idempotent, so that a request that is sent again adds nothing twice, and it tries again for as
-// long as the cluster may come back. A partition has one batch on its way; what arrives meanwhile
-// makes the next, so the batches grow with the load and their order needs no care. Whoever sends
-// bounds what waits here.
+// A long-lived producer that accepts records one at a time and reports each delivery through a
+// callback. With acks=-1 it is idempotent, so retries create no duplicates. Retriable errors are
+// retried indefinitely. Each partition has at most one batch in flight, and records that arrive in
+// the meantime form the next batch, so batches grow with the load and stay in order. The queues are
+// unbounded, so the caller must limit the number of pending records.
 import { pushAll } from '../../base/arrays.ts'
 import { ZERO_UUID } from '../../base/uuid.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
@@ -24,54 +24,71 @@ export type { Delivered, Identity, ProducerRecord }
 
 export interface ProducerOptions {
   readonly client: Client
-  /** -1 (default): all in-sync replicas; 1: the leader; 0: no answer at all. Only with -1 the
-   * producer is idempotent. */
+  /**
+   * Which replicas must acknowledge a write: -1 for all in-sync replicas, 1 for the leader only, or
+   * 0 for no acknowledgement. The producer is idempotent only with -1. Default: -1.
+   */
   readonly acks?: -1 | 0 | 1
-  /** Default: none. */
+  /** The compression type (compression.type). Default: 'none'. */
   readonly compression?: CompressionType
-  /** Needed for any compression. */
+  /** The compression codecs. Required unless `compression` is 'none'. */
   readonly codecs?: Codecs
   /** Called with the error of each failed attempt, and with null when producing recovers. Retries
    * have no deadline, so the caller has to report this or give up with `close`. A long throttle is
    * reported as THROTTLING_QUOTA_EXCEEDED. */
   readonly trouble?: (error: Error | null) => void
-  /** metadata.max.age.ms: new partitions get records within this time. Default 60,000. */
+  /**
+   * New partitions are discovered within this many milliseconds (metadata.max.age.ms). Default:
+   * 60,000.
+   */
   readonly metadataMaxAgeMs?: number
 }
 
-/** What a producer needs to write within transactions (transactional-producer.ts). */
+/** The hooks that a Producer needs to write transactionally. See transactional-producer.ts. */
 export interface Transactions {
   readonly transactionalId: string
-  /** The highest version of Produce: from 12 on the broker adds partitions by itself. */
+  /**
+   * The highest Produce version to use. From version 12, the broker adds partitions to the
+   * transaction automatically.
+   */
   readonly produceVersion: number
-  /** Another object starts the sequences anew. */
+  /**
+   * Returns the current producer id and epoch. Returning a different object resets the sequence
+   * numbers.
+   */
   identity(): Identity
-  /** Resolves when the partitions may be written to. After a rejection their records fail. */
+  /**
+   * Adds the partitions to the transaction and resolves when they can be written to. If it rejects,
+   * their batches fail.
+   */
   enlist(partitions: readonly TopicPartition[]): Promise<void>
 }
 
 const METADATA_MAX_AGE_MS = 60_000
 /** The first version of Produce that addresses topics by id. */
 const FIRST_BY_ID = 13
-/** A longer throttle is reported as trouble. */
+/** A throttle of at least this duration is reported to the `trouble` callback. */
 const LONG_THROTTLE_MS = 5000
 /** A batch is sent alone after the broker has closed the connection on it this many times. */
 const SUSPECT_DROPS = 2
-/** After this many times, a single large record fails as too large. */
+/**
+ * After this many closed connections, a batch with a single large record fails with
+ * MESSAGE_TOO_LARGE.
+ */
 const MAX_DROPS = 10
 const FIRST_RETRY_MS = 20
 const LAST_RETRY_MS = 1000
-/** Between two questions for a topic or a producer id. */
+/** The delay between attempts to fetch a topic's metadata or a producer id. */
 const ASK_AGAIN_MS = 100
 
-/** Of one partition, in the reply to Produce. */
+/** The result for one partition in a Produce response. */
 interface Answer {
   readonly errorCode: number
   readonly errorMessage?: string | null
   readonly baseOffset?: number
 }
 
-/** Refusals that may concern a single record of a batch. */
+/** Errors that may be caused by a single record in a batch. */
 const OF_ONE_RECORD: readonly number[] = [
   errors.MESSAGE_TOO_LARGE,
   errors.RECORD_LIST_TOO_LARGE,
@@ -84,13 +101,18 @@ const BEFORE_APPEND: readonly number[] = [
   errors.INVALID_TOPIC_EXCEPTION,
   errors.TOPIC_AUTHORIZATION_FAILED,
 ]
-/** Whether others may fare better: this one is too large, or not as the topic wants it. */
+/**
+ * Returns whether the error is specific to one record (too large or invalid), so that other records
+ * may still succeed.
+ */
 export function isOfOneRecord(error: Error): boolean {
   return error instanceof KafkaError && OF_ONE_RECORD.includes(error.errorCode)
 }
 
-/** Kafka has forgotten the producer, or lost records of it: a new identity starts a new
- * sequence. */
+/**
+ * Errors that mean the broker has lost the producer's state or some of its records. The producer
+ * recovers by getting a new producer id and restarting its sequence numbers.
+ */
 const OF_THE_IDENTITY: readonly number[] = [
   errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
   errors.UNKNOWN_PRODUCER_ID,
@@ -104,9 +126,9 @@ export class Producer {
   readonly #transactions: Transactions | undefined
   readonly #acks: -1 | 0 | 1
   readonly #topics = new Map<string, Topic>()
-  /** Lanes that have something to send and nothing on its way. */
+  /** Partitions that have records to send and no request in flight. */
   readonly #ready = new Set<Lane>()
-  /** Lanes whose last attempt failed, and topics whose last lookup failed. */
+  /** Partitions whose last attempt failed, and topics whose last lookup failed. */
   readonly #failing = new Set<Lane | Topic>()
   #identity: Identity | null
   #isIdentityAsked = false
@@ -122,8 +144,10 @@ export class Producer {
     this.#identity = this.#acks === -1 ? null : ANONYMOUS
   }
 
-  /** Takes the record, whose bytes must stay as they are until `delivered` is called. Records with
-   * one key, and records without a key for one `partition`, keep their order. */
+  /**
+   * Queues a record. Its bytes must not be modified until `delivered` is called. Order is preserved
+   * among records with the same key, and among records sent to the same explicit `partition`.
+   */
   send(topic: string, record: ProducerRecord, delivered: Delivered): void {
     if (this.#isClosed) {
       delivered(new ClientError('CLOSED', 'the producer is closed'))
@@ -137,7 +161,10 @@ export class Producer {
     } else this.#place(known, known.found, { record, delivered })
   }
 
-  /** What Kafka does not have yet is told CLOSED; it may arrive nevertheless. */
+  /**
+   * Closes the producer. Unacknowledged records fail with CLOSED, although the broker may still
+   * append them.
+   */
   close(): void {
     this.#isClosed = true
     const error = new ClientError('CLOSED', 'the producer was closed')
@@ -197,7 +224,10 @@ export class Producer {
     })
   }
 
-  /** Sends a batch of every lane that is ready, in as few requests for each leader as fit. */
+  /**
+   * Sends one batch for every ready partition, using as few requests per leader as the size limit
+   * allows.
+   */
   #flush(): void {
     const identity = this.#transactions?.identity() ?? this.#identity
     if (identity === null) {
@@ -230,7 +260,10 @@ export class Producer {
     }
   }
 
-  /** Never rejects: every lane is answered, or tries again. */
+  /**
+   * Sends one Produce request. Never rejects, because each batch is either completed or scheduled
+   * for a retry.
+   */
   async #sendTo(leaderId: number, all: readonly Lane[]): Promise<void> {
     // A batch that may exceed the broker's request limit must not break the shared connection.
     const { drops, bytes } = all[0]!.batch!
@@ -242,7 +275,7 @@ export class Producer {
     try {
       link = await client.link(leaderId)
       if (this.#isThrottled(link)) await this.#waitForThrottle(link)
-      // Batches may have been given up meanwhile.
+      // Some batches may have been failed while this request was waiting.
       lanes = all.filter(({ batch }) => batch !== null)
       for (const lane of all) if (lane.batch === null) this.#release(lane)
       if (lanes.length > 0) await this.#request(link, lanes)
@@ -308,7 +341,7 @@ export class Producer {
     }
   }
 
-  /** Ends an attempt whose batch was given up. */
+  /** Ends an attempt whose batch has already been failed. */
   #release(lane: Lane): void {
     lane.isSent = false
     this.#wake(lane)
@@ -335,7 +368,7 @@ export class Producer {
     this.#finish(lane, new KafkaError(errors.MESSAGE_TOO_LARGE, what))
   }
 
-  /** False when the batches must not be sent. */
+  /** Adds the partitions to the transaction. Returns false if the batches must not be sent. */
   async #enlist(transactions: Transactions, lanes: readonly Lane[]): Promise<boolean> {
     try {
       await transactions.enlist(
@@ -358,7 +391,8 @@ export class Producer {
     // Most retriable errors can also come after the append, while the leader waits for replicas.
     lane.batch.isInDoubt ||= errorCode !== errors.UNKNOWN_TOPIC_ID
     const { records } = lane.batch
-    // A duplicate was appended when its first answer got lost.
+    // DUPLICATE_SEQUENCE_NUMBER means that an earlier attempt was appended but its response was
+    // lost.
     if (errorCode === errors.NONE || errorCode === errors.DUPLICATE_SEQUENCE_NUMBER) {
       lane.sequence = addSequence(lane.sequence, records.length)
       lane.failures = 0
@@ -368,7 +402,7 @@ export class Producer {
     }
     const what = `produce to ${lane.topic.name}-${lane.partition}`
     const error = new KafkaError(errorCode, errorMessage ? `${what} (${errorMessage})` : what)
-    // A transaction has one identity, and has to be aborted when that is refused.
+    // A transaction cannot change its producer id, so it must be aborted after such an error.
     if (OF_THE_IDENTITY.includes(errorCode) && this.#transactions === undefined) {
       this.#renew(lane)
       unbatch(lane)
@@ -388,8 +422,11 @@ export class Producer {
     } else this.#finish(lane, error)
   }
 
-  /** An earlier attempt may have been appended without an answer. Other records under its sequence
-   * would pass for it and be lost, so the next batch gets an identity of its own. */
+  /**
+   * Discards the producer id so that the next batch gets a new one. An earlier attempt may have
+   * been appended without a response, and the broker would drop different records with the same
+   * sequence numbers as duplicates.
+   */
   #renew(lane: Lane): void {
     if (lane.identity === this.#identity && lane.identity !== ANONYMOUS) this.#identity = null
   }
@@ -407,7 +444,7 @@ export class Producer {
     }
   }
 
-  /** Sends the same batch again after a while, to whoever leads the partition then. */
+  /** Schedules a retry after a backoff, to whichever broker leads the partition by then. */
   #again(lane: Lane, error: Error): void {
     if (this.#isClosed || (lane.batch === null && lane.queue.length === 0)) return
     this.#failing.add(lane)
@@ -418,11 +455,11 @@ export class Producer {
     clock.at(clock.monotonic() + delay, () => this.#wake(lane))
   }
 
-  /** Asks who leads the partitions, until that is known or there will be no such topic. */
+  /** Fetches the topic's metadata, retrying until it succeeds or fails permanently. */
   async #find(topic: Topic): Promise<void> {
     if (topic.isAsked) return
     topic.isAsked = true
-    // The broker that has named the same leader before may be cut off from its controller.
+    // A broker that keeps returning the same failing leader may be cut off from the controller.
     if ([...topic.lanes.values()].some(({ failures }) => failures > 1)) this.#client.askAnother()
     const { clock, requestTimeoutMs } = this.#client
     let outdatedSince: number | undefined
@@ -431,8 +468,8 @@ export class Producer {
         const found = await (creatorsOf(topic).has(undefined)
           ? this.#client.topicInService(topic.name, true)
           : this.#findOrCreate(topic))
-        // A broker that lags still lists the deleted topic. If no broker lists another one for the
-        // request timeout, the cluster has really returned to its earlier data.
+        // A lagging broker still lists the deleted topic. If no broker lists a different topic id
+        // within the request timeout, the cluster has really been restored to its earlier data.
         if (found.topicId === topic.formerId) {
           outdatedSince ??= clock.monotonic()
           if (clock.monotonic() - outdatedSince < requestTimeoutMs) {
@@ -440,7 +477,8 @@ export class Producer {
             throw new KafkaError(errors.INCONSISTENT_TOPIC_ID, `metadata of topic ${topic.name}`)
           }
         }
-        // Records are partitioned again only when none is in flight, which keeps the order of keys.
+        // Records are repartitioned only when none is in flight, which preserves the order for each
+        // key.
         const isInFlight = (): boolean => [...topic.lanes.values()].some(({ isSent }) => isSent)
         if (!this.#isRecreated(topic, found) || !isInFlight()) topic.found = found
         else await this.#client.sleep(FIRST_RETRY_MS)
@@ -501,7 +539,10 @@ export class Producer {
     return records
   }
 
-  /** Creates a missing topic only where one of the records that wait allows it. */
+  /**
+   * Fetches a topic's metadata. A missing topic is created only if one of its pending records
+   * allows that.
+   */
   async #findOrCreate(topic: Topic): Promise<TopicMetadata> {
     const { name } = topic
     try {
@@ -523,7 +564,8 @@ export class Producer {
         if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'producer id')
         this.#identity = reply
       } catch (error) {
-        // Without the right to an id, Produce says which topics may be written to.
+        // If the client may not get a producer id, continue without idempotence. The Produce
+        // responses then show which topics it may write to.
         if (isClientUnusable(error) || hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED)) {
           this.#identity = ANONYMOUS
           break
@@ -536,7 +578,7 @@ export class Producer {
     this.#flushLater()
   }
 
-  /** Fails everything that waits for a topic. */
+  /** Fails all pending records of a topic. */
   #giveUp(topic: Topic, error: Error): void {
     const lost = topic.unplaced.splice(0)
     for (const lane of topic.lanes.values()) {
@@ -563,7 +605,10 @@ export class Producer {
   }
 }
 
-/** The topic is refused, or was not there for as long as a new one may take. */
+/**
+ * Returns whether a topic lookup has failed permanently, because the error is not retriable, the
+ * client is unusable or the topic is still missing.
+ */
 function isFinal(error: unknown): boolean {
   return (
     isMissing(error) ||

@@ -8,7 +8,9 @@ const HEADER_BYTES = 1024
 /** An upper bound for the fields around one batch, without the topic's name. */
 const PARTITION_BYTES = 32
 
-/** Splits `batches` into requests of at most MAX_REQUEST_BYTES. A larger batch goes alone. */
+/**
+ * Splits `batches` into requests of at most MAX_REQUEST_BYTES. A larger batch gets its own request.
+ */
 export function splitIntoRequests<Batch>(
   batches: Iterable<Batch>,
   sizeOf: (batch: Batch) => number,

@@ -1,9 +1,9 @@
-// Where a consumer group is to go on reading: as a person says it.
+// The target of a consumer group offset reset, as specified by the user.
 
 export type ResetTarget =
   | { readonly to: 'earliest' | 'latest' }
-  /** Milliseconds: the first record from then on. */
+  /** The first record at or after this time, in milliseconds since the epoch. */
   | { readonly to: 'time'; readonly time: number }
   | { readonly to: 'offset'; readonly offset: number }
-  /** From where the group is, or from the end where it has committed nothing. */
+  /** Relative to the committed offset, or to the log end if the group has not committed one. */
   | { readonly to: 'shift'; readonly by: number }

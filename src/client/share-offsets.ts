@@ -1,5 +1,6 @@
-// Where share groups are: their members take records one by one, so a group has a start in each
-// partition, before which all is done, instead of a committed offset.
+// Reads and resets the offsets of share groups. Their members acknowledge records individually, so
+// instead of a committed offset each partition has a start offset, before which all records are
+// finished.
 import { DescribeShareGroupOffsets } from '../../protocol/api/90-describe-share-group-offsets.ts'
 import { AlterShareGroupOffsets } from '../../protocol/api/91-alter-share-group-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
@@ -10,12 +11,17 @@ import type { GroupOffsets } from './group-offsets.ts'
 
 export interface SharePlace {
   readonly start: number
-  /** Records that are neither acknowledged nor given up; null where the broker does not say. */
+  /**
+   * The number of records that are not yet acknowledged or archived, or null if the broker does not
+   * report it.
+   */
   readonly lag: number | null
 }
 
-/** By group, topic and partition, of groups that this node coordinates. Partitions in which
- * nobody has read yet have no start, and are left out. */
+/**
+ * Returns the start offset and lag by group, topic and partition. `to` must be the coordinator of
+ * the groups. Partitions that the group has not read yet have no start offset and are omitted.
+ */
 export async function sharePlaces(
   client: Client,
   groupIds: readonly string[],
@@ -51,7 +57,7 @@ function placesIn(partitions: readonly DescribedPartition[]): Map<number, ShareP
   )
 }
 
-/** Moves a group without members. Rejects with KafkaError. */
+/** Sets the start offsets of a share group, which must have no members. Rejects with KafkaError. */
 export async function moveShareGroup(
   client: Client,
   groupId: string,

@@ -1,6 +1,7 @@
-// One member of a streams group (KIP-1071): the coordinator hands out tasks, and the member gives
-// one up before another member gets it. To its caller a task is a partition of some topics. The
-// caller sends heartbeats in time, and joins again when one says so.
+// A member of a streams group (KIP-1071). The coordinator assigns tasks, and a member must release
+// a task before another member receives it. The caller sees each task as the same partition number
+// in one or more topics. The caller must send heartbeats on time and call `join` again when a
+// heartbeat returns false.
 import { StreamsGroupHeartbeat } from '../../protocol/api/88-streams-group-heartbeat.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema/message.ts'
@@ -20,15 +21,21 @@ export interface StreamsTask {
 }
 
 export interface StreamsProtocolOptions {
-  /** UUIDs, for the life of the member and of its process. */
+  /**
+   * A UUID that stays the same for the member's lifetime. `processId` is the equivalent for its
+   * process.
+   */
   readonly memberId: string
   readonly processId: string
   readonly topology: StreamsTopology
-  /** For each task, the topics that have its partition. */
+  /** Returns, for each task, the source topics that have the task's partition. */
   readonly topicsOf: (tasks: readonly StreamsTask[]) => Promise<(readonly string[])[]>
-  /** Told at the end of each join which tasks' state the member is to keep ready. */
+  /**
+   * Called at the end of each join with the standby and warm-up tasks, whose state the member must
+   * keep up to date.
+   */
   readonly standby: (tasks: readonly StreamsTask[]) => void
-  /** Told what is wrong with the group, when that changes. */
+  /** Called when the coordinator reports a new problem with the group. */
   readonly status: (detail: string) => void
   readonly rebalanceTimeoutMs?: number | undefined
 }
@@ -42,7 +49,7 @@ const REBALANCE_TIMEOUT_MS = 300_000
 const RETRY_MS = 100
 const MISSING_INTERNAL_TOPICS = 3
 const ASSIGNMENT_DELAYED = 5
-/** The first tasks are still to come. */
+/** Temporary statuses that mean the first assignment is not ready yet. */
 const PASSING_STATUS: readonly number[] = [MISSING_INTERNAL_TOPICS, ASSIGNMENT_DELAYED]
 
 export class StreamsGroupMember {
@@ -53,7 +60,7 @@ export class StreamsGroupMember {
   #nodeId = -1
   #epoch = JOINING
   #owned = NONE
-  /** The latest word of the coordinator. */
+  /** The latest assignment received from the coordinator. */
   #wanted = NONE
   /** The active tasks of the last join, with their topics. */
   #read: readonly (StreamsTask & { readonly topics: readonly string[] })[] = []
@@ -67,12 +74,14 @@ export class StreamsGroupMember {
     this.#coordinator = new Coordinator(client, 'group', groupId)
   }
 
-  /** The node that got its last request; -1 before the first. */
+  /**
+   * The node id of the coordinator that received the last request, or -1 before the first request.
+   */
   get coordinator(): number {
     return this.#nodeId
   }
 
-  /** How long the coordinator lets pass between heartbeats. */
+  /** The heartbeat interval set by the coordinator. */
   get intervalMs(): number {
     return this.#intervalMs
   }
@@ -82,15 +91,18 @@ export class StreamsGroupMember {
     return { memberId, generationId: this.#epoch, isOfConsumerProtocol: true }
   }
 
-  /** Resolves with what this member is to read from now on. The caller reads nothing any more but
-   * `keeps`. Rejects with KafkaError. */
+  /**
+   * Joins the group or applies a new assignment, and resolves with the member's partitions. The
+   * caller must have stopped reading all partitions except `keeps`. Rejects with KafkaError.
+   */
   async join(keeps: Assignment): Promise<Assignment> {
     for (;;) {
       const kept = this.kept()
       const isGivenUp = [...keeps].every(([topic, partitions]) =>
         partitions.every((partition) => kept.get(topic)?.includes(partition)),
       )
-      // The caller has to give up more first; the next heartbeat tells it.
+      // The caller must release more partitions first. The next heartbeat reports this by returning
+      // false.
       if (!isGivenUp) break
       this.#owned = this.#wanted
       await this.#beat()
@@ -107,18 +119,27 @@ export class StreamsGroupMember {
     return this.#partitionsOf(activeTasks)
   }
 
-  /** False when the member is to have other tasks: join again. Rejects with KafkaError. */
+  /**
+   * Sends a heartbeat. Returns false if the tasks have changed and the caller must call `join`
+   * again. Rejects with KafkaError.
+   */
   async heartbeat(): Promise<boolean> {
     await this.#beat()
     return this.#isCurrent()
   }
 
-  /** After a heartbeat that said false: what the member may go on reading while it joins again. */
+  /**
+   * Returns the partitions that the member may keep reading while it rejoins. Call it after
+   * `heartbeat` has returned false.
+   */
   kept(): Assignment {
     return this.#partitionsOf(this.#wanted.activeTasks)
   }
 
-  /** True when a topic has grown into one of the member's tasks: it has to join again. */
+  /**
+   * Returns true if the topics of one of the member's tasks have changed, for example because a
+   * topic gained partitions. The member must then rejoin.
+   */
   async isOutdated(): Promise<boolean> {
     const read = this.#read
     const topics = await this.#options.topicsOf(read)
@@ -141,7 +162,7 @@ export class StreamsGroupMember {
     return this.#epoch !== JOINING && textOf(this.#wanted) === textOf(this.#owned)
   }
 
-  /** What the member reads of these tasks. */
+  /** Returns the partitions that the member currently reads for the given tasks. */
   #partitionsOf(ids: TaskIds): Assignment {
     const tasks = this.#read.filter(({ subtopologyId, partition }) =>
       ids.some((one) => one.subtopologyId === subtopologyId && one.partitions.includes(partition)),
@@ -157,7 +178,10 @@ export class StreamsGroupMember {
     this.#read = []
   }
 
-  /** Each heartbeat says what the member has, so a lost answer is made up for by the next. */
+  /**
+   * Sends one heartbeat. Every heartbeat lists the member's tasks, so the next one recovers from a
+   * lost response.
+   */
   async #beat(): Promise<void> {
     const { processId, topology } = this.#options
     const { rebalanceTimeoutMs = REBALANCE_TIMEOUT_MS } = this.#options

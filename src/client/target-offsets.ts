@@ -1,4 +1,4 @@
-// Where a consumer group would go on reading after a reset. Changes nothing.
+// Computes the offsets that a consumer group would have after a reset, without changing anything.
 import type { Client } from './client.ts'
 import type { ResetTarget } from './reset-target.ts'
 import { EARLIEST, LATEST, listOffsets } from './consume.ts'
@@ -6,13 +6,19 @@ import { EARLIEST, LATEST, listOffsets } from './consume.ts'
 export interface TargetOffset {
   readonly partition: number
   readonly offset: number
-  /** What was asked for lies outside of the log, which has [start, end). */
+  /**
+   * Whether the requested offset was outside the range from `start` to `end` and was moved to the
+   * nearer bound.
+   */
   readonly isClamped: boolean
   readonly start: number
   readonly end: number
 }
 
-/** `committed`: where the group is now. Rejects with KafkaError. */
+/**
+ * Returns each partition's offset after a reset to `target`. `committed` holds the group's current
+ * offsets. Rejects with KafkaError.
+ */
 export async function targetOffsets(
   client: Client,
   topic: string,
@@ -31,7 +37,7 @@ export async function targetOffsets(
       if (target.to === 'earliest') return start
       if (target.to === 'offset') return target.offset
       if (target.to === 'shift') return (committed.get(partition) ?? end) + target.by
-      // No record is that young: the group waits for the next one.
+      // If no record is at or after the timestamp, the group starts at the end of the log.
       const found = atTime?.get(partition) ?? end
       return found < 0 ? end : found
     }

@@ -17,8 +17,10 @@ export interface TopicConfigs {
 const TOPIC_RESOURCE = 2
 const SOURCES = { topic: 1, default: 5 } as const
 
-/** The only version of Apache Kafka 0.11 and 1.0. It is not in `protocol/`, which has the versions
- * of Apache Kafka 4. */
+/**
+ * Version 0 of DescribeConfigs, the only version that Apache Kafka 0.11 and 1.0 support. It is
+ * defined here because `protocol/` has only the versions of Apache Kafka 4.
+ */
 const DescribeConfigsV0 = api(32, 'DescribeConfigs', {
   versions: '0',
   flexible: 'none',

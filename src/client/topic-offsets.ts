@@ -1,18 +1,20 @@
-// Offsets of many topics at once: one request for each broker, whatever the number of topics.
+// Lists the offsets of many topics at once, with one request per broker.
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Client } from './client.ts'
 import { LAST_STABLE, LATEST } from './consume.ts'
 import type { GroupOffsets } from './group-offsets.ts'
 
-/** As in the metadata of a topic. */
+/** The part of a topic's metadata that identifies its partition leaders. */
 interface LedTopic {
   readonly name: string | null
   readonly partitions: readonly { readonly partitionIndex: number; readonly leaderId: number }[]
 }
 
-/** The offsets that answer `place` (a time, EARLIEST, LATEST, LAST_STABLE) by topic and partition.
- * Partitions that cannot be asked (no leader, deleted meanwhile) are left out. */
+/**
+ * Looks up offsets by timestamp or by EARLIEST, LATEST or LAST_STABLE, and returns them by topic
+ * and partition. Partitions that have no leader or return an error are omitted.
+ */
 export async function topicOffsets(
   client: Client,
   topics: readonly LedTopic[],

@@ -1,15 +1,15 @@
-// A partition of a topic as a value, and lists of them as requests want them.
+// The TopicPartition type, and helpers that group partitions by topic for requests.
 export interface TopicPartition {
   readonly topic: string
   readonly partition: number
 }
 
-/** As Kafka writes it: `orders-3`. */
+/** Formats a partition in Kafka's notation, such as `orders-3`. */
 export function nameOf({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`
 }
 
-/** Keeps the order within each topic. */
+/** Groups items by topic, preserving their order within each topic. */
 export function byTopic<Item extends TopicPartition>(items: Iterable<Item>): Map<string, Item[]> {
   const groups = new Map<string, Item[]>()
   for (const item of items) {
@@ -20,7 +20,10 @@ export function byTopic<Item extends TopicPartition>(items: Iterable<Item>): Map
   return groups
 }
 
-/** Groups only neighbours, so the order of all items is kept and a topic may appear repeatedly. */
+/**
+ * Groups consecutive items of the same topic. The overall order is preserved, so a topic may appear
+ * more than once.
+ */
 export function runsByTopic<Item extends TopicPartition>(
   items: Iterable<Item>,
 ): [string, Item[]][] {
@@ -33,7 +36,7 @@ export function runsByTopic<Item extends TopicPartition>(
   return runs
 }
 
-/** The numbers of the partitions, by topic. */
+/** Returns the partition numbers, grouped by topic. */
 export function numbersByTopic(items: Iterable<TopicPartition>): Map<string, number[]> {
   return new Map(
     Array.from(byTopic(items), ([topic, group]) => [topic, group.map((one) => one.partition)]),

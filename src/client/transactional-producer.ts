@@ -1,6 +1,6 @@
-// A producer whose records, and the offsets of a group, count together or not at all. It speaks
-// version 2 of the transaction protocol (KIP-890) where the cluster has it, and version 1
-// elsewhere. Batches and their retries are the Producer's.
+// A producer that commits records and consumer group offsets atomically. It uses version 2 of the
+// transaction protocol (KIP-890) if the cluster supports it, and version 1 otherwise. Batching and
+// retries are delegated to Producer.
 import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
 import { AddPartitionsToTxn } from '../../protocol/api/24-add-partitions-to-txn.ts'
 import { AddOffsetsToTxn } from '../../protocol/api/25-add-offsets-to-txn.ts'
@@ -26,22 +26,30 @@ import { byTopic, nameOf, numbersByTopic, type TopicPartition } from './topic-pa
 
 export interface TransactionalProducerOptions extends Omit<ProducerOptions, 'acks'> {
   readonly transactionalId: string
-  /** The coordinator aborts a transaction that takes longer; a request to it is tried for so long.
-   * Default 60,000. */
+  /**
+   * The coordinator aborts a transaction that stays open longer than this (transaction.timeout.ms).
+   * Requests to the coordinator are also retried for this long. Default: 60,000.
+   */
   readonly transactionTimeoutMs?: number
 }
 
-/** The highest versions in each transaction protocol: by them a broker knows which is spoken.
- * TxnOffsetCommit 6 names topics by id, and AddPartitionsToTxn 4 is for brokers. */
+/**
+ * The highest API versions for each transaction protocol version. The broker infers the protocol
+ * from them. TxnOffsetCommit 6 is not used because it identifies topics by id, and
+ * AddPartitionsToTxn 4 is only for brokers.
+ */
 const VERSIONS = {
   1: { produce: 11, offsets: 4, end: 4 },
   2: { produce: Infinity, offsets: 5, end: 5 },
 } as const
 const ADD_PARTITIONS_VERSION = 3
-/** The last one without two-phase commit. */
+/** The last InitProducerId version without two-phase commit. */
 const INIT_VERSION = 5
 const TIMEOUT_MS = 60_000
-/** The markers of the last transaction are being written. */
+/**
+ * The retry delay after CONCURRENT_TRANSACTIONS, while the previous transaction's markers are being
+ * written.
+ */
 const CONCURRENT_MS = 20
 const NOBODY: Identity = { producerId: -1, producerEpoch: -1 }
 
@@ -53,7 +61,10 @@ interface Request<Q extends Shape, R extends Shape> {
 }
 
 export class TransactionalProducer {
-  /** With connections of its own: a write that waits for a coordinator holds up no other. */
+  /**
+   * A client with separate connections, so that a write that waits for the coordinator does not
+   * block other users of the client.
+   */
   readonly #client: Client
   readonly #options: TransactionalProducerOptions
   readonly #coordinator: Coordinator
@@ -61,13 +72,16 @@ export class TransactionalProducer {
   #protocol: 1 | 2 = 1
   #identity = NOBODY
   #producer: Producer | undefined
-  /** 'ending' also stays after an EndTxn without an answer: its outcome is not known. */
+  /** The state stays 'ending' if EndTxn fails, because the transaction's outcome may be unknown. */
   #state: 'ready' | 'open' | 'ending' | 'closed' = 'ready'
   /** The first failure in the open transaction, which can then only be aborted. */
   #failure: Error | undefined
   #unanswered = 0
   #flushed: (() => void)[] = []
-  /** Version 1: the partitions and groups that were named to the coordinator. */
+  /**
+   * The partitions and groups that have been added to the transaction. Used only in protocol
+   * version 1.
+   */
   readonly #enlisted = new Set<string>()
   #enlisting: Promise<unknown> = Promise.resolve()
 
@@ -77,8 +91,10 @@ export class TransactionalProducer {
     this.#coordinator = this.#coordinatorOf('transaction', options.transactionalId)
   }
 
-  /** Fences earlier producers with the id, and resolves when their last transaction has ended.
-   * Rejects with KafkaError, PeerError, ClientError. */
+  /**
+   * Creates a producer and fences earlier producers with the same transactional id. Resolves when
+   * their last transaction has completed. Rejects with KafkaError, PeerError or ClientError.
+   */
   static async open(options: TransactionalProducerOptions): Promise<TransactionalProducer> {
     const producer = new TransactionalProducer(options)
     try {
@@ -90,8 +106,10 @@ export class TransactionalProducer {
     }
   }
 
-  /** Begins a transaction if none is open. As `Producer.send`; a record that fails makes `commit`
-   * reject, and so do all after it. */
+  /**
+   * Queues a record like `Producer.send`, and begins a transaction if none is open. If a record
+   * fails, all later records in the transaction fail too and `commit` rejects.
+   */
   send(topic: string, record: ProducerRecord, delivered?: Delivered): void {
     this.#begin()
     if (this.#failure !== undefined) return delivered?.(this.#failure)
@@ -104,15 +122,18 @@ export class TransactionalProducer {
     })
   }
 
-  /** The offsets count with the transaction. With the `committer` of a member that the group has
-   * left behind, it rejects with ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID. */
+  /**
+   * Adds a group's offsets to the transaction. Rejects with ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID
+   * if the group has rebalanced without the member given in `committer`.
+   */
   async sendOffsets(
     groupId: string,
     offsets: readonly TopicPartitionOffset[],
     committer: Committer,
   ): Promise<void> {
     this.#begin()
-    // Additions that meet at the coordinator would have to be repeated.
+    // Flush first, because concurrent additions to the transaction would be rejected and need a
+    // retry.
     await this.#flush()
     try {
       if (this.#protocol === 1) await this.#addGroup(groupId)
@@ -123,28 +144,36 @@ export class TransactionalProducer {
     }
   }
 
-  /** After a rejection the caller aborts, or closes. A rejection that may pass (`isPassing`) leaves
-   * it open whether the transaction counts. */
+  /**
+   * Commits the transaction. If this rejects, call `abort` or `close`. After a retriable error (see
+   * `isPassing`), it is unknown whether the transaction was committed.
+   */
   async commit(): Promise<void> {
     if (this.#state === 'ready') return
     await this.#flush()
     await this.#end(true)
   }
 
-  /** Records without an answer fail. Rejects for a fenced producer, which can only be closed. */
+  /**
+   * Aborts the transaction and fails any unacknowledged records. Rejects if the producer has been
+   * fenced, and it must then be closed.
+   */
   async abort(): Promise<void> {
     if (this.#state === 'ready') return
     const isInDoubt = this.#failure !== undefined || this.#unanswered > 0
     if (isInDoubt) this.#fail(new ClientError('CLOSED', 'the transaction was aborted'))
     await this.#enlisting
     await this.#end(false)
-    // Writes may still be on their way, and the sequences are unknown. A new epoch ends both, and
-    // in version 2 the end of a transaction has brought one.
+    // Writes may still be in flight and the sequence numbers are unknown. A new epoch fences those
+    // writes and resets the sequences. In version 2, EndTxn has already bumped the epoch.
     if (isInDoubt && this.#protocol === 1) await this.#identify()
     this.#failure = undefined
   }
 
-  /** A transaction that is open is aborted by the next producer with the id, or at its timeout. */
+  /**
+   * Closes the producer. An open transaction is aborted when it times out or when the next producer
+   * with the same transactional id starts.
+   */
   close(): Promise<void> {
     this.#state = 'closed'
     this.#fail(new ClientError('CLOSED', 'the producer was closed'))
@@ -176,7 +205,8 @@ export class TransactionalProducer {
         produceVersion: VERSIONS[this.#protocol].produce,
         identity: () => this.#identity,
         enlist: (partitions) => {
-          // One addition at a time: the coordinator refuses a second one meanwhile.
+          // Add partitions one request at a time, because the coordinator rejects concurrent
+          // additions.
           const enlisted = this.#enlisting.then(() => this.#addPartitions(partitions))
           this.#enlisting = enlisted.catch(() => undefined)
           return enlisted
@@ -265,7 +295,7 @@ export class TransactionalProducer {
   async #end(committed: boolean): Promise<void> {
     if (this.#state === 'closed') throw this.#failure!
     this.#state = 'ending'
-    // In version 1 the coordinator refuses to end a transaction that it has not heard of.
+    // In version 1 the coordinator rejects EndTxn if nothing was added to the transaction.
     if (this.#protocol === 2 || this.#enlisted.size > 0) {
       const { producerId, producerEpoch } = await this.#ask(this.#coordinator, {
         api: EndTxn,
@@ -279,12 +309,15 @@ export class TransactionalProducer {
     if (this.#state === 'ending') this.#state = 'ready'
   }
 
-  /** It gives each request one attempt: `#ask` decides about the next. */
+  /** Creates a Coordinator that does not retry, because this class has its own retry loop. */
   #coordinatorOf(kind: 'group' | 'transaction', key: string): Coordinator {
     return new Coordinator(this.#client, kind, key, { patienceMs: 0 })
   }
 
-  /** Resolves with a reply without error codes. All these requests are safe to repeat. */
+  /**
+   * Sends a coordinator request, with retries, and resolves with a response that has no errors. All
+   * of these requests are safe to repeat.
+   */
   async #ask<Q extends Shape, R extends Shape>(
     coordinator: Coordinator,
     { api, mostVersion, draft, codesOf }: Request<Q, R>,

@@ -1,7 +1,7 @@
-// Several brokers in one process, on one virtual time: each has a view of its own of clock, network
-// and files, which end with it when it is killed. Nothing of a killed node runs on. Time stands
-// still until `step`, `pass` or `until` moves it, and one seed always plays the same run, in Node
-// and in browsers. Each start of a node has random numbers of its own.
+// A cluster of brokers that run in one process on virtual time. Each node has its own view of the
+// clock, network and file system, and none of its code runs after it is killed. Time advances only
+// when the caller advances it, with `step` or `pass`. The same seed always produces the same run,
+// both in Node and in browsers. Each start of a node gets its own random number generator.
 import { randomOf } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { META_PROPERTIES } from '../../storage/directory/identity.ts'
@@ -20,19 +20,24 @@ import { createLogger } from '../../base/logger.ts'
 import { NodeClock } from './node-clock.ts'
 import { NodeNetwork, Wires } from './wires.ts'
 
-/** Promises are at rest when no turn came of so many microtasks in a row. */
+/**
+ * The cluster is considered idle after this many consecutive microtasks have scheduled no new tick.
+ */
 const IDLE_MICROTASKS = 30
 const MOST_TURNS = 100_000
-/** Events at one moment, beyond which something waits for nothing again and again. */
+/** More events than this at the same virtual time indicate a loop of zero-length waits. */
 const MOST_EVENTS_AT_ONCE = 50_000
 
 export interface SimulatedNode {
   readonly clock: NodeClock
   readonly network: NodeNetwork
-  /** Its files, as this process sees them: they fail when told to. */
+  /** The node's file system as this process sees it, with support for fault injection. */
   readonly files: FaultyFileSystem
   state: 'starting' | 'running' | 'stopping' | 'failed'
-  /** When it last began to run, was resumed, or got a disk that works; Infinity before. */
+  /**
+   * When the node last started running, was resumed or recovered from a disk fault. It is Infinity
+   * while the node is not healthy.
+   */
   wellSince: number
   parts: BrokerInternals | undefined
   broker: RunningBroker | undefined
@@ -40,23 +45,26 @@ export interface SimulatedNode {
 
 export interface ClusterOptions {
   readonly nodes?: number
-  /** Nodes that vote, from 1 on; all of them by default. */
+  /** The number of nodes that are quorum voters, starting at node 1. Default: all nodes. */
   readonly voters?: number
   readonly set?: readonly string[]
-  /** Settings of one node, over all others. */
+  /** Returns settings for one node, which override all other settings. */
   readonly setOf?: (id: number) => readonly string[]
-  /** The directories are formatted by the nodes themselves: nobody told them a cluster id. */
+  /** If true, no cluster id is configured and the nodes format their directories by themselves. */
   readonly findsClusterId?: boolean
-  /** For nodes whose listeners ask for a login. */
+  /** The security implementation, for nodes whose listeners require authentication. */
   readonly security?: NonNullable<HostInterfaces['security']>
-  /** Wall time at the start, in milliseconds. */
+  /** The initial wall-clock time, in milliseconds since the epoch. */
   readonly epoch?: number
-  /** Fills the disk of a node before its first start. */
+  /** Populates a node's disk before its first start. */
   readonly prepare?: (disk: MemoryFileSystem, id: number) => void
-  /** How long an fsync in the background takes on a node; until the end of the turn by default. */
+  /**
+   * Returns how long a background fsync takes on a node. By default it completes at the end of the
+   * current tick.
+   */
   readonly syncMs?: (id: number) => number
   readonly seed?: number
-  /** Told each line of a log when it is written. */
+  /** Called with each line that a node logs. */
   readonly said?: (line: string) => void
 }
 
@@ -70,21 +78,21 @@ export class Cluster {
   readonly clock: VirtualClock
   readonly lines: string[] = []
   readonly failures: unknown[] = []
-  /** Called when a node is about to be killed: who watches it sees the last of it. */
+  /** Called just before a node is killed, so that a checker can observe its final state. */
   beforeKill: (() => void) | undefined
   #options: Settings
   readonly wires: Wires
   readonly #disks = new Map<number, MemoryFileSystem>()
   readonly #nodes = new Map<number, SimulatedNode>()
-  /** How often each node was started. */
+  /** How many times each node has been started. */
   readonly #starts = new Map<number, number>()
-  /** Nodes whose last process has ended by itself. */
+  /** Nodes whose last process shut down cleanly. */
   readonly #stopped = new Set<number>()
   #newest: MetadataImage | undefined
   #events = 0
   #eventsNow = 0
 
-  /** Without nodes: `boot` starts them. */
+  /** Creates a cluster with no running nodes. Start them with `boot`. */
   constructor(options: ClusterOptions) {
     const { nodes = 3, voters = nodes, set = [], seed = 1, said = () => undefined } = options
     const { setOf = () => [], findsClusterId = false, prepare = () => undefined } = options
@@ -95,12 +103,12 @@ export class Cluster {
     this.wires = new Wires(this.clock)
   }
 
-  /** From the next start of each node on there are so many voters. */
+  /** Changes the number of voters. Each node uses the new number from its next start. */
   reconfigure(voters: number): void {
     this.#options = { ...this.#options, nodes: voters, voters }
   }
 
-  /** Starts a node on what its disk holds; `running` waits until it serves. */
+  /** Starts a node from the contents of its disk. Its state becomes 'running' when it is ready. */
   boot(id: number): void {
     const disk = this.#disks.get(id) ?? this.#firstDisk(id)
     const clock = new NodeClock(this.clock)
@@ -147,12 +155,12 @@ export class Cluster {
     }, failed)
   }
 
-  /** undefined while it is killed. */
+  /** Returns the node's current process, or undefined if the node is down. */
   node(id: number): SimulatedNode | undefined {
     return this.#nodes.get(id)
   }
 
-  /** kill -STOP. */
+  /** Pauses a node, like kill -STOP. */
   pause(id: number): void {
     const node = this.#nodes.get(id)!
     node.clock.pause()
@@ -160,7 +168,7 @@ export class Cluster {
     this.wires.cut(id, id)
   }
 
-  /** kill -CONT. */
+  /** Resumes a paused node, like kill -CONT. */
   resume(id: number): void {
     const node = this.#nodes.get(id)!
     node.clock.resume()
@@ -168,8 +176,10 @@ export class Cluster {
     this.wires.mend(id, id)
   }
 
-  /** kill -9, or a power loss where `survives` says what is left. The others notice with the next
-   * event. */
+  /**
+   * Kills a node, like kill -9. If `survives` is given, simulates a power loss and lets it decide
+   * what remains of each file. Other nodes notice at the next event.
+   */
   killNow(id: number, survives?: (path: string) => Survival): void {
     this.beforeKill?.()
     const { clock, network } = this.#nodes.get(id)!
@@ -182,13 +192,15 @@ export class Cluster {
     this.#nodes.delete(id)
   }
 
-  /** A killed node gets a new disk: its next start knows nothing. */
+  /** Gives a killed node a new, empty disk. */
   replaceDisk(id: number): void {
     this.#disks.set(id, this.#newDisk(id))
   }
 
-  /** The partitions of a killed node had a disk of their own, and there is a new one in its
-   * place. */
+  /**
+   * Deletes a killed node's partition data but keeps its metadata log and meta.properties, as if a
+   * separate data disk had been replaced.
+   */
   emptyDisk(id: number): void {
     const disk = this.#disks.get(id)!
     const directories = this.#config(id).logDirectories.filter(
@@ -207,7 +219,7 @@ export class Cluster {
     }
   }
 
-  /** SIGTERM to a node that runs. */
+  /** Starts a graceful shutdown of a running node, like SIGTERM. */
   stopLater(id: number): void {
     const node = this.#nodes.get(id)!
     node.state = 'stopping'
@@ -221,50 +233,60 @@ export class Cluster {
     )
   }
 
-  /** It was not killed: it had time to say more before it ended. */
+  /**
+   * Returns whether the node shut down cleanly. Unlike a killed node, it may have sent more
+   * messages while stopping.
+   */
   hasStopped(id: number): boolean {
     return this.#stopped.has(id)
   }
 
-  /** The names in the data directory of a node. */
+  /** Lists the entries in a node's data directory. */
   directories(id: number): string[] {
     return this.#disks.get(id)!.readdir('/data')
   }
 
-  /** The disk of a node, whether it runs or not; undefined before its first start. */
+  /**
+   * Returns a node's disk, whether or not the node is running. Returns undefined before its first
+   * start.
+   */
   disk(id: number): MemoryFileSystem | undefined {
     return this.#disks.get(id)
   }
 
-  /** The newest committed metadata that any node has known. */
+  /** The latest committed metadata that any node has seen. */
   get metadata(): MetadataImage | undefined {
     return this.#newest
   }
 
-  /** Of all topics in the newest metadata. */
+  /** Returns the partitions of all topics in the latest metadata. */
   partitions(): PartitionImage[] {
     return [...(this.#newest?.topicsById.values() ?? [])].flatMap(({ partitions }) => partitions)
   }
 
-  /** Of the newest registration; -1 before the first. */
+  /** Returns the epoch of the broker's latest registration, or -1 if it has never registered. */
   brokerEpoch(id: number): number {
     return this.#newest?.brokers.get(id)?.epoch ?? -1
   }
 
-  /** Since when the process of a node has run without a fault of its own; Infinity while it does
-   * not. */
+  /**
+   * Returns the time since which the node has been running without a fault, or Infinity if it is
+   * not healthy now.
+   */
   wellSince(id: number): number {
     const node = this.#nodes.get(id)
     return node?.state === 'running' ? node.wellSince : Infinity
   }
 
-  /** Events that were played. */
+  /** The number of events processed so far. */
   get events(): number {
     return this.#events
   }
 
-  /** Plays the next event: a timer that fires or a message that arrives, and all that follows
-   * from it at the same time. */
+  /**
+   * Processes the next event (a timer or an arriving message) and all the work that it triggers at
+   * the same virtual time.
+   */
   async step(): Promise<void> {
     this.#events++
     const before = this.clock.monotonic()
@@ -275,7 +297,7 @@ export class Cluster {
     await this.settle()
   }
 
-  /** Plays all events of the next `ms`. */
+  /** Advances virtual time by `ms` and processes all events that become due. */
   async pass(ms: number): Promise<void> {
     const end = this.clock.monotonic() + ms
     await this.settle()
@@ -283,7 +305,7 @@ export class Cluster {
     this.clock.advance(end - this.clock.monotonic())
   }
 
-  /** Runs turns and promises until neither has more to do; time does not move. */
+  /** Runs ticks and promise callbacks until none are left, without advancing time. */
   async settle(): Promise<void> {
     let idle = 0
     for (let turns = 0; idle < IDLE_MICROTASKS; turns++) {
@@ -304,7 +326,7 @@ export class Cluster {
     return disk
   }
 
-  /** How long the disk of a node takes for each sync. */
+  /** Returns how long each fsync takes on a node's disk. */
   syncMs(id: number): number {
     return this.#options.syncMs(id)
   }

@@ -1,5 +1,6 @@
-// The time of one simulated process: the shared virtual time until the process is killed. It goes
-// on while the process is paused, and what was due meanwhile runs afterwards.
+// The clock of one simulated process. It follows the shared virtual time, and its timers stop
+// firing when the process is killed. Time keeps advancing while the process is paused, and timers
+// that became due run when it resumes.
 import type { Alarm, Clock } from '../../base/clock.ts'
 
 export class NodeClock implements Clock {

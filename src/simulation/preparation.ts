@@ -1,5 +1,5 @@
-// What a cluster of the simulation gets before its faults begin: feature levels, settings of
-// groups, and the topic that everybody uses.
+// Sets up a simulated cluster before the faults begin: feature levels, group configuration and the
+// main topic.
 import { below, randomOf } from '../../base/random.ts'
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
@@ -18,7 +18,7 @@ import { RESOURCE_GROUP } from '../broker/controller/image.ts'
 import type { SimulatedClient } from './clients/client.ts'
 import type { Cluster } from './cluster.ts'
 
-/** 4.0-IV1, the lowest that has them. */
+/** Metadata version 4.0-IV1, the first that supports eligible leader replicas. */
 const LEVEL_WITH_ELR = 23
 const TIMEOUT_MS = 5000
 
@@ -27,7 +27,7 @@ export interface PreparationOptions {
   readonly nodes: readonly number[]
   readonly seed: number
   readonly client: SimulatedClient
-  /** Lets time pass until it is true. */
+  /** Advances time until the condition is true. */
   readonly until: (isTrue: () => boolean) => Promise<void>
 }
 
@@ -40,7 +40,7 @@ export class Preparation {
     this.#options = options
   }
 
-  /** The log will name the voters, who may change then. */
+  /** Upgrades to kraft.version 1, which stores the voters in the log and allows them to change. */
   letVotersChange(): void {
     this.#ask({ [KRAFT_VERSION]: 1 })
   }
@@ -79,7 +79,7 @@ export class Preparation {
     await until(() => isThere)
   }
 
-  /** Resolves when every node knows it. */
+  /** Sets a group's configuration and resolves when every node has applied it. */
   async configureGroup(group: string, settings: Readonly<Record<string, string>>): Promise<void> {
     const { cluster, nodes, client, until } = this.#options
     const values = Object.entries(settings)
@@ -111,7 +111,7 @@ export class Preparation {
     await until(isDone)
   }
 
-  /** Until the cluster has taken it. */
+  /** Sends UpdateFeatures and retries until the cluster accepts it. */
   #ask(levels: Levels): void {
     const { client } = this.#options
     const featureUpdates = Object.entries(levels).map(([feature, maxVersionLevel]) => {

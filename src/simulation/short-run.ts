@@ -1,7 +1,8 @@
-// A short run of the simulation (`npm run sim -- --groups`): real brokers, the few clients of one
-// scene, and outages. It has rounds: some acts and faults in quick succession, then a calm in which
-// everything has to recover by itself. Without the calm the next act would mend what is stuck.
-// Replicas are not compared and disks do not fail; simulation.ts does that, at many times the cost.
+// A short simulation run (`npm run sim -- --groups`) with real brokers, the clients of one scene,
+// and outages. Each round has a quick series of client actions and faults, followed by a quiet
+// phase in which everything must recover automatically. Without that phase, the next action could
+// unblock a stuck component and hide the bug. Replicas are not compared and disks do not fail. The
+// full simulation in simulation.ts covers both, at a much higher cost.
 import { isError } from '../../base/built-in-types.ts'
 import { below, type Random, randomOf } from '../../base/random.ts'
 import { SimulatedClient } from './clients/client.ts'
@@ -14,7 +15,7 @@ import { sceneOf } from './scenes/scenes.ts'
 import { shortSettingsOf } from './simulation-settings.ts'
 
 export interface ShortOutcome {
-  /** What a client may hold against the cluster; undefined where there is nothing. */
+  /** The violated guarantee or other error, or undefined if the run passed. */
   readonly failure: Error | undefined
   readonly timeline: readonly string[]
 }
@@ -22,9 +23,9 @@ export interface ShortOutcome {
 const ROUNDS = 5
 const MOST_ACTS = 6
 const MOST_PAUSE_MS = 4000
-/** Between two questions whether something has come true. */
+/** The interval at which a wait condition is checked. */
 const POLL_MS = 200
-/** After the last fault of a round. */
+/** The time allowed for recovery after the last fault of a round. */
 const MOST_HEALING_MS = 120_000
 const ADMINISTRATOR = 99
 
@@ -87,7 +88,7 @@ class ShortRun {
     }
   }
 
-  /** How each node sees things, for the timeline. */
+  /** Adds each node's view of the cluster to the timeline. */
   describe(): void {
     for (const line of describeNodes(this.#cluster, this.#nodes)) this.#note(line)
   }
@@ -112,7 +113,10 @@ class ShortRun {
     })
   }
 
-  /** A fault often follows an act closely, before the other clients have heard of it. */
+  /**
+   * Runs one round of actions and faults. A fault often closely follows an action, before the other
+   * clients have noticed the action.
+   */
   async #trouble(cast: Cast, random: Random): Promise<void> {
     for (let left = 1 + below(random, MOST_ACTS); left > 0; left--) {
       cast.act()
@@ -135,7 +139,7 @@ class ShortRun {
     else this.#outages.isolate(node, random)
   }
 
-  /** Lets time pass until nothing has been missing for `steadyMs`. */
+  /** Advances time until `missing` has returned undefined for `steadyMs`. */
   async #until(missing: () => string | undefined, steadyMs: number): Promise<void> {
     const { clock } = this.#cluster
     const end = clock.monotonic() + MOST_HEALING_MS
@@ -152,7 +156,7 @@ class ShortRun {
   async #pass(ms: number): Promise<void> {
     await this.#cluster.pass(ms)
     if (this.#broken !== undefined) throw this.#broken
-    // A process that ended by itself is started again, as by systemd.
+    // Restart failed processes, as systemd would.
     for (const id of this.#nodes) {
       const hasFailed = this.#cluster.node(id)?.state === 'failed'
       if (hasFailed && !this.#outages.hit.has(id)) this.#outages.boot(id)

@@ -1,17 +1,17 @@
-// Keys and values as people read them. They are bytes to Kafka; what is no text is named by its
-// size.
+// Formats record keys and values for display. Binary data is shown as its size in bytes.
 
 const MOST_TEXT = 200
-// What a text never has: control characters but for tabs and line ends, and what cannot be decoded.
+// Matches characters that indicate binary data: control characters other than tabs and line breaks,
+// and the replacement character for invalid UTF-8.
 const NO_TEXT = /[^\P{Cc}\t\n\r]|\uFFFD/u
 
 export function shownText(bytes: Uint8Array): string {
   return textIn(bytes) ?? `${bytes.length} bytes`
 }
 
-/** undefined for what is no text. */
+/** Decodes the bytes as text and shortens it if it is long. Returns undefined for binary data. */
 export function textIn(bytes: Uint8Array): string | undefined {
-  // Not Buffer's: browsers and Node disagree about bytes that are no UTF-8.
+  // Use TextDecoder, because Buffer decodes invalid UTF-8 differently in browsers and in Node.
   const text = new TextDecoder().decode(bytes)
   if (NO_TEXT.test(text)) return undefined
   return text.length > MOST_TEXT ? `${text.slice(0, MOST_TEXT)}…` : text

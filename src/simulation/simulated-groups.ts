@@ -1,4 +1,4 @@
-// The groups that read the topic of a simulation: one of each protocol.
+// Creates the groups that consume the simulation's main topic, one for each group protocol.
 import { randomOf } from '../../base/random.ts'
 import type { GroupSurroundings } from './clients/crowd.ts'
 import type { StoredRecord } from './checks/log-check.ts'
@@ -11,13 +11,17 @@ export const SHARE_GROUP = 'sharers'
 
 export interface SimulatedGroup {
   readonly group: string
-  /** A member comes, leaves or crashes. */
+  /** Makes a member join, leave or crash. */
   act(): void
-  /** Its members take no more time: else they write down for minutes what they do. */
+  /**
+   * Removes the members' processing delays. Otherwise they would keep writing state for minutes.
+   */
   hurry?(): void
-  /** Its members do what is left to do. */
+  /** Makes the members finish the remaining work. */
   finish(): void
-  /** What is left to do, where these are the records of the topic. */
+  /**
+   * Given the topic's records, describes the remaining work, or returns undefined if there is none.
+   */
   missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined
 }
 

@@ -1,6 +1,6 @@
-// What a run needs whose voters change (KIP-853): who changes them, who watches that, and which
-// disks may be lost. In the end it takes nodes away, to see that a majority of the voters is enough
-// and that less is not.
+// Drives a simulation with dynamic voters (KIP-853). It sets up the client that changes the voters
+// and the checker, and decides which disks may be lost. At the end it kills nodes, to verify that a
+// majority of the voters can commit and a minority cannot.
 import { randomOf, shuffled } from '../../base/random.ts'
 import type { SimulatedClient } from './clients/client.ts'
 import type { Cluster } from './cluster.ts'
@@ -8,9 +8,11 @@ import { VoterAdministrator } from './clients/voter-administrator.ts'
 import { VoterWatch } from './checks/voter-watch.ts'
 import type { VotingNodes } from './voting-nodes.ts'
 
-/** Until the voters that are left have noticed that the others are gone, and have committed it. */
+/**
+ * The time allowed for the remaining voters to notice that the others are gone and to commit that.
+ */
 const MOST_DECIDING_MS = 30_000
-/** Until a leader without a majority resigns. */
+/** The time allowed for a leader without a majority to resign. */
 const MOST_LEADING_MS = 10_000
 
 export interface SimulatedQuorumOptions {
@@ -25,7 +27,7 @@ export class SimulatedQuorum {
   readonly #options: SimulatedQuorumOptions
   readonly #watch: VoterWatch
   #administrator: VoterAdministrator | undefined
-  /** A promise that was broken just before a node was killed. */
+  /** A violation that was detected just before a node was killed. */
   #broken: unknown
 
   constructor(options: SimulatedQuorumOptions) {
@@ -47,17 +49,17 @@ export class SimulatedQuorum {
     return this.#options.voting.areFixed
   }
 
-  /** The log names the voters. */
+  /** Whether the metadata log contains a committed voter set. */
   get isReady(): boolean {
     return this.#watch.voters.length > 0
   }
 
-  /** The last voters vote. */
+  /** Whether the final voter set is in place. */
   get isDone(): boolean {
     return this.#administrator?.isDone === true
   }
 
-  /** From now on `client` changes voters. */
+  /** Starts changing the voters through `client`. */
   begin(client: SimulatedClient): void {
     const { cluster, ...options } = this.#options
     const now = (): number => cluster.clock.monotonic()
@@ -68,13 +70,16 @@ export class SimulatedQuorum {
     this.#administrator?.finish()
   }
 
-  /** After an event. Throws where a promise is broken. */
+  /** Checks the invariants and throws on a violation. Call it after each event. */
   look(): void {
     if (this.#broken !== undefined) throw this.#broken
     this.#watch.look()
   }
 
-  /** Gives a killed node a new disk; false where its vote is needed. */
+  /**
+   * Gives a killed node a new disk. Returns false, and keeps the old disk, if the quorum needs the
+   * node's vote.
+   */
   replaceDisk(id: number): boolean {
     if (!this.#mayMiss(id)) return false
     this.#options.voting.replaceDisk(this.#options.cluster, id)
@@ -82,7 +87,10 @@ export class SimulatedQuorum {
     return true
   }
 
-  /** Ends processes until the voters that are left are just enough, then one more. */
+  /**
+   * Kills nodes until a bare majority of the voters is left, and then one more. Checks that the
+   * quorum commits in the first case and not in the second.
+   */
   async takeAway(until: (isTrue: () => boolean, mostMs: number) => Promise<void>): Promise<void> {
     const { cluster, seed, nodes, note } = this.#options
     const voters = this.#watch.voters.map(({ voterId }) => voterId)

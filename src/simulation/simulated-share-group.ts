@@ -1,5 +1,5 @@
-// A share group of the simulation: members that come, leave and crash, and accept, release, reject
-// and forget records by chance. In the end every record of its topic must be accepted or given up.
+// A simulated share group. Its members join, leave and crash, and randomly accept, release, reject
+// or ignore records. At the end, every record of the topic must be accepted or archived.
 import { below } from '../../base/random.ts'
 import { randomUuid } from '../../base/uuid.ts'
 import { type ClientProcess, startClient } from './clients/client-process.ts'
@@ -10,9 +10,12 @@ import { ShareConsumer } from './clients/share-consumer.ts'
 import { ShareLedger, type ShareRules } from './checks/share-ledger.ts'
 
 const MOST_WORK_MS = 6000
-/** Members with the Java client's timeout hear of a write that their leader gives up. */
+/**
+ * Members that use the Java client's 30-second timeout wait long enough to see a leader give up on
+ * a state write.
+ */
 const TIMEOUTS_MS = [4000, 30_000, 30_000]
-/** Of the client that asks how much is left. */
+/** The id offset of the client that polls the group's lag. */
 const CLERK = 900
 
 export interface SimulatedShareGroupOptions extends GroupSurroundings {
@@ -34,7 +37,7 @@ export class SimulatedShareGroup {
     this.#options = options
     const ledger = new ShareLedger({ cluster, topic, broken, ...rules })
     this.#ledger = ledger
-    // Some take longer than short locks last.
+    // Processing sometimes takes longer than a short record lock lasts.
     const mostWorkMs = Math.min(1.2 * rules.lockMs, MOST_WORK_MS)
     const join = (_name: string, { client }: ClientProcess): ShareConsumer => {
       const memberId = randomUuid(random)
@@ -56,20 +59,23 @@ export class SimulatedShareGroup {
     for (const member of this.#crowd.members) member.hurry(true)
   }
 
-  /** Whoever is there accepts the rest. */
+  /** Makes the members accept all remaining records. */
   finish(): void {
     this.#crowd.finish()
     this.hurry()
     this.#clerk.isThorough = true
   }
 
-  /** After `finish`: members take their time again, and faults may follow. */
+  /** Reverses `finish`, so that members use processing delays again and faults can resume. */
   linger(): void {
     for (const member of this.#crowd.members) member.hurry(false)
     this.#clerk.isThorough = false
   }
 
-  /** What is not accepted or given up yet. */
+  /**
+   * Describes the records that are not yet accepted or archived, or returns undefined if there are
+   * none.
+   */
   missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined {
     const { places } = this.#clerk
     const open = partitions.findIndex((records, index) => {

@@ -1,5 +1,6 @@
-// A streams group of the simulation: threads that come, leave and crash. The brokers make its
-// internal topics, once, and share out its tasks: no task runs twice, and in the end each runs.
+// A simulated streams group whose threads join, leave and crash. The brokers must create its
+// internal topics exactly once and assign its tasks. No task may run on two threads at once, and at
+// the end every task must be running.
 import { randomUuid } from '../../base/uuid.ts'
 import { Claims, coordinatorIn } from './checks/claims.ts'
 import type { ClientProcess } from './clients/client-process.ts'
@@ -12,7 +13,7 @@ const CHANGELOG = 'app-counts-changelog'
 export interface SimulatedStreamsGroupOptions extends GroupSurroundings {
   readonly group: string
   readonly topic: string
-  /** Of the topic. */
+  /** The topic's partition count. */
   readonly partitions: number
   readonly sessionTimeoutMs: number
 }
@@ -23,9 +24,9 @@ export class SimulatedStreamsGroup {
   readonly #crowd: Crowd<StreamsMember>
   readonly #threads = new Map<string, StreamsMember>()
   readonly #claims = new Claims((name) => this.#threads.get(name)?.ownsUntil ?? 0)
-  /** Tasks of each thread. */
+  /** The active tasks of each thread. */
   readonly #running = new Map<string, readonly string[]>()
-  /** Ids of internal topics. */
+  /** The ids of the internal topics, by name. */
   readonly #topicIds = new Map<string, string>()
 
   constructor(options: SimulatedStreamsGroupOptions) {
@@ -43,7 +44,10 @@ export class SimulatedStreamsGroup {
     this.#crowd.finish()
   }
 
-  /** What does not run yet. */
+  /**
+   * Describes a missing internal topic or a task that is not running, or returns undefined if there
+   * is none.
+   */
   missing(): string | undefined {
     const { cluster, partitions } = this.#options
     for (const name of [REPARTITION, CHANGELOG]) {
@@ -81,7 +85,7 @@ export class SimulatedStreamsGroup {
     return thread
   }
 
-  /** Topics that were made again would have lost what was in them. */
+  /** Checks that no internal topic has been recreated, which would lose its contents. */
   #lookAtTopics(): void {
     const { cluster, broken } = this.#options
     for (const name of [REPARTITION, CHANGELOG]) {
@@ -94,7 +98,7 @@ export class SimulatedStreamsGroup {
   }
 }
 
-/** Counts words: regroups them by word, and keeps the counts. */
+/** Returns a word count topology, which repartitions by word and stores the counts. */
 function topologyOver(topic: string): Topology {
   const nothing = {
     sourceTopics: [],

@@ -1,12 +1,15 @@
-// The settings of all brokers in a run of the simulation. They differ from seed to seed, and are
-// short: what takes long on a real cluster has to happen here.
+// The broker settings for a simulation run. They vary with the seed and use short intervals, so
+// that events that take a long time on a real cluster happen within a run.
 import { below, randomOf } from '../../base/random.ts'
 import type { ShareRules } from './checks/share-ledger.ts'
 
 export const SESSION_TIMEOUT_MS = 6000
 export const HEARTBEAT_MS = 2000
 
-/** `release`: the one at whose feature levels the cluster begins. */
+/**
+ * Returns the settings for a full run. `release` is the Apache Kafka release whose feature levels
+ * the cluster starts with.
+ */
 export function settingsOf(seed: number, release: string): string[] {
   const random = randomOf(seed, 'settings')
   return [
@@ -16,7 +19,8 @@ export function settingsOf(seed: number, release: string): string[] {
     'min.insync.replicas=2',
     `samsa.release.version=${release}`,
     `log.cleaner.backoff.ms=${500 + below(random, 3000)}`,
-    // Leaderships that go back to a replica that was away move while both brokers live.
+    // Frequent preferred leader elections move leadership while both the old and the new leader are
+    // alive.
     `leader.imbalance.check.interval.seconds=${seed % 2 === 0 ? 5 : 300}`,
     `controller.quorum.retry.backoff.ms=${20 + below(random, 80)}`,
     `replica.fetch.wait.max.ms=${300 + below(random, 1500)}`,
@@ -30,7 +34,10 @@ export function settingsOf(seed: number, release: string): string[] {
   ]
 }
 
-/** Of a short run. Most of its CPU goes into what idle nodes tell each other, so they wait long. */
+/**
+ * Returns the settings for a short run. They use long intervals, because messages between idle
+ * nodes account for most of its CPU time.
+ */
 export function shortSettingsOf(seed: number, nodes: number): string[] {
   const replicas = Math.min(3, nodes)
   const inSync = Math.min(2, nodes)
@@ -54,7 +61,7 @@ export function shortSettingsOf(seed: number, nodes: number): string[] {
   ]
 }
 
-/** Members of the newer protocols die as quickly as those of the classic one. */
+/** Gives a newer group protocol the same short session timeout that the classic members use. */
 function sessionsOf(protocol: string): string[] {
   return [
     `group.${protocol}.min.session.timeout.ms=${SESSION_TIMEOUT_MS}`,
@@ -72,7 +79,7 @@ export function shareRulesOf(seed: number): ShareRules {
   return { lockMs, deliveryCountLimit, onlyCommitted, beginsAtEnd: below(random, 3) === 0 }
 }
 
-/** What is set for the share group alone. */
+/** Returns the group-level configuration of the share group. */
 export function shareGroupSettings(seed: number): Readonly<Record<string, string>> {
   const { onlyCommitted, beginsAtEnd } = shareRulesOf(seed)
   return {
@@ -89,7 +96,7 @@ function shareSettings(seed: number): string[] {
     `group.share.record.lock.duration.ms=${lockMs}`,
     `group.share.delivery.count.limit=${deliveryCountLimit}`,
     'group.share.initialize.retry.interval.ms=2000',
-    // Some states are mostly snapshots, and others mostly what changed since.
+    // Some runs write mostly snapshots of the share state, and others mostly incremental updates.
     `share.coordinator.snapshot.update.records.per.snapshot=${below(random, 2) === 0 ? 3 : 500}`,
     `share.coordinator.state.topic.prune.interval.ms=${1000 + below(random, 10_000)}`,
     `group.streams.num.standby.replicas=${below(random, 2)}`,

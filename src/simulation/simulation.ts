@@ -1,6 +1,6 @@
-// One run of the simulation: a cluster of real brokers on virtual time, clients that write and
-// commit, and faults, all from one seed. The same seed plays the same run, however often it is
-// looked at; each actor draws from random numbers of its own.
+// One run of the deterministic simulation: a cluster of real brokers on virtual time, clients that
+// write and commit, and injected faults. The same seed always produces the same run, regardless of
+// how often the checkers inspect it. Each actor has its own random number generator.
 import { isError } from '../../base/built-in-types.ts'
 import { below, randomOf } from '../../base/random.ts'
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
@@ -34,23 +34,27 @@ export interface SimulationOptions {
   readonly seed: number
   readonly nodes?: number
   readonly minutes?: number
-  /** Partitions move between brokers meanwhile. */
+  /** Reassign partitions between brokers during the run. */
   readonly moves?: boolean
-  /** The controller keeps eligible leader replicas (KIP-966). */
+  /** Enable eligible leader replicas (KIP-966). */
   readonly elr?: boolean
-  /** Controllers get and lose votes meanwhile (KIP-853). */
+  /** Add and remove quorum voters during the run (KIP-853). */
   readonly voters?: boolean
-  /** Brokers have two log directories: replicas move between them, and one fails. */
+  /**
+   * Give each broker two log directories, move replicas between them and inject failures into one.
+   */
   readonly dirs?: boolean
-  /** Virtual time between two looks of the checker. */
+  /** The virtual time between two checks of the invariants. */
   readonly lookMs?: number
-  /** Called after each event; the run goes on when it has settled. What it does to the cluster
-   * is part of the run. */
+  /**
+   * Called after each event, and awaited before the run continues. Any changes that it makes to the
+   * cluster become part of the run.
+   */
   readonly played?: (cluster: Cluster) => Promise<void> | void
 }
 
 export interface Outcome {
-  /** What a client may hold against the cluster; undefined where there is nothing. */
+  /** The violated guarantee or other error, or undefined if the run passed. */
   readonly failure: Error | undefined
   readonly records: number
   readonly timeline: readonly string[]
@@ -59,9 +63,12 @@ export interface Outcome {
 const TOPIC = 'orders'
 const PARTITIONS = 2
 const LOOK_MS = 50
-/** Between two questions whether something has come true. */
+/** The interval at which a wait condition is checked. */
 const POLL_MS = 50
-/** After the last fault, everything that was sent is stored and all replicas are in sync. */
+/**
+ * The time allowed after the last fault for all sent records to be stored and all replicas to be in
+ * sync.
+ */
 const MOST_HEALING_MS = 90_000
 
 export async function simulate(options: SimulationOptions): Promise<Outcome> {
@@ -100,17 +107,18 @@ class Simulation {
       this.#note(line)
       if (line.includes('unexpected exception: ')) this.#broken ??= new Error(line)
     }
-    // Where one disk is slow, others have synced before it.
+    // Disks have different speeds, so that some nodes finish syncing before others.
     const disks = randomOf(seed, 'disks')
     const syncMs = this.#nodes.map(() => (below(disks, 2) === 0 ? 0 : below(disks, 60)))
-    // Half of the clusters are older ones; with `elr` they are raised while they run.
+    // Half of the clusters start at older feature levels. With `elr`, the cluster always does and
+    // is upgraded while it runs.
     const set = settingsOf(seed, elr || seed % 2 === 0 ? '3.9' : '4.4')
     if (dirs) set.push(...directorySettings(seed))
     const voting = voters ? new VotingNodes(seed, this.#nodes) : undefined
     const ofNodes = { syncMs: (id: number) => syncMs[id - 1]!, ...voting?.ofCluster }
     this.#cluster = new Cluster({ nodes, seed, set, said, ...ofNodes })
     if (voting !== undefined) this.#quorum = this.#quorumOf(voting)
-    // With a way to go, a start takes long enough to miss something.
+    // With network latency, a node takes long enough to start that it can miss updates.
     const network = randomOf(seed, 'network')
     const delayMs = below(network, 2) === 0 ? 0 : 1 + below(network, 10)
     this.#cluster.wires.delayMs = () => delayMs
@@ -176,8 +184,8 @@ class Simulation {
       this.#quorum?.isDone !== false &&
       areInStep(this.#cluster)
     await this.#until(isWhole, MOST_HEALING_MS)
-    // Before, a former coordinator may answer that has not heard of its successor, as in Apache
-    // Kafka.
+    // Read the offsets only now. As in Apache Kafka, a former coordinator that does not know it was
+    // replaced could have responded earlier.
     for (const committer of committers) committer.finish()
     const isRead = (): boolean => committers.every(({ found }) => found !== undefined)
     await this.#until(() => isRead() && isWhole(), MOST_HEALING_MS)
@@ -200,7 +208,7 @@ class Simulation {
     }
   }
 
-  /** Returns what each partition holds. */
+  /** Checks the final offsets and logs, and returns the records of each partition. */
   #checkEnd(
     producers: readonly SimulatedProducer[],
     committers: readonly SimulatedCommitter[],
@@ -221,7 +229,7 @@ class Simulation {
     return stored
   }
 
-  /** What the owner's topic holds, if it exists. */
+  /** Checks every replica of the owner's topic, if the topic exists. */
   #checkOwned(owner: TopicOwner): void {
     const topic = this.#cluster.metadata?.topicsByName.get(owner.topic)
     for (const { topicId, index, replicas } of topic?.partitions ?? []) {
@@ -285,7 +293,7 @@ class Simulation {
     })
   }
 
-  /** Has somebody act again and again, at random times of their own. */
+  /** Calls `act` repeatedly until `end`, at random intervals from the actor's own generator. */
   #repeat(
     actor: string,
     { mostPauseMs, end }: { readonly mostPauseMs: number; readonly end: number },
@@ -353,7 +361,7 @@ class Simulation {
     return new DirectoryMover(this.#client(-5), { cluster: this.#cluster, seed, note })
   }
 
-  /** Before the faults begin. */
+  /** Sets up features, groups and the main topic before the faults begin. */
   async #prepare(): Promise<void> {
     const { seed, elr } = this.#options
     const preparation = new Preparation({
@@ -381,7 +389,7 @@ class Simulation {
     return new SimulatedQuorum({ cluster, seed, nodes, voting, note })
   }
 
-  /** Lets time pass until `isTrue`. */
+  /** Advances time until `isTrue` returns true. Throws on timeout. */
   async #until(isTrue: () => boolean, mostMs = 60_000): Promise<void> {
     const { clock } = this.#cluster
     const end = clock.monotonic() + mostMs
@@ -393,7 +401,7 @@ class Simulation {
     }
   }
 
-  /** Plays all events up to that time. Every node is looked at on the way. */
+  /** Processes all events up to `time`, running the checkers along the way. */
   async #playTo(time: number): Promise<void> {
     const { clock } = this.#cluster
     await this.#cluster.settle()
@@ -414,7 +422,7 @@ class Simulation {
     clock.advance(time - clock.monotonic())
   }
 
-  /** How each node sees things, for the timeline. */
+  /** Adds each node's view of the cluster to the timeline. */
   describe(): void {
     this.#note(this.#waitsFor())
     for (const line of describeNodes(this.#cluster, this.#nodes)) this.#note(line)

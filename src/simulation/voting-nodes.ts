@@ -1,6 +1,6 @@
-// Nodes of a simulated cluster whose voters change (KIP-853): how their disks are formatted, which
-// directory each has by now, and where its controller listens. Some clusters are formatted with
-// their first voters. Others have fixed ones at first, as their settings name them.
+// Configures the nodes of a simulated cluster with dynamic voters (KIP-853). It formats their disks
+// and tracks each node's current directory id and controller port. Some clusters are formatted with
+// initial voters, and others start with a static quorum from controller.quorum.voters.
 import { below, type Random, randomOf, shuffled } from '../../base/random.ts'
 import { randomUuid, type Uuid } from '../../base/uuid.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
@@ -15,19 +15,19 @@ import {
   controllerPort,
 } from './cluster.ts'
 
-/** Between the ports of a controller before and after it has moved. */
+/** The distance between a controller's original port and the port that it moves to. */
 const PORTS_APART = 100
 
 export class VotingNodes {
-  /** Whether the voters are fixed until kraft.version is raised to 1. */
+  /** Whether the quorum is static until kraft.version is raised to 1. */
   readonly areFixed: boolean
-  /** Whether controllers ask for their votes themselves. */
+  /** Whether controllers add themselves as voters (controller.quorum.auto.join.enable). */
   readonly joinsItself: boolean
-  /** Whether the quorum can do without a node until others know where it listens. */
+  /** Returns whether the quorum can work without a node until the others learn its new port. */
   mayMove: (id: number) => boolean = () => false
   readonly #seed: number
   readonly #nodes: readonly number[]
-  /** Those that vote from the first start on. */
+  /** The initial voters. */
   readonly #first: readonly number[]
   readonly #directories = new Map<number, Uuid>()
   readonly #ports: Map<number, number>
@@ -51,7 +51,10 @@ export class VotingNodes {
     prepare: (disk, id) => this.#prepare(disk, id),
   }
 
-  /** Of one start of a node: it may listen elsewhere than before. */
+  /**
+   * Returns the settings for one start of a node, which may move its controller listener to another
+   * port.
+   */
   #settingsOf(id: number): readonly string[] {
     const random = randomOf(this.#seed, `port at start ${++this.#starts}`)
     if (below(random, 4) === 0 && !this.#hasMoved(id) && this.#mayMove(id)) {
@@ -68,32 +71,32 @@ export class VotingNodes {
     ]
   }
 
-  /** Fills the first disk of a node. */
+  /** Formats a node's first disk. */
   #prepare(disk: MemoryFileSystem, id: number): void {
     const initialVoters = this.#first.map((voterId) => this.voter(voterId))
     this.#format(disk, id, this.#first.includes(id) ? { initialVoters } : { isObserver: true })
   }
 
-  /** A killed node gets an empty disk, and with it another directory: that has no vote. */
+  /** Gives a killed node an empty disk with a new directory id, which is not a voter. */
   replaceDisk(cluster: Cluster, id: number): void {
     cluster.replaceDisk(id)
     this.#directories.set(id, this.#newDirectory())
     this.#format(cluster.disk(id)!, id, { isObserver: true })
   }
 
-  /** How the node would vote now. */
+  /** Returns the voter entry for a node's current directory and endpoint. */
   voter(voterId: number): Omit<Voter, 'kRaftVersionFeature'> {
     const endpoint = { name: 'CONTROLLER', host: '127.0.0.1', port: this.#ports.get(voterId)! }
     const voterDirectoryId = this.#directories.get(voterId)!
     return { voterId, voterDirectoryId, endpoints: [endpoint] }
   }
 
-  /** That vote belongs to the disk that the node has now. */
+  /** Returns whether the voter's directory id is that of the node's current disk. */
   hasDisk({ voterId, voterDirectoryId }: Voter): boolean {
     return this.#directories.get(voterId) === voterDirectoryId
   }
 
-  /** Others find the voter, and it has the disk to which its vote belongs. */
+  /** Returns whether both the voter's directory id and its endpoint are current. */
   isThere(voter: Voter): boolean {
     return this.hasDisk(voter) && voter.endpoints[0]?.port === this.#ports.get(voter.voterId)
   }
@@ -102,7 +105,10 @@ export class VotingNodes {
     return this.#ports.get(id) !== controllerPort(id)
   }
 
-  /** Who was cut off meanwhile still knows where most of them are. */
+  /**
+   * Only a minority may change ports, so that a node that was cut off can still reach most of the
+   * others.
+   */
   #mayMove(id: number): boolean {
     const moved = this.#nodes.filter((node) => this.#hasMoved(node))
     return moved.length + 1 < this.#nodes.length / 2 && this.mayMove(id)

@@ -1,37 +1,36 @@
-// The network between nodes of one process: memory-network.ts, with bytes that arrive late, links
-// that are cut in one direction or both, and processes that are paused. What is on its way when a
-// link is cut arrives, in order, when it is whole again or some time later, as TCP sends again what
-// was lost after growing pauses. A connection that died so may close long after its successor
-// opened.
+// The simulated network. It builds on memory-network.ts and adds latency, links that are cut in one
+// or both directions, and paused processes. Bytes in transit on a cut link arrive in order when the
+// link is restored, or some time later, as with TCP retransmission and its growing backoff. A
+// connection that died during an outage may therefore close long after its replacement has opened.
 import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import { memoryNetwork } from '../net/memory-network.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from '../net/network.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 
-/** A node, or a client, by its id. */
+/** The id of a node or a client. */
 type End = number
 
-/** Bytes on their way from one end to another. */
+/** A chunk of bytes in transit between two hosts. */
 export interface Parcel {
   readonly from: End
   readonly to: End
-  /** The port that dialled: it names the connection. */
+  /** The connecting side's port, which identifies the connection. */
   readonly connection: number
-  /** On which the other end listens. */
+  /** The listening side's port. */
   readonly port: number
-  /** Sent by the end that dialled. */
+  /** Whether the connecting side sent the bytes. */
   readonly isRequest: boolean
   readonly bytes: Buffer
-  /** When they arrive, if nothing is cut; Infinity while the link is. */
+  /** The expected arrival time, or Infinity if the link is cut. */
   readonly due: number
 }
 
-/** Told of everything that is sent, and what became of it. */
+/** An observer that is notified when delayed bytes are sent, arrive or are lost. */
 export interface WireWatch {
   left(parcel: Parcel): void
   arrived(parcel: Parcel): void
-  /** The connection ended before. */
+  /** Called if the connection closed before the bytes arrived. */
   lost(parcel: Parcel): void
 }
 
@@ -39,15 +38,15 @@ export class Wires {
   readonly clock: Clock
   watch: WireWatch | undefined
   readonly shared: Network
-  /** Milliseconds that bytes from one end to another need. */
+  /** Returns the latency from one host to another, in milliseconds. */
   delayMs: (from: End, to: End) => number = () => 0
-  /** How long after the end of an outage lost bytes arrive. */
+  /** Returns how long after the end of an outage the lost bytes are retransmitted. */
   resentAfterMs: (from: End, to: End, outageMs: number) => number = () => 0
-  /** Which end listens on a port, or dialled from it. */
+  /** Maps each listening or connecting port to its host. */
   readonly owners = new Map<number, End>()
-  /** Ports on which somebody has listened. */
+  /** All ports that have been used for listening. */
   readonly listening = new Set<number>()
-  /** Since when. */
+  /** The time at which each currently cut link was cut. */
   readonly #cut = new Map<string, number>()
   readonly #mended = new Map<string, { readonly at: number; readonly outageMs: number }>()
   readonly #waiting = new Map<string, (() => void)[]>()
@@ -58,8 +57,10 @@ export class Wires {
     this.shared = memoryNetwork(clock)
   }
 
-  /** Nothing arrives from `from` at `to` until `mend`. An end that is cut off from itself is
-   * paused: it takes no connection. */
+  /**
+   * Blocks traffic from `from` to `to` until the link is restored. Cutting a host off from itself
+   * marks it as paused, so that it accepts no connections.
+   */
   cut(from: End, to: End): void {
     const link = `${from}>${to}`
     if (!this.#cut.has(link)) this.#cut.set(link, this.clock.monotonic())
@@ -81,13 +82,15 @@ export class Wires {
     return this.#cut.size > 0 && this.#cut.has(`${from}>${to}`)
   }
 
-  /** Breaks the connection on which a parcel is, as the loss of it does in the end: TCP sends again
-   * what was lost, until it gives up. */
+  /**
+   * Simulates the permanent loss of these bytes by breaking their connection, as TCP does when it
+   * gives up retransmitting.
+   */
   lose(parcel: Parcel): void {
     this.#breaks.get(parcel)?.()
   }
 
-  /** A parcel that `lose` can lose, until it is `settled`. */
+  /** Registers bytes in transit, so that `lose` can drop them until `settled` is called. */
   track(parcel: Parcel, breakConnection: () => void): void {
     this.#breaks.set(parcel, breakConnection)
     this.watch?.left(parcel)
@@ -97,19 +100,19 @@ export class Wires {
     if (this.#breaks.delete(parcel)) this.watch?.[outcome](parcel)
   }
 
-  /** Infinity while the link is cut. */
+  /** Returns the time since which the link has been up, or Infinity while it is cut. */
   wholeSince(from: End, to: End): number {
     const link = `${from}>${to}`
     return this.#cut.has(link) ? Infinity : (this.#mended.get(link)?.at ?? 0)
   }
 
-  /** When bytes arrive that were lost in the last outage of the link. */
+  /** Returns when the bytes that were lost in the link's last outage arrive. */
   resentAt(from: End, to: End): number {
     const outage = this.#mended.get(`${from}>${to}`)
     return outage === undefined ? 0 : outage.at + this.resentAfterMs(from, to, outage.outageMs)
   }
 
-  /** Runs `run` when the link is whole. */
+  /** Runs `run` as soon as the link is up. */
   whenWhole(from: End, to: End, run: () => void): void {
     const link = `${from}>${to}`
     if (!this.#cut.has(link)) return run()
@@ -119,7 +122,7 @@ export class Wires {
   }
 }
 
-/** The network as the process of one end sees it. */
+/** The network as seen by one simulated process. */
 export class NodeNetwork implements Network {
   readonly #wires: Wires
   readonly #own: End
@@ -128,7 +131,7 @@ export class NodeNetwork implements Network {
   readonly #listeners: Listening[] = []
   #isKilled = false
 
-  /** `clock` stands still while the process is paused. */
+  /** `clock` must not fire timers while the process is paused. */
   constructor(wires: Wires, own: End, clock: Clock) {
     this.#wires = wires
     this.#own = own
@@ -143,7 +146,7 @@ export class NodeNetwork implements Network {
     })
     this.#wires.owners.set(listening.address.port, this.#own)
     this.#wires.listening.add(listening.address.port)
-    // Killed meanwhile: the port is free again.
+    // Free the port if the process was killed in the meantime.
     if (this.#isKilled) await listening.close()
     this.#listeners.push(listening)
     return listening
@@ -173,7 +176,7 @@ export class NodeNetwork implements Network {
     dial()
   }
 
-  /** As the operating system does when the process is gone. */
+  /** Closes all listeners and sockets, as the operating system does when a process dies. */
   kill(): void {
     this.#isKilled = true
     for (const listening of this.#listeners) void listening.close()
@@ -194,7 +197,7 @@ export class NodeNetwork implements Network {
   }
 }
 
-/** One end of a connection: what arrives waits here as long as the wire needs. */
+/** One end of a connection. It holds back incoming events for the link's latency. */
 class NodeSocket implements Socket, SocketEvents {
   gone: () => void = () => undefined
   readonly #clock: Clock
@@ -202,7 +205,7 @@ class NodeSocket implements Socket, SocketEvents {
   readonly #own: End
   #socket: Socket | undefined
   #events: SocketEvents | undefined
-  /** Arrived from the other side and not told yet. */
+  /** Events from the other side that have not been delivered yet. */
   readonly #late: {
     readonly at: number
     readonly tell: () => void
@@ -211,7 +214,7 @@ class NodeSocket implements Socket, SocketEvents {
   #isWaiting = false
   #isPaused = false
   #isClosed = false
-  /** The connection has ended, and this side is to learn of it. */
+  /** Delivers the pending close event after the connection has ended. */
   #close: (() => void) | undefined
 
   constructor(clock: Clock, wires: Wires, own: End) {
@@ -261,13 +264,13 @@ class NodeSocket implements Socket, SocketEvents {
     this.#socket!.end()
   }
 
-  /** Whoever gives up a connection does not wait for news of its end. */
+  /** Destroys the socket. A pending close event is delivered without waiting for the network. */
   destroy(): void {
     this.#socket?.destroy()
     if (this.#close !== undefined) this.#clock.endOfTurn(this.#close)
   }
 
-  // From the other side.
+  // The following methods receive events from the other side.
 
   bytes(chunk: Buffer): void {
     const delay = this.#delay()
@@ -276,7 +279,7 @@ class NodeSocket implements Socket, SocketEvents {
     this.#tell(delay, () => this.#events!.bytes(copy), this.#parcel(delay, copy))
   }
 
-  /** undefined where nobody watches. */
+  /** Starts tracking bytes in transit. Returns undefined if no observer is set. */
   #parcel(delay: number, bytes: Buffer): Parcel | undefined {
     const wires = this.#wires
     if (wires.watch === undefined) return undefined
@@ -288,7 +291,7 @@ class NodeSocket implements Socket, SocketEvents {
       connection: isRequest ? remote.port : local.port,
       port: isRequest ? local.port : remote.port,
       isRequest,
-      // The receiver may write into its own.
+      // Copy the bytes, because the receiver may modify its buffer.
       bytes: Buffer.from(bytes),
       due: delay < 0 ? Infinity : this.#clock.monotonic() + delay,
     }
@@ -320,7 +323,8 @@ class NodeSocket implements Socket, SocketEvents {
       this.gone()
       this.#events!.closed(error)
     }
-    // Closed by this side, or by one that is gone: which its end learns over the same wire.
+    // A clean close is reported immediately. A close with an error reaches this side over the link,
+    // with its delay.
     if (error === null) return close()
     this.#close = close
     this.#tell(this.#delay(), close)
@@ -330,7 +334,7 @@ class NodeSocket implements Socket, SocketEvents {
     return this.#wires.owners.get(this.#socket!.remote.port) ?? -1
   }
 
-  /** -1 while nothing arrives. */
+  /** Returns the current latency, or -1 if the link is cut or this process is paused. */
   #delay(): number {
     const other = this.#other()
     const own = this.#own
@@ -357,7 +361,7 @@ class NodeSocket implements Socket, SocketEvents {
       this.#clock.at(at, () => {
         this.#isWaiting = false
         if (this.#isClosed || this.#isPaused) return
-        // It was cut again meanwhile.
+        // The link may have been cut again in the meantime.
         if (!wires.isCut(other, this.#own)) {
           this.#late.shift()
           if (next.parcel !== undefined) this.#wires.settled(next.parcel, 'arrived')

@@ -1,14 +1,14 @@
-// Looks at every node now and then, and throws as soon as one of them contradicts what the cluster
-// has promised:
-// - an epoch of the metadata quorum has one leader, and so has an epoch of a partition;
-// - a vote is on the disk of who gave it;
-// - what is below a high watermark is the same on every node and for ever, of the metadata and of
-//   all partitions;
-// - the high watermark of a replica does not go back while its process lives;
-// - every member of an ISR has all committed records, as it may lead next;
-// - the leader of the metadata keeps the snapshot before the newest, and the log behind it, for the
-//   followers that are reading them;
-// - a partition whose log was damaged is not served again by the process that damaged it.
+// Periodically inspects every node and throws as soon as one violates a safety invariant:
+// - Each epoch of the metadata quorum, and each leader epoch of a partition, has at most one
+//   leader.
+// - A node's vote is stored on its disk.
+// - Records below a high watermark are identical on every node and never change. This applies to
+//   the metadata log and to all partitions.
+// - A replica's high watermark never decreases while its process is running.
+// - Every ISR member has all committed records, because it may become the next leader.
+// - The metadata leader keeps the previous snapshot and the log after it, because followers may
+//   still be reading them.
+// - A process never serves a partition again after a write to its log has failed.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
@@ -31,11 +31,11 @@ interface Seen {
 interface NamedCopy extends Copy {
   readonly key: string
   readonly name: string
-  /** Clients keep keys in it, and each replica compacts it for itself. */
+  /** Whether this is a compacted user topic, which each replica compacts independently. */
   readonly isCompacted?: boolean
 }
 
-/** The newest snapshot that a leader of the metadata had when it was looked at before. */
+/** The latest snapshot that a metadata leader had at the previous check. */
 interface SeenSnapshot {
   readonly epoch: number
   readonly newest: SnapshotId
@@ -45,10 +45,16 @@ export class Checker {
   readonly #cluster: Cluster
   readonly #nodes: readonly number[]
   readonly #note: (line: string) => void
-  /** Of partitions by topic id and index: a topic that is created again has the same name. */
+  /**
+   * The committed history of each log. Partitions are keyed by topic id and index, because a
+   * recreated topic has the same name.
+   */
   readonly #histories = new Map<string, CommittedLog>()
   readonly #leaders = new Map<string, number>()
-  /** Of replicas, by their process. */
+  /**
+   * The last observed state of each replica. The key is the in-memory object, so a restart starts
+   * afresh.
+   */
   readonly #seen = new WeakMap<object, Seen>()
   readonly #snapshots = new WeakMap<object, SeenSnapshot>()
 
@@ -58,7 +64,10 @@ export class Checker {
     this.#note = note
   }
 
-  /** A write or sync of that file has failed, not for want of room. The broker may hide it. */
+  /**
+   * Records that a write or sync of this file failed for a reason other than a full disk. The
+   * checker tracks this itself because the broker might swallow the error.
+   */
   diskFailed(id: number, path: string): void {
     const [, , name, file] = path.split('/')
     const parts = this.#cluster.node(id)?.parts
@@ -78,10 +87,10 @@ export class Checker {
         try {
           this.#lookAt(id, partition)
         } catch (error) {
-          // Its directory fails, and the broker has not met that yet.
+          // Ignore EIO from a failed log directory that the broker has not noticed yet.
           if (!(error instanceof LogFailure && codeOf(error.cause) === 'EIO')) throw error
         }
-        // Until this process has registered, an ISR may still name the one before it.
+        // Until this process has registered, an ISR may still refer to the node's previous process.
         if (node.state === 'running') this.#lookAtMember(id, partition)
       }
     }
@@ -91,7 +100,7 @@ export class Checker {
     const { log: copy, quorum } = driver
     if (!copy.isOpen) return
     const { epoch, role, highWatermark, votedId, leaderId } = quorum
-    // With a leader the votes of an epoch are over.
+    // Votes no longer matter once the epoch has a leader.
     if (votedId >= 0 && leaderId < 0) this.#lookAtVote(id, quorum)
     if (role.name === 'leader') {
       this.#leads('the metadata', epoch, id)
@@ -123,7 +132,7 @@ export class Checker {
     this.#snapshots.set(driver, { epoch: quorum.epoch, newest })
     if (seen?.epoch !== quorum.epoch) return
     const { endOffset } = seen.newest
-    // More than one may have been written since the last look.
+    // More than one snapshot may have been written since the last check.
     const isGone = copy.startOffset === endOffset && copy.readSnapshot(seen.newest) === undefined
     if (!isGone && copy.startOffset < newest.endOffset) return
     const what = `drops the snapshot of ${endOffset} as soon as it has that of ${newest.endOffset}`
@@ -140,7 +149,10 @@ export class Checker {
     throw new Error(`${name}: node ${id} is in the ISR, and ${lacks}`)
   }
 
-  /** A replica whose disk was replaced stays in the ISR as its last member, and must not lead. */
+  /**
+   * Returns whether the replica may become leader. A replica whose disk was replaced can remain the
+   * last ISR member, but must not lead.
+   */
   #mayLead(id: number, { replicas, directories, leader }: PartitionImage): boolean {
     const broker = this.#cluster.metadata?.brokers.get(id)
     const directory = directories[replicas.indexOf(id)]

@@ -1,10 +1,13 @@
-// Who has which parts of a group's work. Members have what they were given until they give it up,
-// or until the group has not heard of them for so long that it may give it to others.
+// Tracks which group member owns which partitions or tasks, to detect double ownership. A member
+// owns its assignment until it releases it or its session may have expired.
 import { partitionFor } from '../../broker/coordinator/partition-for.ts'
 import type { Cluster } from '../cluster.ts'
 
-/** The node that leads the group in the newest metadata. A former coordinator that has not heard of
- * its successor goes on answering heartbeats, as in Apache Kafka: they renew no session. */
+/**
+ * Returns the group's coordinator according to the latest metadata. As in Apache Kafka, a former
+ * coordinator that does not know it was replaced keeps responding to heartbeats, but those
+ * responses do not renew a session.
+ */
 export function coordinatorIn({ metadata }: Cluster, group: string): number | undefined {
   const partitions = metadata?.topicsByName.get('__consumer_offsets')?.partitions
   const leader = partitions?.[partitionFor(group, partitions.length)]!.leader ?? -1
@@ -13,16 +16,21 @@ export function coordinatorIn({ metadata }: Cluster, group: string): number | un
 
 export class Claims {
   readonly #ownsUntil: (name: string) => number
-  /** Also of members that crashed. */
+  /** The assignment of each member, including members that have crashed. */
   readonly #places = new Map<string, readonly string[]>()
 
-  /** `ownsUntil`: until then the group has to respect what the member has. */
+  /**
+   * `ownsUntil` returns the time until which the group must not reassign a member's partitions or
+   * tasks.
+   */
   constructor(ownsUntil: (name: string) => number) {
     this.#ownsUntil = ownsUntil
   }
 
-  /** All that the member has from now on. Returns a complaint where another one still has a part of
-   * it. */
+  /**
+   * Replaces a member's assignment. Returns an error message if another member still owns a newly
+   * assigned part.
+   */
   change(name: string, places: readonly string[], now: number): string | undefined {
     const before = this.#places.get(name) ?? []
     this.#places.set(name, places)

@@ -1,5 +1,5 @@
-// What was committed in one log of the cluster: every batch that some replica knew to be below its
-// high watermark. It never changes, and each replica holds the same.
+// Records the committed history of one log: every batch that any replica has seen below its high
+// watermark. This history must never change and must be the same on every replica.
 import { isBytes } from '../../../base/built-in-types.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
@@ -13,7 +13,7 @@ interface Batch {
   readonly crc: number
 }
 
-/** One replica's copy. */
+/** One replica's copy of the log. */
 export interface Copy {
   readonly node: number
   readonly startOffset: number
@@ -21,11 +21,14 @@ export interface Copy {
   read(offset: number): LogSlice
 }
 
-/** What all copies of one log have to agree on. */
+/** The committed contents that all replicas of a log must agree on. */
 export interface CommittedLog {
-  /** The offset behind the last one that was committed. */
+  /** The offset after the last committed record. */
   readonly end: number
-  /** Compares a copy from `from` up to its high watermark; returns how far it came. */
+  /**
+   * Compares a replica with the history from offset `from` up to its high watermark, and returns
+   * the offset reached. Throws on a mismatch.
+   */
   compare(copy: Copy, from: number): number
 }
 
@@ -58,7 +61,8 @@ export class History implements CommittedLog {
 
   #meet(batch: Batch, at: number, node: number): void {
     const known = this.#batches[at]
-    // A snapshot may have been seen before the records that it replaces.
+    // Later batches may be recorded first if a replica's log starts at a snapshot, so earlier ones
+    // are inserted.
     if (known === undefined || known.baseOffset >= batch.nextOffset) {
       this.#batches.splice(at, 0, batch)
       return
@@ -70,7 +74,7 @@ export class History implements CommittedLog {
     throw new Error(`${this.name}: ${here}, ${there}`)
   }
 
-  /** Of the batch that holds `offset`. */
+  /** Returns the index of the batch that contains `offset`, or of the first batch after it. */
   #indexOf(offset: number): number {
     let low = 0
     let high = this.#batches.length
@@ -83,8 +87,10 @@ export class History implements CommittedLog {
   }
 }
 
-/** Of a topic that is compacted, where each replica has its own gaps: what is at an offset is the
- * same everywhere, or not there. */
+/**
+ * The history of a compacted partition, in which each replica has different gaps. Replicas that
+ * still have a record at an offset must all have the same record.
+ */
 export class CompactedHistory implements CommittedLog {
   end = 0
   readonly #name: string
@@ -98,7 +104,7 @@ export class CompactedHistory implements CommittedLog {
     let next = Math.max(from, copy.startOffset)
     while (next < copy.highWatermark) {
       const bytes = bytesOf(copy.read(next))
-      // All of them are gone, and the next record is behind the high watermark.
+      // The remaining records below the high watermark have all been compacted away.
       if (bytes.length === 0) return this.#seen(copy.highWatermark)
       for (const batch of batchesIn(bytes)) {
         if (batch.baseOffset >= copy.highWatermark) return this.#seen(next)

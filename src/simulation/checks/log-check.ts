@@ -1,5 +1,5 @@
-// What the logs have to hold in the end: what producers were told to be stored, once and in order,
-// and each transaction in all partitions or in none.
+// Checks the final log contents. Every acknowledged record must appear exactly once and in order,
+// and each transaction must be in all partitions or in none.
 import { pushAll } from '../../../base/arrays.ts'
 import { endTxnMarker } from '../../../storage/producers/producers.ts'
 import { batchesIn, recordsIn } from '../clients/batches.ts'
@@ -9,11 +9,11 @@ export interface StoredRecord {
   readonly offset: number
   readonly key: string
   readonly value: string
-  /** Consumers of committed records do not see it. */
+  /** Whether the record's transaction was aborted, which hides it from read_committed consumers. */
   isAborted: boolean
 }
 
-/** All records of clients in a partition. */
+/** Returns all data records in a partition's log. Throws if a transaction is still open. */
 export function storedRecords(name: string, log: Uint8Array): readonly StoredRecord[] {
   const stored: StoredRecord[] = []
   const open = new Map<number, StoredRecord[]>()
@@ -45,7 +45,10 @@ export function committedValues(records: readonly StoredRecord[]): string[] {
   return records.filter(({ isAborted }) => !isAborted).map(({ value }) => value)
 }
 
-/** `sent`: how many values the producer `id` has counted up to in this partition. */
+/**
+ * Checks that a producer's values appear exactly once and in order. `sent` is the number of values
+ * that producer `id` sent to this partition.
+ */
 export function checkOrder(
   name: string,
   values: readonly string[],

@@ -1,16 +1,21 @@
-// What has to go on by itself and does not. A cluster whose processes and links are well elects
-// leaders, brings replicas in sync, raises high watermarks and lets healthy brokers serve, each
-// within a bound of virtual time. It looks and changes nothing.
+// Checks liveness. While its processes and links are healthy, a cluster must elect leaders, bring
+// replicas in sync and advance high watermarks within a bounded virtual time, and must not fence
+// healthy brokers. This checker only observes the cluster.
 import type { PartitionImage } from '../../broker/controller/image.ts'
 import { RESOURCE_TOPIC } from '../../broker/controller/image.ts'
 import type { Cluster } from '../cluster.ts'
 
-/** After its election a controller has committed what its log held. */
+/** The time that a newly elected controller gets to commit the records already in its log. */
 const SETTLED_MS = 1000
-/** With nobody to wait for, a leader commits what it has at once; a sync may be on its way. */
+/**
+ * The time allowed for a leader that is the only in-sync replica to commit its records. It only has
+ * to wait for a pending fsync.
+ */
 const ALONE_MS = 1000
-/** More than replica.lag.time.max.ms, broker.session.timeout.ms and an election of a simulated
- * cluster. */
+/**
+ * The time allowed for recovery. It exceeds the simulation's replica.lag.time.max.ms,
+ * broker.session.timeout.ms and election time.
+ */
 const MOST_MS = 20_000
 
 interface Serving {
@@ -21,9 +26,12 @@ interface Serving {
 export class Progress {
   readonly #cluster: Cluster
   readonly #nodes: readonly number[]
-  /** Since when something stands still. */
+  /** The time at which each unmet expectation was first observed. */
   readonly #stuck = new Map<string, number>()
-  /** Brokers that are not fenced: since when, and under which controller. */
+  /**
+   * For each unfenced broker, the active controller and the time since which it has been unfenced
+   * under that controller.
+   */
   readonly #serving = new Map<number, Serving>()
 
   constructor(cluster: Cluster, nodes: readonly number[]) {
@@ -48,7 +56,10 @@ export class Progress {
     }
   }
 
-  /** The leader of the newest epoch that any running node knows; undefined while it has none. */
+  /**
+   * Returns the quorum leader of the latest epoch known to any running node, or undefined if that
+   * epoch has none.
+   */
   #controller(): number | undefined {
     let newest = -1
     let found: number | undefined
@@ -63,7 +74,7 @@ export class Progress {
     return found
   }
 
-  /** All of them run, and all links between them are whole. */
+  /** Returns whether all these nodes are healthy and no link between them is cut. */
   #areWell(nodes: readonly number[]): boolean {
     return nodes.every(
       (id) =>
@@ -82,7 +93,10 @@ export class Progress {
     )
   }
 
-  /** A broker that the active controller let serve stays unfenced while both are well. */
+  /**
+   * Checks that an unfenced broker is not fenced while the controller stays the same and the
+   * cluster is healthy.
+   */
   #lookAtBroker(id: number, controller: number | undefined): void {
     const before = this.#serving.get(id)
     const isServing = this.#cluster.metadata?.brokers.get(id)?.fenced === false
@@ -93,9 +107,10 @@ export class Progress {
     }
     this.#serving.delete(id)
     if (before === undefined || controller !== before.controller) return
-    // What was decided before an election may be committed behind it.
+    // A fencing decision made before an election may be committed after it.
     if (this.#cluster.clock.monotonic() - before.since < SETTLED_MS) return
-    // A controller that cannot commit holds back its answers to heartbeats.
+    // A controller that cannot commit delays its heartbeat responses, so a fault on any node
+    // excuses the fencing.
     const isTroubled = this.#nodes.some((a) =>
       this.#nodes.some((b) => this.#troubledAt(a, b) >= before.since),
     )
@@ -104,7 +119,10 @@ export class Progress {
     throw new Error(`broker ${id} is fenced, though ${why}`)
   }
 
-  /** By what the leader itself knows: news from the controller may not reach it. */
+  /**
+   * Checks that a leader that is the only in-sync replica advances its high watermark. It uses the
+   * leader's own metadata, because updates from the controller may not reach it.
+   */
   #lookAtLeader(name: string, { topicId, index, leader }: PartitionImage): void {
     const parts = this.#cluster.node(leader)?.parts
     const image = parts?.metadata.image()

@@ -1,5 +1,5 @@
-// What a run asks of all replicas when its faults are over: whether they are in step, and what
-// their logs hold.
+// Inspects all replicas after the faults have ended, to see whether they are in sync and what their
+// logs contain.
 import type { PartitionImage } from '../../broker/controller/image.ts'
 import { batchesIn } from '../clients/batches.ts'
 import type { Cluster } from '../cluster.ts'
@@ -8,7 +8,10 @@ import { type StoredRecord, storedRecords } from './log-check.ts'
 
 const READ_BYTES = 1 << 20
 
-/** Every replica of every partition is in sync, and its log ends where the others do. */
+/**
+ * Returns whether every partition has a full ISR, no open transaction, and the same log end offset
+ * and high watermark on all replicas.
+ */
 export function areInStep(cluster: Cluster): boolean {
   const topics = [...(cluster.metadata?.topicsById.values() ?? [])]
   return topics.every(({ name, partitions }) =>
@@ -30,13 +33,13 @@ function isInStep(
   return !isOpen && ends.length === 2 * replicas.length && new Set(ends).size === 1
 }
 
-/** In the newest metadata; undefined without a leader. */
+/** Returns the partition's leader according to the latest metadata, or undefined if it has none. */
 export function leaderOf(cluster: Cluster, topic: string, index = 0): number | undefined {
   const leader = cluster.metadata?.topicsByName.get(topic)?.partitions[index]?.leader ?? -1
   return leader < 0 ? undefined : leader
 }
 
-/** The records of each partition of a topic whose replicas are in step. */
+/** Returns the records of each partition of a topic. The replicas must be in sync. */
 export function storedIn(
   cluster: Cluster,
   topic: string,
@@ -48,7 +51,7 @@ export function storedIn(
   )
 }
 
-/** All bytes of the partition on the first of these nodes that has it. */
+/** Returns the partition's whole log from the first of these nodes that has a replica. */
 export function logOf(
   cluster: Cluster,
   topic: string,
@@ -69,7 +72,7 @@ export function logOf(
   return Buffer.concat(parts)
 }
 
-/** How each node sees the cluster, line by line. */
+/** Yields lines that describe each node's view of the cluster. */
 export function* describeNodes(cluster: Cluster, nodes: readonly number[]): Generator<string> {
   for (const id of nodes) {
     const node = cluster.node(id)

@@ -1,9 +1,12 @@
-// What a share group may do with its records, as its members see it. A record that a member has is
-// given to nobody else, and its lock lasts as long as it should. What was accepted or rejected, and
-// confirmed, never comes again. Each leader counts deliveries, up to the limit; what it could not
-// write down is forgotten with it, as in Apache Kafka. In the end every record was accepted,
-// rejected or delivered as often as it may be, and its coordinator has that in writing: a record of
-// a refused acknowledgement is written as done, or comes again.
+// Checks the delivery guarantees of a share group from its members' point of view:
+// - An acquired record is not delivered to another member until its lock has expired or been
+//   released.
+// - A record is never redelivered after its acceptance or rejection has been confirmed.
+// - Each leader counts deliveries up to the limit. As in Apache Kafka, state that it could not
+//   persist is lost when the leader changes.
+// - In the end, every record has been accepted, rejected or delivered the maximum number of times,
+//   and the share coordinator has persisted that. A record whose acknowledgement failed is either
+//   persisted as finished or redelivered.
 import type { Partition } from '../../broker/partition/partition.ts'
 import type { Cluster, SimulatedNode } from '../cluster.ts'
 import type { StoredRecord } from './log-check.ts'
@@ -13,9 +16,12 @@ import type { Delivery, Fate } from '../clients/share-session.ts'
 export interface ShareRules {
   readonly lockMs: number
   readonly deliveryCountLimit: number
-  /** Records of aborted transactions are given to nobody. */
+  /** Whether records of aborted transactions are never delivered (read_committed). */
   readonly onlyCommitted: boolean
-  /** Records before the first one that a member gets are not for the group. */
+  /**
+   * Whether the group starts at the latest offset, so that records before the first delivered one
+   * are ignored.
+   */
   readonly beginsAtEnd: boolean
 }
 
@@ -25,7 +31,10 @@ export interface ShareLedgerOptions extends ShareRules {
   readonly broken: (what: string) => void
 }
 
-/** The time for which a member talks to a node: what it has is its own until then. */
+/**
+ * A member's share session with one broker. The member holds its acquired records at most until the
+ * session ends.
+ */
 export interface ShareStay {
   readonly node: number
   state: 'beginning' | 'heard' | 'over'
@@ -34,22 +43,28 @@ export interface ShareStay {
 export interface ShareQuestion {
   readonly stay: ShareStay
   readonly sentAt: number
-  /** Who led each partition then. */
+  /** The leadership of each partition at the time the request was sent. */
   readonly reigns: ReadonlyMap<number, Reign | undefined>
 }
 
-/** A question without an answer may have taken one delivery of each record in these bounds. */
+/**
+ * The offset range in which a fetch without a response may have used up one delivery of each
+ * record.
+ */
 interface Reach {
-  /** By partition: the start that was written when it was sent. */
+  /** The persisted start offset of each partition when the request was sent. */
   readonly from: ReadonlyMap<number, number>
-  /** The ends of the logs when its node was done with it for certain; undefined before. */
+  /**
+   * The log end offsets at a time when the broker had certainly finished with the request, or
+   * undefined until then.
+   */
   until: ReadonlyMap<number, number> | undefined
   readonly process: SimulatedNode | undefined
-  /** When its member stopped waiting. */
+  /** When the member stopped waiting for the response. */
   givenUpAt: number
 }
 
-/** What the coordinator has of one partition. */
+/** The share coordinator's persisted state for one partition. */
 export interface WrittenState {
   readonly startOffset: number
   readonly stateBatches: readonly {
@@ -59,13 +74,15 @@ export interface WrittenState {
   }[]
 }
 
-/** The states `acknowledged` and `archived`. */
+/** The delivery states `acknowledged` and `archived`. */
 const DONE: ReadonlySet<number> = new Set([2, 4])
-/** A node that runs has noticed by then that a connection was closed. */
+/** A running broker notices a closed connection within this time. */
 const NOTICED_MS = 10_000
 
-/** One leader of a partition, as long as the whole cluster takes it for the leader, and as long as
- * any member talks to it: without members it keeps nothing in memory. */
+/**
+ * One period of leadership of a partition. It also ends when the leader's last share session
+ * closes, because the leader then drops its in-memory share state.
+ */
 interface Reign {
   readonly held: Partition
   readonly leaderEpoch: number
@@ -79,28 +96,31 @@ interface Hold {
 
 interface Seen {
   deliveries: number
-  /** Somebody has accepted or rejected it, and may not know whether that holds. */
+  /** Whether a member has sent an accept or reject, even if it was not confirmed. */
   isDecided: boolean
-  /** The coordinator has written it as done. */
+  /** Whether the share coordinator has persisted the record as finished. */
   isWritten: boolean
-  /** Since when it must not come again. */
+  /** When an accept or reject was confirmed. The record must not be redelivered after that. */
   settledAt: number
   reign: Reign | undefined
-  /** In this reign. */
+  /** The delivery counts seen during the current leadership. */
   counts: number[]
   hold: Hold | undefined
 }
 
 export class ShareLedger {
   readonly #options: ShareLedgerOptions
-  /** By partition and offset. */
+  /** The state of each record, keyed by partition and offset. */
   readonly #seen = new Map<string, Seen>()
   readonly #unanswered = new Map<ShareQuestion, Reach>()
-  /** By partition: the highest start that was written, and the lowest offset that was delivered. */
+  /**
+   * The highest persisted start offset of each partition. The next map holds the lowest delivered
+   * offset.
+   */
   readonly #starts = new Map<number, number>()
   readonly #firsts = new Map<number, number>()
   readonly #stays = new Set<ShareStay>()
-  /** How often each node has lost its last member. */
+  /** How many times each broker's last share session has closed. */
   readonly #lives = new Map<number, number>()
 
   constructor(options: ShareLedgerOptions) {
@@ -113,7 +133,7 @@ export class ShareLedger {
     return stay
   }
 
-  /** Others may have what it had. */
+  /** Ends a session, after which its records may be delivered to other members. */
   end(stay: ShareStay): void {
     const { node, state } = stay
     stay.state = 'over'
@@ -152,7 +172,10 @@ export class ShareLedger {
     }
   }
 
-  /** These words are on their way: from now on others may have what they are about. */
+  /**
+   * Records that these acknowledgements are being sent. From now on the member no longer holds
+   * their records.
+   */
   speaks(stay: ShareStay, fates: readonly Fate[]): void {
     for (const fate of fates) {
       const seen = this.#recordOf(fate)
@@ -161,7 +184,7 @@ export class ShareLedger {
     }
   }
 
-  /** The fates hold in these partitions. */
+  /** Records that the broker has confirmed the acknowledgements for these partitions. */
   settled(fates: readonly Fate[], partitions: ReadonlySet<number>): void {
     for (const fate of fates) {
       if (!partitions.has(fate.partition) || fate.said === 'release') continue
@@ -170,7 +193,7 @@ export class ShareLedger {
     }
   }
 
-  /** As the coordinator tells it. */
+  /** Records the persisted state that the share coordinator reported for a partition. */
   written(partition: number, { startOffset, stateBatches }: WrittenState): void {
     this.#starts.set(partition, Math.max(startOffset, this.#starts.get(partition) ?? 0))
     for (const { firstOffset, lastOffset, deliveryState } of stateBatches) {
@@ -180,7 +203,7 @@ export class ShareLedger {
     }
   }
 
-  /** Those of the records of a partition that are for the group. */
+  /** Returns the records of a partition that the group is expected to receive. */
   due(partition: number, records: readonly StoredRecord[]): readonly StoredRecord[] {
     const { onlyCommitted, beginsAtEnd } = this.#options
     const first = beginsAtEnd ? (this.#firsts.get(partition) ?? Infinity) : 0
@@ -189,7 +212,10 @@ export class ShareLedger {
     )
   }
 
-  /** A record that was lost to the group, or is not done yet. */
+  /**
+   * Describes the first record that was lost or is not finished yet, or returns undefined if there
+   * is none.
+   */
   missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined {
     const { deliveryCountLimit, topic } = this.#options
     for (const [partition, records] of partitions.entries()) {
@@ -206,7 +232,10 @@ export class ShareLedger {
     return undefined
   }
 
-  /** Deliveries of a record that no member may have seen, at most. */
+  /**
+   * Returns an upper bound for the deliveries of a record that no member saw because the response
+   * was lost.
+   */
   #unseen(partition: number, offset: number): number {
     return [...this.#unanswered.values()].filter(({ from, until, givenUpAt }) => {
       const isBehind = offset >= (until?.get(partition) ?? Infinity)
@@ -226,15 +255,20 @@ export class ShareLedger {
     }
   }
 
-  /** Behind every record that was given out; Infinity where no leader can tell. */
+  /**
+   * Returns an offset after every delivered record, or Infinity if the partition has no known
+   * leader.
+   */
   #endOf(index: number): number {
     const leader = leaderOf(this.#options.cluster, this.#options.topic, index)
     const reign = leader === undefined ? undefined : this.#reign(leader, index)
     return reign?.held.log.logEndOffset ?? Infinity
   }
 
-  /** Returns what is wrong with it. Where another leader may have followed already, both may give
-   * out the same record. */
+  /**
+   * Records a delivery and returns the violation, if any. During a leader change, both leaders may
+   * deliver the same record.
+   */
   #take(delivery: Delivery, hold: Hold, reign: Reign | undefined): string | undefined {
     const { count } = delivery
     const { deliveryCountLimit, lockMs } = this.#options
@@ -274,7 +308,10 @@ export class ShareLedger {
     return seen
   }
 
-  /** undefined where that node leads no more, or the others do not know it yet. */
+  /**
+   * Returns the node's leadership of the partition, or undefined if the node and the latest
+   * metadata do not agree that it leads.
+   */
   #reign(node: number, index: number): Reign | undefined {
     const { cluster, topic } = this.#options
     const held = cluster.node(node)?.parts?.partitions.held(topic, index)

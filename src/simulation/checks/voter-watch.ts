@@ -1,12 +1,14 @@
-// Looks after each event at the quorum of a simulated cluster whose voters change, and throws when
-// a node breaks a promise of KIP-853:
-// - an epoch is led by who got the votes of a majority, each from the disk that has the vote;
-// - a record is committed when a majority of the voters has it on those disks;
-// - voters change one by one, each time after the last change and a record of the leader's own
-//   epoch are committed;
-// - a leader whose vote was taken leads no longer than until that is committed;
-// - with a majority of the voters there is a leader that commits.
-// It remembers of each disk what it last held, also when the node is down.
+// Checks the metadata quorum after each event in a simulation with dynamic voters, and throws if a
+// node violates an invariant of KIP-853:
+// - The leader of an epoch has the votes of a majority, each cast from the voter's registered
+//   directory.
+// - A record is committed only when a majority of the voters has it in those directories.
+// - Voters change one at a time, and only after the previous change and a record of the leader's
+//   own epoch have been committed.
+// - A leader that is removed from the voters resigns once the removal is committed.
+// - While a majority of the voters is available, there is a leader that commits.
+//
+// The checker remembers the last state of each disk, even while its node is down.
 import type { Uuid } from '../../../base/uuid.ts'
 import type { Voter } from '../../broker/raft/control-records.ts'
 import type { KafkaRaftClient } from '../../broker/raft/raft-client.ts'
@@ -15,7 +17,10 @@ import type { VotersAt } from '../../broker/raft/voter-history.ts'
 import type { Cluster } from '../cluster.ts'
 import type { VotingNodes } from '../voting-nodes.ts'
 
-/** More than a disk is full or a fetch times out, and some elections. */
+/**
+ * The time allowed for electing a leader. It exceeds a full-disk fault or a fetch timeout plus
+ * several elections.
+ */
 const MOST_MS = 20_000
 
 interface Seen {
@@ -28,22 +33,24 @@ interface Seen {
 interface Change {
   readonly before: Seen | undefined
   readonly now: Seen
-  /** It may have done more than was seen. */
+  /** Whether the node may have done things that the checker did not observe. */
   readonly wasUnclear: boolean
 }
 
 export class VoterWatch {
-  /** How often a set with other voters than before was committed. */
+  /** How many changes to the voter set have been committed. */
   changes = 0
   readonly #cluster: Cluster
   readonly #nodes: readonly number[]
   readonly #voting: VotingNodes
-  /** By node and directory. */
+  /** The last observed state, keyed by node id and directory id. */
   readonly #seen = new Map<string, Seen>()
-  /** Nodes that may have done more than was seen: they are starting or stopping, or were when they
-   * died. */
+  /**
+   * Nodes that may have made unobserved changes, because they are starting or stopping, or died
+   * while doing so.
+   */
   readonly #unclear = new Set<number>()
-  /** The newest set that was committed. */
+  /** The latest committed voter set. */
   #committed: VotersAt | undefined
   #isServedAt = 0
 
@@ -53,12 +60,12 @@ export class VoterWatch {
     this.#voting = voting
   }
 
-  /** Who votes by the newest set that was committed; none before the log names them. */
+  /** The latest committed voters. The list is empty until the log contains a voter set. */
   get voters(): readonly Voter[] {
     return this.#committed?.voters ?? []
   }
 
-  /** After an event. */
+  /** Checks the invariants. Call it after each event. */
   look(): void {
     const changed = this.#nodes.flatMap((id) => this.#lookAt(id) ?? [])
     for (const change of changed) {
@@ -68,8 +75,10 @@ export class VoterWatch {
     this.#lookForLeader()
   }
 
-  /** Each set of voters that may still count has a majority without that node, also if it is just
-   * getting a vote. */
+  /**
+   * Returns whether every voter set that may still take effect has a majority without this node,
+   * even if the node is just being added.
+   */
   mayMiss(id: number): boolean {
     const sets = this.#openSets()
     return (
@@ -82,14 +91,20 @@ export class VoterWatch {
     )
   }
 
-  /** Every node that votes has its vote on the disk that it has now, and where others find it. */
+  /**
+   * Returns whether the voters are exactly `ids`, each registered with its current directory and
+   * endpoint.
+   */
   isSettled(ids: readonly number[]): boolean {
     const { voters } = this
     const isAsWanted = voters.length === ids.length && ids.every((id) => has(voters, id))
     return isAsWanted && voters.every((voter) => this.#voting.isThere(voter))
   }
 
-  /** What is in some log and not replaced by a later set that is committed. */
+  /**
+   * Returns the voter sets that are in some node's log and have not been superseded by a committed
+   * set.
+   */
   #openSets(): (readonly Voter[])[] {
     const committedAt = this.#committed?.offset ?? -1
     const current = this.#nodes.flatMap((id) => this.#seenOf(id) ?? [])
@@ -102,7 +117,7 @@ export class VoterWatch {
     return this.#seen.get(`${id}/${this.#voting.voter(id).voterDirectoryId}`)
   }
 
-  /** undefined where nothing is new. */
+  /** Returns the change in a node's quorum state, or undefined if nothing has changed. */
   #lookAt(id: number): Change | undefined {
     const driver = this.#driverOf(id)
     if (driver === undefined) {
@@ -136,7 +151,7 @@ export class VoterWatch {
     if (!isSame) this.#lookAtElection(before?.voters ?? voters, now, wasUnclear)
     else if (before.voters !== voters) this.#lookAtChange(before.voters, now)
     const { highWatermark } = quorum
-    // What others have committed before is no affair of this leader.
+    // A leader is not checked for records that earlier leaders committed.
     const committed = isSame ? before.quorum.highWatermark : -1
     if (highWatermark <= Math.max(committed, startOffset)) return
     this.#lookAtMajority(isSame ? before.voters : voters, now)
@@ -149,11 +164,15 @@ export class VoterWatch {
     if (!isVoter) throw new Error(`the metadata: node ${now.id} leads on without a vote`)
   }
 
-  /** `wasUnclear`: it may have had other voters since `before`, and been elected by those. */
+  /**
+   * Checks that a majority elected the new leader. If `wasUnclear` is set, a voter set later than
+   * `before` may have elected it.
+   */
   #lookAtElection(before: VotersAt, now: Seen, wasUnclear: boolean): void {
     const { id, quorum } = now
     const { history } = this.#driverOf(id)!.voters
-    // A power loss may have taken the record of `before`: then those before it count again.
+    // A power loss may have removed the record of `before`, in which case the previous voter set
+    // applies again.
     const from = history.findLastIndex(({ offset }) => offset <= before.offset)
     const since = from < 0 ? [before, ...history] : history.slice(from)
     const sets = (wasUnclear ? since : since.slice(0, 1)).map(({ voters }) => voters)
@@ -166,7 +185,8 @@ export class VoterWatch {
   #isElected({ id, quorum: { epoch } }: Seen, voters: readonly Voter[]): boolean {
     const given = voters.filter(({ voterId, voterDirectoryId }) => {
       const quorum = this.#seen.get(`${voterId}/${voterDirectoryId}`)?.quorum
-      // In a later epoch it has forgotten whom it voted for in this one.
+      // A voter in a later epoch no longer remembers its vote in this one, so assume that it was
+      // granted.
       const isGiven = quorum !== undefined && (quorum.votedId === id || quorum.epoch > epoch)
       return isGiven || this.#unclear.has(voterId)
     })
@@ -174,7 +194,7 @@ export class VoterWatch {
   }
 
   #lookAtChange(before: VotersAt, { id, quorum }: Seen): void {
-    // Without delays several changes fit into one moment.
+    // Without network delays, several changes can happen at the same instant.
     const history = this.#driverOf(id)!.voters.history
     for (const [i, next] of history.entries()) {
       const last = history[i - 1]
@@ -184,7 +204,10 @@ export class VoterWatch {
     }
   }
 
-  /** Of the voters of before or of now: a change may have been appended in the same moment. */
+  /**
+   * Checks that a majority has the committed records. Any voter set since `before` is accepted,
+   * because a change may have been appended at the same instant.
+   */
   #lookAtMajority(before: VotersAt, { id, quorum: { highWatermark }, voters }: Seen): void {
     const later = this.#driverOf(id)!.voters.history.filter(({ offset }) => offset > before.offset)
     const isHeld = [before, ...later].some((set) => {
@@ -204,7 +227,10 @@ export class VoterWatch {
     throw new Error(`the metadata: node ${id} ${what}`)
   }
 
-  /** While a majority is well, the quorum goes on whatever the others do. */
+  /**
+   * Checks that the quorum has a leader that commits while a majority is healthy, regardless of the
+   * other nodes.
+   */
   #lookForLeader(): void {
     const { clock, wires } = this.#cluster
     const now = clock.monotonic()
@@ -228,10 +254,14 @@ export class VoterWatch {
   }
 }
 
-/** Which rule the change from `last` to `next` breaks. */
+/**
+ * Describes the rule that the change from `last` to `next` violates, or returns undefined if the
+ * change is valid.
+ */
 function faultOf(last: VotersAt, next: VotersAt, quorum: Quorum): string | undefined {
   const [former, voters] = [last.voters, next.voters ?? []]
-  // Where they listen may change at any time, and who is fixed gets a record.
+  // Endpoints may change at any time, and a static quorum may write its first voter set at any
+  // time.
   if (former === undefined || isSameSet(former, voters)) return undefined
   if (quorum.highWatermark <= startOf(quorum)) return 'before a record of its epoch is committed'
   if (quorum.highWatermark <= last.offset) return 'before the last change is committed'
@@ -240,7 +270,9 @@ function faultOf(last: VotersAt, next: VotersAt, quorum: Quorum): string | undef
   return isOneApart ? undefined : 'by more than one'
 }
 
-/** Where the epoch of a leader begins in the log; Infinity for others. */
+/**
+ * Returns the offset at which a leader's epoch starts, or Infinity if the node is not the leader.
+ */
 function startOf({ role }: Quorum): number {
   return role.name === 'leader' ? role.startOffset : Infinity
 }

@@ -1,23 +1,26 @@
-// A client that moves partitions between brokers, takes moves back, and asks for elections. In the
-// end each partition has three replicas again.
+// A simulated admin client that reassigns partitions, cancels reassignments and triggers preferred
+// leader elections. At the end it restores three replicas for each partition.
 import { below, type Random, randomOf, shuffled } from '../../../base/random.ts'
 import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import type { PartitionImage } from '../../broker/controller/image.ts'
 import type { SimulatedClient } from './client.ts'
 
-/** A request that the controller has not taken by then is given up: what it does is over soon. */
+/** A short timeout, so that the controller cannot apply a request long after it was sent. */
 const TIMEOUT_MS = 1000
 const LONGEST_PAUSE_MS = 6000
 
 export interface AdministratorOptions {
   readonly seed: number
   readonly nodes: readonly number[]
-  /** The newest state of a partition that any node knows. */
+  /** Returns the latest state of a partition known to any node. */
   readonly partition: (topic: string, index: number) => PartitionImage | undefined
-  /** False while a move could leave nobody with records that a node has lost. */
+  /**
+   * Returns false while a reassignment could remove the only remaining copies of records that a
+   * node has lost.
+   */
   readonly mayMove: () => boolean
-  /** Something is moved: no node may lose records for a while. */
+  /** Called when a reassignment starts, so that no node loses records for a while. */
   readonly moves: () => void
   readonly note: (line: string) => void
 }
@@ -37,7 +40,7 @@ export class SimulatedAdministrator {
     this.#later()
   }
 
-  /** From now on every partition gets three replicas, until all have them. */
+  /** Stops the random changes and reassigns partitions until each has three replicas. */
   finish(): void {
     this.#isLast = true
   }

@@ -1,17 +1,19 @@
-// Record batches as clients build them, and the records of the batches in a log or a Fetch
+// Builds record batches for simulated clients, and decodes the batches of a log or a Fetch
 // response.
 import { BatchView, nextBatch } from '../../../protocol/records/batch.ts'
 import { buildBatch, type BatchFields } from '../../../protocol/records/builder.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { type DecodedRecord, decodeRecords } from '../../../protocol/records/decode.ts'
 
-/** The wall time at which a virtual clock starts. */
+/** The wall-clock time at which a virtual clock starts. */
 export const START_TIME = 1_700_000_000_000
 
 export const codecs = new Codecs()
 const MAX_DECOMPRESSED = 1 << 24
 
-/** One batch of records with these values and no keys, a millisecond after another. */
+/**
+ * Builds a batch of records that have these values, no keys and timestamps one millisecond apart.
+ */
 export function batchOf(values: readonly string[], fields: BatchFields = {}): Buffer {
   const records = values.map((value, i) => ({
     timestamp: START_TIME + i,
@@ -21,7 +23,7 @@ export function batchOf(values: readonly string[], fields: BatchFields = {}): Bu
   return buildBatch(records, fields, codecs)
 }
 
-/** The whole batches from the beginning on. */
+/** Returns the complete batches at the start of `bytes`. */
 export function batchesIn(bytes: Uint8Array | null): BatchView[] {
   const all = bytes ?? new Uint8Array(0)
   const batches: BatchView[] = []

@@ -1,6 +1,7 @@
-// A simulated member of the classic protocol that does what Apache Kafka's Java consumer does, and
-// reads no records. An eager one gives up everything before it joins again; a cooperative one
-// (KIP-429) reads on, gives up what its assignment lacks, and then joins once more.
+// A simulated classic-protocol member that behaves like Apache Kafka's Java consumer but reads no
+// records. An eager member revokes all its partitions before it rejoins. A cooperative member
+// (KIP-429) keeps them, revokes only those missing from its new assignment, and then joins once
+// more.
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
 import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
@@ -20,15 +21,15 @@ export interface ClassicMemberOptions {
   readonly topic: string
   readonly instanceId: string | null
   readonly isEager: boolean
-  /** What the application needs to give up partitions. */
+  /** How long the application takes to release partitions. */
   readonly revokeMs: number
-  /** Of the topic, as the member's metadata has them. */
+  /** Returns the topic's partition count according to the member's metadata. */
   readonly partitionCount: () => number
 }
 
 type Joined = ResponseOf<typeof JoinGroup>
 
-/** The first version with the partitions that a member has. */
+/** The first consumer protocol version whose subscription includes the owned partitions. */
 const EMBEDDED_VERSION = 1
 const BACKOFF_MS = 100
 
@@ -38,7 +39,10 @@ export class ClassicMember {
   #memberId = ''
   #generationId = -1
   #hasToJoin = true
-  /** Of a leader: it alone joins again when the topic has grown. */
+  /**
+   * The partition count at the last assignment. It is set only on the group leader, which is the
+   * member that rejoins when the topic grows.
+   */
   #sharedCount: number | undefined
 
   constructor(seat: Seat, options: ClassicMemberOptions) {
@@ -47,7 +51,10 @@ export class ClassicMember {
     void seat.live(() => (this.#hasToJoin ? this.#join() : this.#beat()))
   }
 
-  /** A static member says nothing: it is expected back. */
+  /**
+   * Leaves the group. A static member sends no LeaveGroup request, because it is expected to
+   * return.
+   */
   leave(): Promise<void> {
     const { groupId, instanceId } = this.#options
     if (instanceId !== null || this.#memberId === '') return this.seat.leave()
@@ -117,7 +124,7 @@ export class ClassicMember {
     if (errorCode === errors.REBALANCE_IN_PROGRESS) return this.seat.rest(BACKOFF_MS)
     this.seat.refused(errorCode)
     if (errorCode !== errors.ILLEGAL_GENERATION) this.#memberId = ''
-    // An error that ends the application is followed by its next start.
+    // A fatal error would stop the application, so a longer pause simulates its restart.
     const isFatal =
       errorCode !== errors.ILLEGAL_GENERATION && errorCode !== errors.UNKNOWN_MEMBER_ID
     return this.seat.rest(isFatal ? HEARTBEAT_MS : BACKOFF_MS)
@@ -129,7 +136,10 @@ export class ClassicMember {
   }
 }
 
-/** In turn. A partition that another member still has goes to nobody in this generation. */
+/**
+ * Assigns partitions round-robin. A partition that another member still owns stays unassigned in
+ * this generation.
+ */
 function share({ members }: Joined, topic: string, count: number) {
   const owners = members
     .map(({ memberId, metadata }) => {

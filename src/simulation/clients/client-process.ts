@@ -1,5 +1,5 @@
-// A process beside the brokers: a client with a clock and connections of its own, which end with
-// it.
+// A simulated client process. It has its own clock and connections, which stop when the process is
+// killed.
 import { Client } from '../../client/client.ts'
 import { clientPort, type Cluster } from '../cluster.ts'
 import { NodeClock } from '../node-clock.ts'
@@ -10,11 +10,11 @@ const REQUEST_TIMEOUT_MS = 4000
 export interface ClientProcess {
   readonly id: number
   readonly client: Client
-  /** As by kill -9. */
+  /** Kills the process, like kill -9. */
   kill(): void
 }
 
-/** `id` is none of a node. */
+/** Starts a client process. `id` must differ from all node ids. */
 export function startClient(
   cluster: Cluster,
   { id, name, nodes }: { id: number; name: string; nodes: readonly number[] },

@@ -1,5 +1,6 @@
-// A client of the simulated cluster: connections to its brokers, and the leaders that they name.
-// Asks again as real clients do, and knows no record.
+// A low-level client for the simulated cluster. It holds connections to the brokers and caches one
+// topic's partition leaders, retrying metadata requests as real clients do. It does not handle
+// records.
 import { Deadlines } from '../../../base/deadlines.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import type { Read, Shape } from '../../../protocol/schema/field.ts'
@@ -8,7 +9,7 @@ import { BufferPool } from '../../net/buffer-pool.ts'
 import { clientPort, type Cluster } from '../cluster.ts'
 import { NodeNetwork } from '../wires.ts'
 
-/** What a client waits for an answer, and before it asks again. */
+/** How long a client waits for a response. RETRY_MS is the delay before a retry. */
 const REQUEST_TIMEOUT_MS = 4000
 const RETRY_MS = 100
 
@@ -24,11 +25,11 @@ export class SimulatedClient {
   readonly #network: NodeNetwork
   readonly #links = new Map<number, Link>()
   #leaders: readonly number[] = []
-  /** Called when somebody has said who leads. */
+  /** Callbacks that are waiting for the pending metadata request. */
   #asking: (() => void)[] = []
   #turn: number
 
-  /** `id` is none of a node. */
+  /** `id` must differ from all node ids. */
   constructor(cluster: Cluster, id: number, topic: string, nodes: readonly number[]) {
     this.#cluster = cluster
     this.id = id
@@ -39,7 +40,7 @@ export class SimulatedClient {
     this.#network = new NodeNetwork(cluster.wires, id, cluster.clock)
   }
 
-  /** `done` gets undefined where no answer came. */
+  /** Sends a request. `done` receives the response, or undefined if there was none. */
   call<Q extends Shape, R extends Shape>(
     node: number,
     call: LinkCall<Q, R>,
@@ -50,12 +51,12 @@ export class SimulatedClient {
     )
   }
 
-  /** Any broker: another one each time. */
+  /** Returns a broker id, rotating through all brokers. */
   anyNode(): number {
     return this.#nodes[this.#turn++ % this.#nodes.length]!
   }
 
-  /** -1 while it is unknown. */
+  /** Returns the partition's cached leader, or -1 if it is unknown. */
   leaderOf(partition: number): number {
     return this.#leaders[partition] ?? -1
   }
@@ -64,7 +65,7 @@ export class SimulatedClient {
     this.#deadlines.set(this.#cluster.clock.monotonic() + ms, run)
   }
 
-  /** Asks who leads; `done` is called when somebody has answered. */
+  /** Refreshes the partition leaders and calls `done` once a broker has returned them. */
   findLeaders(done: () => void): void {
     this.#asking.push(done)
     if (this.#asking.length === 1) this.#askLeaders()

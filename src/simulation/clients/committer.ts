@@ -1,4 +1,5 @@
-// A client that commits growing offsets for its group, one after the other, and reads them back.
+// A simulated client that commits increasing offsets for its group, one at a time, and reads the
+// result back at the end.
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
@@ -12,13 +13,15 @@ export class SimulatedCommitter {
   #sent = 0
   /** The last offset that was acknowledged. */
   acknowledged = -1
-  /** Offsets whose requests got no answer: one that was late may replace a newer one, as in Apache
-   * Kafka for a group without members. */
+  /**
+   * Offsets whose commit outcome is unknown. As in Apache Kafka, a delayed commit may overwrite a
+   * newer one in a group without members.
+   */
   readonly #unknown = new Set<number>()
   #isBusy = false
-  /** No more commits: what is stored is read once more. */
+  /** Set when commits have stopped and only the final read remains. */
   #isLast = false
-  /** What the coordinator said in the end. */
+  /** The committed offset that the coordinator returned in the final read. */
   found: number | undefined
 
   constructor(client: SimulatedClient) {
@@ -32,13 +35,18 @@ export class SimulatedCommitter {
     this.#find(() => this.#commit())
   }
 
-  /** Reads the committed offset until the coordinator says it. */
+  /**
+   * Stops committing and fetches the committed offset, retrying until the coordinator returns it.
+   */
   finish(): void {
     this.#isLast = true
     if (!this.#isBusy) this.#find(() => this.#read())
   }
 
-  /** What is wrong with what was found. */
+  /**
+   * Returns an error message if the final offset is neither the last acknowledged one nor one with
+   * an unknown outcome.
+   */
   complaint(): string | undefined {
     const { found, acknowledged } = this
     if (found === acknowledged || this.#unknown.has(found ?? -1)) return undefined
@@ -72,7 +80,7 @@ export class SimulatedCommitter {
       const errorCode = reply?.topics[0]?.partitions[0]?.errorCode
       if (errorCode === errors.NONE) this.acknowledged = committedOffset
       else {
-        // NOT_COORDINATOR also comes to those whose records may still be committed.
+        // A commit may still take effect after an error, even after NOT_COORDINATOR.
         this.#unknown.add(committedOffset)
         this.#coordinator = -1
       }

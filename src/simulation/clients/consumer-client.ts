@@ -1,6 +1,5 @@
-// A consumer as applications have one: joins its group, reads its partitions record by record, and
-// commits after each one, or hands them to an application that commits by itself. It is made of the
-// client that Samsa's own programs use.
+// A simulated consumer application, built on Samsa's own Consumer. It joins a group and either
+// processes and commits records itself, or passes them to a poll loop that does its own commits.
 import type { Client } from '../../client/client.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
 import { Consumer } from '../../client/consumer.ts'
@@ -9,21 +8,29 @@ import { nameOf, type TopicPartition } from '../../client/topic-partition.ts'
 import { codecs } from './batches.ts'
 import { shownText } from '../shown-text.ts'
 
-/** What an application does with its records beyond reading them. */
+/** Hooks for the application's processing of records. */
 export interface Work {
-  /** The partitions are others now. No record is taken before this resolves. */
+  /** Called when the assignment has changed. No record is processed until it resolves. */
   begin?(partitions: readonly number[]): Promise<void>
   take(record: ConsumedRecord): Promise<void>
 }
 
-/** An application with a poll loop, as on Apache Kafka's Java client. It commits by itself. */
+/**
+ * An application with its own poll loop and commits, like one written for Apache Kafka's Java
+ * client.
+ */
 export interface Polls {
-  /** max.poll.records. */
+  /** Returns the current value of max.poll.records. */
   mostRecords(): number
-  /** The records of one poll. Until this resolves the consumer sends heartbeats and does not join
-   * again. After a rejection it joins again and reads from the committed offsets. */
+  /**
+   * Processes the records of one poll. Until it resolves, the consumer sends heartbeats but does
+   * not rejoin. If it rejects, the consumer rejoins and resumes from the committed offsets.
+   */
   take(records: readonly ConsumedRecord[]): Promise<void>
-  /** The last chance to commit for the partitions that the consumer had. Never rejects. */
+  /**
+   * Called before a rejoin, as the last chance to commit for the current partitions. Must not
+   * reject.
+   */
   beforeJoin(): Promise<void>
 }
 
@@ -31,23 +38,32 @@ export interface ConsumerOptions {
   readonly client: Client
   readonly group: string
   readonly topic: string
-  /** After each batch: as most programs do, and too fast to look at. */
+  /**
+   * When to commit. 'after' commits after each record. 'after each batch' is what most applications
+   * do, but is too fast to watch in the lab.
+   */
   readonly commits: 'after' | 'never' | 'after each batch'
-  /** auto.offset.reset. Default: the oldest record. */
+  /** The auto.offset.reset policy. Default: 'earliest'. */
   readonly startsAt?: 'earliest' | 'latest'
-  /** Gets the records; `commits`, `workMs` and `work` count for nothing then. */
+  /**
+   * A poll loop that receives the records. If it is set, `commits`, `workMs` and `work` do not
+   * apply to them.
+   */
   readonly polls?: Polls
   readonly onlyCommitted: boolean
-  /** In the consumer protocol that is a setting of the group. */
+  /** The session timeout. In the consumer protocol, the group's configuration determines it. */
   readonly sessionTimeoutMs: number
-  /** The id of a member in the consumer protocol; default: the classic one. */
+  /** Setting a member id selects the consumer protocol. By default the classic protocol is used. */
   readonly memberId?: string
-  /** The node whose answers count for `ownsUntil`; default: any. */
+  /**
+   * Returns the only broker whose responses extend `ownsUntil`. By default, any broker's responses
+   * do.
+   */
   readonly coordinator?: () => number | undefined
-  /** What the application needs for one record. */
+  /** The processing time per record. */
   readonly workMs: number
   readonly work?: Work
-  /** Told of everything that changes. */
+  /** Called whenever the consumer's state changes. */
   changed(what: ConsumerState): void
 }
 
@@ -65,7 +81,7 @@ export class LabConsumer {
   readonly #consumer: Consumer
   #now: ConsumerState = { state: 'joining', reads: {}, seen: [] }
   #isLeaving = false
-  /** When it sent the last request of a member that was answered. */
+  /** When the consumer sent the last join or heartbeat that the coordinator accepted. */
   #heardAt = 0
 
   constructor(options: ConsumerOptions) {
@@ -80,7 +96,7 @@ export class LabConsumer {
           ? { name: 'classic', sessionTimeoutMs }
           : { name: 'consumer', memberId },
       heartbeatIntervalMs: sessionTimeoutMs / 3,
-      // An application says by itself when its poll has taken too long.
+      // The application calls `stepOut` itself when its poll has taken too long.
       maxPollIntervalMs: Infinity,
       createsTopics: true,
       onlyCommitted: options.onlyCommitted,
@@ -96,13 +112,15 @@ export class LabConsumer {
     void this.#live()
   }
 
-  /** Before this time the group may not give its partitions to others: the broker has heard of
-   * it. */
+  /**
+   * The earliest time at which the session can expire. The group must not reassign the consumer's
+   * partitions before then.
+   */
   get ownsUntil(): number {
     return this.#heardAt + this.#options.sessionTimeoutMs
   }
 
-  /** Tells the group, so that others take over at once. */
+  /** Leaves the group explicitly, so that other members take over immediately. */
   async leave(): Promise<void> {
     this.#isLeaving = true
     this.#change({ state: 'left', reads: {} })
@@ -110,19 +128,24 @@ export class LabConsumer {
     await this.#options.client.close()
   }
 
-  /** Leaves the group while `polls` still works, as after max.poll.interval.ms. The coordinator
-   * refuses its commits, and the consumer joins again when the poll is over. */
+  /**
+   * Leaves the group while `polls` is still processing, as if max.poll.interval.ms had expired. The
+   * coordinator rejects the consumer's commits, and the consumer rejoins when the poll is over.
+   */
   stepOut(): Promise<void> {
     return this.#consumer.stepOut()
   }
 
-  /** The topic has more partitions. In the classic protocol a member has to start the rebalance. */
+  /**
+   * Call this after the topic has gained partitions. In the classic protocol, a member must trigger
+   * the rebalance.
+   */
   refresh(): void {
     this.#options.client.forget(this.#options.topic)
     if (this.#options.memberId === undefined) this.#consumer.rejoin()
   }
 
-  /** Commits the next offsets, by partition. Rejects with KafkaError. */
+  /** Commits the next offset to read for each partition. Rejects with KafkaError. */
   commit(offsets: ReadonlyMap<number, number>): Promise<void> {
     const { topic } = this.#options
     return this.#consumer.commit(
@@ -135,7 +158,8 @@ export class LabConsumer {
       try {
         await this.#poll()
       } catch {
-        // A commit was refused, or a broker is away: it goes on from the committed offsets.
+        // A commit was rejected or a broker is unavailable, so rejoin and resume from the committed
+        // offsets.
         this.#consumer.rejoin()
         await this.#options.client.sleep(RETRY_MS)
       }
@@ -144,7 +168,7 @@ export class LabConsumer {
 
   async #giveUp(partitions: readonly TopicPartition[]): Promise<void> {
     const names = partitions.map(nameOf)
-    // In the consumer protocol a member reads on what it keeps, while others get the rest.
+    // In the consumer protocol, a member continues to read the partitions that are not revoked.
     const kept = Object.entries(this.#now.reads).filter(([name]) => !names.includes(name))
     this.#change({
       reads: Object.fromEntries(kept),
@@ -162,14 +186,14 @@ export class LabConsumer {
     const reads: Record<string, number> = {}
     for (const one of all) reads[nameOf(one)] = await consumer.position(one)
     await work?.begin?.(all.map(({ partition }) => partition))
-    // The partitions may be others by now.
+    // Another rebalance may have started in the meantime.
     if (consumer.isSettled()) this.#change({ state: 'reading', reads })
   }
 
   async #poll(): Promise<void> {
     const { commits, polls } = this.#options
     const maxRecords = polls?.mostRecords() ?? (commits === 'after each batch' ? Infinity : 1)
-    // max.poll.records may be changed while no record comes.
+    // Use a short timeout, because max.poll.records may change while no records arrive.
     const timeoutMs = polls === undefined ? Infinity : RETRY_MS
     const polled = await this.#consumer.poll({ timeoutMs, maxRecords })
     const records = polled.flatMap((one) => one.records)
@@ -205,7 +229,10 @@ export class LabConsumer {
     return reads
   }
 
-  /** A record that was still in work when it left changes nothing any more. */
+  /**
+   * Updates the state and reports it. After the consumer has left, updates from a record that was
+   * still being processed are ignored.
+   */
   #change(what: Partial<ConsumerState>): void {
     if (this.#isLeaving && what.state !== 'left') return
     this.#now = { ...this.#now, ...what }

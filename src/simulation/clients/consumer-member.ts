@@ -1,5 +1,6 @@
-// A simulated member of the consumer protocol (KIP-848) that does what Apache Kafka's Java consumer
-// does, and reads no records. It says what it has only when that changed, or may not have arrived.
+// A simulated member that uses the consumer protocol (KIP-848). It behaves like Apache Kafka's Java
+// consumer but reads no records. It reports its owned partitions only if they have changed or the
+// last report may have been lost.
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { JOINING, LEAVING, LEAVING_FOR_A_WHILE } from '../../client/member-epochs.ts'
@@ -12,7 +13,7 @@ export interface ConsumerMemberOptions {
   readonly topicId: string
   readonly memberId: string
   readonly instanceId: string | null
-  /** What the application needs to give up partitions. */
+  /** How long the application takes to release partitions. */
   readonly revokeMs: number
 }
 
@@ -28,7 +29,7 @@ export class ConsumerMember {
     void seat.live(() => this.#beat())
   }
 
-  /** A static member says that it comes back. */
+  /** Leaves the group. A static member indicates that it will return. */
   leave(): Promise<void> {
     const { groupId, memberId, instanceId } = this.#options
     const memberEpoch = instanceId === null ? LEAVING : LEAVING_FOR_A_WHILE
@@ -41,7 +42,7 @@ export class ConsumerMember {
     const { seat } = this
     const told = this.#hasToTell ? this.#everything() : {}
     const draft = { groupId, memberId, instanceId, memberEpoch: this.#epoch, ...told }
-    // Stays so where no answer comes.
+    // If no response arrives, the flag stays set and the next heartbeat sends the full state.
     this.#hasToTell = true
     const { errorCode, memberEpoch, assignment } = await seat.ask(ConsumerGroupHeartbeat, draft)
     if (errorCode !== errors.NONE) {

@@ -1,31 +1,34 @@
-// The members of one group in the simulation: each a process of its own that comes, and leaves or
-// crashes later, by chance. What members do in their group is the affair of the group.
+// Manages the members of one simulated group. Each member is a separate process that joins, and
+// later leaves or crashes, at random. The caller defines what the members do in the group.
 import { below, type Random } from '../../../base/random.ts'
 import { type ClientProcess, startClient } from './client-process.ts'
 import type { Cluster } from '../cluster.ts'
 
 const MOST_MEMBERS = 3
 
-/** What all groups of a simulation need. */
+/** The options that all simulated groups share. */
 export interface GroupSurroundings {
   readonly cluster: Cluster
   readonly nodes: readonly number[]
   readonly random: Random
-  /** Of the first member; the next ones count on. None of a node. */
+  /**
+   * The process id of the first member. Later members count up from it, and no id may equal a node
+   * id.
+   */
   readonly firstId: number
   readonly note: (line: string) => void
-  /** Told what members may hold against the cluster. */
+  /** Called when a member detects that the cluster has violated a guarantee. */
   readonly broken: (what: string) => void
 }
 
 export interface CrowdMember {
   leave(): Promise<void>
-  /** Its process has ended. */
+  /** Called after the member's process has been killed. */
   crashed?(): void
 }
 
 export interface CrowdOptions<Member extends CrowdMember> extends GroupSurroundings {
-  /** Such as `reader`. */
+  /** The prefix of the members' names, such as `reader`. */
   readonly kind: string
   readonly join: (name: string, process: ClientProcess) => Member
 }
@@ -49,7 +52,7 @@ export class Crowd<Member extends CrowdMember> {
     return this.#present.map(({ member }) => member)
   }
 
-  /** One comes, leaves or crashes. */
+  /** Makes one member join, leave or crash. */
   act(): void {
     const { random, note } = this.#options
     const isFull = this.#present.length === MOST_MEMBERS
@@ -66,7 +69,7 @@ export class Crowd<Member extends CrowdMember> {
     }
   }
 
-  /** Somebody is there from now on. */
+  /** Ensures that the group has at least one member. */
   finish(): void {
     if (this.#present.length === 0) this.#join()
   }

@@ -1,17 +1,19 @@
-// A client that moves replicas between the two log directories of their brokers, and takes moves
-// back. In the end every move is over, and the metadata names the directory of each replica.
+// A simulated admin client that moves replicas between the two log directories of their brokers and
+// cancels such moves. At the end, all moves must be complete and the metadata must list each
+// replica's actual directory.
 import { below, randomOf } from '../../../base/random.ts'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import type { SimulatedClient } from './client.ts'
 import type { Cluster } from '../cluster.ts'
 
-/** The first has the metadata log; the second is the one that fails. */
+/** The first directory holds the metadata log. Directory failures are injected into the second. */
 export const LOG_DIRECTORIES = ['/data', '/second'] as const
 
 const LONGEST_PAUSE_MS = 3000
 
 export function directorySettings(seed: number): string[] {
-  // The logs are small: only a low limit makes a move last until something happens to it.
+  // The logs are small, so a low throttle is needed to make a move last long enough for a fault to
+  // hit it.
   const limit = `replica.alter.log.dirs.io.max.bytes.per.second=${seed % 3 === 0 ? 1e9 : 5000}`
   return [`log.dirs=${LOG_DIRECTORIES.join(',')}`, limit]
 }
@@ -71,7 +73,10 @@ export class DirectoryMover {
   }
 }
 
-/** Describes a replica that is moving, or is not where the metadata says; undefined without one. */
+/**
+ * Describes a replica that is still moving or is not in the directory listed in the metadata.
+ * Returns undefined if there is none.
+ */
 export function unsettledReplica(cluster: Cluster): string | undefined {
   for (const { name, partitions } of cluster.metadata?.topicsById.values() ?? []) {
     for (const { index, replicas, directories } of partitions) {

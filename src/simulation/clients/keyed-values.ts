@@ -1,10 +1,10 @@
-// Values that count up and share a few keys, for topics that are compacted.
+// Assigns a small set of keys to numbered values, for compacted topics.
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { START_TIME } from './batches.ts'
 
 const KEYS = 3
 
-/** The key of a value that ends with its number. */
+/** Returns the key for a value that ends with its number. */
 export function keyOf(value: string): string {
   return `key ${Number(value.slice(value.lastIndexOf(':') + 1)) % KEYS}`
 }

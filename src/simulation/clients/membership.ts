@@ -1,5 +1,5 @@
-// The heartbeats of a member of a share or a streams group in the simulation, for as long as it
-// belongs to the group: it looks for the coordinator each time, and joins again when forgotten.
+// The heartbeat loop of a simulated share group or streams group member. It looks up the
+// coordinator before each heartbeat, and rejoins if the group has removed the member.
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
@@ -18,11 +18,16 @@ export interface MembershipOptions<Reply extends Answer> {
   readonly groupId: string
   readonly intervalMs: number
   readonly send: (memberEpoch: number, to: number) => Promise<Reply>
-  /** Told of each heartbeat that was accepted, when it was sent, and to which node. */
+  /**
+   * Called for each accepted heartbeat, with the time it was sent and the broker it was sent to.
+   */
   readonly accepted: (reply: Reply, sentAt: number, to: number) => void
-  /** The coordinator may not know what the member has said before. */
+  /**
+   * Called when a heartbeat fails, after which the coordinator may lack the state that the member
+   * sent earlier.
+   */
   readonly lost?: () => void
-  /** Others have what the member had. */
+  /** Called when the group has removed the member, which has therefore lost its assignment. */
   readonly forgotten?: () => void
 }
 
@@ -40,7 +45,10 @@ export class Membership<Reply extends Answer> {
     return this.#hasLeft
   }
 
-  /** Says so once: a coordinator that does not hear it waits for the session to end. */
+  /**
+   * Leaves the group without retrying. If the request is lost, the coordinator waits for the
+   * session to expire.
+   */
   async leave(): Promise<void> {
     const { client, groupId, send } = this.#options
     this.#hasLeft = true

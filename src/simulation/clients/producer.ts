@@ -1,7 +1,6 @@
-// An idempotent producer with acks=all, as the Java client is one: up to five batches of a
-// partition in flight, and those that fail are sent again in the order of their sequences until
-// they are acknowledged. Values count up for each partition, so that a checker knows what must be
-// where.
+// A simulated idempotent producer with acks=all that behaves like the Java client. It keeps up to
+// five batches in flight per partition, and retries failed batches in sequence order until they are
+// acknowledged. Values are numbered per partition, so that a checker can verify the log.
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
@@ -20,19 +19,24 @@ interface Batch {
 
 interface Lane {
   readonly partition: number
-  /** Oldest first. */
+  /** The batches waiting to be sent, oldest first. */
   queue: Batch[]
   inFlight: Batch[]
   nextSequence: number
   isWaiting: boolean
-  /** A broker that does not know the producer takes any sequence as its first, as Apache Kafka
-   * does: if it refused the first batch and took the second, it would never take the first. */
+  /**
+   * Whether a batch has been acknowledged. Until then only one batch is in flight. As in Apache
+   * Kafka, a broker accepts any first sequence number from an unknown producer, so if it rejected
+   * the first batch and accepted the second, it would never accept the first.
+   */
   isKnown: boolean
 }
 
 export interface ProducerEvents {
-  /** Acknowledged: these values are stored from `baseOffset` on; -1 where they were there
-   * before. */
+  /**
+   * Called when values are acknowledged. `baseOffset` is the offset of the first value, or -1 if
+   * they had already been stored.
+   */
   stored(partition: number, values: readonly string[], baseOffset: number): void
   broken(what: string): void
 }
@@ -43,7 +47,7 @@ export class SimulatedProducer {
   readonly #random: Random
   readonly #lanes: Lane[]
   #producerId = -1
-  /** The last answers that were refusals, by partition. */
+  /** The last error for each partition. */
   readonly refusals = new Map<number, string>()
 
   constructor(
@@ -72,7 +76,7 @@ export class SimulatedProducer {
     return this.#client.id
   }
 
-  /** Values that are sent and not acknowledged. */
+  /** The number of batches that are queued or in flight. */
   get open(): number {
     return this.#lanes.reduce((sum, { queue, inFlight }) => sum + queue.length + inFlight.length, 0)
   }
@@ -81,7 +85,7 @@ export class SimulatedProducer {
     return this.#lanes.map(({ nextSequence }) => nextSequence)
   }
 
-  /** A batch for some partition. */
+  /** Produces a batch to a random partition. */
   produce(): void {
     this.produceTo(below(this.#random, this.#lanes.length))
   }
@@ -112,7 +116,7 @@ export class SimulatedProducer {
   #pump(lane: Lane): void {
     if (this.#producerId < 0 || lane.isWaiting) return
     while (lane.queue.length > 0 && lane.inFlight.length < MAX_IN_FLIGHT) {
-      // What is sent again goes alone, and nothing overtakes it.
+      // A retried batch is sent alone, so that no later batch overtakes it.
       const isRetrying = lane.queue[0]!.isRetried || lane.inFlight.some((one) => one.isRetried)
       if ((isRetrying || !lane.isKnown) && lane.inFlight.length > 0) return
       const leader = this.#client.leaderOf(lane.partition)
@@ -178,9 +182,11 @@ interface Answer {
   readonly baseOffset: number
 }
 
-/** Errors after which the Java client sends the same batch again. A former leader that does not
- * know yet that it is none may lack the batch before; where the new one does, the producer
- * never ends. */
+/**
+ * Errors after which the Java client resends the same batch. OUT_OF_ORDER_SEQUENCE_NUMBER is
+ * included because a former leader that does not know it was replaced may lack the previous batch.
+ * If the current leader lacks it, the producer never finishes.
+ */
 const RETRIED = new Set<number>([
   errors.UNKNOWN_TOPIC_ID,
   errors.NETWORK_EXCEPTION,

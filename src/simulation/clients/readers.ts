@@ -1,6 +1,6 @@
-// A consumer group of the simulation: real members that come, leave and crash at random, and commit
-// what they have read. No two of them own a partition at once, and in the end every committed
-// record must have been read by one of them.
+// A simulated consumer group of real consumers that join, leave and crash at random, and commit
+// what they have read. Two members must never own a partition at the same time, and every committed
+// record must eventually be read.
 import { randomUuid } from '../../../base/uuid.ts'
 import { Claims, coordinatorIn } from '../checks/claims.ts'
 import type { ClientProcess } from './client-process.ts'
@@ -21,7 +21,7 @@ export class SimulatedReaders {
   readonly #crowd: Crowd<LabConsumer>
   readonly #consumers = new Map<string, LabConsumer>()
   readonly #claims = new Claims((name) => this.#consumers.get(name)?.ownsUntil ?? 0)
-  /** By partition. */
+  /** The values that have been read, by partition. */
   readonly #seen = new Map<number, Set<string>>()
 
   constructor(options: ReadersOptions) {
@@ -35,12 +35,15 @@ export class SimulatedReaders {
     this.#crowd.act()
   }
 
-  /** Somebody reads the rest. */
+  /** Ensures that the group has a member to read the remaining records. */
   finish(): void {
     this.#crowd.finish()
   }
 
-  /** The first value that nobody has read. */
+  /**
+   * Describes the first committed value that no member has read, or returns undefined if there is
+   * none.
+   */
   missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined {
     for (const [index, records] of partitions.entries()) {
       const seen = this.#seen.get(index)

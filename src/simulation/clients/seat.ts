@@ -1,6 +1,6 @@
-// The place of one simulated member in its group, whichever protocol it speaks: its connection to
-// the coordinator, the partitions that it reads, and until when the group has to respect them. It
-// sees the cluster's metadata only to judge answers, never to find its way.
+// The protocol-independent state of one simulated group member: its connection to the coordinator,
+// its partitions, and the time until which the group must not reassign them. It uses the cluster's
+// internal metadata only to evaluate responses, never to find the coordinator.
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { DraftOf, Read, Shape } from '../../../protocol/schema/field.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
@@ -10,7 +10,10 @@ import { coordinatorOf } from '../../client/admin.ts'
 import type { Link } from '../../client/link.ts'
 import { SESSION_TIMEOUT_MS } from '../simulation-settings.ts'
 
-/** Longer than a session: a member that is heard is never out for being slow. */
+/**
+ * This is longer than the session timeout, so that a member that keeps sending heartbeats is never
+ * removed for being slow.
+ */
 export const REBALANCE_TIMEOUT_MS = 30_000
 const RETRY_MS = 300
 
@@ -18,12 +21,14 @@ export interface SeatOptions {
   readonly name: string
   readonly client: Client
   readonly groupId: string
-  /** How long the group respects the member after a connection of it has closed. */
+  /** How long the group must keep the member after one of its connections has closed. */
   readonly unconnectedMs: number
-  /** The node that leads the group in the newest metadata. A former one may answer for a while, as
-   * in Apache Kafka, and promises nothing. */
+  /**
+   * Returns the group's coordinator according to the latest metadata. As in Apache Kafka, a former
+   * coordinator may keep responding for a while, but its responses guarantee nothing.
+   */
   readonly coordinator: () => number | undefined
-  /** `owned` or `ownsUntil` has changed. */
+  /** Called when `owned` or `ownsUntil` may have changed. */
   readonly changed: () => void
   readonly note: (line: string) => void
   readonly broken: (what: string) => void
@@ -34,7 +39,10 @@ export class Seat {
   #owned: readonly number[] = []
   #ownsUntil = 0
   #way: { readonly node: number; readonly link: Link } | undefined
-  /** Of the last request that was answered. */
+  /**
+   * When the last request that got a response was sent, and whether the response came from the
+   * current coordinator.
+   */
   #last = { sentAt: 0, isBinding: false }
   #wake: () => void = () => undefined
   #isGone = false
@@ -51,20 +59,24 @@ export class Seat {
     return this.#ownsUntil
   }
 
-  /** Calls `step` again and again, for the member's life. */
+  /** Calls `step` repeatedly until the member leaves or crashes. */
   async live(step: () => Promise<void>): Promise<void> {
     while (!this.#isGone) {
       try {
         await step()
       } catch {
-        // No answer, or no coordinator: the next request looks for it anew.
+        // There was no response or no coordinator, so the next request looks up the coordinator
+        // again.
         this.#way = undefined
         await this.#options.client.sleep(RETRY_MS)
       }
     }
   }
 
-  /** Rejects where no coordinator answers, and when the member has gone meanwhile. */
+  /**
+   * Sends a request to the coordinator. Rejects if no coordinator responds, or if the member has
+   * left in the meantime.
+   */
   async ask<Q extends Shape, R extends Shape>(
     api: Api<Q, R>,
     draft: DraftOf<Q>,
@@ -80,11 +92,14 @@ export class Seat {
     return reply
   }
 
-  /** The last answer has renewed the member's session, and it reads these partitions now. */
+  /**
+   * Records that the last response renewed the session and that the member now owns these
+   * partitions.
+   */
   heard(owned = this.#owned): void {
     const { sentAt, isBinding } = this.#last
     if (isBinding) this.#ownsUntil = sentAt + SESSION_TIMEOUT_MS
-    // The coordinator that counts has promised nothing of what a former one gives.
+    // The current coordinator does not guarantee partitions that a former coordinator assigned.
     else if (owned.some((partition) => !this.#owned.includes(partition))) this.#ownsUntil = 0
     this.own(owned)
   }
@@ -96,7 +111,7 @@ export class Seat {
     changed()
   }
 
-  /** The last answer was an error after which the member reads nothing. */
+  /** Records an error response that makes the member lose all its partitions. */
   refused(errorCode: number): void {
     const { name, client, note, broken } = this.#options
     note(`${name} is told ${errorName(errorCode)}`)
@@ -106,7 +121,9 @@ export class Seat {
     this.own([])
   }
 
-  /** Ends early for a new connection. Rejects when the member has gone meanwhile. */
+  /**
+   * Sleeps for `ms` or until `reconnect` is called. Rejects if the member has left in the meantime.
+   */
   async rest(ms: number): Promise<void> {
     const { clock } = this.#options.client
     await new Promise<void>((resolve) => {
@@ -116,14 +133,17 @@ export class Seat {
     this.#stopIfGone()
   }
 
-  /** Closes the connection to the coordinator, and goes on at once over a new one. */
+  /** Closes the connection to the coordinator and continues immediately on a new one. */
   reconnect(): void {
     this.#way?.link.peer.close()
     this.#way = undefined
     this.#wake()
   }
 
-  /** The member reads nothing any more; `farewell` is sent once, without a look at the answer. */
+  /**
+   * Releases all partitions and closes the client. The optional leave request is sent once, and its
+   * response is ignored.
+   */
   async leave(farewell?: (link: Link) => Promise<unknown>): Promise<void> {
     this.vacate()
     const link = this.#way?.link
@@ -131,7 +151,7 @@ export class Seat {
     await this.#options.client.close()
   }
 
-  /** The member's process has ended. */
+  /** Marks the member as gone and releases its partitions, without notifying the coordinator. */
   vacate(): void {
     this.#isGone = true
     this.#ownsUntil = 0

@@ -1,5 +1,5 @@
-// The client that asks the coordinators of a share group where it stands. What they have written
-// down decides whether a record whose acknowledgement was refused is done.
+// Polls the coordinators for a share group's offsets and state. The persisted state determines
+// whether a record whose acknowledgement failed is finished.
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { ReadShareGroupState } from '../../../protocol/api/84-read-share-group-state.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -19,9 +19,12 @@ export interface ShareClerkOptions {
 }
 
 export class ShareClerk {
-  /** By partition; absent where the group has no start. */
+  /** The start offset and lag of each partition. Partitions without a start offset are absent. */
   places: ReadonlyMap<number, SharePlace> = new Map()
-  /** It reads whole states too. Not while faults last: a read fences former leaders. */
+  /**
+   * Whether to also read the full share state. This is disabled during faults, because a read
+   * fences former leaders.
+   */
   isThorough = false
   readonly #options: ShareClerkOptions
 
@@ -33,7 +36,7 @@ export class ShareClerk {
   async #goOn(): Promise<void> {
     for (;;) {
       await this.#options.client.sleep(LOOK_MS)
-      // A broker that is away: the next look asks again.
+      // If a broker is unavailable, the next poll tries again.
       await this.#look().catch(() => undefined)
     }
   }

@@ -1,5 +1,5 @@
-// One member of a share group: the coordinator says which partitions it reads, and their leaders
-// give it records. What becomes of each record is decided by chance.
+// A simulated share group member. It gets its assignment from the coordinator and fetches records
+// from the partition leaders. It acknowledges each record in a randomly chosen way.
 import { below, type Random } from '../../../base/random.ts'
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
@@ -20,9 +20,9 @@ export interface ShareConsumerOptions {
   readonly topic: string
   readonly random: Random
   readonly ledger: ShareLedger
-  /** What members need for the records of one answer, at most. */
+  /** The maximum processing time for the records of one response. */
   readonly mostWorkMs: number
-  /** How long it waits for the answer of a leader. */
+  /** How long the member waits for a response from a leader. */
   readonly timeoutMs: number
 }
 
@@ -31,7 +31,10 @@ type Heard = ResponseOf<typeof ShareGroupHeartbeat>
 export class ShareConsumer {
   readonly #options: ShareConsumerOptions
   readonly #membership: Membership<Heard>
-  /** The coordinator may not know what this member wants, or the other way round. */
+  /**
+   * Whether the next heartbeat must include the subscription, because the member and the
+   * coordinator may be out of sync.
+   */
   #hasToTell = true
   #assigned: readonly number[] = []
   #isDiligent = false
@@ -52,12 +55,12 @@ export class ShareConsumer {
     for (const node of options.nodes) void this.#read(node)
   }
 
-  /** In a hurry it accepts everything at once. */
+  /** Turns fast mode on or off. In fast mode the member accepts every record immediately. */
   hurry(isDiligent: boolean): void {
     this.#isDiligent = isDiligent
   }
 
-  /** Its process has ended. */
+  /** Called after the member's process has been killed. */
   crashed(): void {
     for (const stay of this.#stays) this.#options.ledger.end(stay)
   }
@@ -84,7 +87,8 @@ export class ShareConsumer {
     while (!this.#membership.hasLeft) {
       const stay = ledger.begin(node)
       this.#stays.add(stay)
-      // A broker that is away, or a session that is over: the next one begins anew.
+      // If the broker is unavailable or the session has ended, the next iteration starts a new
+      // session.
       await this.#talk(node, stay).catch(() => client.forget(topic))
       ledger.end(stay)
       this.#stays.delete(stay)
@@ -92,7 +96,10 @@ export class ShareConsumer {
     }
   }
 
-  /** Returns when that node leads no partition of this member. */
+  /**
+   * Runs one share session with a broker. Returns when the broker leads none of this member's
+   * partitions.
+   */
   async #talk(node: number, stay: ShareStay): Promise<void> {
     const { client, groupId, memberId, topic, ledger, random, mostWorkMs, timeoutMs } =
       this.#options
@@ -130,7 +137,10 @@ export class ShareConsumer {
       .filter((index) => this.#assigned.includes(index))
   }
 
-  /** Nothing for a record of which the member says nothing: its lock has to run out. */
+  /**
+   * Chooses an acknowledgement for a record. An empty result leaves the record unacknowledged, so
+   * that its lock expires.
+   */
   #judge({ partition, offset, isRecord }: Delivery): Fate[] {
     if (!isRecord) return [{ partition, offset, said: 'gap' }]
     const chance = this.#isDiligent ? 0 : below(this.#options.random, 100)

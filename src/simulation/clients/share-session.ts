@@ -1,5 +1,5 @@
-// The session of a share group's member with one broker (KIP-932): on one connection it gets
-// records, and says what became of them. When the connection is lost the session is over.
+// A share session (KIP-932) between a simulated member and one broker. It fetches and acknowledges
+// records on one connection, and ends when that connection is lost.
 import { ShareFetch } from '../../../protocol/api/78-share-fetch.ts'
 import { ShareAcknowledge } from '../../../protocol/api/79-share-acknowledge.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -8,11 +8,11 @@ import { KafkaError } from '../../client/errors.ts'
 import type { Link } from '../../client/link.ts'
 import { batchesIn } from './batches.ts'
 
-/** Kafka's numbers. `gap`: there was no record at that offset. */
+/** Kafka's acknowledgement type codes. `gap` means that there was no record at the offset. */
 export const SAID = { gap: 0, accept: 1, release: 2, reject: 3 } as const
 export type Said = keyof typeof SAID
 
-/** What became of one record. */
+/** The acknowledgement of one record. */
 export interface Fate {
   readonly partition: number
   readonly offset: number
@@ -23,15 +23,15 @@ export interface Delivery {
   readonly partition: number
   readonly offset: number
   readonly count: number
-  /** False for markers of transactions, and where the log has a gap. */
+  /** False for transaction markers and for gaps in the log. */
   readonly isRecord: boolean
 }
 
 export interface ShareReply {
   readonly deliveries: readonly Delivery[]
-  /** Partitions for which the fates of this request hold. */
+  /** The partitions for which the broker confirmed this request's acknowledgements. */
   readonly settled: ReadonlySet<number>
-  /** The broker does not serve all partitions that it was asked for. */
+  /** Whether the broker returned an error for at least one partition. */
   readonly isRefused: boolean
 }
 
@@ -40,11 +40,13 @@ export interface ShareSessionOptions {
   readonly groupId: string
   readonly memberId: string
   readonly topicId: string
-  /** For each answer. */
+  /** The timeout for each request. */
   readonly timeoutMs: number
 }
 
-/** How many records are wanted, and whether whole batches may bring more. */
+/**
+ * How many records to fetch, and whether the broker must not exceed that limit to complete a batch.
+ */
 export interface ShareWish {
   readonly maxRecords: number
   readonly isStrict: boolean
@@ -58,14 +60,16 @@ type FetchedPartition = ResponseOf<typeof ShareFetch>['responses'][number]['part
 export class ShareSession {
   readonly #options: ShareSessionOptions
   #epoch = 0
-  /** As the broker knows them. */
+  /** The partitions that the broker has in this session. */
   #partitions: ReadonlySet<number> = new Set()
 
   constructor(options: ShareSessionOptions) {
     this.#options = options
   }
 
-  /** Rejects when the session is over. */
+  /**
+   * Sends a ShareFetch request with the given acknowledgements. Rejects if the session has ended.
+   */
   async fetch(
     partitions: readonly number[],
     fates: readonly Fate[],
@@ -91,7 +95,7 @@ export class ShareSession {
     }
     const reply = await link.call({ api: ShareFetch, draft, timeoutMs })
     this.#goOn(reply.errorCode)
-    // The broker forgets last, also what the same request speaks of.
+    // The broker removes forgotten partitions last, even if the same request also lists them.
     const known = [...this.#partitions, ...named].filter((index) => !dropped.includes(index))
     this.#partitions = new Set(known)
     const found = reply.responses.flatMap((topic) => topic.partitions)
@@ -107,7 +111,10 @@ export class ShareSession {
     }
   }
 
-  /** Returns the partitions for which the fates hold. Rejects when the session is over. */
+  /**
+   * Sends acknowledgements and returns the partitions for which they were confirmed. Rejects if the
+   * session has ended.
+   */
   async acknowledge(fates: readonly Fate[]): Promise<ReadonlySet<number>> {
     const { link, groupId, memberId, topicId, timeoutMs } = this.#options
     const spoken = fates.map(({ partition }) => partition)
@@ -136,7 +143,7 @@ function topicsOf(topicId: string, partitions: readonly number[], fates: readonl
   return [{ topicId, partitions: asked }]
 }
 
-/** One span for neighbours. */
+/** Combines the acknowledgements of consecutive offsets into acknowledgement batches. */
 function spansOf(fates: readonly Fate[]) {
   const spans: { firstOffset: number; lastOffset: number; acknowledgeTypes: number[] }[] = []
   for (const { offset, said } of fates.toSorted((one, other) => one.offset - other.offset)) {

@@ -1,5 +1,6 @@
-// One member of a streams group (KIP-1071), as a thread of Kafka Streams: it has the tasks that the
-// coordinator names, and says so with its next heartbeat. It processes nothing.
+// A simulated streams group member (KIP-1071) that acts like a Kafka Streams thread. It takes the
+// tasks that the coordinator assigns and reports them in its next heartbeat, but processes no
+// records.
 import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Client } from '../../client/client.ts'
@@ -22,9 +23,9 @@ export interface StreamsMemberOptions {
   readonly memberId: string
   readonly topology: Topology
   readonly sessionTimeoutMs: number
-  /** The node whose answers to heartbeats count for `ownsUntil`. */
+  /** Returns the only broker whose heartbeat responses extend `ownsUntil`. */
   coordinator(): number | undefined
-  /** Told the names of the tasks that it runs from now on. */
+  /** Called with the names of the member's active tasks whenever they are updated. */
   changed(active: readonly string[]): void
 }
 
@@ -32,7 +33,7 @@ export class StreamsMember {
   readonly #options: StreamsMemberOptions
   readonly #membership: Membership<Heard>
   #tasks: OwnTasks = NOTHING
-  /** When it sent the last heartbeat that the coordinator accepted. */
+  /** When the member sent the last heartbeat that the coordinator accepted. */
   #heardAt = 0
 
   constructor(options: StreamsMemberOptions) {
@@ -51,7 +52,7 @@ export class StreamsMember {
     })
   }
 
-  /** Before this time the group may not give its tasks to others. */
+  /** The earliest time at which the group may reassign the member's tasks. */
   get ownsUntil(): number {
     return this.#heardAt + this.#options.sessionTimeoutMs
   }
@@ -64,7 +65,8 @@ export class StreamsMember {
   #send(memberEpoch: number, to: number): Promise<Heard> {
     const { client, groupId, memberId, topology } = this.#options
     const about = { groupId, memberId, memberEpoch, endpointInformationEpoch: -1 }
-    // All of it each time: the coordinator may have changed, or an answer may have been lost.
+    // Send the full state every time, because the coordinator may have changed or a response may
+    // have been lost.
     const state = {
       rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
       topology: memberEpoch === JOINING ? topology : null,

@@ -1,7 +1,7 @@
-// A client that keeps creating one topic, writes into it now and then, deletes it and creates it
-// again, often at once. Between its writes the topic is quiet for seconds: nothing but the brokers
-// themselves brings its replicas in step. It sends each value once, so that it knows what each
-// topic id has to hold: everything that was acknowledged, in order.
+// A simulated client that repeatedly creates a topic, writes to it occasionally, deletes it and
+// recreates it, often immediately. The topic is idle for seconds between writes, so the brokers
+// must bring its replicas in sync without client traffic. Each value is sent only once, so each
+// topic id must contain all its acknowledged values in order.
 import { below, type Random, randomOf } from '../../../base/random.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
@@ -18,14 +18,19 @@ const MOST_PARTITIONS = 6
 export interface OwnedTopic {
   readonly replicationFactor: number
   readonly configs: Readonly<Record<string, string>>
-  /** One of so many acts deletes the topic; any other writes at most so many values. */
+  /**
+   * On average, one in this many actions deletes the topic. The other actions write values to it.
+   */
   readonly actsPerChange: number
   readonly mostValues: number
-  /** Of each key the newest value stays. */
+  /** Whether the topic is compacted, so that only the latest value of each key must remain. */
   readonly isCompacted?: boolean
 }
 
-/** Topics as people have them. */
+/**
+ * A topic with two replicas. Like SYNCED below, it represents a configuration that people use in
+ * practice.
+ */
 export const PAIR: OwnedTopic = {
   replicationFactor: 2,
   configs: { 'min.insync.replicas': '1' },
@@ -39,7 +44,7 @@ export const SYNCED: OwnedTopic = {
   mostValues: 4,
 }
 
-/** Cleaned again and again, on the leader and on its followers. */
+/** A compacted topic that is cleaned frequently, on both the leader and the followers. */
 export const KEYED: OwnedTopic = {
   replicationFactor: 3,
   isCompacted: true,
@@ -53,7 +58,7 @@ export const KEYED: OwnedTopic = {
 }
 
 export interface TopicOwnerOptions {
-  /** The committed metadata has the topic. */
+  /** Returns whether the topic exists in the committed metadata. */
   exists(): boolean
   readonly seed: number
   readonly kind: OwnedTopic
@@ -64,7 +69,7 @@ export class TopicOwner {
   readonly #client: SimulatedClient
   readonly #options: TopicOwnerOptions
   readonly #name: string
-  /** By topic id and partition. */
+  /** The acknowledged values, keyed by topic id and partition. */
   readonly #acknowledged = new Map<string, string[]>()
   readonly #writing = new Set<number>()
   #state: 'absent' | 'changing' | 'there' = 'absent'
@@ -86,12 +91,15 @@ export class TopicOwner {
     return this.#name
   }
 
-  /** Nothing is on its way, and nothing more will be. */
+  /** Whether `finish` has been called and no operation is in flight. */
   get isDone(): boolean {
     return this.#isLast && this.#state !== 'changing' && this.#writing.size === 0
   }
 
-  /** Nothing is written and no topic changes until `release`; true when nothing is on its way. */
+  /**
+   * Suspends writes and topic changes until `release` is called. Returns true if no operation is in
+   * flight.
+   */
   hold(): boolean {
     this.#isHeld = true
     return this.#state !== 'changing' && this.#writing.size === 0
@@ -111,13 +119,16 @@ export class TopicOwner {
     this.#isHeld = false
   }
 
-  /** A good moment: the metadata changes while a broker reads its logs. */
+  /**
+   * Called when a node starts. It may change the topic, so that the metadata changes while the
+   * broker is loading its logs.
+   */
   nodeStarts(random: Random): void {
     if (this.#state !== 'absent' && below(random, 2) === 0) return
     this.#client.later(() => this.#change(random), below(random, 300))
   }
 
-  /** Throws when `log`, all bytes of a partition, lacks what was acknowledged. */
+  /** Throws if `log`, the complete contents of a partition, is missing an acknowledged value. */
   check(topicId: string, index: number, log: Uint8Array): void {
     const wanted = this.#acknowledged.get(`${topicId}-${index}`) ?? []
     const values = valuesIn(log)
@@ -175,7 +186,8 @@ export class TopicOwner {
     const draft = () => ({ topics: [topic], timeoutMs: 3000, validateOnly: false })
     client.call(client.anyNode(), { api: CreateTopics, draft }, (reply) => {
       const errorCode = reply?.topics[0]?.errorCode
-      // A controller that stood still may tell of the topic before: it does not know its successor.
+      // A stalled controller that does not know it was replaced may still report the deleted topic
+      // as existing.
       const isKnown = errorCode === errors.TOPIC_ALREADY_EXISTS && this.#options.exists()
       const isThere = errorCode === errors.NONE || isKnown
       if (!isThere) return client.later(() => this.#create(numPartitions))
@@ -186,7 +198,10 @@ export class TopicOwner {
     })
   }
 
-  /** By id: a late request must not delete the next topic of the name. */
+  /**
+   * Deletes the topic by id, so that a delayed request cannot delete a later topic with the same
+   * name.
+   */
   #delete(done: () => void): void {
     const client = this.#client
     const topics = [{ name: null, topicId: client.topicId }]
@@ -198,7 +213,7 @@ export class TopicOwner {
     })
   }
 
-  /** A few values for each partition, one after the other. */
+  /** Writes a few values to each partition, one request at a time. */
   #write(random: Random): void {
     if (this.#isHeld || this.#state !== 'there') return
     const { mostValues } = this.#options.kind
@@ -237,8 +252,9 @@ export class TopicOwner {
   }
 }
 
-/** Of each key at least the last value that was acknowledged is there, and nothing behind it is
- * older. */
+/**
+ * Checks that each key's latest value in the log is at least as new as its last acknowledged value.
+ */
 function checkNewest(place: string, wanted: readonly string[], values: readonly string[]): void {
   const newest = new Map(values.map((value) => [keyOf(value), value]))
   for (const value of wanted) {

@@ -1,7 +1,7 @@
-// A transactional producer: each transaction writes one value to every partition, some commit an
-// offset too, and it is committed or aborted. It may give up a write that takes long, and go on
-// with the next epoch while that write still waits at a broker. Where it does not learn how a
-// transaction ended, it starts anew, as applications do.
+// A simulated transactional producer. Each transaction writes one value to every partition,
+// sometimes commits an offset too, and is then committed or aborted. The producer may abandon a
+// slow write and continue with the next epoch while that write is still pending at a broker. If it
+// cannot learn a transaction's outcome, it reinitializes, as applications do.
 import { below, type Random } from '../../../base/random.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
@@ -18,34 +18,42 @@ import { batchOf } from './batches.ts'
 import type { SimulatedClient } from './client.ts'
 
 const TIMEOUT_MS = 10_000
-/** So often a request is sent before the transaction is given up. */
+/** How many times a request is sent before the transaction is abandoned. */
 const MOST_TRIES = 30
-/** Of an impatient transaction: how long it waits for the answer to a write. */
+/**
+ * Some transactions use a short random write timeout. It is this minimum plus up to the value
+ * below.
+ */
 const LEAST_PATIENCE_MS = 200
 const MOST_PATIENCE_MS = 2000
 
-/** `unknown`: whole or not at all. */
+/** With `unknown`, the transaction must be either fully committed or not at all. */
 export type TxnOutcome = 'committed' | 'aborted' | 'unknown'
 
 export interface TransactorOptions {
   readonly random: Random
   readonly partitions: number
-  /** transaction.version 2 (KIP-890): a write adds its partition, and each end brings an epoch. */
+  /**
+   * Whether to use transaction.version 2 (KIP-890), in which a write adds its partition implicitly
+   * and each EndTxn bumps the epoch.
+   */
   readonly raisesEpochs: boolean
   /** Builds the batch for a value. By default its record has no key. */
   readonly batchOf?: (value: string, fields: BatchFields) => Buffer
   readonly note: (line: string) => void
 }
 
-/** The newest versions of each protocol. */
+/** The highest API versions for each version of the transaction protocol. */
 const VERSIONS = {
   first: { produce: 11, commit: 4, end: 4 },
   second: { produce: 12, commit: 5, end: 5 },
 } as const
-/** Later ones are for brokers. */
+/** Later versions of AddPartitionsToTxn are only for brokers. */
 const ADD_VERSION = 3
 
-/** Who is asked: a coordinator by its key type, or the leader of a partition. */
+/**
+ * The recipient of a request: a coordinator, identified by its key type, or a partition's leader.
+ */
 type Addressee = typeof GROUP | typeof TRANSACTION | { readonly partition: number }
 const GROUP = 0
 const TRANSACTION = 1
@@ -56,20 +64,20 @@ interface Question<Q extends Shape, R extends Shape> extends LinkCall<Q, R> {
   readonly tries?: number
 }
 
-/** How long a transaction waits for each write. */
+/** The attempt limit and timeout for each write of a transaction. */
 type Patience = { readonly tries?: number; readonly timeoutMs?: number }
 
 export class SimulatedTransactor {
   readonly id: string
-  /** By the value that the transaction wrote. */
+  /** The outcome of each transaction, keyed by the value that it wrote. */
   readonly outcomes = new Map<string, TxnOutcome>()
   readonly #client: SimulatedClient
   readonly #options: TransactorOptions
   readonly #versions: (typeof VERSIONS)[keyof typeof VERSIONS]
   readonly #partitions: readonly number[]
-  /** By key type. Its group has the name of its transactional id. */
+  /** The coordinators by key type. The group id is the same as the transactional id. */
   readonly #coordinators = new Map<number, number>()
-  /** undefined where it has to ask for an epoch. */
+  /** The producer id and epoch, or undefined if InitProducerId must be sent first. */
   #producer: { readonly producerId: number; readonly producerEpoch: number } | undefined
   #sequences: number[] = []
   #isBusy = false
@@ -83,17 +91,20 @@ export class SimulatedTransactor {
     this.id = `txn-${client.id}`
   }
 
-  /** No transaction is open, and none is to come. */
+  /** Whether no transaction is open or about to start. */
   get isDone(): boolean {
     return !this.#isBusy
   }
 
-  /** One more transaction, unless one is open; the next follows at once if it is given up. */
+  /**
+   * Starts a transaction unless one is open. If the transaction is abandoned, another starts
+   * immediately.
+   */
   act(): void {
     if (!this.#isBusy) void this.#work()
   }
 
-  /** It goes on until a transaction that begins from now on is committed. */
+  /** Keeps running transactions until one that started after this call has been committed. */
   finish(): void {
     this.#owesCommit = true
     this.act()
@@ -110,7 +121,7 @@ export class SimulatedTransactor {
     this.#isBusy = false
   }
 
-  /** Aborts what is open. */
+  /** Sends InitProducerId, which aborts any open transaction. */
   async #begin(): Promise<void> {
     const draft = () => ({ transactionalId: this.id, transactionTimeoutMs: TIMEOUT_MS })
     this.#take(await this.#ask({ to: TRANSACTION, api: InitProducerId, draft, errorOf }))
@@ -121,7 +132,7 @@ export class SimulatedTransactor {
     this.#sequences = this.#partitions.map(() => 0)
   }
 
-  /** True when it has ended as it was meant to. */
+  /** Runs one transaction. Returns true if it was committed or aborted as intended. */
   async #transact(isLast: boolean): Promise<boolean> {
     const { random, raisesEpochs, note } = this.#options
     const value = `${this.id}:${this.outcomes.size}`
@@ -213,7 +224,10 @@ export class SimulatedTransactor {
     return reply !== undefined
   }
 
-  /** undefined where it is refused for good, or given up. A timeout closes the connection. */
+  /**
+   * Sends a request with retries. Returns undefined after a fatal error or when the attempts are
+   * used up. A timeout closes the connection.
+   */
   async #ask<Q extends Shape, R extends Shape>(
     question: Question<Q, R>,
   ): Promise<Read<R> | undefined> {
@@ -231,7 +245,7 @@ export class SimulatedTransactor {
     return undefined
   }
 
-  /** -1 while it is unknown. */
+  /** Returns the node id of the recipient, or -1 if it is unknown. */
   async #find(to: Addressee): Promise<number> {
     if (typeof to !== 'number') return this.#client.leaderOf(to.partition)
     const known = this.#coordinators.get(to)
@@ -255,7 +269,10 @@ function errorOf({ errorCode }: { readonly errorCode: number }): number {
   return errorCode
 }
 
-/** Somebody else ended the transaction, or another producer has the id. */
+/**
+ * Errors that are not retried, because the transaction has ended or must be aborted, or another
+ * producer has taken over the id.
+ */
 const FINAL = new Set<number>([
   errors.INVALID_PRODUCER_EPOCH,
   errors.PRODUCER_FENCED,

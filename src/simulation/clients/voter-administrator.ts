@@ -1,5 +1,5 @@
-// A client that gives controllers votes and takes them back (KIP-853), and replaces the votes of
-// lost disks. In the end the nodes vote that the seed names.
+// A simulated admin client that adds and removes quorum voters (KIP-853) and replaces voters whose
+// disks were lost. At the end, it establishes a voter set that is derived from the seed.
 import { below, type Random, randomOf, shuffled } from '../../../base/random.ts'
 import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
 import { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'
@@ -12,9 +12,12 @@ import type { VotingNodes } from '../voting-nodes.ts'
 const TIMEOUT_MS = 1000
 const LONGEST_PAUSE_MS = 3000
 const LAST_PAUSE_MS = 300
-/** A request without an answer may be carried out as late as this. */
+/** A request that got no response may still be applied up to this long after it was sent. */
 const MOST_LATE_MS = 45_000
-/** How the leader refuses for now, when it does nothing more about the request. */
+/**
+ * The start of the error message with which the leader rejects a request that it will not apply
+ * later.
+ */
 const FOR_NOW = 'Request timed out waiting for '
 
 export interface VoterAdministratorOptions {
@@ -29,12 +32,15 @@ export interface VoterAdministratorOptions {
 export class VoterAdministrator {
   readonly #client: SimulatedClient
   readonly #options: VoterAdministratorOptions
-  /** Who votes in the end. */
+  /** The voters that the quorum must have at the end. */
   readonly #last: readonly number[]
   #isLast = false
   #count = 0
-  /** When the vote that a request takes may be gone at the latest; 0 where none is on its way. */
-  /** The disks that were to get a vote, and until when such a request may still be carried out. */
+  /**
+   * The voters whose addition was requested, by directory id, with the time until which the request
+   * may still be applied. The field below is the same deadline for a pending removal, or 0 if there
+   * is none.
+   */
   readonly #asked = new Map<Voter['voterDirectoryId'], { voter: Voter; until: number }>()
   #isTakenUntil = 0
 
@@ -48,12 +54,15 @@ export class VoterAdministrator {
     this.#later()
   }
 
-  /** No vote is about to be taken: the quorum may lose one for another reason. */
+  /**
+   * Whether no removal is pending, so that the quorum can afford to lose a voter for another
+   * reason.
+   */
   get isIdle(): boolean {
     return this.#options.now() >= this.#isTakenUntil
   }
 
-  /** The last voters vote, and nothing is wanted any more. */
+  /** Whether `finish` has been called and the final voter set is in place. */
   get isDone(): boolean {
     return this.#isLast && this.#options.watch.isSettled(this.#last)
   }
@@ -100,7 +109,10 @@ export class VoterAdministrator {
     this.#client.call(this.#client.anyNode(), { api: AddRaftVoter, draft }, () => undefined)
   }
 
-  /** Disks that are gone, and may get their vote before the next request arrives. */
+  /**
+   * Returns the voters whose disk has been lost but whose pending addition may still be applied
+   * before the next request.
+   */
   #lostOnTheirWay(): Voter[] {
     const { voting, watch, now } = this.#options
     for (const [id, { until }] of this.#asked) if (until < now()) this.#asked.delete(id)
@@ -113,7 +125,7 @@ export class VoterAdministrator {
     const { voting, watch, note, now } = this.#options
     const { voterId, voterDirectoryId } = voter
     const isLost = !voting.hasDisk(voter)
-    // Those that stay must be able to decide without it.
+    // The remaining voters must have an available majority without the removed one.
     const staying = [...watch.voters.filter((one) => one !== voter), ...this.#lostOnTheirWay()]
     const able = staying.filter((one) => voting.isThere(one))
     if (able.length <= staying.length / 2 || (!isLost && !this.isIdle)) return
@@ -121,7 +133,7 @@ export class VoterAdministrator {
     note(`node ${voterId} shall ${isLost ? 'lose the vote of its former disk' : 'not vote'}`)
     const draft = () => ({ clusterId: null, voterId, voterDirectoryId })
     const call = { api: RemoveRaftVoter, draft }
-    // Now and then somebody asks twice.
+    // Occasionally send the request twice.
     let open = below(random, 5) === 0 ? 2 : 1
     for (let i = open; i > 0; i--) {
       this.#client.call(this.#client.anyNode(), call, (reply) => {

@@ -1,17 +1,20 @@
-// What goes wrong in a simulated cluster, by chance: the outages of processes and links
-// (outages.ts), machines that lose power, and disks that are full or fail. Each fault ends by
-// itself after a while.
+// Injects random faults into a simulated cluster: process and link outages (outages.ts), power
+// losses, and full or failing disks. Each fault ends automatically after a while.
 //
-// Power losses. Replicas acknowledge records that are written and not synced, as in Apache Kafka,
-// so a record is safe as long as one replica that has it keeps its memory. A power loss takes
-// unsynced records of partitions only where the cluster has to bear that: all replicas are in sync
-// and have been left alone for a while, and nothing else happens until the metadata has taken the
-// node out of the ISRs. Any other power loss takes unsynced metadata alone (votes, epochs, records,
-// snapshots), which every majority has to bear at any time, also on all nodes at once. A node that
-// may lose records may find an empty disk for its partitions instead, and it may do so at the worst
-// moment (replaced-disk.ts), or with it all that says whose disk it was (lost-directory.ts).
-// Records of topics with flush.messages=1 are synced before they are acknowledged: any power loss
-// may take the rest of them.
+// Power losses need special care. As in Apache Kafka, replicas acknowledge records before syncing
+// them, so a record is safe only as long as one replica that has it keeps its page cache. A power
+// loss therefore discards unsynced partition records only when the cluster is required to survive
+// that. All replicas must be in sync and undisturbed for a while, and no other fault starts until
+// the metadata has removed the node from the ISRs. Any other power loss discards only unsynced
+// metadata (votes, epochs, records and snapshots), which the quorum must survive at any time, even
+// on all nodes at once.
+//
+// A node that is allowed to lose records may instead restart with an empty data disk. This can
+// happen at the worst possible moment (replaced-disk.ts), or together with the loss of its
+// directory id (lost-directory.ts).
+//
+// Topics with flush.messages=1 sync records before acknowledging them, so any power loss may
+// discard their unsynced records.
 import { below, type Random, randomOf } from '../../../base/random.ts'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
 import { RESOURCE_TOPIC } from '../../broker/controller/image.ts'
@@ -21,9 +24,11 @@ import { durationOf, type Fault, Outages } from './outages.ts'
 import { findPlace, type Place, replaceDisk } from './replaced-disk.ts'
 
 const QUIET_MS = 3000
-/** A step that waits for something the cluster does goes on without it after this. */
+/**
+ * A step of a multi-step fault waits at most this long for its condition and then continues anyway.
+ */
 const MOST_STEP_MS = 2000
-/** A step that others need to be safe. */
+/** A longer limit, for steps that must complete for the following steps to be safe. */
 const MOST_SAFE_STEP_MS = 30_000
 const RESCUE_MS = 1000
 const STEP_LOOK_MS = 10
@@ -34,27 +39,29 @@ export interface FaultsOptions {
   readonly seed: number
   readonly nodes: readonly number[]
   readonly note: (line: string) => void
-  /** A write or sync of that file has failed, not for want of room. */
+  /** Called when a write or sync of this file has failed for a reason other than a full disk. */
   readonly diskFailed: (node: number, path: string) => void
   readonly started: (node: number) => void
-  /** Clients write nothing until `release`; true when nothing is on its way. */
+  /** Suspends client writes until `release` is called. Returns true if no write is in flight. */
   readonly hold: () => boolean
   readonly release: () => void
-  /** Runs `run` when the next record that has to be synced is acknowledged. */
+  /** Runs `run` when the next write to the topic with flush.messages=1 is acknowledged. */
   readonly afterWrite: (run: () => void) => void
-  /** Asks for leaders that are not in sync, where no replica in sync can lead. */
+  /** Requests an unclean leader election for partitions that have no in-sync replica available. */
   readonly electAny: () => void
-  /** A log directory of each node that is not that of its metadata. */
+  /** Each node's second log directory, which does not hold the metadata log. */
   readonly secondDirectory?: string | undefined
-  /** Where voters change: gives a killed node a new disk for everything. False where the quorum
-   * cannot do without the old one; then it stays. */
+  /**
+   * Used with dynamic voters to replace a killed node's entire disk. Returns false, and keeps the
+   * old disk, if the quorum needs it.
+   */
   readonly replaceDisk?: (node: number) => boolean
 }
 
 interface Played {
   readonly steps: Generator<() => boolean, void>
   readonly nodes: readonly number[]
-  /** For each step. */
+  /** The timeout for each step. */
   readonly mostMs: number
 }
 
@@ -62,13 +69,19 @@ export class Faults {
   readonly #options: FaultsOptions
   readonly #outages: Outages
   readonly #hit: Set<number>
-  /** Lost unsynced records: until the metadata knows, the others are all that has them. */
+  /**
+   * The node that has lost unsynced records. Until the metadata reflects that, only the other
+   * replicas have those records.
+   */
   #forgetful: { readonly node: number; readonly brokerEpoch: number } | undefined
-  /** Several faults that hurt only together: no other one begins meanwhile. */
+  /** Whether a multi-step fault is running. No other fault starts until it ends. */
   #isPlaying = false
   #isRescuing = false
   #isOver = false
-  /** Each fault has random numbers of its own: how one went does not change those that follow. */
+  /**
+   * Each fault has its own random number generator, so that the course of one fault does not affect
+   * later ones.
+   */
   #random: Random
   #count = 0
 
@@ -81,19 +94,22 @@ export class Faults {
     this.#supervise()
   }
 
-  /** All that is wrong ends now. */
+  /** Ends all faults immediately and stops injecting new ones. */
   heal(): void {
     this.#isOver = true
     this.#outages.heal()
   }
 
-  /** No node has lost records that the metadata still counts on. Nor will any replica be elected
-   * soon, which could be one on its way in, as in Apache Kafka. */
+  /**
+   * Returns whether partitions may be reassigned. This requires that no node has lost records that
+   * the metadata still relies on, and that no unclean election is pending. As in Apache Kafka, such
+   * an election could choose a replica that is still being added.
+   */
   mayMove(): boolean {
     return !this.#isRescuing && this.#isBearable()
   }
 
-  /** For a while no node loses records. */
+  /** Restarts the quiet period, so that no node loses records for a while. */
   disturb(): void {
     this.#outages.disturb()
   }
@@ -105,7 +121,7 @@ export class Faults {
   #schedule(): void {
     const { clock } = this.#options.cluster
     const random = this.#nextRandom()
-    // Mostly one at a time, now and then many.
+    // Faults usually occur one at a time, but sometimes overlap.
     const waitMs = below(random, 3) === 0 ? below(random, 500) : below(random, 9000)
     clock.at(clock.monotonic() + waitMs, () => {
       if (this.#isOver) return
@@ -115,7 +131,7 @@ export class Faults {
     })
   }
 
-  /** A process that ended by itself is started again, as by systemd. */
+  /** Restarts failed processes, as systemd would. */
   #supervise(): void {
     const { cluster, nodes } = this.#options
     cluster.clock.at(cluster.clock.monotonic() + 1000, () => {
@@ -137,7 +153,7 @@ export class Faults {
     return true
   }
 
-  /** All nodes have all records, and have been left alone for a while. */
+  /** Returns whether all replicas are in sync and no fault has occurred for a while. */
   #isCalm(): boolean {
     const { cluster, nodes } = this.#options
     return (
@@ -176,7 +192,10 @@ export class Faults {
     else this.#losePowerEverywhere()
   }
 
-  /** Right after an acknowledgement, which a replica that has not synced would break. */
+  /**
+   * Cuts the power on all nodes right after an acknowledgement, which exposes replicas that
+   * acknowledged without syncing.
+   */
   #losePowerEverywhere(): void {
     const { cluster, nodes, afterWrite } = this.#options
     const random = this.#random
@@ -205,7 +224,8 @@ export class Faults {
       if (path === '') return 'written'
       const [, , partition, file] = path.split('/')
       if (partition === '__cluster_metadata-0') return choose(file === undefined ? path : file)
-      // What is lost of one segment and kept of the next would be a hole, as in Apache Kafka.
+      // Choose once per partition. Losing data from one segment but not the next would leave a hole
+      // in the log, as in Apache Kafka.
       return isCalm || this.#isSynced(partition) ? choose(partition ?? '') : 'written'
     })
     const isReplaced = isCalm && below(random, 3) === 0
@@ -219,7 +239,7 @@ export class Faults {
     )
   }
 
-  /** The partition's topic has flush.messages=1. */
+  /** Returns whether the partition's topic has flush.messages=1. */
   #isSynced(partition = ''): boolean {
     const topic = partition.slice(0, partition.lastIndexOf('-'))
     const configs = this.#options.cluster.metadata?.config(RESOURCE_TOPIC, topic)
@@ -246,8 +266,10 @@ export class Faults {
     this.#playAll('a new directory', { steps, nodes: [first, last], mostMs: MOST_SAFE_STEP_MS })
   }
 
-  /** Until every partition has a leader: one whose last replica in sync is gone gets none by
-   * itself. */
+  /**
+   * Triggers unclean elections until every partition has a leader. A partition that has lost its
+   * last in-sync replica does not get one automatically.
+   */
   #rescue(): void {
     const { cluster, nodes, electAny, release } = this.#options
     const { clock } = cluster
@@ -259,7 +281,8 @@ export class Faults {
         this.#isRescuing = false
         return release()
       }
-      // Whoever elects any replica wants all of them to be there: an empty one is the last choice.
+      // Wait until all replicas are available before an unclean election, because an empty replica
+      // should be the last choice.
       if (isServing && !isLed && nodes.every((id) => this.#isWhole(id))) {
         for (const id of nodes) this.#hit.add(id)
         electAny()
@@ -271,7 +294,10 @@ export class Faults {
     })
   }
 
-  /** No fault has it, and the controller knows that none of its log directories is offline. */
+  /**
+   * Returns whether the node has no active fault and the controller sees all its log directories
+   * online.
+   */
   #isWhole(id: number): boolean {
     const { cluster, secondDirectory } = this.#options
     const directories = cluster.metadata?.brokers.get(id)?.directories.length
@@ -347,8 +373,10 @@ export class Faults {
     )
   }
 
-  /** Every operation in it fails, at times for the next process too; it is whole again for the one
-   * after that. */
+  /**
+   * Makes every operation in a log directory fail, sometimes across one restart. The directory
+   * works again after the final restart.
+   */
   #breakDirectory(node: number, directory: string): void {
     const { cluster } = this.#options
     const { clock } = cluster
@@ -376,7 +404,10 @@ export class Faults {
     })
   }
 
-  /** One operation fails. What that fenced is whole again after the next start. */
+  /**
+   * Makes a single write or sync fail. Anything that goes offline as a result recovers at the next
+   * restart.
+   */
   #breakDisk(node: number): void {
     const { cluster, diskFailed } = this.#options
     const random = this.#random
@@ -389,12 +420,13 @@ export class Faults {
     files.decide(({ kind, path }) => {
       if (isDone || (kind !== 'write' && kind !== 'sync') || left-- > 0) return undefined
       isDone = true
-      // A broker learns of a failed sync when a slow disk answers, and not before.
+      // A broker learns that a sync has failed only when the slow disk responds.
       const toldAt = cluster.clock.monotonic() + (kind === 'sync' ? cluster.syncMs(node) : 0)
       const tell = (): void => {
         if (cluster.node(node) === found) diskFailed(node, path)
       }
-      // Behind the answer, which is due at the same time and not queued yet.
+      // Schedule twice, to run after the disk's response, which is due at the same time but is not
+      // queued yet.
       cluster.clock.at(toldAt, () => cluster.clock.at(toldAt, tell))
       return { kind: 'fail', code: 'EIO' }
     })

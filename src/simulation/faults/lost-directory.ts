@@ -1,7 +1,8 @@
-// A disk that is replaced while others are down. Of a partition with two replicas one broker is
-// killed, then the other, which is the last in sync. The first comes back, and the second with an
-// empty disk, and so with another directory id. It must not lead: the first would truncate its
-// records to nothing. Nothing is written meanwhile, so that the first has everything.
+// A fault that replaces a disk while another replica is down. For a partition with two replicas,
+// one broker is killed and then the other, which is the last in-sync replica. The first broker
+// restarts, and the second restarts with an empty disk and therefore a new directory id. The second
+// must not become leader, because the first would then truncate its whole log. Writes are suspended
+// during the fault, so the first broker has all the records.
 import { below, type Random } from '../../../base/random.ts'
 import type { Cluster } from '../cluster.ts'
 
@@ -11,7 +12,10 @@ export interface Pair {
   readonly last: number
 }
 
-/** A partition with records whose two replicas are in sync; undefined without one. */
+/**
+ * Picks a non-empty partition that has two replicas, both in sync. Returns undefined if there is
+ * none.
+ */
 export function findPair(cluster: Cluster, random: Random): Pair | undefined {
   const pairs = [...(cluster.metadata?.topicsById.values() ?? [])].flatMap(({ name, partitions }) =>
     partitions.flatMap(({ index, leader, replicas, isr }) => {
@@ -29,12 +33,15 @@ export function findPair(cluster: Cluster, random: Random): Pair | undefined {
   return pairs[below(random, pairs.length)]
 }
 
-/** Yields what the next step waits for. When it is ended early, both brokers run. */
+/**
+ * Runs the fault, yielding the condition that each next step waits for. If it is ended early, both
+ * brokers are started.
+ */
 export function* loseDirectory(
   { first, last }: Pair,
   around: {
     readonly cluster: Cluster
-    /** Nothing is written from now on; true when nothing is on its way. */
+    /** Suspends writes. Returns true if no write is in flight. */
     readonly hold: () => boolean
     readonly boot: (node: number) => void
     readonly replaceDisk: (node: number) => void
@@ -51,7 +58,7 @@ export function* loseDirectory(
     yield isFenced(first)
     cluster.killNow(last)
     boot(first)
-    // Two of three voters know all metadata again: the third may lose what it had.
+    // Once two of the three voters have all the metadata again, the third can safely lose its copy.
     yield isRunning(first)
     replaceDisk(last)
     boot(last)

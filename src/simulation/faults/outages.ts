@@ -1,6 +1,6 @@
-// Faults of a simulated cluster that lose nothing: processes that are killed, paused or stopped,
-// and links that are late or cut. Each ends by itself after a while. The caller says when one
-// begins, and with which random numbers.
+// Faults that lose no data: killed, paused or stopped processes, and delayed or cut links. Each
+// fault ends automatically after a while. The caller decides when a fault starts and provides the
+// random number generator.
 import { below, type Random, randomOf } from '../../../base/random.ts'
 import type { Cluster } from '../cluster.ts'
 
@@ -13,12 +13,12 @@ export interface OutagesOptions {
 
 export interface Fault {
   readonly isOver: () => boolean
-  /** Does nothing the second time. */
+  /** Ends the fault. Further calls do nothing. */
   readonly end: () => void
 }
 
 export class Outages {
-  /** Nodes with a fault of their own: killed, paused, or without a disk. */
+  /** Nodes that currently have a fault, such as being killed or paused or having a failing disk. */
   readonly hit = new Set<number>()
   readonly #options: OutagesOptions
   readonly #active = new Set<Fault>()
@@ -30,17 +30,17 @@ export class Outages {
     this.#usualDelay = options.cluster.wires.delayMs
   }
 
-  /** Since when no fault has been active; Infinity while one is. */
+  /** The time since which no fault has been active, or Infinity while one is active. */
   get calmSince(): number {
     return this.#active.size === 0 ? this.#calmSince : Infinity
   }
 
-  /** The calm counts from now. */
+  /** Restarts the fault-free period from now. */
   disturb(): void {
     this.#calmSince = this.#options.cluster.clock.monotonic()
   }
 
-  /** All faults end now. */
+  /** Ends all faults immediately. */
   heal(): void {
     for (const fault of this.#active) fault.end()
   }
@@ -68,7 +68,7 @@ export class Outages {
     this.bootAfter(`node ${node} is stopped`, node, 1000 + durationOf(random, 10_000))
   }
 
-  /** In one direction or both, by chance. An end of a link may be a client. */
+  /** Cuts the links, randomly in one direction or in both. Either end of a link may be a client. */
   cut(links: readonly (readonly [number, number])[], random: Random): void {
     const { wires } = this.#options.cluster
     const isOneWay = below(random, 2) === 0
@@ -82,7 +82,7 @@ export class Outages {
     })
   }
 
-  /** From the other nodes; clients still reach it. */
+  /** Cuts a node off from the other nodes. Clients can still reach it. */
   isolate(node: number, random: Random): void {
     const others = this.#options.nodes.filter((id) => id !== node)
     const isIn = below(random, 2) === 0
@@ -97,7 +97,8 @@ export class Outages {
     const mostMs = 10 + below(random, 400)
     const before = wires.delayMs
     const seed = random.uint32()
-    // Each direction draws for itself: one more message is late alone.
+    // Each direction has its own generator, so that an extra message does not change the delays on
+    // other links.
     const links = new Map<string, Random>()
     const late = (from: number, to: number): number => {
       const link = `${from}>${to}`
@@ -111,7 +112,10 @@ export class Outages {
     })
   }
 
-  /** Reserves a node for a fault; false when it has one already. `boot` releases it. */
+  /**
+   * Reserves a node for a fault. Returns false if it is down or already has a fault. `boot`
+   * releases the reservation.
+   */
   hits(node: number): boolean {
     if (this.hit.has(node) || this.#options.cluster.node(node) === undefined) return false
     this.hit.add(node)
@@ -122,7 +126,7 @@ export class Outages {
     this.until(what, ms, () => this.boot(node))
   }
 
-  /** Kills the process of the node first, if there is one. */
+  /** Restarts a node, killing its current process if it has one. */
   boot(node: number): void {
     const { cluster } = this.#options
     if (cluster.node(node) !== undefined) cluster.killNow(node)
@@ -137,7 +141,7 @@ export class Outages {
     started?.(node)
   }
 
-  /** A fault that has just begun: `end` is called after `ms`, or by `heal`. */
+  /** Registers a fault that has just started. `end` is called after `ms`, or earlier by `heal`. */
   until(what: string, ms: number, end: () => void): void {
     const { cluster, note } = this.#options
     note(`${what} for ${Math.round(ms)} ms`)
@@ -148,7 +152,7 @@ export class Outages {
     cluster.clock.at(cluster.clock.monotonic() + ms, fault.end)
   }
 
-  /** A fault that lasts until the caller ends it, or `heal` does. */
+  /** Registers a fault that lasts until the caller or `heal` ends it. */
   begin(end: () => void): Fault {
     const fault: Fault = {
       isOver: () => !this.#active.has(fault),
@@ -163,7 +167,7 @@ export class Outages {
   }
 }
 
-/** Many are short. */
+/** Returns a random duration below the maximum, biased towards short durations. */
 export function durationOf(random: Random, mostMs: number): number {
   return below(random, 2) === 0 ? below(random, mostMs / 10) : below(random, mostMs)
 }

@@ -1,10 +1,13 @@
-// The fault for which an ISR knows broker epochs (KIP-903). A replica has caught up, and its leader
-// asks the controller to take it into the ISR. Before that request arrives, the broker is killed
-// and comes back with an empty disk: it must not join for what its former process had.
+// Reproduces the race that KIP-903 fixes by checking broker epochs in ISR changes. A replica
+// catches up, and its leader asks the controller to add it to the ISR. Before that request arrives,
+// the replica's broker is killed and restarts with an empty disk. It must not join the ISR on the
+// basis of data that its previous process had.
 import { below, type Random } from '../../../base/random.ts'
 import type { Cluster } from '../cluster.ts'
 
-/** The nodes of a partition that the fault is about; the controller has a replica or not. */
+/**
+ * The partition and the nodes involved in the fault. The controller may or may not have a replica.
+ */
 export interface Place {
   readonly topic: string
   readonly index: number
@@ -13,7 +16,10 @@ export interface Place {
   readonly replica: number
 }
 
-/** A partition with records whose leader is not the active controller; undefined without one. */
+/**
+ * Picks a non-empty partition whose leader is not the active controller. Returns undefined if there
+ * is none.
+ */
 export function findPlace(
   cluster: Cluster,
   random: Random,
@@ -32,15 +38,17 @@ export function findPlace(
   return places[below(random, places.length)]
 }
 
-/** Yields what the next step waits for. When it is ended early, links are whole and the broker
- * runs. */
+/**
+ * Runs the fault, yielding the condition that each next step waits for. If it is ended early, the
+ * links are restored and the broker is started.
+ */
 export function* replaceDisk(
   { topic, index, leader, controller, replica }: Place,
   around: {
     readonly cluster: Cluster
     readonly random: Random
     readonly boot: (node: number) => void
-    /** The killed node's partitions are gone. */
+    /** Deletes the killed node's partition data. */
     readonly emptyDisk: (node: number) => void
   },
 ): Generator<() => boolean, void> {
@@ -67,7 +75,7 @@ export function* replaceDisk(
     cut(cluster, leader, replica)
     boot(replica)
     yield () => isServing(leader, first)
-    // What the leader asks for waits on the wire while the replica's process becomes another one.
+    // Cutting this link holds back the leader's ISR change request while the replica restarts.
     cut(cluster, leader, controller)
     mend(cluster, leader, replica)
     yield () => endOf(replica) === endOf(leader)

@@ -1,7 +1,8 @@
-// The scene of one group that members of the classic and of the consumer protocol share, under any
-// migration policy. They come, leave, crash, reconnect and lose their way to the coordinator;
-// static ones come back with either protocol; the topic grows. No partition has two owners, no
-// member is expelled within its session, and in the calm each partition has a living owner.
+// A scene in which classic-protocol and consumer-protocol members share one group, under any
+// migration policy. Members join, leave, crash, reconnect and get cut off from the coordinator.
+// Static members return with either protocol, and the topic gains partitions. No partition may have
+// two owners, and no member may be removed before its session expires. After the faults end, each
+// partition must have a live owner.
 import { below, type Random, randomOf } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
 import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
@@ -22,9 +23,9 @@ const PARTITIONS = 4
 const MOST_MEMBERS = 4
 const ADMINISTRATOR = 100
 const FIRST_MEMBER = 101
-/** What the development profile promises a member without a connection. */
+/** How long the development profile keeps a member that has no connection. */
 const GHOST_GRACE_MS = 1000
-/** Only the default lets a group go both ways, so it is played most. */
+/** Only the default policy allows migration in both directions, so it is chosen most often. */
 const POLICIES = [
   'disabled',
   'downgrade',
@@ -44,7 +45,7 @@ export const mixedGroup: Scene = {
       `group.consumer.assignors=${below(random, 2) === 0 ? 'uniform' : 'range'}`,
     ]
   },
-  // In some runs a group meets another policy with each coordinator.
+  // In some runs, each node start gets its own policy, so the policy changes with the coordinator.
   settingsOfStart(seed, start) {
     const changes = below(randomOf(seed, 'changes of the policy'), 4) === 0
     return changes ? [policyOf(randomOf(seed, `policy of start ${start}`))] : []
@@ -59,7 +60,10 @@ function policyOf(random: Random): string {
   return `group.consumer.migration.policy=${POLICIES[below(random, POLICIES.length)]}`
 }
 
-/** As the development profile does with one broker. */
+/**
+ * Returns whether this run evicts disconnected members, which the development profile does on a
+ * single broker.
+ */
 function evictsGhosts(seed: number, size: number): boolean {
   return size === 1 && below(randomOf(seed, 'profile'), 2) === 0
 }
@@ -72,7 +76,10 @@ interface Present {
 }
 
 class MixedGroup implements Cast {
-  /** A member that crashed without partitions changes the group when its session ends. */
+  /**
+   * Wait for a full session timeout, because a crashed member without partitions still changes the
+   * group when its session expires.
+   */
   readonly steadyMs = SESSION_TIMEOUT_MS + 2 * HEARTBEAT_MS
   readonly #stage: Stage
   readonly #random: Random
@@ -80,10 +87,12 @@ class MixedGroup implements Cast {
   readonly #present: Present[] = []
   readonly #seats = new Map<string, Seat>()
   readonly #claims = new Claims((name) => this.#seats.get(name)!.ownsUntil)
-  /** Of four members so many are static. */
+  /** On average, this many out of four members are static. */
   readonly #statics: number
-  /** One of so many members speaks the consumer protocol: where they are rare, the group is often
-   * upgraded and downgraded. */
+  /**
+   * On average, one in this many members uses the consumer protocol. The rarer they are, the more
+   * often the group is upgraded and downgraded.
+   */
   readonly #rarity: number
 
   constructor(stage: Stage) {
@@ -149,7 +158,10 @@ class MixedGroup implements Cast {
     this.#present.push({ name, instanceId, member, process })
   }
 
-  /** One that no living member has; a member that has gone may have had it. */
+  /**
+   * Returns an instance id that no live member has, or null for a dynamic member. A former member
+   * may have used the same id.
+   */
   #instanceId(): string | null {
     if (below(this.#random, 4) >= this.#statics) return null
     const names = Array.from({ length: MOST_MEMBERS }, (_, i) => `instance-${i}`)
@@ -166,7 +178,8 @@ class MixedGroup implements Cast {
       coordinator: () => this.needed(),
       changed: () => {
         const now = cluster.clock.monotonic()
-        // A renewed session claims all partitions anew: others may have got them in between.
+        // After a session renewal, check all partitions again, because other members may have
+        // received them in the meantime.
         this.#claims.change(name, [], now)
         if (seat.ownsUntil <= now) return
         const places = seat.owned.map((partition) => `${TOPIC}-${partition}`)
@@ -195,13 +208,13 @@ class MixedGroup implements Cast {
     return classic.length > 0 && classic.length < this.#present.length
   }
 
-  /** The consumer protocol was only tried: all its members go. */
+  /** Simulates rolling back a migration by removing all consumer-protocol members. */
   #rollBack(): void {
     const tried = this.#present.filter(({ member }) => member instanceof ConsumerMember)
     for (const member of tried) this.#go(member)
   }
 
-  /** As in a rolling change of the protocol, in either direction. */
+  /** Restarts a member with a randomly chosen protocol, as in a rolling upgrade or downgrade. */
   #restart(member: Present): void {
     this.#go(member)
     this.#come(member.instanceId)
@@ -221,7 +234,7 @@ class MixedGroup implements Cast {
     outages.cut(links, this.#random)
   }
 
-  /** Asked once: whether it happens is left to the faults. */
+  /** Requests one more partition. The request is not retried, so a fault may prevent it. */
   #grow(): void {
     const count = this.#topic().partitions.length + 1
     const topics = [{ name: TOPIC, count, assignments: null }]

@@ -1,6 +1,7 @@
-// The scene of a compacted partition that moves slowly between two log directories while the
-// cleaner runs. Keys are written and deleted, and transactions are committed and aborted. In the
-// end every key has its last value, no deleted key is back, and no aborted record is visible.
+// A scene in which a compacted partition moves slowly between two log directories while the log
+// cleaner runs. Keys are written and deleted, and transactions are committed and aborted. At the
+// end, every key must have its last value, no deleted key may reappear, and no aborted record may
+// be visible.
 import { below, type Random, randomOf } from '../../../base/random.ts'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { type BatchFields, buildBatch } from '../../../protocol/records/builder.ts'
@@ -14,7 +15,10 @@ import { SimulatedTransactor } from '../clients/transactor.ts'
 import { writeBatch } from '../clients/write-batch.ts'
 
 const TOPIC = 'prices'
-/** Its producer id too: far above those that the broker assigns. */
+/**
+ * The writer's client id, which is also its producer id. It is far above the ids that the broker
+ * assigns.
+ */
 const WRITER = 1_000_000
 const TRANSACTOR = 101
 const MOVER = 102
@@ -70,7 +74,7 @@ class Moves implements Cast {
       random,
       partitions: 1,
       raisesEpochs: below(random, 2) === 0,
-      // A key of its own keeps the record from being compacted away.
+      // A unique key keeps the record from being compacted away.
       batchOf: (value, fields) => keyedBatch(value, value, fields),
       note,
     })

@@ -1,18 +1,23 @@
-// What a short run of the simulation (short-run.ts) asks of the clients that play in it, and what
-// it gives them. A new scene is an entry in scenes.ts.
+// The interface between a short simulation run (short-run.ts) and a scene, which is a scenario with
+// its own clients and checks. To add a scene, list it in scenes.ts.
 import type { Cluster } from '../cluster.ts'
 import type { Outages } from '../faults/outages.ts'
 import type { Preparation } from '../preparation.ts'
 
 export interface Scene {
   readonly name: string
-  /** Sizes of the cluster, of which the seed chooses one. */
+  /** The possible cluster sizes. The seed selects one. */
   readonly sizes: readonly number[]
-  /** Of all brokers, over those of simulation-settings.ts. */
+  /** Returns settings for all brokers, which override those in simulation-settings.ts. */
   settings(seed: number, size: number): readonly string[]
-  /** Over those, for one start of a node. The starts of all nodes are counted together. */
+  /**
+   * Returns further overrides for one node start. `start` counts the starts of all nodes together.
+   */
   settingsOfStart?(seed: number, start: number): readonly string[]
-  /** Makes topics and clients, when all nodes run and before the first fault. */
+  /**
+   * Creates the scene's topics and clients. Called after all nodes are running and before the first
+   * fault.
+   */
   cast(stage: Stage): Promise<Cast>
 }
 
@@ -21,22 +26,31 @@ export interface Stage {
   readonly nodes: readonly number[]
   readonly seed: number
   readonly preparation: Preparation
-  /** For faults of the scene's own. They end with the round at the latest. */
+  /** Lets the scene inject its own faults, which last until the end of the round at most. */
   readonly outages: Outages
   readonly note: (line: string) => void
-  /** Fails the run: clients hold this against the cluster. */
+  /** Fails the run because the cluster has violated a guarantee. */
   readonly broken: (what: string) => void
 }
 
 export interface Cast {
-  /** One thing happens: a client comes, goes, crashes, writes. */
+  /** Performs one random action, such as a client joining, leaving, crashing or writing. */
   act(): void
-  /** The node that the clients need most, such as their coordinator: it gets most faults. */
+  /**
+   * Returns the node that the clients depend on most, such as their coordinator. Most faults target
+   * this node.
+   */
   needed(): number | undefined
-  /** The faults of a round are over, and `act` is not called before `missing` is satisfied. */
+  /**
+   * Called when a round's faults have ended. `act` is not called again until `missing` returns
+   * undefined.
+   */
   calm(): void
-  /** What has not recovered yet. Asked several times a second of virtual time. */
+  /**
+   * Describes what has not recovered yet, or returns undefined. Called several times per second of
+   * virtual time.
+   */
   missing(): string | undefined
-  /** For so long nothing may be missing before the round is over. */
+  /** How long `missing` must keep returning undefined before the round ends. */
   readonly steadyMs: number
 }

@@ -1,4 +1,4 @@
-// The scenes of short runs. Seeds take turns among them.
+// The scenes for short runs. Consecutive seeds cycle through them.
 import { mixedGroup } from './mixed-group.ts'
 import { moveScene } from './move-scene.ts'
 import type { Scene } from './scene.ts'

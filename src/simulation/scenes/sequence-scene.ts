@@ -1,6 +1,6 @@
-// The scene of idempotent producers that retry old batches, reuse sequence numbers for other
-// records and skip their first sequence numbers, while brokers restart and old segments are
-// deleted. Every acknowledged record must be in the log at the acknowledged offset.
+// A scene in which idempotent producers retry old batches, reuse sequence numbers for other records
+// and skip their first sequence numbers, while brokers restart and old segments are deleted. Every
+// acknowledged record must be in the log at the acknowledged offset.
 import { below, type Random, randomOf } from '../../../base/random.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { batchOf } from '../clients/batches.ts'
@@ -73,7 +73,10 @@ class Sequences implements Cast {
     return undefined
   }
 
-  /** Checks at once what the log cannot show any more after its start is deleted. */
+  /**
+   * Records an acknowledgement and checks it immediately, because the record may be deleted before
+   * the final check.
+   */
   #record(value: string, offset: number): void {
     const { broken } = this.#stage
     const earlier = this.#acknowledged.get(offset) ?? value
@@ -109,7 +112,8 @@ class CarelessProducer {
     this.#client = new SimulatedClient(stage.cluster, id, TOPIC, stage.nodes)
     this.#random = randomOf(stage.seed, `producer ${id}`)
     this.#acknowledged = acknowledged
-    // As if its first batches were lost: a broker lets an unknown producer start anywhere.
+    // Start as if the first batches were lost. A broker accepts any first sequence number from an
+    // unknown producer.
     this.#nextSequence = below(this.#random, 3)
   }
 
@@ -143,7 +147,8 @@ class CarelessProducer {
     const outcome = offset === undefined ? 'rejected' : `acknowledged at offset ${offset}`
     this.#stage.note(`${value} with the earlier sequence number ${sequence} is ${outcome}`)
     if (offset === undefined) return
-    // Like Apache Kafka, a broker takes a sequence number that it has in memory for a retry.
+    // Like Apache Kafka, the broker treats a sequence number that it still has in memory as a
+    // retry.
     const isExcused = distance <= RETAINED_BATCHES && (wasRetained || this.#isRetained(sequence))
     if (old !== undefined || !isExcused) this.#acknowledged(value, offset)
     // A broker that had forgotten the producer has appended the batch, and continues from there.

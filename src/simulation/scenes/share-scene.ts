@@ -1,6 +1,7 @@
-// The scene of a share group whose records come in bursts, so that its partitions are quiet in
-// between. Its coordinator is sometimes away for longer than leaders try to reach it, and locks may
-// last longer than that. In the calm each record is accepted or given up, and written so.
+// A scene with a share group whose records arrive in bursts, so its partitions are idle in between.
+// The share coordinator is sometimes unavailable for longer than the leaders keep retrying, and
+// record locks may last longer than that. After the faults end, each record must be accepted or
+// archived, and that state must be persisted.
 import { below, type Random, randomOf } from '../../../base/random.ts'
 import { SimulatedClient } from '../clients/client.ts'
 import type { StoredRecord } from '../checks/log-check.ts'
@@ -18,7 +19,7 @@ const PARTITIONS = 2
 const PRODUCER = 100
 const FIRST_MEMBER = 1000
 const MOST_BATCHES = 6
-/** Leaders give up after 26 to 30 s. */
+/** Leaders stop retrying after 26 to 30 seconds. */
 const LEAST_ABSENCE_MS = 25_000
 const LONG_LOCK_MS = 30_000
 const SPREAD_MS = 10_000
@@ -27,7 +28,7 @@ export const shareScene: Scene = {
   name: 'share',
   sizes: [1, 1, 1, 3],
   settings(seed) {
-    // Without followers no other node takes the place of a coordinator.
+    // With a single replica, no other node can take over from the coordinator.
     const isAlone = below(randomOf(seed, 'settings of the share scene'), 2) === 0
     const states = isAlone ? ['replication.factor=1', 'min.isr=1'] : []
     return [
@@ -57,7 +58,7 @@ class Sharers implements Cast {
   readonly #producer: SimulatedProducer
   readonly #group: SimulatedShareGroup
   #isAway = false
-  /** When all records of the round are replicated. */
+  /** The topic's records, cached once all records of the round have been replicated. */
   #stored: readonly (readonly StoredRecord[])[] | undefined
 
   constructor(stage: Stage) {
@@ -109,7 +110,10 @@ class Sharers implements Cast {
     return this.#group.missing(this.#stored)
   }
 
-  /** Into the calm: a round is over before leaders give up. */
+  /**
+   * Makes the share coordinator unavailable. The outage extends into the recovery phase, because a
+   * round ends before leaders stop retrying.
+   */
   #takeCoordinatorAway(): void {
     const { cluster, nodes, outages, note } = this.#stage
     const id = leaderOf(cluster, STATES)

@@ -1,6 +1,7 @@
-// The scene of a transactional producer whose leaders lose their way to its coordinator. It gives
-// up writes and goes on with the next epoch. In the calm it commits again, no transaction stays
-// open, and each is in all partitions or in none.
+// A scene in which partition leaders get cut off from the transaction coordinator. The
+// transactional producer abandons writes and continues with the next epoch. After the faults end,
+// it must commit again, no transaction may stay open, and each transaction must be in all
+// partitions or in none.
 import { below, type Random, randomOf } from '../../../base/random.ts'
 import { SimulatedClient } from '../clients/client.ts'
 import { checkTransactions, committedValues } from '../checks/log-check.ts'
@@ -17,7 +18,7 @@ export const transactionScene: Scene = {
   name: 'transactions',
   sizes: [3],
   settings(seed) {
-    // Without followers a coordinator goes on at once while a link is cut.
+    // With a single replica, the coordinator does not wait for followers while a link is cut.
     const isAlone = below(randomOf(seed, 'settings of transactions'), 2) === 0
     const log = isAlone ? ['replication.factor=1', 'min.isr=1'] : []
     return log.map((setting) => `transaction.state.log.${setting}`)
@@ -69,7 +70,10 @@ class Transactions implements Cast {
     return undefined
   }
 
-  /** From the coordinator, and into the calm: most rounds end before a producer gives up. */
+  /**
+   * Cuts the link from a leader to the coordinator. The cut extends into the recovery phase,
+   * because most rounds end before the producer gives up.
+   */
   #cutLeaderOff(): void {
     const { cluster, note } = this.#stage
     const random = this.#random
