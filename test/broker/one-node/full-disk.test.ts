@@ -100,7 +100,7 @@ describe('records', () => {
     expect(bench.failures).toEqual([])
   })
 
-  test('can be fetched on the same connection and session after recovery', () => {
+  test('can be fetched again once the disk has space', () => {
     const poll = sendFetch(bench.link(), 'letters', { offset: 1, maxWaitMs: 60_000 })
     fill()
     write('b')

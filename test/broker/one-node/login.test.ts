@@ -203,7 +203,7 @@ describe('a regular request during the SASL exchange', () => {
   const topics = [{ name: 't', topicId: ZERO_UUID }]
   const produced = { responses: [{ name: 't', partitionResponses: [{ index: 0, errorCode }] }] }
 
-  test('gets no response if the response would be expensive to build', async () => {
+  test('gets no response if that would be expensive, because anyone can send one', async () => {
     await start(...TOKENS)
     const link = client()
     link.ask(SaslHandshake, 1, { mechanism: 'PLAIN' })

@@ -1,6 +1,6 @@
-// Which rights the requests about records, groups and transactions need, in which order they are
-// asked for, and what is hidden from those who lack them. `npm run oracle -- --only security` holds
-// the same against Apache Kafka.
+// Tests which permissions the record, group and transaction requests need, the order in which they
+// are checked, and what is hidden from unauthorized clients. `npm run oracle -- --only security`
+// compares the same behavior with Apache Kafka.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -54,7 +54,7 @@ beforeEach(async () => {
 })
 afterEach(() => bench.stop())
 
-/** Of all parts of the reply, each code once. */
+/** Returns the distinct error codes from all parts of the response. */
 function refusalsIn(reply) {
   const found = new Set()
   const look = (value) => {
@@ -109,7 +109,7 @@ const marker = {
   coordinatorEpoch: 0,
 }
 
-/** Somebody asks for a coordinator, which makes its topic. */
+/** Sends FindCoordinator, which creates the coordinator's internal topic. */
 function coordinate(keyType, ...coordinatorKeys) {
   admin.ask(FindCoordinator, 4, { keyType, coordinatorKeys })
   bench.broker.settle()
@@ -123,7 +123,7 @@ const needs = (api, version, request, ...steps) => ({
   steps,
 })
 
-/** Each request with the refusals, in their order, and the rights that end them. */
+/** Each request with its expected errors, in order, and the permission that resolves each error. */
 test.each([
   needs(Produce, 9, produceDraft('t', batchOf(['v'])), [TOPIC, write]),
   needs(
@@ -200,7 +200,7 @@ test.each([
     TOPIC,
     seeTopic,
   ]),
-])('$name asks for its rights in their order', ({ api, version, request, steps }) => {
+])('$name checks its permissions in order', ({ api, version, request, steps }) => {
   coordinate(0, 'g')
   for (const [refusal, right] of steps) {
     expect(refusalsIn(alice.ask(api, version, request))).toEqual([refusal])
@@ -223,11 +223,11 @@ test('OffsetDelete needs DELETE on the group, and READ on each topic', () => {
 
 const names = (topics) => topics.map(({ name }) => name)
 
-test('topics that one may not see are in no list of all topics', () => {
+test('all-topics responses omit unauthorized topics', () => {
   createTopic(admin, 'secret')
   const listed = (link, fields = {}) =>
     names(link.ask(Metadata, 12, { topics: null, ...fields }).topics)
-  // The same encoded topics serve both.
+  // Both clients are served from the same cache of encoded topics.
   expect(listed(admin)).toEqual(['t', 'secret'])
   expect(listed(alice)).toEqual([])
   bench.allow('alice', seeTopic)
@@ -238,7 +238,7 @@ test('topics that one may not see are in no list of all topics', () => {
   expect(names(described.topics)).toEqual(['t'])
 })
 
-test('a topic that one may not see looks like one that is not there', () => {
+test('the response for an unauthorized topic does not reveal whether it exists', () => {
   const ask = (name) => {
     const topics = [{ name }]
     return alice.ask(Metadata, 12, { topics, includeTopicAuthorizedOperations: true }).topics[0]
@@ -246,7 +246,7 @@ test('a topic that one may not see looks like one that is not there', () => {
   expect({ ...ask('t'), name: '' }).toEqual({ ...ask('nowhere'), name: '' })
 })
 
-test('only who may create a topic makes it by asking for it', () => {
+test('auto-creating a topic requires CREATE', () => {
   const ask = () => alice.ask(Metadata, 12, { topics: [{ name: 'new' }] }).topics[0].errorCode
   bench.allow('alice', ['DESCRIBE', 'TOPIC', 'new'])
   expect(ask()).toBe(TOPIC)
@@ -256,7 +256,7 @@ test('only who may create a topic makes it by asking for it', () => {
   expect(ask()).toBe(errors.NONE)
 })
 
-test('one is told what one may do', () => {
+test("Metadata returns the client's authorized operations", () => {
   bench.allow('alice', ['READ', 'TOPIC', 't'])
   const topics = [{ name: 't' }]
   const reply = alice.ask(Metadata, 12, { topics, includeTopicAuthorizedOperations: true })
@@ -264,7 +264,7 @@ test('one is told what one may do', () => {
   expect(reply.topics[0].topicAuthorizedOperations).toBe((1 << 3) | (1 << 8))
 })
 
-test('offsets, groups and transactions that one may not see are left out', () => {
+test('listings omit unauthorized offsets, groups and transactions', () => {
   createTopic(admin, 'secret')
   coordinate(0, 'g')
   coordinate(1, 'x')
@@ -295,7 +295,7 @@ test('offsets, groups and transactions that one may not see are left out', () =>
   expect(described.transactionStates[0].topics).toEqual([{ topic: 't', partitions: [0] }])
 })
 
-test('a right that is taken away ends a session of fetches at its next one', () => {
+test('a revoked permission applies to the next fetch of an existing session', () => {
   bench.allow('alice', read)
   const fetch = (fields) => alice.ask(Fetch, 12, { ...fetchDraft('t'), minBytes: 0, ...fields })
   const { sessionId } = fetch({ sessionId: 0, sessionEpoch: 0 })

@@ -1,4 +1,4 @@
-// Share groups through a whole broker: who gets which records, when, and what is left after a crash.
+// Tests share groups on a complete broker: record delivery, acknowledgement and crash recovery.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -50,7 +50,7 @@ async function setUp({
   return { bench, link, topicId, member }
 }
 
-test('each record goes to one member, and to another one when it is given back', async () => {
+test('each record goes to one member, and to another after it is released', async () => {
   const { link, member } = await setUp()
   append(link, 't', ['one', 'two'])
   append(link, 't', ['three'])
@@ -64,7 +64,7 @@ test('each record goes to one member, and to another one when it is given back',
   expect(a.fetch()).toEqual({ acquired: [], values: [] })
 })
 
-test('a fetch waits for records, given back or new', async () => {
+test('a fetch waits for new or released records', async () => {
   const { bench, link, member } = await setUp()
   const [a, b] = [member('a'), member('b')]
   const first = a.send({ maxWaitMs: 5000 })
@@ -82,7 +82,7 @@ test('a fetch waits for records, given back or new', async () => {
   expect(sharedIn(third.reply)).toEqual({ acquired: [], values: [] })
 })
 
-test('the first fetch of a session names partitions without records, later ones do not', async () => {
+test('only the first fetch of a session lists partitions without records', async () => {
   const { topicId, member } = await setUp()
   const a = member()
   const [{ topicId: named, partitions }] = a.ask().responses
@@ -91,7 +91,7 @@ test('the first fetch of a session names partitions without records, later ones 
   expect(a.ask().responses).toEqual([])
 })
 
-test('acknowledgements travel with the next fetch', async () => {
+test('a fetch can carry acknowledgements', async () => {
   const { link, member } = await setUp()
   append(link, 't', ['one', 'two', 'three'])
   const a = member()
@@ -106,7 +106,7 @@ test('acknowledgements travel with the next fetch', async () => {
   expect(a.acknowledge(1, 1, renew)).toBe('NONE')
 })
 
-test('a connection that closes gives back what its member had acquired', async () => {
+test("closing a connection releases its member's acquired records", async () => {
   const { bench, link, member } = await setUp()
   append(link, 't', ['one'])
   const own = bench.link()
@@ -118,7 +118,7 @@ test('a connection that closes gives back what its member had acquired', async (
   expect(sharedIn(waiting.reply).acquired).toEqual(['0-0 x2'])
 })
 
-test('the last request of a session says what became of its records, and gives the rest back', async () => {
+test('closing a session applies its acknowledgements and releases the other records', async () => {
   const { link, member } = await setUp()
   append(link, 't', ['one', 'two'])
   const a = member()
@@ -128,7 +128,7 @@ test('the last request of a session says what became of its records, and gives t
   expect(member('b').fetch()).toEqual({ acquired: ['1-1 x2'], values: ['one', 'two'] })
 })
 
-test('sessions count their requests, and there are not too many', async () => {
+test('checks session epochs and limits the number of sessions', async () => {
   const { bench, member } = await setUp({
     set: ['group.share.max.share.sessions=1', 'group.share.max.size=1'],
   })
@@ -145,7 +145,7 @@ test('sessions count their requests, and there are not too many', async () => {
 })
 
 test.each([0, 500])(
-  'a session takes the place of one whose connection closes at that moment (maxWaitMs %i)',
+  'a new session gets the slot of one whose connection is just closing (maxWaitMs %i)',
   async (maxWaitMs) => {
     const { bench, link, member } = await setUp({
       set: ['group.share.max.share.sessions=1', 'group.share.max.size=1'],
@@ -165,7 +165,7 @@ test.each([0, 500])(
   },
 )
 
-test('a group of which the coordinator knows nothing is told so', async () => {
+test('a fetch for a group without share state fails', async () => {
   const { bench, link, topicId } = await setUp()
   append(link, 't', ['one'])
   const stranger = new ShareMember(bench.link(), topicId, { groupId: 'other' })
@@ -174,7 +174,7 @@ test('a group of which the coordinator knows nothing is told so', async () => {
   expect(sharedIn(asked.reply).error).toBe('UNKNOWN_SERVER_ERROR')
 })
 
-test('accepted records stay so after a crash, and the others come again', async () => {
+test('accepted records stay accepted after a crash, and the others are redelivered', async () => {
   const { bench, link, topicId, member } = await setUp()
   append(link, 't', ['one', 'two', 'three'])
   append(link, 't', ['four'])
@@ -186,7 +186,7 @@ test('accepted records stay so after a crash, and the others come again', async 
   const b = new ShareMember(bench.link(), topicId, { memberId: 'b' })
   const waiting = b.send({ maxWaitMs: 60_000, maxRecords: 1 })
   bench.advance(10_000)
-  // From the file now, and only the batches that hold what was acquired.
+  // The records now come from the file, and only the batches with acquired records are sent.
   expect(sharedIn(waiting.reply)).toEqual({ acquired: ['1-1 x2'], values: ['one', 'two', 'three'] })
   expect(b.fetch()).toEqual({
     acquired: ['2-3 x1'],
@@ -194,14 +194,14 @@ test('accepted records stay so after a crash, and the others come again', async 
   })
 })
 
-test('a new group begins where its settings say', async () => {
+test('a new group starts at the position given by share.auto.offset.reset', async () => {
   const start = async (reset) => {
     const { bench, link, member } = await setUp({
       group: { 'share.auto.offset.reset': reset },
       startOffset: -1,
     })
     append(link, 't', ['old'])
-    // Connections do not idle for so long.
+    // Idle connections are closed during this hour.
     bench.advance(3_600_000)
     const later = bench.link()
     append(later, 't', ['newer'])
@@ -215,7 +215,7 @@ test('a new group begins where its settings say', async () => {
   expect(await start('by_duration:PT30M')).toEqual(['newer', 'newest'])
 })
 
-test('a group that reads committed records gets none of open or aborted transactions', async () => {
+test('a read_committed group gets no records of open or aborted transactions', async () => {
   const { link, member } = await setUp({ group: { 'share.isolation.level': 'read_committed' } })
   const producer = new TxnProducer(link, 'p')
   producer.findCoordinator()
@@ -229,7 +229,7 @@ test('a group that reads committed records gets none of open or aborted transact
   expect(shared.values).toContain('kept')
 })
 
-test('records that are given up go to the dead letter topic, with where they came from', async () => {
+test('rejected and undeliverable records go to the dead-letter topic with their origin', async () => {
   const { bench, link, member } = await setUp({
     set: ['errors.deadletterqueue.auto.create.topics.enable=true'],
     group: {
@@ -277,7 +277,7 @@ function lettersIn(link, partition) {
   }))
 }
 
-test('a client that has used up its quota gets its records later, and that costs no delivery', async () => {
+test('a throttled client gets its records later, without an extra delivery attempt', async () => {
   const { bench, link, topicId } = await setUp()
   const entity = [{ entityType: 'client-id', entityName: 'shop' }]
   const ops = [{ key: 'consumer_byte_rate', value: 1000, remove: false }]
@@ -314,7 +314,7 @@ test('members need READ on the group and on the topic', async () => {
   await bench.stop()
 })
 
-test('a topic that is cleared begins anew for the group', async () => {
+test('the group restarts from offset 0 after its topic is cleared', async () => {
   const { bench, link, member } = await setUp()
   append(link, 't', ['one', 'two'])
   const a = member()
@@ -324,7 +324,7 @@ test('a topic that is cleared begins anew for the group', async () => {
   await bench.settled(bench.broker().logs.clear('t'))
   append(link, 't', ['three'])
   expect(sharedIn(waiting.reply)).toEqual({ acquired: ['0-0 x1'], values: ['three'] })
-  // Also for a leader that reads what the group has written.
+  // This also holds for a new leader that loads the group's persisted state.
   expect(a.acknowledge(0, 0, release, { shareSessionEpoch: -1 })).toBe('NONE')
   append(link, 't', ['four'])
   const { acquired, values } = member('b').fetch()
@@ -334,7 +334,7 @@ test('a topic that is cleared begins anew for the group', async () => {
   })
 })
 
-test('a group that nobody prepared gets its state from its first member', async () => {
+test("a new group's share state is initialized when its first member joins", async () => {
   const bench = await BrokerBench.start({ set: ['share.coordinator.state.topic.num.partitions=2'] })
   const link = bench.link()
   enableShareGroups(link)

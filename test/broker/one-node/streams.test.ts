@@ -1,4 +1,5 @@
-// Streams groups through a whole broker: who makes the internal topics, and what rights it takes.
+// Tests streams groups on a complete broker: the creation of internal topics and the required
+// permissions.
 import { expect, test } from 'vitest'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
@@ -41,7 +42,7 @@ const beat = (link, fields = {}, version = 1) =>
 const codes = ({ status }) => status.map(({ statusCode }) => statusCode)
 
 test.each([0, 1])(
-  'version %i: the broker makes the internal topics, then hands out tasks',
+  'version %i creates the internal topics and then assigns tasks',
   async (version) => {
     const bench = await BrokerBench.start({ set: FAST })
     const link = bench.link()
@@ -84,7 +85,7 @@ test.each([0, 1])(
   },
 )
 
-test('offsets are committed with the member epoch, and the group goes when its members have left', async () => {
+test('commits need the member epoch, and the group can be deleted once it is empty', async () => {
   const bench = await BrokerBench.start({ set: FAST })
   const link = bench.link()
   prepare(link)
@@ -107,7 +108,7 @@ test('offsets are committed with the member epoch, and the group goes when its m
   await bench.stop()
 })
 
-test('without the feature streams groups are refused; descriptions of topologies always are', async () => {
+test('rejects streams groups without the feature, and always rejects topology descriptions', async () => {
   const bench = await BrokerBench.start({ set: ['samsa.release.version=4.1'] })
   const link = bench.link()
   prepare(link)
@@ -128,7 +129,7 @@ test('without the feature streams groups are refused; descriptions of topologies
   await bench.stop()
 })
 
-test('a member needs rights to the group and its topics, and to create those that are missing', async () => {
+test('a member needs permissions on the group and its topics, and CREATE for missing topics', async () => {
   const bench = await AclBench.start(FAST)
   prepare(bench.broker.link())
   const alice = bench.as('alice')

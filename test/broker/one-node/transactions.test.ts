@@ -1,5 +1,4 @@
-// Transactions through a whole broker: what a reader of committed records sees, when, and what is
-// left after a crash.
+// Tests transactions on a complete broker: what a read_committed consumer sees, and crash recovery.
 import { expect, test } from 'vitest'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
@@ -29,7 +28,7 @@ function latest(link: RawLink, isolationLevel: number): number {
   return reply.topics[0]!.partitions[0]!.offset
 }
 
-test('committed records are read when the transaction is committed, aborted ones never', async () => {
+test('read_committed sees records after the commit and never sees aborted records', async () => {
   const { link, producer } = await setUp()
   expect(producer.add('t')).toBe('NONE')
   expect(producer.produce('t', ['one', 'two'])).toBe('NONE')
@@ -42,7 +41,7 @@ test('committed records are read when the transaction is committed, aborted ones
   expect(readCommitted(link, 't')).toEqual(['one', 'two', 'three'])
 })
 
-test('a second producer with the transactional id fences the first and aborts what it left', async () => {
+test('a new producer with the same transactional ID fences the old one and aborts its work', async () => {
   const { link, producer } = await setUp()
   producer.add('t')
   producer.produce('t', ['half'])
@@ -55,7 +54,7 @@ test('a second producer with the transactional id fences the first and aborts wh
   expect(readCommitted(link, 't')).toEqual(['whole'])
 })
 
-test('a write to a partition that is not in the transaction is refused', async () => {
+test('rejects a write to a partition that is not in the transaction', async () => {
   const { link, producer } = await setUp()
   expect(producer.produce('t', ['stray'])).toBe('INVALID_TXN_STATE')
   expect(read(link, 't')).toEqual([])

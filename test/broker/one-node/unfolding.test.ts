@@ -1,4 +1,5 @@
-// Compressed batches that unfold to much: looked at in slices, while others are served.
+// Tests compressed batches that are large when decompressed. They are validated in time slices, so
+// that other clients are still served.
 import { beforeEach, expect, test, vi } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -22,14 +23,14 @@ beforeEach(async () => {
   link = bench.link()
   createTopic(link, 'large')
   createTopic(link, 'small')
-  // Each look at the clock takes half a millisecond, so that slices come to their end.
+  // Each clock read advances time by half a millisecond, so that time slices expire.
   const { clock } = bench
   const monotonic = clock.monotonic.bind(clock)
   let looked = 0
   vi.spyOn(clock, 'monotonic').mockImplementation(() => monotonic() + (looked += 0.5))
 })
 
-/** So many records of 1 MB. */
+/** Builds a batch of `count` records of 1 MB each. */
 function large(count: number, fields: Parameters<typeof batchOf>[1]) {
   return batchOf(Array(count).fill('text '.repeat(MB / 5)), fields)
 }
@@ -38,38 +39,44 @@ function send(records: Uint8Array, topic = 'large') {
   return produced(link.ask(Produce, 9, produceDraft(topic, records, { acks: -1 })))
 }
 
-test.each(COMPRESSING)('others are served while one is checked (codec %i)', (codec) => {
-  const records = large(20, { codec })
-  const other = bench.link()
-  const sent = link.send(Produce, 9, produceDraft('large', records, { acks: -1 }))
-  const behind = link.send(Produce, 9, produceDraft('large', batchOf(['b']), { acks: -1 }))
-  let served = 0
-  while (sent.reply === undefined) {
-    const small = other.send(Produce, 9, produceDraft('small', batchOf(['a']), { acks: -1 }))
-    for (let turns = 0; small.reply === undefined; turns++) {
-      expect(turns).toBeLessThan(4)
-      bench.clock.runTurn()
+test.each(COMPRESSING)(
+  'serves other clients while a large batch is validated (codec %i)',
+  (codec) => {
+    const records = large(20, { codec })
+    const other = bench.link()
+    const sent = link.send(Produce, 9, produceDraft('large', records, { acks: -1 }))
+    const behind = link.send(Produce, 9, produceDraft('large', batchOf(['b']), { acks: -1 }))
+    let served = 0
+    while (sent.reply === undefined) {
+      const small = other.send(Produce, 9, produceDraft('small', batchOf(['a']), { acks: -1 }))
+      for (let turns = 0; small.reply === undefined; turns++) {
+        expect(turns).toBeLessThan(4)
+        bench.clock.runTurn()
+      }
+      served++
     }
-    served++
-  }
-  // Eight looks at the clock end a slice, and a step is at most 128 KB.
-  expect(served).toBeGreaterThan(5)
-  expect(produced(sent.reply)).toMatchObject({ errorCode: errors.NONE, baseOffset: 0 })
-  while (behind.reply === undefined) bench.clock.runTurn()
-  expect(produced(behind.reply).baseOffset).toBe(20)
-  const [batch] = batchesIn(fetched(link.ask(Fetch, 12, fetchDraft('large'))).records)
-  expect(batch!.recordCount).toBe(20)
-  expect(
-    Buffer.compare(batch!.buffer.subarray(batch!.start + 61, batch!.end), records.subarray(61)),
-  ).toBe(0)
-})
+    // A slice ends after eight clock reads, and each step handles at most 128 KB.
+    expect(served).toBeGreaterThan(5)
+    expect(produced(sent.reply)).toMatchObject({ errorCode: errors.NONE, baseOffset: 0 })
+    while (behind.reply === undefined) bench.clock.runTurn()
+    expect(produced(behind.reply).baseOffset).toBe(20)
+    const [batch] = batchesIn(fetched(link.ask(Fetch, 12, fetchDraft('large'))).records)
+    expect(batch!.recordCount).toBe(20)
+    expect(
+      Buffer.compare(batch!.buffer.subarray(batch!.start + 61, batch!.end), records.subarray(61)),
+    ).toBe(0)
+  },
+)
 
-test.each(COMPRESSING)('one that unfolds to more than the cap is refused (codec %i)', (codec) => {
-  expect(send(large(25, { codec })).errorCode).toBe(errors.MESSAGE_TOO_LARGE)
-  expect(send(large(2, { codec }))).toMatchObject({ errorCode: errors.NONE, baseOffset: 0 })
-})
+test.each(COMPRESSING)(
+  'rejects a batch that exceeds the decompressed size limit (codec %i)',
+  (codec) => {
+    expect(send(large(25, { codec })).errorCode).toBe(errors.MESSAGE_TOO_LARGE)
+    expect(send(large(2, { codec }))).toMatchObject({ errorCode: errors.NONE, baseOffset: 0 })
+  },
+)
 
-test('its records are held to the rules of the topic', () => {
+test("validates a large batch against the topic's settings", () => {
   createTopic(link, 'compacted', { configs: { 'cleanup.policy': 'compact' } })
   createTopic(link, 'plain', { configs: { 'compression.type': 'uncompressed' } })
   createTopic(link, 'packed', { configs: { 'compression.type': 'gzip' } })
@@ -86,7 +93,7 @@ test('its records are held to the rules of the topic', () => {
   expect(send(damaged).errorCode).toBe(errors.CORRUPT_MESSAGE)
 })
 
-test('one in a transaction is admitted when it was looked at', () => {
+test('accepts a large transactional batch after validating it', () => {
   const producer = new TxnProducer(link, 'payments')
   producer.findCoordinator()
   producer.init(60_000)

@@ -1,5 +1,5 @@
-// The clock of a machine jumps: forward when it wakes from sleep, back when it is corrected. What waits
-// or counts as alive goes by monotonic time, and is not touched.
+// The wall clock can jump forward when a machine wakes from sleep, and backward when it is
+// corrected. Timeouts and liveness use monotonic time, so they must be unaffected.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
@@ -20,7 +20,7 @@ function jump({ clock }: BrokerBench, ms: number): void {
 }
 
 test.each([2 * HOUR_MS, -2 * HOUR_MS, 40 * 24 * HOUR_MS])(
-  'members stay and records are taken when the clock jumps by %i ms',
+  'members stay in their group and writes succeed when the clock jumps by %i ms',
   async (ms) => {
     const bench = await BrokerBench.start()
     const link = bench.link()

@@ -1,5 +1,5 @@
-// An append with the accelerator and one without it: the same answer and the same bytes in the log, for
-// whole batches of every shape and for damaged ones.
+// Checks that an append gives the same result and the same log bytes with and without the native
+// accelerator, for valid batches of every shape and for corrupt ones.
 import { beforeEach, expect, test, vi } from 'vitest'
 import { accelerator } from '../../../base/accelerator.ts'
 import { below, seededRandom } from '../../../base/random.ts'
@@ -17,7 +17,7 @@ const NOW = 1_700_000_000_000
 const ROUNDS = 800
 const codecs = new Codecs()
 
-/** Answers the append of a copy of `bytes`, and what went to the log. */
+/** Appends a copy of `bytes`, and returns the result and the bytes written to the log. */
 function appended(bytes, settings) {
   const taken = []
   const log = {
@@ -60,7 +60,7 @@ function batchOf(random) {
   return buildBatch(records, { codec: below(random, 2) * 3 }, codecs)
 }
 
-/** Some bytes from `from` on become others; the checksum mostly agrees with them. */
+/** Corrupts some bytes at or after `from`, and usually updates the checksum to match. */
 function damage(bytes, random, from) {
   for (let left = below(random, 3); left >= 0; left--) {
     bytes[from + below(random, bytes.length - from)] = below(random, 256)
@@ -91,25 +91,28 @@ beforeEach((context) => {
   context.skip(!accelerator().isNative, 'the native module is not built or is disabled')
 })
 
-test.each(seedsOf(1, 4))('no answer and no byte depends on the accelerator, seed %i', (seed) => {
-  const check = vi.spyOn(accelerator(), 'checkBatch')
-  const random = seededRandom(seed)
-  let fine = 0
-  let taken = 0
-  for (let round = 0; round < ROUNDS; round++) {
-    const bytes = batchOf(random)
-    const kind = below(random, 4)
-    if (kind === 1) damage(bytes, random, RECORD_BATCH_OVERHEAD - 4)
-    if (kind === 2) damage(bytes, random, CRC_AT)
-    const settings = settingsOf(random)
-    check.mockReset()
-    const fast = appended(bytes, settings)
-    if (check.mock.results[0]?.value === true) fine++
-    check.mockReturnValue(false)
-    const slow = appended(bytes, settings)
-    expect(fast, `round ${round}`).toEqual(slow)
-    if (slow.result.errorCode === errors.NONE) taken++
-  }
-  expect(ROUNDS - taken).toBeGreaterThan(taken / 4)
-  expect(fine).toBeGreaterThan(taken / 2)
-})
+test.each(seedsOf(1, 4))(
+  'results and log bytes are the same with and without the accelerator, seed %i',
+  (seed) => {
+    const check = vi.spyOn(accelerator(), 'checkBatch')
+    const random = seededRandom(seed)
+    let fine = 0
+    let taken = 0
+    for (let round = 0; round < ROUNDS; round++) {
+      const bytes = batchOf(random)
+      const kind = below(random, 4)
+      if (kind === 1) damage(bytes, random, RECORD_BATCH_OVERHEAD - 4)
+      if (kind === 2) damage(bytes, random, CRC_AT)
+      const settings = settingsOf(random)
+      check.mockReset()
+      const fast = appended(bytes, settings)
+      if (check.mock.results[0]?.value === true) fine++
+      check.mockReturnValue(false)
+      const slow = appended(bytes, settings)
+      expect(fast, `round ${round}`).toEqual(slow)
+      if (slow.result.errorCode === errors.NONE) taken++
+    }
+    expect(ROUNDS - taken).toBeGreaterThan(taken / 4)
+    expect(fine).toBeGreaterThan(taken / 2)
+  },
+)

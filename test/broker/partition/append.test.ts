@@ -33,7 +33,7 @@ const SETTINGS: PartitionSettings = {
   decompressedRecordMaxBytes: 2_147_483_639,
 }
 
-/** `stopped`: it goes on with the files of that partition. */
+/** If `stopped` is given, the new partition reopens its files. */
 function openPartition(settings: Partial<PartitionSettings> = {}, stopped?: Partition): Partition {
   const clock = new VirtualClock(NOW)
   const log = Log.open({
@@ -108,8 +108,8 @@ function written(partition: Partition): BatchView[] {
   return batches
 }
 
-describe('what a leader stamps', () => {
-  test('offsets follow each other, the leader epoch is the partition’s, the checksum holds', () => {
+describe('fields that the leader sets', () => {
+  test('assigns consecutive offsets and the leader epoch, and keeps the CRC valid', () => {
     const partition = openPartition()
     expect(append(partition, batchOf(2))).toMatchObject({
       errorCode: 0,
@@ -128,7 +128,7 @@ describe('what a leader stamps', () => {
     expect(partition.highWatermark).toBe(5)
   })
 
-  test('a topic with LogAppendTime gets the broker’s time, with a new checksum', () => {
+  test("LogAppendTime sets the broker's time and recomputes the CRC", () => {
     const partition = openPartition({ logAppendTime: true })
     expect(append(partition, batchOf(1)).logAppendTimeMs).toBe(NOW)
     const [batch] = written(partition)
@@ -136,7 +136,7 @@ describe('what a leader stamps', () => {
     expect(batch!.verifyCrc()).toBe(true)
   })
 
-  test('a topic with a codec of its own writes the records again in that codec', () => {
+  test("recompresses records with the topic's codec", () => {
     const partition = openPartition({ targetCodec: 1 })
     append(partition, batchOf(3, { codec: 0 }))
     const [batch] = written(partition)
@@ -150,7 +150,7 @@ describe('what a leader stamps', () => {
   })
 })
 
-describe('what a leader refuses', () => {
+describe('the leader rejects', () => {
   test.each([
     ['no batch at all', new Uint8Array(0), errors.INVALID_RECORD],
     ['a batch that is cut short', batchOf(1).subarray(0, 60), errors.INVALID_RECORD],
@@ -191,23 +191,24 @@ describe('what a leader refuses', () => {
     expect(append(openPartition(), bytes, 7).errorCode).toBe(errors.NONE)
   })
 
-  test('records without keys on a compacted topic, each by its index', () => {
+  test('records without keys on a compacted topic, and reports each index', () => {
     const result = append(openPartition({ compacted: true }), batchOf(2, {}, null))
     expect(result.errorCode).toBe(errors.INVALID_RECORD)
     expect(result.recordErrors.map(({ batchIndex }) => batchIndex)).toEqual([0, 1])
     expect(result.logStartOffset).toBe(0)
   })
 
-  test('records without keys on a compacted topic, also where records are not checked', () => {
+  test('records without keys on a compacted topic, even with record validation off', () => {
     const partition = openPartition({ compacted: true, validateRecords: false })
     expect(append(partition, batchOf(1, {}, null)).errorCode).toBe(errors.INVALID_RECORD)
     expect(append(partition, batchOf(1)).errorCode).toBe(errors.NONE)
   })
 
   for (const codec of [0, 1, 2, 3, 4]) {
-    test(`a record of more than max.decompressed.message.bytes, in codec ${codec}`, () => {
+    test(`a record larger than max.decompressed.message.bytes, with codec ${codec}`, () => {
       const partition = openPartition({ decompressedRecordMaxBytes: 106 })
-      // Attributes, two deltas, key length, two bytes of value length, header count: 7 and 100.
+      // Attributes, two deltas, key length, a two-byte value length and header count take 7 bytes,
+      // plus a value of up to 100.
       const bytes = (value: number): Buffer =>
         buildBatch([{ timestamp: NOW, key: null, value: Buffer.alloc(value) }], { codec }, codecs)
       expect(append(partition, bytes(99)).errorCode).toBe(errors.NONE)
@@ -224,7 +225,7 @@ describe('what a leader refuses', () => {
   })
 })
 
-test('a record whose time cannot be written again costs its batch, not the partition', () => {
+test('a timestamp that cannot be re-encoded fails its batch but not the partition', () => {
   const partition = openPartition({ targetCodec: 3 })
   const bytes = batchOf(2)
   const batch = new BatchView(bytes)
@@ -234,7 +235,7 @@ test('a record whose time cannot be written again costs its batch, not the parti
   expect(append(partition, batchOf(2))).toMatchObject({ errorCode: errors.NONE, baseOffset: 0 })
 })
 
-test('acks=all asks for min.insync.replicas, but for no more than the partition has', () => {
+test('acks=all requires min.insync.replicas, capped at the replication factor', () => {
   const lacking = (replicas: number[], isr: number[], minInsyncReplicas: number): boolean =>
     lacksReplicas({ replicas, isr }, { ...SETTINGS, minInsyncReplicas })
   expect(lacking([1], [1], 2)).toBe(false)
@@ -251,7 +252,7 @@ describe('idempotent producers', () => {
     baseSequence,
   })
 
-  test('one of the last five batches is answered with its first offset and not appended', () => {
+  test('a retry of one of the last five batches gets its original offset and is not appended', () => {
     const partition = openPartition()
     for (let i = 0; i < 5; i++) append(partition, batchOf(2, fields(i * 2)))
     expect(append(partition, batchOf(2, fields(2)))).toMatchObject({
@@ -262,7 +263,7 @@ describe('idempotent producers', () => {
     expect(partition.log.logEndOffset).toBe(10)
   })
 
-  describe('after a restart, which remembers the last batch only', () => {
+  describe("after a restart, which restores only the last batch's metadata", () => {
     function restarted(partition: Partition): Partition {
       expect(partition.log.close()).toBeUndefined()
       return openPartition({}, partition)
@@ -272,33 +273,37 @@ describe('idempotent producers', () => {
       for (let i = 0; i < count; i++) append(partition, batchOf(1))
     }
 
-    // librdkafka counts on from a base offset of -1, and reports offsets 0, 1, 2 ...
-    test.each([0, 1, 150])('earlier ones get their offsets, %i batches apart', (between) => {
-      const before = openPartition()
-      before.log.configure({ ...before.log.limits, segmentBytes: 4000 })
-      const offsets = [0, 3, 6, 9, 12].map((sequence) => {
-        append(before, batchOf(3, { ...fields(sequence), producerId: 10 }))
-        const { baseOffset, lastOffset } = append(before, batchOf(3, fields(sequence)))
-        append(before, batchOf(3, { ...fields(sequence), producerId: 11 }))
-        appendOthers(before, between)
-        return { errorCode: errors.NONE, baseOffset, lastOffset }
-      })
-      const partition = restarted(before)
-      const again = [0, 3, 6, 9, 12].map((at) => append(partition, batchOf(3, fields(at))))
-      expect(again).toMatchObject(offsets)
-      expect(partition.log.logEndOffset).toBe(before.log.logEndOffset)
-    })
+    // librdkafka would count up from a base offset of -1 and report offsets 0, 1, 2 and so on.
+    test.each([0, 1, 150])(
+      'earlier batches get their original offsets, %i batches apart',
+      (between) => {
+        const before = openPartition()
+        before.log.configure({ ...before.log.limits, segmentBytes: 4000 })
+        const offsets = [0, 3, 6, 9, 12].map((sequence) => {
+          append(before, batchOf(3, { ...fields(sequence), producerId: 10 }))
+          const { baseOffset, lastOffset } = append(before, batchOf(3, fields(sequence)))
+          append(before, batchOf(3, { ...fields(sequence), producerId: 11 }))
+          appendOthers(before, between)
+          return { errorCode: errors.NONE, baseOffset, lastOffset }
+        })
+        const partition = restarted(before)
+        const again = [0, 3, 6, 9, 12].map((at) => append(partition, batchOf(3, fields(at))))
+        expect(again).toMatchObject(offsets)
+        expect(partition.log.logEndOffset).toBe(before.log.logEndOffset)
+      },
+    )
 
     test('a batch that was never appended is not acknowledged', () => {
       const before = openPartition()
       appendOthers(before, 40)
-      // The first batch met a broker that did not lead yet; an unknown producer begins anywhere.
+      // The first batch reached a broker that was not yet the leader, and an unknown producer may
+      // start at any sequence.
       append(before, batchOf(3, fields(3)))
       const again = append(restarted(before), batchOf(3, fields(0)))
       expect(again.errorCode).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
     })
 
-    test('the search is bounded: a batch far back is refused, as by Apache Kafka', () => {
+    test('bounds the search and rejects a batch far back in the log, as Apache Kafka does', () => {
       const before = openPartition()
       append(before, batchOf(3, fields(0)))
       appendOthers(before, 20_000)
@@ -349,7 +354,7 @@ describe('idempotent producers', () => {
         return openPartition(settings, before)
       }
 
-      test('acknowledges a retry with its first offset', () => {
+      test('acknowledges a retry with its original offset', () => {
         const retry = append(afterThree(), record('old', 1))
         expect(retry).toMatchObject({ errorCode: errors.NONE, baseOffset: 1 })
       })
@@ -374,7 +379,7 @@ describe('idempotent producers', () => {
     })
   })
 
-  test('a gap in the sequence and an old epoch are refused', () => {
+  test('rejects a sequence gap and an old epoch', () => {
     const partition = openPartition()
     append(partition, batchOf(1, fields(0, 1)))
     expect(append(partition, batchOf(1, fields(5, 1))).errorCode).toBe(

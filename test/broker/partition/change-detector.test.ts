@@ -7,7 +7,7 @@ function round(marks: ChangeDetector, values: readonly number[]): boolean {
   return marks.end()
 }
 
-test('a round has moved when a number is another one, or there are more or fewer', () => {
+test('detects a changed value and a changed number of values', () => {
   const marks = new ChangeDetector()
   const many = Array.from({ length: 1000 }, (_, i) => i)
   expect(round(marks, many)).toBe(true)
@@ -19,7 +19,7 @@ test('a round has moved when a number is another one, or there are more or fewer
   expect(round(marks, many)).toBe(true)
 })
 
-test('a round without numbers has moved only when there were some before', () => {
+test('an empty round counts as a change only after a non-empty one', () => {
   const marks = new ChangeDetector()
   expect(round(marks, [])).toBe(false)
   expect(round(marks, [0])).toBe(true)

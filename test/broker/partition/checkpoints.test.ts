@@ -1,5 +1,5 @@
-// The checkpoint files of a data directory: written together, in the background and at once, and what
-// a write in the background may not undo.
+// Tests the checkpoint files of a data directory. They are written together, either in the
+// background or synchronously, and a background write must not undo a newer synchronous one.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { OffsetCheckpoints } from '../../../src/broker/partition/checkpoints.ts'
@@ -16,7 +16,7 @@ import { memoryFiles } from '../../support/memory-files.ts'
 
 const ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 
-/** What the checkpoints ask of a partition. */
+/** The partition fields that the checkpoints read. */
 interface Ends {
   topic: string
   index: number
@@ -28,7 +28,7 @@ interface Ends {
 }
 
 let clock: VirtualClock
-/** Milliseconds that pass with each look at the clock: of a slice no more than a few steps fit. */
+/** Milliseconds that pass on each clock read, so that only a few steps fit in a time slice. */
 let lookMs: number
 let fs: FaultyFileSystem
 let open: Ends[]
@@ -102,8 +102,8 @@ function countOf(kind: string, part = ''): number {
   return fs.operations.filter((one) => one.kind === kind && one.path.includes(part)).length
 }
 
-describe('in the background', () => {
-  test('all files are written, and who asked is told when they are durable', () => {
+describe('background writes', () => {
+  test('write all files and call back once they are durable', () => {
     const told: boolean[] = []
     checkpoints.writeLater((isWritten) => told.push(isWritten))
     expect(told).toEqual([])
@@ -117,7 +117,7 @@ describe('in the background', () => {
     expect(fs.readdir('/data').filter((name) => name.endsWith('.tmp'))).toEqual([])
   })
 
-  test('everybody who asks in a turn shares one write, and who asks meanwhile the next', () => {
+  test('coalesce the requests of one tick, and later requests share the next write', () => {
     let told = 0
     const ask = () => checkpoints.writeLater(() => told++)
     for (let i = 0; i < 100; i++) ask()
@@ -130,7 +130,7 @@ describe('in the background', () => {
     expect(starts()).toEqual(['t 0 7', 't 1 6'])
   })
 
-  test('what has not changed is not written again', () => {
+  test('skip files that have not changed', () => {
     checkpoints.writeLater()
     clock.settle()
     fs.operations.length = 0
@@ -144,7 +144,7 @@ describe('in the background', () => {
     expect(countOf('sync')).toBe(1)
   })
 
-  test('high watermarks are durable before the starts of the logs are', () => {
+  test('make high watermarks durable before log start offsets', () => {
     const before: (string[] | undefined)[] = []
     fs.decide(({ kind, path }) => {
       const isStarts = kind === 'rename' && path.includes(LOG_START_OFFSET_CHECKPOINT)
@@ -162,7 +162,7 @@ describe('in the background', () => {
     ])
   })
 
-  test('no turn makes the rows of thousands of partitions', () => {
+  test('spread the entries of thousands of partitions over several ticks', () => {
     lookMs = 1
     open = Array.from({ length: 10_000 }, (_, index) => ends('t', index, 1))
     let told = false
@@ -183,7 +183,7 @@ describe('in the background', () => {
     expect(most).toBeLessThan(1500)
   })
 
-  test('a write that fails is told to who waits, said once, and tried again by the next round', () => {
+  test('report a failure to waiters, log it once and retry in the next round', () => {
     fs.decide(({ kind, path }) =>
       kind === 'sync' && path.includes(HIGH_WATERMARK_CHECKPOINT)
         ? { kind: 'fail', code: 'EIO' }
@@ -207,7 +207,7 @@ describe('in the background', () => {
   })
 
   test.each(['open', 'write', 'truncate', 'close', 'rename', 'syncDirectory'])(
-    'a failing %s leaves nobody waiting',
+    'call back all waiters when %s fails',
     (failing) => {
       fs.decide(({ kind }) => (kind === failing ? { kind: 'fail', code: 'ENOSPC' } : undefined))
       const told: boolean[] = []
@@ -223,8 +223,8 @@ describe('in the background', () => {
   )
 })
 
-describe('at once', () => {
-  /** Lets `turns` turns of a write in the background pass. */
+describe('synchronous writes', () => {
+  /** Starts a background write and runs `turns` ticks of it. */
   function begin(turns: number): boolean[] {
     const told: boolean[] = []
     checkpoints.writeLater((isWritten) => told.push(isWritten))
@@ -232,7 +232,7 @@ describe('at once', () => {
     return told
   }
 
-  test('what is written stays, however far an older write in the background is', () => {
+  test('are not overwritten by an older background write at any stage', () => {
     for (let turns = 0; turns < 40; turns++) {
       open = [ends('t', 0, 5)]
       const told = begin(turns)
@@ -247,7 +247,7 @@ describe('at once', () => {
     }
   })
 
-  test('after the end nothing is written in the background, and nobody is left waiting', () => {
+  test('on close stop background writes and call back all waiters', () => {
     for (let turns = 0; turns < 40; turns++) {
       checkpoints = reopen()
       open = [ends('t', 0, 5 + turns)]
@@ -264,8 +264,8 @@ describe('at once', () => {
   })
 })
 
-describe('rows of those that are not open', () => {
-  test('stay while partitions are still to be opened, and of offline ones for ever', () => {
+describe('entries of partitions that are not open', () => {
+  test('are kept until all partitions are opened, and indefinitely for offline ones', () => {
     open.push(ends('u', 0, 3))
     expect(checkpoints.write()).toBe(true)
     checkpoints = reopen()
@@ -286,7 +286,7 @@ describe('rows of those that are not open', () => {
     expect(starts().toSorted()).toEqual(['t 0 7', 'u 0 3'])
   })
 
-  test('go with their topic, also when a write in the background still names it', () => {
+  test('are removed with their topic, even if a background write still includes them', () => {
     for (let turns = 0; turns < 40; turns++) {
       open = [ends('t', 0, 5)]
       checkpoints = reopen()
@@ -297,7 +297,7 @@ describe('rows of those that are not open', () => {
       for (let i = 0; i < turns; i++) clock.runTurn()
       open = []
       checkpoints.topicRemoved({ name: 't', id: ID, partitions: [] })
-      // Whoever makes the topic anew has the rows removed first.
+      // Recreating the topic removes the old entries first.
       expect(checkpoints.dropEntries('t', 0)).toBe(true)
       expect(checkpoints.write()).toBe(true)
       expect(checkpoints.dropEntries('t', 0)).toBe(false)
@@ -308,7 +308,7 @@ describe('rows of those that are not open', () => {
     }
   })
 
-  test('of zeros need not go before the name is used again', () => {
+  test('need not be removed before the name is reused if they are all zero', () => {
     checkpoints.allOpened()
     open = [ends('t', 0, 0)]
     expect(checkpoints.write()).toBe(true)
@@ -317,7 +317,7 @@ describe('rows of those that are not open', () => {
     expect(checkpoints.dropEntries('t', 0)).toBe(false)
   })
 
-  test('with a high watermark alone go too: the next topic of the name has promised nothing', () => {
+  test('must be removed before the name is reused even if only the high watermark is set', () => {
     checkpoints.allOpened()
     open = [{ ...ends('t', 0, 0), highWatermark: 11, isReplicated: true }]
     expect(checkpoints.write()).toBe(true)

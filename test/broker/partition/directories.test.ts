@@ -6,7 +6,7 @@ import { PartitionDirectories } from '../../../src/broker/partition/directories.
 import { writeMetaProperties, writePartitionMetadata } from '../../../storage/directory/identity.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 
-test('of two topics that one directory would hold, the one whose records it has keeps it', () => {
+test('of two topics whose names differ only in case, the directory stays with its owner', () => {
   const clock = new VirtualClock()
   const random = seededRandom(1)
   const fs = new MemoryFileSystem({

@@ -1,4 +1,5 @@
-// Which replicas a broker tells the controller about, because the metadata has them elsewhere.
+// Tests which replicas a broker reports to the controller because the metadata assigns them to
+// another directory.
 import { expect, test } from 'vitest'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import type { RequestTo } from '../../../src/broker/controller/calls.ts'
@@ -47,24 +48,24 @@ function reports(directories: readonly string[], level = 21) {
   return { sent, indexes, answer: (reply: object = TAKEN) => answers.shift()!(reply) }
 }
 
-test('replicas on a former disk, and those of which the directory is not known', () => {
+test('reports replicas assigned to a former disk or to an unknown directory', () => {
   const { sent, indexes } = reports([FORMER, OWN, ZERO_UUID])
   expect(sent).toMatchObject([{ brokerId: 1, brokerEpoch: 7, directories: [{ id: OWN }] }])
   expect(indexes()).toEqual([[0, 2]])
 })
 
-test('nothing where the metadata level has no directories', () => {
+test('reports nothing if metadata.version has no directory assignments', () => {
   expect(reports([FORMER], 16).sent).toEqual([])
 })
 
-test('what no controller has answered is sent again', () => {
+test('resends a report that no controller has accepted', () => {
   const { indexes, answer } = reports([FORMER])
   answer({ refused: 41 })
   answer()
   expect(indexes()).toEqual([[0], [0]])
 })
 
-test('thousands in one request after the other', () => {
+test('splits thousands of replicas into sequential requests', () => {
   const { indexes, answer } = reports(Array.from({ length: 3000 }, () => FORMER))
   expect(indexes().map(({ length }) => length)).toEqual([2250])
   answer()

@@ -39,7 +39,7 @@ class Bench {
     () => ++this.#id,
   )
 
-  /** One fetch that finds `outcomes` for whatever the context lists. */
+  /** Runs one fetch, using `outcomes` as the result for each partition of the fetch context. */
   fetch(
     id: number,
     epoch: number,
@@ -89,7 +89,7 @@ describe('incremental fetch sessions', () => {
     expect(bench.fetch(1, 1).errorCode).toBe(errors.FETCH_SESSION_ID_NOT_FOUND)
   })
 
-  test('an unknown session, a wrong epoch and a change between names and ids are refused', () => {
+  test('rejects an unknown session, a wrong epoch and a switch between topic names and IDs', () => {
     const bench = new Bench()
     bench.fetch(0, 0, { partitions: [asked('t', 0)] })
     expect(bench.fetch(9, 1).errorCode).toBe(errors.FETCH_SESSION_ID_NOT_FOUND)
@@ -97,7 +97,7 @@ describe('incremental fetch sessions', () => {
     expect(bench.fetch(1, 1, { version: 13 }).errorCode).toBe(errors.FETCH_SESSION_TOPIC_ID_ERROR)
   })
 
-  test('all sessions together list no more partitions than allowed', () => {
+  test('limits the total number of partitions across all sessions', () => {
     const bench = new Bench()
     const some = (topic: string, count: number): FetchPartition[] =>
       Array.from({ length: count }, (_, i) => asked(topic, i))
@@ -107,7 +107,7 @@ describe('incremental fetch sessions', () => {
     expect(bench.fetch(1, 1, { partitions: some('v', 2) }).errorCode).toBe(errors.NONE)
     const grown = bench.fetch(1, 2, { partitions: some('w', 1) })
     expect(grown.errorCode).toBe(errors.FETCH_SESSION_ID_NOT_FOUND)
-    // What the session held is free again.
+    // The session's partitions no longer count toward the limit.
     expect(bench.fetch(0, 0, { partitions: some('t', 5) }).sessionId).toBe(2)
     expect(bench.fetch(2, 1, { forgotten: [some('t', 1)[0]!.key] }).errorCode).toBe(errors.NONE)
     expect(bench.fetch(2, 2, { partitions: some('u', 1) }).errorCode).toBe(errors.NONE)
@@ -132,7 +132,7 @@ describe('incremental fetch sessions', () => {
     expect(bench.fetch(1, 2).read.map(({ partition }) => partition)).toEqual([1, 0])
   })
 
-  test('an error is sent each time, and its end as well', () => {
+  test('sends a partition in every response while it has an error, and once after recovery', () => {
     const bench = new Bench()
     bench.fetch(0, 0, { partitions: [asked('t', 0)] })
     const failing = { outcomes: () => outcome(-1, 0, errors.UNKNOWN_TOPIC_OR_PARTITION) }
@@ -142,7 +142,7 @@ describe('incremental fetch sessions', () => {
     expect(bench.fetch(1, 4).sent).toEqual([])
   })
 
-  test('with every slot taken a fresh session does not displace fresh ones, but stale ones', () => {
+  test('a new session evicts only stale sessions when the cache is full', () => {
     const bench = new Bench()
     const partitions = () => [asked('t', 0)]
     bench.fetch(0, 0, { partitions: partitions() })
@@ -153,7 +153,7 @@ describe('incremental fetch sessions', () => {
     expect(bench.fetch(1, 1).errorCode).toBe(errors.FETCH_SESSION_ID_NOT_FOUND)
   })
 
-  test('a follower displaces a fresh consumer, a consumer never a follower', () => {
+  test("a follower can evict an active consumer's session, but not the reverse", () => {
     const bench = new Bench()
     bench.fetch(0, 0, { partitions: [asked('t', 0)] })
     bench.fetch(0, 0, { partitions: [asked('t', 0)], isFollower: true })

@@ -1,4 +1,4 @@
-// The cleaner of a whole broker: when it runs, what it obeys, and what it does on demand.
+// Tests the log cleaner on a complete broker: its schedule, its settings and on-demand compaction.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -33,7 +33,7 @@ async function start(set: readonly string[] = []): Promise<void> {
   link = bench.link()
 }
 
-/** Appends `key=value` each in a batch of its own; without `=value` a tombstone. */
+/** Appends each `key=value` pair in its own batch. A key without `=value` is a tombstone. */
 function put(topic: string, pairs: readonly string[], partition = 0): void {
   for (const pair of pairs) {
     const [key, value] = pair.split('=')
@@ -47,7 +47,7 @@ function put(topic: string, pairs: readonly string[], partition = 0): void {
   }
 }
 
-/** Everything so far is in closed segments. */
+/** Rolls the log, so that all records so far are in closed segments. */
 async function roll(topic: string): Promise<void> {
   await bench.settled(bench.broker().logs.roll(topic))
 }
@@ -76,7 +76,7 @@ function checkpoint(): string {
   return bytes.toString()
 }
 
-test('records of a compacted topic that have had their time go when the cleaner looks', async () => {
+test('the cleaner deletes expired records of a compact,delete topic', async () => {
   await start()
   const configs = { 'cleanup.policy': 'compact,delete', 'retention.ms': '1000' }
   createTopic(link, 'short', { configs })
@@ -87,10 +87,10 @@ test('records of a compacted topic that have had their time go when the cleaner 
   expect(offsetAt(link, 'short', -2).offset).toBe(1)
 })
 
-describe('by itself', () => {
+describe('background compaction', () => {
   beforeEach(() => start(['log.cleaner.backoff.ms=1000']))
 
-  test('it cleans a log whose dirty part is large enough, and says so', async () => {
+  test('compacts a log whose dirty ratio is high enough, and logs it', async () => {
     createTopic(link, 'keys', { configs: COMPACT })
     put('keys', ['a=1', 'b=1', 'a=2'])
     await roll('keys')
@@ -106,7 +106,7 @@ describe('by itself', () => {
     expect(checkpoint()).toBe('0\n1\nkeys 0 3\n')
   })
 
-  test('it leaves a log alone whose dirty part is small, until the setting changes', async () => {
+  test('skips a log below min.cleanable.dirty.ratio until the setting is lowered', async () => {
     const configs = { ...COMPACT, 'min.cleanable.dirty.ratio': '0.9' }
     createTopic(link, 'keys', { configs })
     put('keys', ['a=1', 'b=1', 'c=1'])
@@ -121,7 +121,7 @@ describe('by itself', () => {
     expect(pairs('keys')).toEqual(['b=1', 'c=1', 'a=2'])
   })
 
-  test('it waits for min.compaction.lag.ms, and not beyond max.compaction.lag.ms', async () => {
+  test('respects min.compaction.lag.ms and max.compaction.lag.ms', async () => {
     const dirty = { ...COMPACT, 'min.cleanable.dirty.ratio': '1' }
     createTopic(link, 'young', { configs: { ...COMPACT, 'min.compaction.lag.ms': '60000' } })
     createTopic(link, 'late', { configs: { ...dirty, 'max.compaction.lag.ms': '60000' } })
@@ -137,7 +137,7 @@ describe('by itself', () => {
     expect(pairs('late')).toEqual(['a=2'])
   })
 
-  test('it cleans no topic without the policy, and none while it is switched off', async () => {
+  test('skips non-compacted topics, and all topics if log.cleaner.enable=false', async () => {
     createTopic(link, 'plain')
     put('plain', ['a=1', 'a=2'])
     await roll('plain')
@@ -153,7 +153,7 @@ describe('by itself', () => {
     expect(pairs('keys')).toEqual(['a=2'])
   })
 
-  test('a log that cannot be cleaned serves on and is tried again later and later', async () => {
+  test('retries a failing log with increasing backoff while the log stays available', async () => {
     createTopic(link, 'keys', { configs: COMPACT })
     put('keys', ['a=1', 'a=2'])
     await roll('keys')
@@ -174,7 +174,7 @@ describe('by itself', () => {
     expect(pairs('keys')).toEqual(['a=2', 'b=1'])
   })
 
-  test('a topic that is deleted takes its entry of the checkpoint with it', async () => {
+  test('removes the checkpoint entry of a deleted topic', async () => {
     createTopic(link, 'keys', { configs: COMPACT })
     put('keys', ['a=1', 'b=1', 'a=2'])
     await roll('keys')
@@ -190,7 +190,7 @@ describe('by itself', () => {
     expect(pairs('keys')).toEqual(['a=2'])
   })
 
-  test('a restart goes on where the checkpoint says', async () => {
+  test('resumes from the checkpoint after a restart', async () => {
     createTopic(link, 'keys', { configs: COMPACT })
     put('keys', ['a=1', 'b=1', 'a=2'])
     await roll('keys')
@@ -213,7 +213,7 @@ describe('by itself', () => {
   })
 })
 
-test('the group coordinator reads what compaction left of its topic', async () => {
+test('the group coordinator loads a compacted __consumer_offsets', async () => {
   await start()
   createTopic(link, 'letters')
   const groups = ['one', 'two', 'three', 'four']
@@ -249,8 +249,8 @@ test('the group coordinator reads what compaction left of its topic', async () =
   }
 })
 
-describe('throttled', () => {
-  test('it reads and writes no more in a second than it may', async () => {
+describe('throttled compaction', () => {
+  test('stays within log.cleaner.io.max.bytes.per.second', async () => {
     await start(['log.cleaner.backoff.ms=1000', 'log.cleaner.io.max.bytes.per.second=65536'])
     createTopic(link, 'keys', { configs: COMPACT })
     for (let i = 0; i < 40; i++) put('keys', [`k${i}=${'x'.repeat(8000)}`])
@@ -273,7 +273,7 @@ describe('throttled', () => {
     expect(seconds).toBeLessThan(least * 1.3 + 2)
   })
 
-  test.each([0, 100, 250])('to the point, with timers that are %i ms late', async (lateMs) => {
+  test.each([0, 100, 250])('keeps an accurate rate when timers fire %i ms late', async (lateMs) => {
     await start(['log.cleaner.backoff.ms=1000', 'log.cleaner.io.max.bytes.per.second=655360'])
     createTopic(link, 'keys', { configs: COMPACT })
     for (let i = 0; i < 40; i++) put('keys', [`k${i}=${'x'.repeat(80_000)}`])
@@ -298,10 +298,10 @@ describe('throttled', () => {
   })
 })
 
-describe('on demand', () => {
+describe('on-demand compaction', () => {
   beforeEach(() => start())
 
-  test('it cleans what can be cleaned of a topic, or of one partition', async () => {
+  test('compacts a whole topic or one partition', async () => {
     createTopic(link, 'keys', { partitions: 2, configs: COMPACT })
     put('keys', ['a=1', 'a=2', 'b=1'], 0)
     put('keys', ['a=1', 'a=2', 'a=3'], 1)
@@ -322,7 +322,7 @@ describe('on demand', () => {
     })
   })
 
-  test('it is refused for topics that are not compacted', async () => {
+  test('rejects non-compacted and unknown topics', async () => {
     createTopic(link, 'plain')
     const { logs } = bench.broker()
     await expect(logs.compact('plain')).rejects.toThrow('Cannot compact plain')
@@ -331,7 +331,7 @@ describe('on demand', () => {
     )
   })
 
-  test('it is answered with what went wrong', async () => {
+  test('rejects with the underlying I/O error', async () => {
     createTopic(link, 'keys', { configs: COMPACT })
     put('keys', ['a=1', 'a=2'])
     await roll('keys')
@@ -344,7 +344,7 @@ describe('on demand', () => {
     expect(pairs('keys')).toEqual(['a=2'])
   })
 
-  test('a stop answers it', async () => {
+  test('is canceled when the broker stops', async () => {
     createTopic(link, 'keys', { configs: COMPACT })
     put('keys', ['a=1', 'a=2'])
     await roll('keys')

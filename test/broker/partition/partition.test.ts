@@ -1,4 +1,4 @@
-// A partition whose log fails, and those who wait for it.
+// Tests a partition whose log fails, and the requests that wait on it.
 import { expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
@@ -56,7 +56,7 @@ test('with flush.messages=1 acknowledgements and readers wait for the sync, foll
   expect(bytesRead('read_uncommitted')).toBe(bytesRead('log_end'))
 })
 
-test('a reader gets no bytes where they would not be one whole batch', () => {
+test('a read returns no bytes if the first batch does not fit', () => {
   const { partition, append, flush } = opened()
   append()
   flush()
@@ -69,7 +69,7 @@ test('a reader gets no bytes where they would not be one whole batch', () => {
   expect([whole, whole - 1, 1, 0].map((most) => bytesOf(most, false))).toEqual([whole, 0, 0, 0])
 })
 
-test('a follower that starts knows which transactions were replicated before', () => {
+test('a follower restores its last stable offset at startup', () => {
   const kit = new LogKit()
   const { log } = kit
   const producer = { producerId: 7, producerEpoch: 0 }
@@ -99,7 +99,7 @@ test('a follower that starts knows which transactions were replicated before', (
   expect([follower.highWatermark, follower.lastStableOffset]).toEqual([3, 3])
 })
 
-test('nothing is replicated for what the metadata said of an earlier process', () => {
+test('the high watermark does not advance until the current process is registered', () => {
   const kit = new LogKit()
   kit.append(1)
   let isRegistered = false
@@ -126,7 +126,7 @@ test('nothing is replicated for what the metadata said of an earlier process', (
   expect(leader.highWatermark).toBe(1)
 })
 
-test('a fenced partition serves again over its own log, and over one that was opened anew', () => {
+test('a fenced partition recovers with either its resumed log or a reopened log', () => {
   const { kit, files, partition, append, flush } = opened()
   append()
   flush()
@@ -161,7 +161,7 @@ test('a waiting append is acknowledged when the log is cleared, and is not writt
   expect([results, partition.highWatermark]).toEqual([[errors.NONE], 3])
 })
 
-test('a waiter that throws keeps no other from being told', () => {
+test('a waiter that throws does not prevent others from being notified', () => {
   const { partition, append, flush, unexpected } = opened()
   expect(append()).toBe(errors.NONE)
   const told: string[] = []
@@ -181,7 +181,7 @@ test('a waiter that throws keeps no other from being told', () => {
   expect(unexpected.map(String)).toEqual(['Error: not mine', 'Error: not mine'])
 })
 
-test('a reader that throws keeps no other from hearing of records, nor of the end', () => {
+test('a reader that throws does not prevent others from being notified', () => {
   const { partition, append, flush, unexpected } = opened()
   const told: string[] = []
   const broken = {
@@ -199,7 +199,7 @@ test('a reader that throws keeps no other from hearing of records, nor of the en
   expect(unexpected.map(String)).toEqual(told.map(() => 'Error: not mine'))
 })
 
-test('a sync that failed between two turns makes appends and reads answer a storage error', () => {
+test('appends and reads return a storage error after a background sync fails', () => {
   const { kit, files, partition, append, flush } = opened()
   expect(append()).toBe(errors.NONE)
   flush()
@@ -210,13 +210,13 @@ test('a sync that failed between two turns makes appends and reads answer a stor
   expect(append()).toBe(errors.KAFKA_STORAGE_ERROR)
 })
 
-test('an append that meets damage is answered with a storage error and fences the partition', () => {
+test('an append that detects corruption returns a storage error and fences the partition', () => {
   const kit = new LogKit({ indexIntervalBytes: 100 })
   for (let i = 0; i < 5; i++) kit.append(2, { timestamp: NOW + i * 10, text: 'x'.repeat(60) })
   expect(kit.log.close()).toBeUndefined()
   const file = '/logs/t-0/00000000000000000000.log'
   const bytes = Buffer.from(readFile(kit.memory, file)!)
-  // The age of the segment is that of its first batch, which no clean start looks at.
+  // The segment's age comes from its first batch, which a clean startup does not read.
   replaceFile(kit.memory, file, bytes.fill(0xff, 0, 61))
   const { partition, append, unexpected } = opened(kit, { cleanShutdown: true, recoveryPoint: 10 })
   expect([append(), partition.state]).toEqual([errors.KAFKA_STORAGE_ERROR, 'failed'])
@@ -241,13 +241,13 @@ test('a read that fails while a retry is looked up does not fence the partition'
   expect([send(after, 0), after.partition.log.logEndOffset]).toEqual([errors.NONE, 2])
 })
 
-test('bytes that cannot be read are a storage error and not an exception', () => {
+test('a failed read returns a storage error instead of throwing', () => {
   const { files, partition, append, flush, unexpected } = opened()
   expect(append()).toBe(errors.NONE)
   flush()
   expect(append()).toBe(errors.NONE)
   flush()
-  // What is cut leaves the memory.
+  // Truncation drops the cached bytes from memory.
   partition.log.truncateTo(3)
   files.decide(({ kind }) => (kind === 'read' ? { kind: 'fail', code: 'EIO' } : undefined))
   const request = { offset: 0, maxBytes: 1000, minOneMessage: true }
@@ -256,7 +256,7 @@ test('bytes that cannot be read are a storage error and not an exception', () =>
   expect(unexpected).toHaveLength(1)
 })
 
-test('after a crash an ended transaction holds no reader of committed records back', () => {
+test('after a crash, a finished transaction does not hold back the last stable offset', () => {
   const kit = new LogKit()
   const of = { producerId: 7, producerEpoch: 0, transactional: true, partitionLeaderEpoch: 0 }
   const batch = records(3, { ...of, baseOffset: 0, baseSequence: 0 })
@@ -271,7 +271,7 @@ test('after a crash an ended transaction holds no reader of committed records ba
   expect(partition.log.abortedTxns(0, 4)).toMatchObject([{ producerId: 7, firstOffset: 0 }])
 })
 
-test('the last stable offset is not below the start of the log, whatever began before it', () => {
+test('the last stable offset is never below the log start offset', () => {
   const { partition, flush } = opened()
   const of = { producerId: 7, producerEpoch: 0, transactional: true, baseSequence: 0 }
   const bytes = records(3, { ...of, baseOffset: 0 })

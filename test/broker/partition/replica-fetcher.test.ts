@@ -1,4 +1,4 @@
-// What followers take over from their leader besides its records.
+// Tests what followers replicate from their leader in addition to records.
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
@@ -9,7 +9,7 @@ import { records } from '../../storage/log/log-kit.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 import { produced, produceDraft, readAll } from '../../support/requests.ts'
 
-test('followers delete the files of records that were deleted at their leader', async () => {
+test('followers delete the segments of records that were deleted on the leader', async () => {
   const set = ['log.roll.ms=1000', 'log.retention.check.interval.ms=1000', 'log.retention.ms=-1']
   const bench = await ClusterBench.start({ set })
   await bench.createTopic('t', [1, 2, 3])
@@ -35,7 +35,7 @@ test('followers delete the files of records that were deleted at their leader', 
   expect([1, 2, 3].map(segmentsOf)).toEqual([[3], [3], [3]])
 })
 
-test('a follower that had to be cut is fetched at once, though its leader has nothing else to send', async () => {
+test('a truncated follower fetches again immediately, even if the leader is otherwise idle', async () => {
   const bench = await ClusterBench.start({
     nodes: 5,
     voters: 3,
@@ -71,7 +71,7 @@ test('a follower that had to be cut is fetched at once, though its leader has no
   expect(bench.failures).toEqual([])
 })
 
-test('a follower whose power loss took a segment from the middle fetches what is missing', async () => {
+test('a follower that lost a middle segment in a power loss refetches the missing records', async () => {
   let syncMs = 0
   const bench = await ClusterBench.start({
     set: ['log.roll.ms=1000', 'log.retention.ms=-1'],
@@ -96,8 +96,8 @@ test('a follower whose power loss took a segment from the middle fetches what is
   expect(bench.valuesOnDisk(3, 't-0')).toEqual(bench.valuesOnDisk(1, 't-0'))
 })
 
-// The network overwrites a chunk once it is delivered. A reply of several chunks is gathered in a
-// buffer of the pool, which the next such reply overwrites.
+// The network overwrites a chunk once it is delivered. A response of several chunks is assembled in
+// a pooled buffer, which the next such response overwrites.
 test.each([
   ['small batches', 100],
   ['batches of a size that a leader keeps in their frame', 100_000],

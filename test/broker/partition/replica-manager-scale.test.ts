@@ -1,5 +1,5 @@
-// Many partitions: what each of them costs in file operations, so that it does not creep back, and
-// that no turn does them all.
+// Tests a broker with many partitions. It pins the number of file operations per partition, to
+// catch regressions, and checks that no single tick processes all partitions.
 import { expect, test, vi } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import type { Clock } from '../../../base/clock.ts'
@@ -20,10 +20,10 @@ const ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const OTHER_ID = 'AAAAAAAAAAAAAAAAAAAAAg'
 const COUNT = 100
 
-/** One broker's partitions on files whose every operation takes a tenth of a millisecond. */
+/** One broker's partitions, on a file system where each operation takes 0.1 ms. */
 class Place {
   readonly virtual = new VirtualClock()
-  /** Milliseconds that each look at the clock takes: so a step of anything in slices costs time. */
+  /** Milliseconds that pass on each clock read, so that every step of sliced work takes time. */
   lookMs = 0
   #looked = 0
   readonly clock: Clock = {
@@ -68,7 +68,10 @@ class Place {
     return this.partitions
   }
 
-  /** How often an operation was done for each partition while `work` ran, the common ones left out. */
+  /**
+   * Returns the count of each file operation per partition during `work`, ignoring operations
+   * shared by all partitions.
+   */
   perPartition(work: () => void): Record<string, number> {
     const from = this.fs.operations.length
     work()
@@ -82,7 +85,10 @@ class Place {
     )
   }
 
-  /** The most operations in one turn until nobody waits for one, nor for a promise. */
+  /**
+   * Runs until no tick or promise is pending, and returns the largest number of operations in one
+   * tick.
+   */
   async longestTurn(): Promise<number> {
     let longest = 0
     for (let idle = 0; idle < 5; idle++) {
@@ -101,7 +107,7 @@ function change(removed: TopicImage[], changed: TopicImage[]) {
   return { removed, changed, configured: new Set<string>() }
 }
 
-/** A record into each, all in one turn. */
+/** Appends one record to each partition, all in one tick. */
 function appendAll(place: Place, turn: TickScheduler): void {
   for (const partition of place.partitions.all()) {
     const bytes = records(1, { baseOffset: 0 })
@@ -123,7 +129,7 @@ function written(place: Place): TickScheduler {
   return turn
 }
 
-test('a partition that is made costs no file operation, and its first write few', () => {
+test('creating a partition needs no file operation, and its first write needs few', () => {
   const place = new Place()
   const create = () => place.partitions.publish(IMAGE, change([], [topicOf(ID, COUNT)]))
   expect(place.perPartition(create)).toEqual({})
@@ -135,7 +141,7 @@ test('a partition that is made costs no file operation, and its first write few'
   expect(place.perPartition(() => place.virtual.settle())).toEqual({ write: 1 })
 })
 
-test('a clean stop, a clean start and one after a crash cost few file operations each', () => {
+test('clean shutdown, clean startup and crash recovery need few file operations each', () => {
   const place = new Place()
   written(place)
   const stop = place.perPartition(() => expect(place.partitions.close()).toBe(true))
@@ -152,7 +158,7 @@ test('a clean stop, a clean start and one after a crash cost few file operations
   expect(place.notes).toEqual([])
 })
 
-test('a stop in slices waits for no sync of a partition, and syncs nothing twice', async () => {
+test("a sliced shutdown never blocks on a partition's sync and syncs nothing twice", async () => {
   const place = new Place()
   written(place)
   const waitedFor: string[] = []
@@ -165,16 +171,16 @@ test('a stop in slices waits for no sync of a partition, and syncs nothing twice
   const stopping = place.partitions.closeInSlices()
   await place.longestTurn()
   expect(await stopping).toBe(true)
-  // Each of these is in the pool of threads, several at a time.
+  // These syncs run in the thread pool, several at a time.
   const synced = place.fs.operations.slice(from).filter(({ kind }) => kind.startsWith('sync'))
   const ofPartitions = synced.filter(({ path }) => path.startsWith('/data/t-'))
   expect(ofPartitions).toHaveLength(4 * COUNT)
   expect(new Set(ofPartitions.map(({ path }) => path)).size).toBe(4 * COUNT)
-  // The checkpoints, those before and the one with the starts of the logs.
+  // One sync covers the first checkpoint files, and one covers the log start offset checkpoint.
   expect(waitedFor).toEqual(['/data', '/data'])
 })
 
-test('a log that could not be synced ahead of a stop in slices is not taken for clean', async () => {
+test('a sliced shutdown is unclean if a log cannot be synced', async () => {
   for (const kind of ['sync', 'syncDirectory'] as const) {
     const place = new Place()
     written(place)
@@ -190,7 +196,7 @@ test('a log that could not be synced ahead of a stop in slices is not taken for 
   }
 })
 
-test('the directory of the partitions is synced once for all that stop together', () => {
+test('shutdown syncs the data directory once for all partitions', () => {
   const place = new Place()
   written(place)
   const from = place.fs.operations.length
@@ -198,11 +204,11 @@ test('the directory of the partitions is synced once for all that stop together'
   const synced = place.fs.operations
     .slice(from)
     .filter(({ kind, path }) => kind === 'syncDirectory' && path === '/data')
-  // And once for each of the checkpoints, of the topic ids too.
+  // There is also one sync per checkpoint file, including the topic IDs.
   expect(synced.length).toBeLessThanOrEqual(5)
 })
 
-test('no turn of a start, a first write, a deletion or a stop does the work of all partitions', async () => {
+test('startup, first writes, deletion and shutdown are spread over several ticks', async () => {
   const place = new Place()
   place.partitions.publish(IMAGE, change([], [topicOf(ID, COUNT)]))
   const turn = new TickScheduler(place.clock, (error) => place.notes.push(String(error)))
@@ -231,14 +237,14 @@ test('no turn of a start, a first write, a deletion or a stop does the work of a
   expect(place.notes).toEqual([])
 })
 
-test('thousands of partitions that are made or deleted at once are opened and closed in slices', () => {
+test('partitions of a large topic are opened and closed in time slices', () => {
   const place = new Place()
   const { partitions } = place
   place.lookMs = 0.5
   const topic = topicOf(ID, 1000)
   partitions.publish(IMAGE, change([], [topic]))
   expect([...partitions.opened()].length).toBeLessThan(20)
-  // Whoever asks has it at once.
+  // A partition that is requested is opened immediately.
   expect(partitions.get('t', 999)?.name).toBe('t-999')
   expect(partitions.get('t', 1000)).toBeUndefined()
   expect(partitions.errorForMissing('t', 999)).toBe(6)
@@ -279,7 +285,7 @@ test('changes reach partitions that are not open yet', () => {
   expect([...partitions.all()].map(({ leaderEpoch }) => leaderEpoch)).toEqual(Array(12).fill(3))
 })
 
-test('a topic that is deleted before its partitions are open leaves nothing behind', () => {
+test('deleting a topic before its partitions are open leaves nothing behind', () => {
   const place = new Place()
   const { partitions } = place
   place.lookMs = 5
@@ -293,7 +299,7 @@ test('a topic that is deleted before its partitions are open leaves nothing behi
   expect(place.notes).toEqual([])
 })
 
-test('a name that is used again while its partitions are still let go of begins empty', () => {
+test('a topic recreated while the old partitions are still closing starts empty', () => {
   const place = new Place()
   written(place)
   place.lookMs = 5
@@ -321,12 +327,12 @@ function openAgain(place: Place): void {
   expect(found).toEqual(Array(COUNT).fill([OTHER_ID, 1]))
 }
 
-/** As far as directories look at it. */
+/** Returns a metadata image with only the fields that the directories read. */
 function publisherOf(topic: TopicImage): MetadataImage {
   return { ...IMAGE, topicsByName: new Map([[topic.name, topic]]) }
 }
 
-test('a stop before all partitions are open forgets nothing that the checkpoints say', async () => {
+test('a shutdown before all partitions are open keeps all checkpoint entries', async () => {
   const place = new Place()
   const turn = written(place)
   appendAll(place, turn)
@@ -344,7 +350,7 @@ test('a stop before all partitions are open forgets nothing that the checkpoints
   expect(starts).toEqual(Array(COUNT).fill(1))
 })
 
-test('a name that is used again while its directories wait for their removal begins empty', () => {
+test('a topic recreated while the old directories await removal starts empty', () => {
   const place = new Place()
   written(place)
   place.partitions.publish(IMAGE, change([topicOf(ID, COUNT)], []))
@@ -364,7 +370,7 @@ test('a name that is used again while its directories wait for their removal beg
   expect(place.notes).toEqual([])
 })
 
-test('directories that wait for their removal at a stop are no strays at the next start', () => {
+test('directories awaiting removal at shutdown are not treated as stray at the next start', () => {
   const place = new Place()
   written(place)
   place.partitions.publish(IMAGE, change([topicOf(ID, COUNT)], []))
@@ -375,7 +381,7 @@ test('directories that wait for their removal at a stop are no strays at the nex
   expect(place.notes).toEqual([])
 })
 
-test('the offset checkpoints are written when something has moved, and not looked at otherwise', () => {
+test('offset checkpoints are written only when an offset has changed', () => {
   const place = new Place()
   const turn = written(place)
   const checkpoint = vi.spyOn(place.partitions.directories.all[0]!.checkpoints, 'writeLater')
@@ -396,7 +402,7 @@ test('the offset checkpoints are written when something has moved, and not looke
   expect(place.fs.readdir('/data')).toContain('recovery-point-offset-checkpoint')
 })
 
-test('checkpoints that could not be written are tried again although nothing has moved', () => {
+test('a failed checkpoint write is retried even if no offset has changed', () => {
   const place = new Place()
   written(place)
   place.fs.decide(({ kind, path }) =>

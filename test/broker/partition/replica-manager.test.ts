@@ -1,5 +1,5 @@
-// The partitions of one directory on a crashable file system: names that are used again,
-// directories that belong to nobody, and files that fail.
+// Tests the partitions of one log directory on a crashable file system: reused topic names, stray
+// directories and file errors.
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import type { Clock } from '../../../base/clock.ts'
@@ -83,7 +83,7 @@ function live(fs: FaultyFileSystem): string[] {
   return fs.readdir('/data').filter((name) => /^t-\d+$/.test(name))
 }
 
-test('a topic that takes the name of one whose directory is still there starts empty', () => {
+test('a recreated topic starts empty even if the old directory still exists', () => {
   const { fs } = files()
   const before = open(fs)
   publish(before, [], [topicOf(OLD_ID)])
@@ -103,7 +103,7 @@ test('a topic that takes the name of one whose directory is still there starts e
   expect(again.get('t', 0)!.log.logEndOffset).toBe(1)
 })
 
-test('a topic has none of the partitions of the one whose name it takes', () => {
+test("a recreated topic is never served from the old topic's partitions", () => {
   const { fs } = files()
   let time = 0
   const slow: Clock = {
@@ -119,15 +119,15 @@ test('a topic has none of the partitions of the one whose name it takes', () => 
     configured: new Set(),
   })
   publish(partitions, [topicOf(OLD_ID)], [topicOf(NEW_ID)])
-  // The metadata names the new topic already, and its partitions wait for the next slices.
+  // The metadata already names the new topic, but its partitions are opened in later time slices.
   expect(partitions.get('t', 0)?.topicId).toBe(OLD_ID)
   expect(partitions.get('t', 0, NEW_ID)).toBe(undefined)
   clock.settle()
   expect(partitions.get('t', 0, NEW_ID)?.topicId).toBe(NEW_ID)
 })
 
-describe('a topic that was deleted, and whose directories had their names when the process ended', () => {
-  /** As the metadata log tells it after a crash. */
+describe('a deleted topic whose directories were not yet renamed when the process died', () => {
+  /** The deleted topics, as the metadata log reports them after a crash. */
   const told = { wasDeleted: (topicId: string) => topicId === OLD_ID }
   const image = { removed: [], configured: new Set<string>() }
   function crashed(): ReturnType<typeof files> {
@@ -142,7 +142,7 @@ describe('a topic that was deleted, and whose directories had their names when t
   const named = (fs: FaultyFileSystem): string[] =>
     fs.readdir('/data').filter((name) => name.startsWith('t-'))
 
-  test('is gone after the start, and no stray is left', () => {
+  test('is removed at startup and leaves no stray directory', () => {
     const { fs } = crashed()
     const notes: string[] = []
     const after = open(fs, notes, false, told)
@@ -152,7 +152,7 @@ describe('a topic that was deleted, and whose directories had their names when t
     expect([named(fs), notes]).toEqual([[], []])
   })
 
-  test('leaves its name to another, which begins empty', () => {
+  test('can be replaced by an empty topic of the same name', () => {
     const { fs } = crashed()
     const notes: string[] = []
     const after = open(fs, notes, false, told)
@@ -165,7 +165,7 @@ describe('a topic that was deleted, and whose directories had their names when t
     expect([named(fs), after.close()]).toEqual([['t-0'], true])
   })
 
-  test('is known by what the last process noted where a power loss tore its identity', () => {
+  test('is identified by the recorded topic IDs if a power loss tore partition.metadata', () => {
     const { fs, memory } = crashed()
     for (const index of [0, 1]) replaceFile(memory, `/data/t-${index}/partition.metadata`, '')
     const after = open(fs, [], false, told)
@@ -175,7 +175,7 @@ describe('a topic that was deleted, and whose directories had their names when t
     expect(named(fs)).toEqual([])
   })
 
-  test('is remembered until the new names of its directories are on the disk', () => {
+  test('is remembered until the renames of its directories are durable', () => {
     const { fs } = files()
     const partitions = open(fs)
     expect(partitions.mayForgetDeleted()).toBe(false)
@@ -197,7 +197,7 @@ describe('a topic that was deleted, and whose directories had their names when t
   })
 })
 
-test('directories of topics that nobody knows are put aside at start, deleted ones go', () => {
+test('startup marks directories of unknown topics as stray and removes deleted ones', () => {
   const { fs } = files()
   const before = open(fs)
   publish(before, [], [topicOf(OLD_ID)])
@@ -218,7 +218,7 @@ test('directories of topics that nobody knows are put aside at start, deleted on
   ])
 })
 
-test('the checkpoints of a deleted topic say nothing of the one that takes its name', () => {
+test('checkpoints of a deleted topic do not apply to a new topic with its name', () => {
   const { fs, memory } = files()
   const before = open(fs)
   publish(before, [], [topicOf(OLD_ID)])
@@ -236,7 +236,7 @@ test('the checkpoints of a deleted topic say nothing of the one that takes its n
   expect([log.logStartOffset, log.logEndOffset]).toEqual([0, 5])
 })
 
-test('no checkpoint says that a log begins behind its high watermark', () => {
+test('high watermarks are checkpointed before log start offsets', () => {
   const { fs } = files()
   const partitions = open(fs)
   publish(partitions, [], [topicOf(OLD_ID)])
@@ -252,7 +252,7 @@ test('no checkpoint says that a log begins behind its high watermark', () => {
   expect(at('log-start-offset')).toBeGreaterThan(at('replication-offset'))
 })
 
-test('nor when the process ended before it could write them anew', () => {
+test('stale checkpoints left by a crash do not apply to a recreated topic', () => {
   const { fs, memory } = files()
   const before = open(fs)
   publish(before, [], [topicOf(OLD_ID)])
@@ -266,7 +266,7 @@ test('nor when the process ended before it could write them anew', () => {
   expect(after.get('t', 0)!.log.logStartOffset).toBe(0)
 })
 
-test('a partition that cannot be opened harms no other, and keeps its log start', () => {
+test('a partition that cannot be opened affects no other and keeps its log start offset', () => {
   const { fs } = files()
   const before = open(fs)
   publish(before, [], [topicOf(OLD_ID, 2)])
@@ -283,12 +283,12 @@ test('a partition that cannot be opened harms no other, and keeps its log start'
   expect(notes.join()).toContain('t-0 is offline')
   expect(broken.errorForMissing('t', 0)).toBe(errors.KAFKA_STORAGE_ERROR)
   expect(broken.errorForMissing('t', 7)).toBe(errors.NOT_LEADER_OR_FOLLOWER)
-  // The next start must look at it as after a crash.
+  // The next startup must recover the partition as it would after a crash.
   expect(broken.close()).toBe(false)
   const later = open(fs)
   publish(later, [], [topicOf(OLD_ID, 2)])
   fs.decide(() => undefined)
-  // Any change of the topic is a new attempt.
+  // Any change to the topic triggers another attempt to open it.
   publish(later, [], [topicOf(OLD_ID, 2)])
   expect(later.get('t', 0)!.log.logEndOffset).toBe(4)
   expect(later.close()).toBe(true)
@@ -297,7 +297,7 @@ test('a partition that cannot be opened harms no other, and keeps its log start'
   expect(healed.get('t', 0)!.log.logStartOffset).toBe(3)
 })
 
-test('a stop is not clean when a log could not be synced or a checkpoint not written', () => {
+test('shutdown is unclean if a log cannot be synced or a checkpoint cannot be written', () => {
   for (const bad of ['/data/t-0/', '/data/recovery-point']) {
     const { fs } = files()
     const partitions = open(fs)
@@ -310,7 +310,7 @@ test('a stop is not clean when a log could not be synced or a checkpoint not wri
   }
 })
 
-test('a directory that cannot be renamed does not keep its topic from going', () => {
+test('a topic is deleted even if one of its directories cannot be renamed', () => {
   const { fs } = files()
   const notes: string[] = []
   const partitions = open(fs, notes)
@@ -327,7 +327,7 @@ test('a directory that cannot be renamed does not keep its topic from going', ()
   expect(partitions.get('t', 0)!.log.logEndOffset).toBe(0)
 })
 
-test('checkpoints that say nothing new are not written', () => {
+test('unchanged checkpoints are not rewritten', () => {
   const { fs } = files()
   const partitions = open(fs)
   publish(partitions, [], [topicOf(OLD_ID)])
@@ -337,7 +337,7 @@ test('checkpoints that say nothing new are not written', () => {
   expect(fs.operations.length).toBe(count)
 })
 
-describe('a partition whose partition.metadata says nothing', () => {
+describe('a partition without a usable partition.metadata', () => {
   const path = '/data/t-0/partition.metadata'
   const losses: [string, (memory: MemoryFileSystem) => void][] = [
     ['is missing', (memory) => memory.unlink(path)],
@@ -346,7 +346,7 @@ describe('a partition whose partition.metadata says nothing', () => {
     ['is random', (memory) => replaceFile(memory, path, Buffer.from([0, 255, 7, 7]))],
   ]
   test.each(losses)(
-    '(%s) is recognized when its topic was noted, and the file is written',
+    '(%s) is identified by the recorded topic ID, and the file is restored',
     (_, lose) => {
       const { fs, memory } = files()
       const before = open(fs)
@@ -364,7 +364,7 @@ describe('a partition whose partition.metadata says nothing', () => {
     },
   )
 
-  test('never belongs to a topic that took the name', () => {
+  test('is never adopted by a new topic with the same name', () => {
     const { fs, memory } = files()
     const before = open(fs)
     publish(before, [], [topicOf(OLD_ID)])
@@ -377,7 +377,7 @@ describe('a partition whose partition.metadata says nothing', () => {
     expect(fs.readdir('/data').filter((name) => name.endsWith('-stray'))).toHaveLength(1)
   })
 
-  test('is put aside when nobody noted its topic', () => {
+  test('is marked as stray if its topic ID was never recorded', () => {
     const { fs, memory } = files()
     const before = open(fs)
     publish(before, [], [topicOf(OLD_ID)])
@@ -403,7 +403,7 @@ describe('a checkpoint file of the data directory', () => {
     'samsa.topic.ids',
   ]
   const cases = names.flatMap((name) => texts.map(([what, text]) => [name, what, text] as const))
-  test.each(cases)('%s that is %s costs nothing but lines', (name, _, text) => {
+  test.each(cases)('%s that is %s causes only log messages', (name, _, text) => {
     for (const cleanShutdown of [true, false]) {
       const { fs, memory } = files()
       const before = open(fs)
@@ -417,7 +417,7 @@ describe('a checkpoint file of the data directory', () => {
       const after = open(fs, notes, cleanShutdown)
       publish(after, [], [topicOf(OLD_ID, 2)])
       expect([0, 1].map((index) => after.get('t', index)!.log.logEndOffset)).toEqual([5, 5])
-      // Where the log begins again at its first segment, its epochs do too.
+      // If the log start offset falls back to the first segment, the leader epochs are reset too.
       expect(notes.length).toBeLessThanOrEqual(name.startsWith('log-start') ? 2 : 1)
       expect(after.close()).toBe(true)
       expect(memory.readdir('/data')).toContain(name)
@@ -425,7 +425,7 @@ describe('a checkpoint file of the data directory', () => {
   })
 })
 
-test('damage takes one partition away, and the line says what can be done', () => {
+test('corruption takes only its partition offline and logs how to repair it', () => {
   const { fs, memory } = files()
   const before = open(fs)
   publish(before, [], [topicOf(OLD_ID, 2)])
@@ -449,7 +449,7 @@ test('damage takes one partition away, and the line says what can be done', () =
   expect(readFile(memory, file)).toEqual(bytes)
 })
 
-test('damage that a reader meets fences the partition at once, with one line', () => {
+test('corruption found by a read fences the partition immediately and is logged once', () => {
   const { fs, memory } = files()
   const before = open(fs)
   publish(before, [], [topicOf(OLD_ID, 2)])
@@ -473,7 +473,7 @@ test('damage that a reader meets fences the partition at once, with one line', (
   expect(after.close()).toBe(false)
 })
 
-describe('the only replica, which has been without a leader', () => {
+describe('the only replica of a partition that has been leaderless', () => {
   const led = (leader, leaderEpoch) => {
     const topic = topicOf(OLD_ID)
     return { ...topic, partitions: [{ ...topic.partitions[0]!, leader, leaderEpoch }] }
@@ -496,7 +496,7 @@ describe('the only replica, which has been without a leader', () => {
     expect(partition.check(4)).toBe(errors.NONE)
   })
 
-  test('leads when it was elected while its log had failed', () => {
+  test('becomes leader on reopening if it was elected while its log had failed', () => {
     const { elect, partition } = start()
     partition.fence()
     elect(1, 2)

@@ -1,4 +1,5 @@
-// What the leader counts as replicated while it does not know what the controller made of its wish.
+// Tests which records the leader counts as replicated while the outcome of an ISR change is
+// unknown.
 import { beforeEach, expect, test } from 'vitest'
 import { ReplicaTracker } from '../../../src/broker/partition/replica-tracker.ts'
 
@@ -25,7 +26,7 @@ function asked(): number[] | undefined {
   return replicas.proposeIsr(log, limits, 200)?.map(({ brokerId }) => brokerId)
 }
 
-test('a follower that may be in sync by now counts, until the controller refuses it', () => {
+test('a proposed ISR member counts as in sync until the controller rejects the change', () => {
   expect(replicas.replicatedEnd(END, 2)).toBe(END)
   expect(asked()).toEqual([1, 2, 3])
   expect(replicas.replicatedEnd(END, 2)).toBe(8)
@@ -34,7 +35,7 @@ test('a follower that may be in sync by now counts, until the controller refuses
   expect(replicas.replicatedEnd(END, 2)).toBe(END)
 })
 
-test('without an answer it goes on counting, and the controller is asked again', () => {
+test('a proposed member still counts after a lost response, and the request is retried', () => {
   asked()
   replicas.allowProposalRetry()
   expect(replicas.replicatedEnd(END, 2)).toBe(8)
@@ -43,7 +44,7 @@ test('without an answer it goes on counting, and the controller is asked again',
   expect(replicas.replicatedEnd(END, 2)).toBe(END)
 })
 
-test('the controller is asked too when the follower has gone meanwhile', () => {
+test('the request is retried even if the proposed follower has died', () => {
   asked()
   replicas.allowProposalRetry()
   live.delete(3)
@@ -54,14 +55,14 @@ test('the controller is asked too when the follower has gone meanwhile', () => {
   expect(asked()).toBeUndefined()
 })
 
-test('the ISR is asked for in the order of the ids', () => {
+test('the proposed ISR is sorted by broker ID', () => {
   replicas = new ReplicaTracker(3, { ...ASSIGNMENT, isr: [3, 2] }, 0)
   fetched(2, END)
   fetched(1, END)
   expect(asked()).toEqual([1, 2, 3])
 })
 
-test('a follower that is caught up and could join holds the high watermark back', () => {
+test('a caught-up follower that could join the ISR holds back the high watermark', () => {
   const limits = { lagMaxMs: 1000, liveEpoch: (id: number) => (live.has(id) ? 1 : undefined) }
   fetched(3, END)
   fetched(3, 9)
@@ -71,7 +72,7 @@ test('a follower that is caught up and could join holds the high watermark back'
   expect(replicas.replicatedEnd(END, 2, limits, 1100)).toBe(END)
 })
 
-test('what a former process of the follower had says nothing of the one that runs now', () => {
+test("ignores the progress of a follower's previous incarnation", () => {
   const limits = { lagMaxMs: 1000, liveEpoch: (id: number) => (id === 3 ? 2 : 1) }
   const log = { end: END, highWatermark: 8, epochStart: 0 }
   expect(replicas.proposeIsr(log, limits, 200)).toBeUndefined()

@@ -1,4 +1,4 @@
-// When a leader looks again at how far its log is replicated, though nobody writes or fetches.
+// Tests when a leader re-evaluates its high watermark without any write or fetch.
 import { expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { ReplicaTracker } from '../../../src/broker/partition/replica-tracker.ts'
@@ -6,7 +6,7 @@ import { ReplicationManager } from '../../../src/broker/partition/replication-ma
 
 const END = 10
 
-/** Node 1 leads; node 3 has the records up to 8 and could join those in sync. */
+/** Node 1 is the leader. Node 3 has the records up to offset 8 and could join the ISR. */
 function leading() {
   const assignment = { replicas: [1, 2, 3], isr: [1, 2], leaderEpoch: 5, partitionEpoch: 7 }
   const replicas = new ReplicaTracker(1, assignment, 0)
@@ -37,7 +37,7 @@ function leading() {
 test.each([
   ['refuses it', { errorCode: errors.INELIGIBLE_REPLICA }],
   ['has nothing to change', { errorCode: errors.NONE, partitionEpoch: 7 }],
-])('when the controller was asked to take a follower in, and %s', (_, said) => {
+])('rechecks the high watermark when the controller gets an ISR expansion and %s', (_, said) => {
   const { partition, replication, looked, answers } = leading()
   replication.fetched(partition as never)
   replication.endTurn()
@@ -47,7 +47,7 @@ test.each([
   expect(looked).toEqual([partition])
 })
 
-test('now and then, for a follower that has fetched nothing for too long', () => {
+test('rechecks the high watermark periodically in case a follower has stopped fetching', () => {
   const { partition, replication, looked, alarms } = leading()
   replication.start()
   alarms.shift()()

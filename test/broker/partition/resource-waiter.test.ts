@@ -1,4 +1,4 @@
-// What waits for room: how often it is looked for, and who goes on when it is found.
+// Tests waiting for disk space: how often the disk is probed, and which waiters resume.
 import { expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
@@ -39,7 +39,7 @@ function room() {
   return { clock, fs, memory, reopening, lines, resumed, add, looks }
 }
 
-test('nobody goes on before a megabyte can be written, all do then, and nothing stays behind', () => {
+test('resumes all waiters only once a megabyte can be written, and leaves no probe file', () => {
   const { clock, fs, memory, add, resumed, lines } = room()
   fs.limit('/data', 900_000)
   for (const name of ['a', 'b', 'c', 'd', 'e']) add(name)
@@ -59,7 +59,7 @@ test('nobody goes on before a megabyte can be written, all do then, and nothing 
   expect(fs.operations.length).toBe(operations)
 })
 
-test('who finds no room after all waits for the next look, with those behind it', () => {
+test('a waiter that fails again waits for the next probe, as do those after it', () => {
   const { clock, add, resumed } = room()
   let isFull = true
   add('a')
@@ -72,7 +72,7 @@ test('who finds no room after all waits for the next look, with those behind it'
   expect(resumed).toEqual(['a', 'b', 'c'])
 })
 
-test('who fails for another reason is told of and given up, who is gone is forgotten', () => {
+test('logs and drops a waiter that fails for another reason, and drops obsolete waiters', () => {
   const { clock, add, resumed, lines, looks } = room()
   add('a', () => new FsError('EIO', 'open', '/data/a'))
   add('b', undefined, () => false)
@@ -87,7 +87,7 @@ test('who fails for another reason is told of and given up, who is gone is forgo
   expect(looks()).toBe(1)
 })
 
-test('a partition of a new topic waits on when one of a deleted topic had its name', () => {
+test("a new topic's partition keeps waiting when a deleted topic had the same name", () => {
   const { clock, add, resumed } = room()
   add('z', () => {
     add('t-0')
@@ -99,11 +99,11 @@ test('a partition of a new topic waits on when one of a deleted topic had its na
   expect(resumed).toEqual(['z', 't-0'])
 })
 
-test('many go on in slices of a turn', () => {
+test('resumes many waiters in time slices', () => {
   const { clock, fs } = room()
   let asked = 0
   let turns = 0
-  // Every look at the clock takes a millisecond.
+  // Each clock read advances time by one millisecond.
   const slow = {
     now: () => clock.now(),
     monotonic: () => clock.monotonic() + asked++,
@@ -124,7 +124,7 @@ test('many go on in slices of a turn', () => {
   expect(turns).toBeGreaterThan(5)
 })
 
-test('a stop ends the looking', () => {
+test('stops probing after shutdown', () => {
   const { clock, fs, add, reopening, resumed } = room()
   add('a')
   reopening.stop()
@@ -133,7 +133,7 @@ test('a stop ends the looking', () => {
   expect([resumed, fs.operations]).toEqual([[], []])
 })
 
-test('room that is gone again soon is looked for less often, up to once in half a minute', () => {
+test('backs off to one probe per 30 seconds if the disk keeps filling up', () => {
   const { clock, add, looks } = room()
   for (let round = 0; round < 12; round++) {
     add('a')

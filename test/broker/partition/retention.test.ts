@@ -1,4 +1,4 @@
-// Retention of a whole broker: by itself, in order, in slices, and through a crash.
+// Tests retention on a complete broker: scheduling, ordering, time slicing and crash safety.
 import { describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -37,8 +37,8 @@ async function rolled(bench: BrokerBench, link: RawLink, topic: string, values: 
   }
 }
 
-describe('the first round', () => {
-  test('comes half a minute after the start, the next ones every five minutes', async () => {
+describe('the retention check', () => {
+  test('first runs 30 seconds after startup, and then every five minutes', async () => {
     const bench = await BrokerBench.start()
     const link = bench.link()
     createTopic(link, 'short', { configs: { 'retention.ms': '1' } })
@@ -75,7 +75,7 @@ describe('the first round', () => {
 })
 
 describe('consumers', () => {
-  test('who wait at an offset that goes away are told OFFSET_OUT_OF_RANGE', async () => {
+  test('waiting at a deleted offset get OFFSET_OUT_OF_RANGE', async () => {
     const bench = await BrokerBench.start()
     const link = bench.link()
     createTopic(link, 'short', { configs: { 'retention.ms': '1000' } })
@@ -94,8 +94,8 @@ describe('consumers', () => {
   })
 })
 
-describe('the settings', () => {
-  test('count from the next round on when they change, at each level', async () => {
+describe('retention settings', () => {
+  test('changed at any level apply from the next check', async () => {
     const bench = await BrokerBench.start()
     const link = bench.link()
     createTopic(link, 'a')
@@ -118,9 +118,9 @@ describe('the settings', () => {
   })
 })
 
-describe('a crash', () => {
+describe('a failure while deleting records', () => {
   for (const survival of ['written', 'synced'] as const) {
-    test(`right after DeleteRecords was answered brings nothing back (${survival})`, async () => {
+    test(`a crash right after the DeleteRecords response restores no records (${survival})`, async () => {
       const bench = await BrokerBench.start()
       const link = bench.link()
       createTopic(link, 'letters', { configs: { 'flush.messages': '1' } })
@@ -134,7 +134,7 @@ describe('a crash', () => {
     })
   }
 
-  test('between the checkpoint and the files leaves what a start lets go of', async () => {
+  test('startup deletes segments left by a crash between the checkpoint and the deletion', async () => {
     const bench = await BrokerBench.start()
     const link = bench.link()
     createTopic(link, 'letters')
@@ -152,7 +152,7 @@ describe('a crash', () => {
     expect(logs.map((name) => Number.parseInt(name, 10))).toEqual([2, 3, 4])
   })
 
-  test('that finds no room for a name is opened again by itself, and leaves nothing behind', async () => {
+  test('a partition whose rename hits a full disk reopens automatically and leaves no files', async () => {
     const bench = await BrokerBench.start()
     const link = bench.link()
     createTopic(link, 'letters')
@@ -176,7 +176,7 @@ describe('a crash', () => {
   })
 })
 
-test('DeleteRecords whose start cannot be written down is not acknowledged', async () => {
+test('DeleteRecords fails if the log start offset cannot be checkpointed', async () => {
   const bench = await BrokerBench.start()
   const link = bench.link()
   createTopic(link, 'letters')
@@ -193,7 +193,7 @@ test('DeleteRecords whose start cannot be written down is not acknowledged', asy
   expect(read(link, 'letters', { offset: 1 })).toEqual(['b'])
 })
 
-test('retention goes on when the checkpoints cannot be written: the disk may be full', async () => {
+test('retention continues when checkpoints cannot be written, as on a full disk', async () => {
   const bench = await BrokerBench.start()
   const link = bench.link()
   createTopic(link, 'short', { configs: { 'retention.ms': '1000', 'file.delete.delay.ms': '0' } })
@@ -208,7 +208,7 @@ test('retention goes on when the checkpoints cannot be written: the disk may be 
   expect(bench.memory.stat(`${DATA}/short-0/00000000000000000000.log.deleted`)).toBeUndefined()
 })
 
-test('a round over a thousand partitions takes many turns, and none of them long', async () => {
+test('a check of 1000 partitions is spread over many short ticks', async () => {
   const bench = await BrokerBench.start()
   const link = bench.link()
   const topics = [newTopic('wide', 1000, { 'retention.ms': '1000' })]
@@ -231,13 +231,14 @@ test('a round over a thousand partitions takes many turns, and none of them long
     most.turns++
     expect(most.turns).toBeLessThan(1000)
   }
-  // A log whose last segment goes costs about six operations, and four more when it is dropped.
+  // Deleting a log's last segment takes about six operations, plus four when the segment is
+  // dropped.
   expect(most.operations).toBeLessThan(200)
   expect(most.turns).toBeGreaterThan(20)
   expect(offsetAt(link, 'wide', -2, 299).offset).toBe(1)
 })
 
-test('what is dated in the future is told once a round, with the reason', async () => {
+test('warns once per check about records with future timestamps', async () => {
   const bench = await BrokerBench.start({
     set: ['log.message.timestamp.after.max.ms=9223372036854775807'],
   })

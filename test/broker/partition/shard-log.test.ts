@@ -1,4 +1,4 @@
-// A partition as the log of a group shard.
+// Tests using a partition as the log of a group shard.
 import { expect, test } from 'vitest'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { nextBatch } from '../../../protocol/records/batch.ts'
@@ -9,7 +9,7 @@ import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { LogKit, NOW, TOPIC_ID } from '../../storage/log/log-kit.ts'
 import { SETTINGS } from './partition-kit.ts'
 
-/** Over a log that was opened again, so that its records are read from their file. */
+/** Uses a reopened log, so that its records are read from the file. */
 function opened() {
   const kit = new LogKit()
   kit.append(3)
@@ -35,7 +35,7 @@ function opened() {
   }
 }
 
-test('whole batches are copied out of the log, from the one that holds the offset on', () => {
+test('reads whole batches, starting with the one that contains the offset', () => {
   const { log } = opened()
   const all = log.read(0, 1e6)
   const first = nextBatch(all, 0, all.length)
@@ -45,11 +45,11 @@ test('whole batches are copied out of the log, from the one that holds the offse
   expect(log.read(99, 1e6)).toHaveLength(0)
 })
 
-test('a read that fails keeps no file open', () => {
+test('a failed read does not leak an open file', () => {
   const { files, partition, log } = opened()
   let reads = 0
   files.decide(({ kind }) =>
-    // The first looks the batch up.
+    // The first read locates the batch.
     kind === 'read' && ++reads === 2 ? { kind: 'fail', code: 'EIO' } : undefined,
   )
   expect(() => log.read(0, 1e6)).toThrow('EIO')

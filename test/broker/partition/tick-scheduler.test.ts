@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { TickScheduler } from '../../../src/broker/partition/tick-scheduler.ts'
 
-test('what one waiter or step throws is told, and keeps nobody else from running', () => {
+test('reports an exception from a waiter or step and still runs the others', () => {
   const clock = new VirtualClock()
   const said: string[] = []
   const turn = new TickScheduler(clock, (error) => said.push(String(error)))
@@ -18,7 +18,7 @@ test('what one waiter or step throws is told, and keeps nobody else from running
   expect(said).toEqual(['Error: waiter', 'answered', 'Error: step', 'flush'])
 })
 
-test('what is told before the last steps of a turn needs no other turn', () => {
+test('scheduling before the final steps of a tick does not cause another tick', () => {
   const clock = new VirtualClock()
   const said: string[] = []
   const turn = new TickScheduler(clock, () => undefined)
@@ -33,7 +33,7 @@ test('what is told before the last steps of a turn needs no other turn', () => {
   expect(said).toEqual(['end', 'end', 'end'])
 })
 
-test('what is asked for during a turn comes in the next one', () => {
+test('work requested during a tick runs in the next tick', () => {
   const clock = new VirtualClock()
   const said: string[] = []
   const turn = new TickScheduler(clock, () => undefined)

@@ -1,5 +1,5 @@
-// Each setting of a topic that touches bytes counts from the next append on, whether it is changed
-// on the topic, on the broker or for all brokers, and no longer when the change is taken back.
+// Checks that each topic setting that affects stored bytes applies from the next append, whether it
+// is set on the topic, on the broker or cluster-wide, and stops applying when it is removed.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -55,7 +55,7 @@ async function roll(): Promise<void> {
   await bench.settled(bench.broker().logs.roll('t'))
 }
 
-/** How many segments these batches come into, the roll behind them aside. */
+/** Returns the number of segments that these batches fill, not counting the roll after them. */
 async function segmentsOf(batches: readonly Uint8Array[]): Promise<number> {
   await roll()
   const before = files('.log').length
@@ -66,7 +66,7 @@ async function segmentsOf(batches: readonly Uint8Array[]): Promise<number> {
 interface Case {
   readonly keys: readonly [topic: string, broker: string]
   readonly value: string
-  /** What is seen of the setting; `usual` without it, `changed` with it. */
+  /** Observes the setting's effect. Returns `usual` without the setting and `changed` with it. */
   readonly look: () => unknown
   readonly usual: unknown
   readonly changed: unknown
@@ -186,11 +186,11 @@ describe.each(CASES)('$keys.0', ({ keys, value, look, usual, changed }) => {
     ['the topic', TOPIC, 't'],
     ['the broker', BROKER, '1'],
     ['all brokers', BROKER, ''],
-  ])('counts at once when it is changed on %s', async (_, type, name) => {
+  ])('applies immediately when it is changed on %s', async (_, type, name) => {
     const key = type === TOPIC ? keys[0] : keys[1]
     const after = (change: { operation: number; text?: string }): unknown => {
       expect(changeConfig(link, name, key, { type, ...change })).toBe(0)
-      // What waits for its removal since the last look is to be gone.
+      // Let files that the previous observation scheduled for deletion be removed.
       bench.advance(120_000)
       return look()
     }
@@ -200,7 +200,7 @@ describe.each(CASES)('$keys.0', ({ keys, value, look, usual, changed }) => {
   })
 })
 
-test('a topic’s own value counts more than the broker’s, and that more than all brokers’', () => {
+test('a topic value overrides a broker value, which overrides the cluster default', () => {
   const codecWith = (type: number, name: string, text: string): number => {
     expect(changeConfig(link, name, 'compression.type', { type, operation: SET, text })).toBe(0)
     append(link, 't', ['a'])
@@ -213,7 +213,7 @@ test('a topic’s own value counts more than the broker’s, and that more than 
   expect(codecWith(TOPIC, 't', 'producer')).toBe(0)
 })
 
-test('segment.jitter.ms lets segments roll earlier, by its seed', async () => {
+test('segment.jitter.ms makes segments roll earlier', async () => {
   changeConfig(link, 't', 'segment.ms', { operation: SET, text: '100000' })
   const batches = Array.from({ length: 90 }, (_, i) => recordAt(START_TIME + i * 1000))
   expect(await segmentsOf(batches)).toBe(1)
@@ -221,7 +221,7 @@ test('segment.jitter.ms lets segments roll earlier, by its seed', async () => {
   expect(await segmentsOf(batches)).toBeGreaterThan(1)
 })
 
-test('a compacted topic ends its segment after max.compaction.lag.ms, however long segment.ms', async () => {
+test('a compacted topic rolls after max.compaction.lag.ms regardless of segment.ms', async () => {
   const ages = [0, 1000, 1001]
   const keyed = (ms: number): Buffer =>
     buildBatch([{ timestamp: START_TIME + ms, key: Buffer.from('k'), value: null }])
@@ -231,7 +231,7 @@ test('a compacted topic ends its segment after max.compaction.lag.ms, however lo
   expect(await segmentsOf(ages.map(keyed))).toBe(2)
 })
 
-test('gzip at its best level writes no more bytes than at its fastest', () => {
+test('the highest gzip level writes fewer bytes than the fastest', () => {
   const text = Array.from({ length: 400 }, (_, i) => `value ${i % 37} of ${i * i}`)
   const sizeAt = (level: string): number => {
     changeConfig(link, 't', 'compression.gzip.level', { operation: SET, text: level })

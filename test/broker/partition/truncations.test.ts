@@ -1,5 +1,5 @@
-// Followers whose logs diverge from their leader's: many at once, and whatever may happen to a
-// partition while its log is being truncated.
+// Tests followers whose logs diverge from the leader's: many truncations at once, and events that
+// reach a partition during its truncation.
 import { expect, test } from 'vitest'
 import type { Clock } from '../../../base/clock.ts'
 import { Deadlines } from '../../../base/deadlines.ts'
@@ -23,9 +23,10 @@ const IMAGE = new MetadataLoader('cluster').image()
 const BATCHES = 5
 const NEVER = () => undefined
 
-/** Node 1 with replicas of partitions that node 2 leads, five batches of two records in each, the
- * last two in a second segment. Every file operation
- * takes a tenth of a millisecond. */
+/**
+ * Node 1, following partitions that node 2 leads. Each has five batches of two records, with the
+ * last two batches in a second segment. Each file operation takes 0.1 ms.
+ */
 class Followers {
   readonly virtual = new VirtualClock()
   readonly clock: Clock = {
@@ -87,7 +88,7 @@ class Followers {
     return this.partitions
   }
 
-  /** The metadata names this leader for all of them. */
+  /** Publishes metadata that names this leader for all partitions. */
   lead(leader: number, leaderEpoch: number): void {
     const topic = topicOf(ID, this.count)
     const roles = {
@@ -113,7 +114,7 @@ class Followers {
     }
   }
 
-  /** As the checkpoint file has them. */
+  /** Returns the recovery points from the checkpoint file. */
   recoveryPoints(): string {
     return String(readFile(this.memory, `/data/${RECOVERY_POINT_CHECKPOINT}`))
   }
@@ -123,7 +124,7 @@ class Followers {
   }
 }
 
-test('many that diverge are truncated a few in each turn, and then share a round of checkpoints', () => {
+test('truncates many diverging logs a few per tick, then writes the checkpoints once', () => {
   const followers = new Followers(100)
   const { fs, virtual } = followers
   const before = fs.operations.length
@@ -137,14 +138,14 @@ test('many that diverge are truncated a few in each turn, and then share a round
     .slice(before)
     .filter(({ kind, path }) => kind === 'write' && path.includes(RECOVERY_POINT_CHECKPOINT))
   expect([inThisTurn, written.length, followers.states()]).toEqual([0, 1, ['follower']])
-  // A slice of 4 ms is 40 operations; those in the background come on top.
+  // A 4 ms slice is 40 operations, and background operations add to that.
   expect(longest).toBeLessThan(80)
   for (const { log } of followers.partitions.all()) {
     expect([log.state, log.logEndOffset, log.producers.size]).toEqual(['open', 4, 2])
   }
 })
 
-test('a truncated log does not grow before its recovery point is written, which is tried again', () => {
+test('a truncated log takes no appends until its recovery point is written, with retries', () => {
   const followers = new Followers(2)
   const { fs, virtual, notes } = followers
   const partition = followers.at(0)
@@ -162,11 +163,11 @@ test('a truncated log does not grow before its recovery point is written, which 
   expect(followers.recoveryPoints()).toContain('t 0 0\n')
 })
 
-test('a follower that is elected while it is truncated leads when that is done', () => {
+test('a follower elected during truncation becomes leader when it completes', () => {
   const followers = new Followers(2)
   const partition = followers.at(0)
   followers.truncate(6)
-  // Not a turn has passed.
+  // No tick has run yet.
   const topic = topicOf(ID, 2)
   const roles = { replicas: [1, 2], isr: [1], leader: 1, leaderEpoch: 4, partitionEpoch: 4 }
   const partitions = topic.partitions.map((one) => ({ ...one, ...roles }))
@@ -174,7 +175,7 @@ test('a follower that is elected while it is truncated leads when that is done',
   followers.partitions.publish(IMAGE, change)
   const request = { bytes: records(1, { baseOffset: 0 }), version: 9, origin: 'client' as const }
   expect(partition.append(request).errorCode).toBe(errors.NOT_LEADER_OR_FOLLOWER)
-  // Nor does a coordinator load what is about to go.
+  // A coordinator must not load records that are about to be truncated either.
   expect(followers.partitions.ofTopic('t')).toEqual([])
   followers.virtual.settle()
   expect(followers.partitions.ofTopic('t')).toHaveLength(2)
@@ -183,7 +184,7 @@ test('a follower that is elected while it is truncated leads when that is done',
   expect(partition.append(request)).toMatchObject({ errorCode: errors.NONE, baseOffset: 6 })
 })
 
-test('a partition that is deleted, or whose log fails, does not hold up the others', () => {
+test('a deleted or failed partition does not block the other truncations', () => {
   const followers = new Followers(4)
   const { fs, virtual, partitions } = followers
   const failing = followers.at(1)
@@ -205,7 +206,7 @@ test('a partition that is deleted, or whose log fails, does not hold up the othe
   expect(failing.log.failure?.operation).toBe('truncate')
 })
 
-test('a high watermark above the new end falls to it, as after an unclean election', () => {
+test('lowers the high watermark to the new log end offset, as after an unclean election', () => {
   const followers = new Followers(1)
   const partition = followers.at(0)
   expect(partition.highWatermark).toBe(8)
@@ -218,7 +219,7 @@ test('a high watermark above the new end falls to it, as after an unclean electi
   expect([highWatermark, log.logStartOffset, log.logEndOffset]).toEqual([100, 100, 100])
 })
 
-test('a stop after any turn of a truncation is clean, and the next start knows the producers', () => {
+test('shutdown at any tick of a truncation is clean and preserves producer state', () => {
   for (let turns = 0; ; turns++) {
     const followers = new Followers(2)
     followers.truncate(4)
@@ -238,7 +239,7 @@ test('a stop after any turn of a truncation is clean, and the next start knows t
   }
 })
 
-test('after a power loss in any turn of a truncation the log opens whole, before or after the cut', () => {
+test('a power loss at any tick of a truncation leaves a log without gaps', () => {
   for (let turns = 0; ; turns++) {
     const followers = new Followers(2)
     followers.truncate(4)

@@ -5,7 +5,10 @@ import { ClientQuotaManager } from '../../../src/broker/quotas/client-quotas.ts'
 
 const window = { samples: 11, sampleMs: 1000 }
 
-/** Of entries like ['user=ann client-id=*', 100]; a star is the default. */
+/**
+ * Builds quotas from entries such as ['user=ann client-id=*', 100], where `*` is the default
+ * entity.
+ */
 function quotasOf(...entries) {
   const quotas = new Map(
     entries.map(([text, value]) => {
@@ -24,7 +27,7 @@ function quotasOf(...entries) {
   })
 }
 
-/** Strongest first, as Apache Kafka documents them. */
+/** Highest precedence first, as Apache Kafka documents them. */
 const LEVELS = [
   'user=ann client-id=shop',
   'user=ann client-id=*',
@@ -37,15 +40,18 @@ const LEVELS = [
 ]
 const ann = { user: 'ann', clientId: 'shop' }
 
-test.each(LEVELS.map((level, i) => [level, i]))('%s counts before all below it', (_, i) => {
-  const entries = LEVELS.slice(i).map((level, below) => [level, i + below + 1])
-  expect(quotasOf(...entries.toReversed()).limits(ann).produce.perSecond).toBe(i + 1)
-})
+test.each(LEVELS.map((level, i) => [level, i]))(
+  '%s takes precedence over all lower levels',
+  (_, i) => {
+    const entries = LEVELS.slice(i).map((level, below) => [level, i + below + 1])
+    expect(quotasOf(...entries.toReversed()).limits(ann).produce.perSecond).toBe(i + 1)
+  },
+)
 
-test('a client that no quota names has no limits', () => {
+test('a client that matches no quota is unlimited', () => {
   const quotas = quotasOf(['user=bob', 1], ['client-id=shop', 2])
   expect(quotas.limits({ user: 'ann', clientId: 'desk' })).toBeNull()
-  // Without an id only quotas of users hold.
+  // Only user quotas apply to a client without a client ID.
   expect(quotasOf(['client-id=*', 1]).limits({ user: 'ann', clientId: '' })).toBeNull()
 })
 
@@ -56,9 +62,12 @@ test.each([
   ['user=ann client-id=*', { user: 'ann', clientId: 'desk' }, false],
   ['client-id=shop', { user: 'bob', clientId: 'shop' }, true],
   ['client-id=*', { user: 'ann', clientId: 'desk' }, false],
-])('%s: %j shares the use of ann with shop: %s', (level, other, isShared) => {
-  const quotas = quotasOf([level, 100])
-  const { used } = quotas.limits(ann).produce
-  expect(quotas.limits(ann).produce.used).toBe(used)
-  expect(quotas.limits(other).produce.used === used).toBe(isShared)
-})
+])(
+  'with quota %s, %j shares its usage with user ann and client shop: %s',
+  (level, other, isShared) => {
+    const quotas = quotasOf([level, 100])
+    const { used } = quotas.limits(ann).produce
+    expect(quotas.limits(ann).produce.used).toBe(used)
+    expect(quotas.limits(other).produce.used === used).toBe(isShared)
+  },
+)

@@ -11,7 +11,7 @@ let request
 
 beforeEach(() => {
   clock = new VirtualClock()
-  // A tenth of the event loop: a second in an empty window of ten.
+  // 10% of the event loop, which is one second in an empty ten-second window.
   request = { perSecond: 10, used: new WindowedRate(window) }
 })
 
@@ -20,7 +20,7 @@ function start(apiKey = METADATA) {
   return new RequestMeter(clock, limits, { window, request: { apiKey, bytes: 100 } })
 }
 
-test('time on the event loop counts, and waiting does not', () => {
+test('counts time on the event loop but not waiting time', () => {
   const quick = start()
   clock.advance(400)
   quick.waits()
@@ -28,12 +28,13 @@ test('time on the event loop counts, and waiting does not', () => {
   expect(quick.throttleMs()).toBe(0)
   const slow = start()
   clock.advance(1100)
-  // 400 + 1100 ms are 500 too many for ten seconds; nobody rests longer than one sample.
+  // 400 + 1100 ms exceeds the ten-second allowance by 500 ms. The throttle time is capped at one
+  // sample.
   expect(slow.throttleMs()).toBe(1000)
   expect(slow.throttleMs()).toBe(1000)
 })
 
-test('writing an answer counts for the next request', () => {
+test('time spent writing a response counts toward the next request', () => {
   const first = start()
   expect(first.throttleMs()).toBe(0)
   clock.advance(1010)
@@ -41,7 +42,7 @@ test('writing an answer counts for the next request', () => {
   expect(start().throttleMs()).toBeGreaterThan(0)
 })
 
-test('brokers are not held up', () => {
+test('inter-broker requests are not throttled', () => {
   const markers = start(WRITE_TXN_MARKERS)
   const follower = start()
   follower.exempt()

@@ -25,14 +25,14 @@ const VOTER: Voter = {
   kRaftVersionFeature: { minSupportedVersion: 0, maxSupportedVersion: 1 },
 }
 
-describe('what we write is what Apache Kafka writes', () => {
+describe('writes the same bytes as Apache Kafka for', () => {
   test('the LeaderChange that opens an epoch, with static voters', () => {
     const theirs = apache.STATIC_LOG.subarray(0, 91)
     const place = { baseOffset: 0, epoch: 1, timestampMs: timeOf(theirs) }
     expect(controlBatch([leaderChangeRecord(1, [1])], place)).toEqual(theirs)
   })
 
-  test('the first batch of a log whose voters can change', () => {
+  test("the first batch of a dynamic quorum's log", () => {
     const theirs = apache.STANDALONE_LOG_START.subarray(0, 174)
     const place = { baseOffset: 0, epoch: 1, timestampMs: timeOf(theirs) }
     const records = [leaderChangeRecord(1, [1]), kraftVersionRecord(1), votersRecord([VOTER])]
@@ -50,7 +50,7 @@ describe('what we write is what Apache Kafka writes', () => {
     expect(dataBatch(values, place)).toEqual(theirs)
   })
 
-  test('an unfencing', () => {
+  test('a broker unfencing record', () => {
     const theirs = apache.STATIC_LOG.subarray(897, 984)
     const record = newRecord('BrokerRegistrationChangeRecord', 0, {
       brokerId: 1,
@@ -64,7 +64,7 @@ describe('what we write is what Apache Kafka writes', () => {
     expect(dataBatch([encodeRecord(record)], place)).toEqual(theirs)
   })
 
-  test('bootstrap.checkpoint, up to the times of its batches', () => {
+  test('bootstrap.checkpoint, apart from batch timestamps', () => {
     const theirs = apache.BOOTSTRAP_CHECKPOINT
     const facts = { id: BOOTSTRAP_SNAPSHOT, lastContainedLogTimestamp: 0, voters: undefined }
     const ours = snapshotBytes(facts, [encodeRecord(LEVEL_21)], timeOf(theirs))
@@ -74,7 +74,7 @@ describe('what we write is what Apache Kafka writes', () => {
   })
 })
 
-/** Blanks checksum and times of every batch. */
+/** Zeroes the checksum and timestamps of every batch. */
 function withoutTimes(bytes: Buffer): Buffer {
   const copy = Buffer.from(bytes)
   for (let at = 0; at < copy.length; at = new BatchView(copy, at).end) {

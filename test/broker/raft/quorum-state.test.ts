@@ -13,7 +13,7 @@ function directory(content?: string): MemoryFileSystem {
   return fs
 }
 
-test('files as Apache Kafka writes them are read', () => {
+test('reads files written by Apache Kafka', () => {
   const fixed =
     '{"clusterId":"","leaderId":1,"leaderEpoch":2,"votedId":-1,"appliedOffset":0,' +
     '"currentVoters":[{"voterId":1}],"data_version":0}'
@@ -30,11 +30,11 @@ test('files as Apache Kafka writes them are read', () => {
   expect(readQuorumState(directory(dynamic), '/q')).toMatchObject({ leaderId: 1, leaderEpoch: 1 })
 })
 
-test.each(['', '{', '[]', '{"leaderId":1}', 'null'])('%j is garbled', (content) => {
+test.each(['', '{', '[]', '{"leaderId":1}', 'null'])('reports %j as corrupt', (content) => {
   expect(readQuorumState(directory(content), '/q')).toBe('garbled')
 })
 
-test('no file is no state; what is written is read back', () => {
+test('a missing file gives no state, and a written state reads back', () => {
   const fs = directory()
   expect(readQuorumState(fs, '/q')).toBeUndefined()
   const state = {

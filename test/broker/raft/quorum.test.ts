@@ -19,7 +19,7 @@ describe('random schedules', () => {
     [3, 0],
     [3, 1],
     [5, 0],
-  ])('%i voters and %i observers keep the promises of Raft', (voters, observers) => {
+  ])("%i voters and %i observers preserve Raft's safety guarantees", (voters, observers) => {
     let committed = 0
     for (let seed = 0; seed < 30; seed++) {
       const cluster = new QuorumCluster(seededRandom(seed), voters, observers)
@@ -36,7 +36,7 @@ describe('random schedules', () => {
   })
 })
 
-test('so they do while voters are added, removed and replaced', () => {
+test("Raft's guarantees hold while voters are added, removed and replaced", () => {
   let changes = 0
   for (let seed = 1; seed <= 60; seed++) {
     const { failure, timeline, changes: made } = playChanges(seed)
@@ -52,7 +52,7 @@ test('so they do while voters are added, removed and replaced', () => {
 describe('one voter', () => {
   const rules = { nodeId: 1, voters: [1], ...TIMES }
 
-  test('leads at once, in an epoch above all that it has seen', () => {
+  test('becomes leader immediately, in an epoch higher than any it has seen', () => {
     const stored = { epoch: 3, leaderId: 1, votedId: 1 }
     const opened = quorum.openQuorum(rules, stored, { epoch: 7, offset: 10 }, at(0))
     expect(opened).toMatchObject({ epoch: 8, leaderId: 1, votedId: 1 })
@@ -112,7 +112,7 @@ describe('three voters', () => {
     expect(proposing).toMatchObject({ epoch: 4, role: { name: 'prospective' } })
   })
 
-  test('a voter that follows a living leader refuses a pre-vote, and grants it when that is gone', () => {
+  test('a voter rejects pre-votes while its leader is alive, and grants them once it is gone', () => {
     const stored = { epoch: 4, leaderId: 2, votedId: -1 }
     const ask = { candidateId: 3, epoch: 4, logEnd: { epoch: 4, offset: 9 }, isPreVote: true }
     let state = quorum.openQuorum(rules, stored, { epoch: 4, offset: 9 }, at(0))
@@ -123,7 +123,7 @@ describe('three voters', () => {
     expect(quorum.wakeAt(state)).toBeLessThanOrEqual(170)
   })
 
-  test('a vote goes to a log that is at least as complete, and to one candidate of an epoch', () => {
+  test('votes once per epoch, and only for a log that is at least as up to date', () => {
     const opened = quorum.openQuorum(rules, NEW, { epoch: 3, offset: 9 }, at(0))
     const ask = (candidateId: number, logEnd: quorum.LogEnd) => ({
       candidateId,
@@ -141,7 +141,7 @@ describe('three voters', () => {
     expect(quorum.handleVoteRequest(rules, voted.quorum, newer, at(3)).isGranted).toBe(true)
   })
 
-  test('an empty log leads only when every voter knows no more, until it has what is committed', () => {
+  test('until it has caught up, a new voter can lead only if no other voter has more data', () => {
     const pre = { epoch: 0, isPreVote: true }
     let state = quorum.handleTimeout(rules, quorum.openQuorum(rules, NEW, EMPTY, at(0)), at(1500))
     state = quorum.handleVoteResponse(rules, state, { ...pre, from: 2, isGranted: true }, at(1510))
@@ -149,7 +149,8 @@ describe('three voters', () => {
     expect(state).toMatchObject({ epoch: 0, isNew: true, role: { name: 'unattached' } })
     state = quorum.leaderLearned(rules, state, { epoch: 7, leaderId: 3 }, at(1600))
     state = quorum.logMoved(state, { epoch: 6, offset: 10 })
-    // A part of the log is no log: the stored state says so after a restart, too.
+    // A voter with a partial log still counts as new, and the stored state keeps that across a
+    // restart.
     state = quorum.logSynced(rules, quorum.handleFetchResponse(rules, state, 20, at(1700)), 10)
     expect(quorum.handleFetchResponse(rules, state, 20, at(1750)).isNew).toBe(true)
     const again = quorum.openQuorum(rules, quorum.durable(state), state.logEnd, at(1800))
@@ -159,12 +160,12 @@ describe('three voters', () => {
     expect(state.isNew).toBe(false)
   })
 
-  test('two leaders of one epoch are an error that nobody hides', () => {
+  test('throws if it learns of two leaders in one epoch', () => {
     const heard = { epoch: 1, leaderId: 2 }
     expect(() => quorum.leaderLearned(rules, leading(), heard, at(2000))).toThrow(quorum.TwoLeaders)
   })
 
-  test('the successor that a leader names proposes itself at once, the next one later', () => {
+  test("a resigning leader's first successor starts an election at once, and the next later", () => {
     const stored = { epoch: 4, leaderId: 2, votedId: -1 }
     let opened = quorum.openQuorum(rules, stored, { epoch: 4, offset: 9 }, at(0))
     expect(quorum.wakeAt(opened)).toBeLessThanOrEqual(200)

@@ -23,7 +23,7 @@ function leading() {
   return { rules, opened: quorum.logMoved(opened, { epoch: 2, offset: 10 }) }
 }
 
-test('voters change only when a record of the epoch, and the last change, are committed', () => {
+test('a voter change waits until the epoch and the previous change are committed', () => {
   const { rules, opened } = leading()
   expect(voterChangeBlocker(rules, opened)).toBe('epoch not committed')
   const ready = quorum.logSynced(rules, opened, 10)
@@ -42,7 +42,7 @@ test('voters change only when a record of the epoch, and the last change, are co
   expect([both.highWatermark, voterChangeBlocker(two, both)]).toEqual([11, undefined])
 })
 
-test('a fetch with another disk is none of the voter', () => {
+test('a fetch with a different directory ID does not count for the voter', () => {
   const { opened } = leading()
   const two = rulesWith([1, 2], 10)
   const changed = quorum.votersChanged(two, quorum.logSynced(two, opened, 10), at(0))
@@ -69,13 +69,13 @@ test('a candidate whose disk was replaced gets no second vote of the same epoch'
   )
 })
 
-test('who may get a vote says of synced records only that it has them', () => {
+test('a node that may become a voter acknowledges only synced records', () => {
   const observer = rulesWith([2, 3], 0)
   expect(mustSyncBeforeAck(observer)).toBe(false)
   expect(mustSyncBeforeAck({ ...observer, mayVote: true })).toBe(true)
 })
 
-test('a new voter had all of the log within the last hour', () => {
+test('a new voter must have caught up within the last hour', () => {
   const { rules, opened } = leading()
   const late = quorum.handleFetchRequest(
     rules,
@@ -96,7 +96,7 @@ test('a new voter had all of the log within the last hour', () => {
   expect(isCaughtUp(rules, whole, { nodeId: 1, directoryId: 'disk 1' }, 0)).toBe(false)
 })
 
-test('a leader that lost its vote does not count itself, and leads until that is committed', () => {
+test('a removed leader does not count itself, and leads until its removal is committed', () => {
   const three = rulesWith([1, 2, 3], 0)
   const opened = quorum.openQuorum(rulesWith([1], 0), NEW, { epoch: 1, offset: 9 }, at(0))
   const two = { ...rulesWith([2, 3], 10), isRemoved: true }
@@ -118,7 +118,7 @@ test('a leader that lost its vote does not count itself, and leads until that is
   expect([state.highWatermark, quorum.hasLeft(two, state)]).toEqual([11, true])
 })
 
-test('who lost its vote campaigns while that may be here alone, and not for itself', () => {
+test('a removed voter campaigns, without its own vote, until its removal is known committed', () => {
   const two = { ...rulesWith([2], 9), isRemoved: true }
   const stored = { epoch: 3, leaderId: -1, votedId: -1 }
   const opened = quorum.openQuorum(two, stored, { epoch: 2, offset: 10 }, at(0))
@@ -128,7 +128,7 @@ test('who lost its vote campaigns while that may be here alone, and not for itse
   expect(quorum.handleTimeout(two, known, at(10_000)).role.name).toBe('unattached')
 })
 
-test('a removed leader looks for the next one as soon as all successors know', () => {
+test('a removed leader looks for the new leader once all successors are notified', () => {
   const opened = quorum.openQuorum(rulesWith([1], 0), NEW, { epoch: 1, offset: 9 }, at(0))
   const two = { ...rulesWith([2, 3], 9), isRemoved: true }
   const moved = quorum.logMoved(opened, { epoch: 2, offset: 10 })
@@ -138,6 +138,6 @@ test('a removed leader looks for the next one as soon as all successors know', (
   expect(one.role).toMatchObject({ name: 'resigned', informed: [2] })
   const both = quorum.handleQuorumEpochResponse(two, one, { nodeId: 3, epoch }, at(7))
   expect([both.role.name, both.leaderId]).toEqual(['unattached', -1])
-  // The record that took its vote may be here alone.
+  // This node may have the only copy of the record that removed it.
   expect(quorum.handleTimeout(two, both, at(10_000)).role.name).toBe('prospective')
 })

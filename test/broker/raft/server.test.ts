@@ -6,7 +6,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { RaftServer } from '../../../src/broker/raft/server.ts'
 import { EMPTY_SLICE } from '../../../storage/log/log-slice.ts'
 
-/** A leader without news, and how often a fetch of its whole log was answered. */
+/** Creates an idle leader, and records the responses to fetches at the end of its log. */
 function idleLeader() {
   const clock = new VirtualClock()
   const copy = {
@@ -49,7 +49,7 @@ function idleLeader() {
   return { clock, server, waiting, answers, fetch }
 }
 
-test('a node with another disk answers for no voter that it was', () => {
+test('a node with a new disk rejects vote requests addressed to its old directory ID', () => {
   const step = vi.fn((next) => next(quorum, { now: 0, random: () => 0 }) !== undefined)
   const logEnd = { epoch: 2, offset: 9 }
   const quorum = { epoch: 3, leaderId: -1, votedId: -1, logEnd, role: { name: 'unattached' } }
@@ -80,7 +80,7 @@ test('a node with another disk answers for no voter that it was', () => {
   expect(noted[0]!.partitions[0]!.errorCode).toBe(errors.INVALID_VOTER_KEY)
 })
 
-test('a leader that stops answers the fetches that wait for news, once', () => {
+test('a stopping leader responds once to each waiting fetch', () => {
   const { clock, server, answers, fetch } = idleLeader()
   fetch()
   expect(answers).toEqual([])
@@ -89,7 +89,7 @@ test('a leader that stops answers the fetches that wait for news, once', () => {
   expect(answers).toEqual([0])
 })
 
-test('a fetch that found no news in time leaves nothing behind', () => {
+test('a fetch that times out is removed from the waiting set', () => {
   const { clock, waiting, answers, fetch } = idleLeader()
   for (let i = 0; i < 3; i++) {
     fetch()

@@ -4,7 +4,7 @@ import { SnapshotWriter } from '../../../src/broker/raft/snapshot.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { memoryFiles } from '../../support/memory-files.ts'
 
-test('a snapshot that fails at any of its operations says so once and keeps no file open', () => {
+test('a snapshot that fails at any operation reports it once and leaks no open file', () => {
   for (let at = 0; ; at++) {
     const clock = new VirtualClock()
     const memory = memoryFiles({

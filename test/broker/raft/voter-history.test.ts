@@ -31,14 +31,14 @@ const HISTORY = withControls(
   ],
 )
 
-test('the newest record counts, and no longer when it is cut off', () => {
+test('the newest voters record applies until it is truncated', () => {
   expect(newestVoters(HISTORY)).toEqual({ offset: 20, kraftVersion: 1, voters: voters(1, 2) })
   expect(cutHistory(HISTORY, 21)).toBe(HISTORY)
   expect(newestVoters(cutHistory(HISTORY, 20))).toMatchObject({ offset: 11, voters: voters(1) })
   expect(newestVoters(cutHistory(HISTORY, 10))).toBe(STATIC_VOTERS)
 })
 
-test('a snapshot has the voters of its end, and what is older is forgotten', () => {
+test('a snapshot gets the voters at its end offset, and older entries are dropped', () => {
   expect(votersBefore(HISTORY, 20).voters).toEqual(voters(1))
   expect(votersBefore(HISTORY, 5)).toBe(STATIC_VOTERS)
   const later = forgetBefore(HISTORY, 20)

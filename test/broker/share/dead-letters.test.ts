@@ -1,11 +1,11 @@
-// Dead letters of share groups: which topic may have them, and what they hold.
+// Tests dead letters of share groups: which topics may receive them, and what they contain.
 import { describe, expect, test } from 'vitest'
 import { deadLetterBatch, validateDeadLetterTopic } from '../../../src/broker/share/dead-letters.ts'
 import { recordsIn } from '../../support/batches.ts'
 
 const TOPIC = { name: 'dlq.t', prefix: 'dlq.', exists: true, isEnabled: true, isCreated: false }
 
-describe('the topic', () => {
+describe('dead-letter topic validation', () => {
   test.each([
     [{}, undefined],
     [{ exists: false, isCreated: true }, undefined],
@@ -21,7 +21,7 @@ describe('the topic', () => {
   })
 })
 
-describe('the records', () => {
+describe('dead-letter records', () => {
   const source = { groupId: 'g', topic: 't', partition: 3, deliveryCount: 5 }
   const letters = {
     ...source,
@@ -33,14 +33,14 @@ describe('the records', () => {
     [10, 11, 12].map((offset) => [offset, { key: null, value: Buffer.alloc(500, 'v') }]),
   )
 
-  test('fill batches of the size that the topic allows', () => {
+  test("fill batches up to the topic's size limit", () => {
     const first = deadLetterBatch(letters, 10, values, { maxBytes: 1700, now: 5 })
     expect([first.next, recordsIn(first.bytes).length]).toEqual([12, 2])
     expect(first.bytes.length).toBeLessThanOrEqual(1700)
     expect(deadLetterBatch(letters, first.next, values, { maxBytes: 1700, now: 5 }).next).toBe(13)
   })
 
-  test('go without their value where that would make them too large', () => {
+  test('omit the value if it would make them too large', () => {
     const { bytes, next } = deadLetterBatch(letters, 10, values, { maxBytes: 600, now: 5 })
     expect(next).toBe(11)
     const [record] = recordsIn(bytes)

@@ -1,4 +1,4 @@
-// The leader of a share partition whose coordinator refuses writes.
+// Tests the leader of a share partition when the share coordinator rejects its writes.
 import { expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
@@ -59,7 +59,7 @@ function setUp({ startOffset = 0, reset = 'earliest', rules = {} } = {}) {
     partition.leaderEpoch++
     return shares.open('g', partition as unknown as Partition)
   }
-  /** Up to `maxRecords`, as "first-last xDELIVERIES". */
+  /** Acquires up to `maxRecords` records and formats them as "first-last xDELIVERIES". */
   const take = (leader, maxRecords = 100) => {
     if (leader.records?.canAcquire() !== true) return []
     const fetchOffset = leader.records.nextFetchOffset()
@@ -78,7 +78,7 @@ function accept(leader, firstOffset, lastOffset) {
   leader.acknowledge('a', said, () => undefined)
 }
 
-/** `say` begins a write, which is refused `afterMs` later. */
+/** Calls `say` to start a write, and rejects that write `afterMs` later. */
 function refuse({ clock, persister }, afterMs, say) {
   Object.assign(persister, { isLate: true, failsWith: AWAY })
   say()
@@ -90,7 +90,7 @@ function refuse({ clock, persister }, afterMs, say) {
 test.each([
   ['an acknowledgement', (leader) => accept(leader, 5, 9)],
   ['the release of a member that left', (leader) => leader.release('a')],
-])('locks run out when the write of %s is refused, and nothing else happens', (_what, say) => {
+])('locks still expire on an idle partition after the write of %s is rejected', (_what, say) => {
   const bench = setUp()
   const { clock, take } = bench
   const leader = bench.elect()
@@ -98,14 +98,14 @@ test.each([
   accept(leader, 0, 4)
   clock.advance(LOCK_MS / 2)
   expect(take(leader)).toEqual(['5-9 x1'])
-  // The timer of the first lock fires while the write is on its way.
+  // The timer of the first lock fires while the write is in flight.
   refuse(bench, 0.7 * LOCK_MS, () => say(leader))
   expect(take(leader)).toEqual([])
   clock.advance(0.4 * LOCK_MS)
   expect(take(leader)).toEqual(['5-9 x2'])
 })
 
-test('a last delivery whose acknowledgement is refused after its lock is a dead letter', () => {
+test('a last delivery is dead-lettered if its acknowledgement fails after the lock expired', () => {
   const bench = setUp({ rules: { deliveryCountLimit: 1, hasDeadLetters: true } })
   const leader = bench.elect()
   bench.take(leader)
@@ -115,7 +115,7 @@ test('a last delivery whose acknowledgement is refused after its lock is a dead 
   expect(bench.take(bench.elect())).toEqual([])
 })
 
-test('records that were given up while the coordinator was away are written later', () => {
+test('records archived while the coordinator is unavailable are persisted later', () => {
   const { clock, persister, elect, take } = setUp({ rules: { deliveryCountLimit: 1 } })
   take(elect())
   persister.failsWith = AWAY
@@ -129,17 +129,17 @@ test('records that were given up while the coordinator was away are written late
   expect(persister.writes).toHaveLength(length)
 })
 
-test('a group that began at the end gets its first records again from the next leader', () => {
+test('a group that started at the latest offset keeps its start across a leader change', () => {
   const { persister, grow, elect, take } = setUp({ startOffset: -1, reset: 'latest' })
   const first = elect()
-  // Until it gets a record, another share.auto.offset.reset still counts.
+  // Until the group gets a record, a change of share.auto.offset.reset still applies.
   expect(persister.writes).toEqual([])
   grow(15)
   expect(take(first)).toEqual(['10-14 x1'])
   expect(take(elect())).toEqual(['10-14 x1'])
 })
 
-test('such a group gets no record before its start is written', () => {
+test('a group that starts at the latest offset gets no record until its start is persisted', () => {
   const { clock, persister, grow, elect, take } = setUp({ startOffset: -1, reset: 'latest' })
   const leader = elect()
   persister.failsWith = AWAY
@@ -150,7 +150,7 @@ test('such a group gets no record before its start is written', () => {
   expect(take(leader)).toEqual(['10-14 x1'])
 })
 
-test('a refused write of a former leader does not end its successor', () => {
+test('a rejected write of a former leader does not stop its successor', () => {
   const { persister, shares, elect, take } = setUp()
   const first = elect()
   take(first)
@@ -163,7 +163,7 @@ test('a refused write of a former leader does not end its successor', () => {
   expect(shares.find('g', KEY.topicId, 0)).toBe(second)
 })
 
-test('a start that moves past aborted records is written, though nobody acknowledges', () => {
+test('persists a start offset that skips aborted records, even without acknowledgements', () => {
   const { elect } = setUp()
   const batches = [{ baseOffset: 0, lastOffset: 9, isAborted: true }]
   const wish = { memberId: 'a', mode: 'record_limit', batchSize: 100, maxRecords: 100 } as const
@@ -171,7 +171,7 @@ test('a start that moves past aborted records is written, though nobody acknowle
   expect(elect().records?.startOffset).toBe(10)
 })
 
-test('aborted records leave the lag while an acknowledgement before them is being written', () => {
+test('aborted records stop counting as lag while an earlier acknowledgement is in flight', () => {
   const { elect, persister } = setUp()
   const leader = elect()
   const wish = { memberId: 'a', mode: 'record_limit', batchSize: 100, maxRecords: 100 } as const

@@ -1,4 +1,4 @@
-// What a share partition gives to whom, case by case.
+// Tests, case by case, which records a share partition delivers to which member.
 import { describe, expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import type { StateBatch } from '../../../src/broker/share/persister.ts'
@@ -17,7 +17,9 @@ function partition(rules = {}, batches: StateBatch[] = [], startOffset = 0) {
   return new SharePartition({ startOffset, batches }, () => ({ ...RULES, ...rules }))
 }
 
-/** Batches of the log from the spans "first-last"; those with a ! belong to aborted transactions. */
+/**
+ * Builds log batches from "first-last" spans. A trailing ! marks a batch of an aborted transaction.
+ */
 function logged(...spans) {
   return spans.map((span) => {
     const [baseOffset, lastOffset] = span.replace('!', '').split('-').map(Number)
@@ -25,7 +27,7 @@ function logged(...spans) {
   })
 }
 
-/** As "first-last xDELIVERIES". */
+/** Acquires records and formats them as "first-last xDELIVERIES". */
 function take(from, batches, asked = {}) {
   const acquired = from.acquire({
     memberId: 'a',
@@ -45,13 +47,13 @@ function say(to, [firstOffset, lastOffset], types, { memberId = 'a', now = 0 } =
   return to.acknowledge(memberId, [{ firstOffset, lastOffset, acknowledgeTypes }], now)
 }
 
-/** Says it, and it is written. */
+/** Acknowledges the span and completes the state write successfully. */
 function done(to, span, types) {
   return to.settled(say(to, span, types), true)
 }
 
 describe('acquiring', () => {
-  test('whole batches of the log, as many as are wanted', () => {
+  test('takes whole batches until maxRecords is reached', () => {
     const records = partition()
     const log = logged('0-9', '10-19', '20-29')
     expect(take(records, log, { maxRecords: 15 })).toEqual(['0-19 x1'])
@@ -60,13 +62,13 @@ describe('acquiring', () => {
     expect(take(records, log)).toEqual([])
   })
 
-  test('in groups that can be acknowledged together', () => {
+  test('splits the acquired records into ranges by batchSize', () => {
     const log = logged('0-9', '10-19', '20-29', '30-39')
     expect(take(partition(), log, { batchSize: 20 })).toEqual(['0-19 x1', '20-39 x1'])
     expect(take(partition(), log, { batchSize: 0 })).toHaveLength(4)
   })
 
-  test('exactly so many records where a client wants that', () => {
+  test('takes exactly maxRecords in record_limit mode', () => {
     const records = partition()
     const log = logged('0-9', '10-19')
     const asked = { mode: 'record_limit', maxRecords: 3 } as const
@@ -75,11 +77,11 @@ describe('acquiring', () => {
     expect(done(records, [0, 2], release)).toEqual([])
     expect(take(records, log, { ...asked, maxRecords: 2 })).toEqual(['0-1 x2'])
     expect(take(records, log, { ...asked, maxRecords: 2 })).toEqual(['2-2 x2', '6-6 x1'])
-    // As Apache Kafka tells it, the rest of the batch stands for itself.
+    // As in Apache Kafka, the rest of the batch is reported as a separate range.
     expect(take(records, log)).toEqual(['7-9 x1', '10-19 x1'])
   })
 
-  test('no more than there are locks, but what was given back always', () => {
+  test('stops at the record lock limit, but always takes released records', () => {
     const records = partition({ maxRecordLocks: 100 })
     expect(take(records, logged('0-49', '50-99', '100-149'))).toEqual(['0-99 x1'])
     expect(records.canAcquire()).toBe(false)
@@ -90,7 +92,7 @@ describe('acquiring', () => {
     expect(take(records, logged('50-99', '100-149'))).toEqual(['60-69 x2'])
   })
 
-  test('not what belongs to an aborted transaction', () => {
+  test('skips records of aborted transactions', () => {
     const records = partition()
     expect(take(records, logged('0-9', '10-14!', '15-15', '16-20!'))).toEqual([
       '0-9 x1',
@@ -101,7 +103,7 @@ describe('acquiring', () => {
     expect(take(partition(), logged('0-9!'))).toEqual([])
   })
 
-  test('nothing where compaction has taken the records that were given back', () => {
+  test('skips released records that compaction has removed', () => {
     const records = partition()
     take(records, logged('0-9', '10-19', '20-29'))
     done(records, [0, 29], release)
@@ -111,7 +113,7 @@ describe('acquiring', () => {
 })
 
 describe('acknowledging', () => {
-  test('a group or single offsets; the start moves behind what is settled and written', () => {
+  test('handles ranges and single offsets, and advances the start offset once persisted', () => {
     const records = partition()
     take(records, logged('0-9'))
     const change = say(records, [0, 4], [accept, accept, gap, reject, release])
@@ -126,7 +128,7 @@ describe('acknowledging', () => {
     expect([records.startOffset, records.nextFetchOffset()]).toEqual([4, 4])
   })
 
-  test('a write that fails leaves the records with their member, until their lock runs out', () => {
+  test('a failed write leaves the records with their member until the lock expires', () => {
     const records = partition()
     take(records, logged('0-9'))
     records.settled(say(records, [0, 9], accept), false)
@@ -138,7 +140,7 @@ describe('acknowledging', () => {
     expect(take(records, logged('0-9'), { memberId: 'b', now: 1000 })).toEqual(['0-9 x2'])
   })
 
-  test('what is not acquired by that member is refused, and with it the whole request', () => {
+  test('rejects the whole request if the member has not acquired every record', () => {
     const records = partition()
     take(records, logged('0-9'))
     take(records, logged('10-19'), { memberId: 'b' })
@@ -156,7 +158,7 @@ describe('acknowledging', () => {
     expect(say(partition(), [0, 9], accept)).toMatchObject(state)
   })
 
-  test('a lock is renewed where the group allows it', () => {
+  test('renews a lock if the group allows it', () => {
     const records = partition()
     take(records, logged('0-9'))
     expect(say(records, [0, 3], renew, { now: 500 })).toBe(null)
@@ -169,8 +171,8 @@ describe('acknowledging', () => {
   })
 })
 
-describe('records that fail again and again', () => {
-  test('are given up after the last delivery', () => {
+describe('records that fail repeatedly', () => {
+  test('are archived after the last delivery', () => {
     const records = partition({ deliveryCountLimit: 2 })
     const log = logged('0-0')
     take(records, log)
@@ -182,7 +184,7 @@ describe('records that fail again and again', () => {
     expect(records.startOffset).toBe(1)
   })
 
-  test('are given out in ever smaller groups, and alone the last time', () => {
+  test('are delivered in shrinking groups, and alone on the last attempt', () => {
     const records = partition({ deliveryCountLimit: 5 })
     const log = logged('0-15', '16-31')
     const sizes = []
@@ -223,7 +225,7 @@ describe('records that fail again and again', () => {
   })
 })
 
-describe('the state of an earlier leader', () => {
+describe('state loaded from a previous leader', () => {
   const written: StateBatch[] = [
     { firstOffset: 10, lastOffset: 14, deliveryState: 2, deliveryCount: 1 },
     { firstOffset: 20, lastOffset: 24, deliveryState: 0, deliveryCount: 3 },
@@ -231,7 +233,7 @@ describe('the state of an earlier leader', () => {
     { firstOffset: 26, lastOffset: 26, deliveryState: 3, deliveryCount: 1 },
   ]
 
-  test('records that nobody spoke of are delivered as new ones', () => {
+  test('records without persisted state are delivered as new', () => {
     const records = partition({}, written, 10)
     expect([records.startOffset, records.endOffset, records.nextFetchOffset()]).toEqual([
       15, 27, 15,
@@ -242,7 +244,7 @@ describe('the state of an earlier leader', () => {
     expect(take(records, log)).toEqual(['20-21 x4'])
   })
 
-  test('records on their way to the dead letter topic are brought there again', () => {
+  test('unfinished dead-letter writes are resumed', () => {
     expect(partition({}, written, 10).unfinished()).toMatchObject([
       { firstOffset: 25, cause: 'delivered too often' },
       { firstOffset: 26, cause: 'rejected' },
@@ -250,7 +252,7 @@ describe('the state of an earlier leader', () => {
   })
 })
 
-test("records that are deleted are nobody's any more", () => {
+test('records below the log start offset are no longer acquired by any member', () => {
   const records = partition()
   take(records, logged('0-9'))
   const change = say(records, [0, 3], accept)

@@ -1,5 +1,5 @@
-// Members of a share group under chance: late and failed writes, members that forget, leaders that
-// come and go, a log that is compacted. Beside it a model of what each record has been through.
+// Compares a share partition with a per-record model under random faults: delayed and failed
+// writes, members that never acknowledge, leader changes and compaction.
 import { expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { below, seededRandom } from '../../../base/random.ts'
@@ -17,24 +17,24 @@ const LIMIT = 4
 const STEPS = 400
 const { accept, release, reject, renew } = ACKNOWLEDGE
 
-test.each(seedsOf(1, 20))('seed %i: each record ends accepted or given up, once', (seed) => {
+test.each(seedsOf(1, 20))('seed %i: each record is accepted or archived exactly once', (seed) => {
   const run = new Run(seed)
   for (let i = 0; i < STEPS; i++) run.step()
   run.finish()
 })
 
-/** What one record has been through. */
+/** The model's state for one record. */
 class ModelRecord {
   count = 0
   holder = null
   until = 0
-  /** A write says what becomes of it, and has no answer yet. */
+  /** A state write for this record is in flight. */
   isPending = false
-  /** Accepted or given up, as its leader knows. */
+  /** The current leader considers the record accepted or archived. */
   isDone = false
-  /** Its member was told that it is. */
+  /** The member received confirmation that the record is accepted. */
   isAccepted = false
-  /** What the next leader finds. */
+  /** The persisted state, which the next leader loads. */
   written = { count: 0, isDone: false }
 
   restart() {
@@ -51,7 +51,7 @@ class Run {
   readonly #records: ModelRecord[] = []
   readonly #hasDeadLetters
   #epoch = 0
-  /** The leader acts for a member, and not because a time is over. */
+  /** True while the leader is handling a member's request, as opposed to a timeout. */
   #isByMember = false
   #leader
 
@@ -78,7 +78,7 @@ class Run {
     acts.find(([weight]) => (at -= weight) < 0)[1]()
   }
 
-  /** Everybody behaves from now on. */
+  /** Stops injecting faults and processes the remaining records. */
   finish() {
     this.#persister.failsWith = errors.NONE
     this.#persister.isLate = false
@@ -121,7 +121,7 @@ class Run {
       for (const [i, record] of this.#records.slice(firstOffset, lastOffset + 1).entries()) {
         const { holder, isPending, isDone, isAccepted, count } = record
         const isFree = holder === null && !isPending && !isDone && !isAccepted
-        // One look for each record is dear in a test of thousands.
+        // Calling `expect` for every record would be too slow with thousands of records.
         if (!isFree || count !== deliveryCount - 1) {
           expect([firstOffset + i, deliveryCount, record]).toBe('free')
         }
@@ -150,7 +150,7 @@ class Run {
     this.#leader.acknowledge(memberId, asked, (refused) => {
       if (refused?.errorCode === errors.INVALID_RECORD_STATE) expect(mayFail).toBe(true)
       if (refused !== null) return
-      // What a member is told stays true under every later leader.
+      // A confirmed acknowledgement must hold under every later leader.
       if (type === accept) for (const record of said) record.isAccepted = true
       const until = this.#clock.monotonic() + LOCK_MS
       if (type === renew) for (const record of said) record.until = until
@@ -158,7 +158,9 @@ class Run {
     this.#isByMember = false
   }
 
-  /** Between the leader and its persister: the only place where states change. */
+  /**
+   * Intercepts the leader's writes to the persister, which is the only place where states change.
+   */
   #write(request, done) {
     const isFinal = !this.#isByMember
     const isKept = this.#persister.failsWith === errors.NONE
@@ -174,7 +176,7 @@ class Run {
       if (isFinal) Object.assign(record, { holder: null, isDone })
       else record.isPending = true
     }
-    // Below the start everything is done for later leaders too.
+    // Later leaders also treat every record below the start offset as complete.
     if (isKept)
       for (const record of this.#records.slice(0, request.startOffset)) record.written.isDone = true
     this.#persister.write(request, (refused) => {

@@ -1,4 +1,4 @@
-// Sessions of share group members: their epochs, their limits, and what their end means for others.
+// Tests share sessions: their epochs, their limits and the effects of closing them.
 import { expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { ShareSessionCache } from '../../../src/broker/share/share-sessions.ts'
@@ -43,7 +43,7 @@ function connection(id) {
 const indexesOf = (session) =>
   Array.from(session.partitions.values(), ({ index, isDue }) => [index, isDue])
 
-test('a session remembers its partitions; those that join it are due in the next answer', () => {
+test('a session tracks its partitions and includes added ones in the next response', () => {
   const { begin } = setUp()
   expect(indexesOf(begin('a', 0, [0, 1, 1]))).toEqual([
     [0, false],
@@ -57,7 +57,7 @@ test('a session remembers its partitions; those that join it are due in the next
   expect(begin('b', 1)).toBe(errors.SHARE_SESSION_NOT_FOUND)
 })
 
-test('epochs go on behind the largest one', () => {
+test('the epoch wraps around to 1', () => {
   const { sessions, begin } = setUp()
   const session = begin('a', 0) as { epoch: number }
   session.epoch = 0x7fffffff
@@ -65,7 +65,7 @@ test('epochs go on behind the largest one', () => {
   expect(session.epoch).toBe(1)
 })
 
-test('no more sessions and partitions than there may be', () => {
+test('limits the number of sessions and of partitions', () => {
   const { sessions, begin } = setUp()
   begin('a', 0, [0, 1, 2])
   expect(begin('b', 0, [0, 1, 2])).toBe(errors.SHARE_SESSION_LIMIT_REACHED)
@@ -76,7 +76,7 @@ test('no more sessions and partitions than there may be', () => {
   expect(indexesOf(begin('b', 0, [0, 1]))).toHaveLength(2)
 })
 
-test('with a connection its sessions end, and with the last one the group', () => {
+test('sessions end with their connection, and the group ends with its last session', () => {
   const { events, begin } = setUp()
   const [first, second] = [connection(1), connection(2)]
   begin('a', 0, [0], { on: first })
@@ -89,7 +89,7 @@ test('with a connection its sessions end, and with the last one the group', () =
   expect(events).toEqual(['a left g', 'b left g', 'g is gone'])
 })
 
-test('a session that went on over another connection stays when the old one closes', () => {
+test('a session that moved to another connection survives closing the old one', () => {
   const { sessions, events, begin } = setUp()
   const old = connection(1)
   begin('a', 0, [0], { on: old })

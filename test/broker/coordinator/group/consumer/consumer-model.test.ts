@@ -112,7 +112,7 @@ class Epochs {
   }
 }
 
-/** Returns the hard state without lazily computed values. */
+/** Returns the hard state without each group's lazily computed `soft` values. */
 function hardState({ hard }: ShardState) {
   const groups = Array.from(hard.groups, ([id, group]) => [id, { ...group, soft: null }])
   return { ...hard, groups }
