@@ -4,8 +4,8 @@ import { createServer } from 'node:net'
  * These ports are below the ephemeral range, so no outgoing connection takes a broker's port while
  * it restarts.
  */
-const FIRST = 20_000
-const MANY = 12_000
+const FIRST_PORT = 20_000
+const PORT_COUNT = 12_000
 
 /**
  * Starts at an offset derived from the process ID, so that concurrent harnesses use different
@@ -19,7 +19,7 @@ let next = process.pid * 997
  */
 export async function stablePort(): Promise<number> {
   for (;;) {
-    const port = FIRST + (next++ % MANY)
+    const port = FIRST_PORT + (next++ % PORT_COUNT)
     const isFree = await new Promise<boolean>((resolve) => {
       const probe = createServer()
       probe.on('error', () => resolve(false))

@@ -22,7 +22,7 @@ function failureOf(files: readonly string[], broken?: Rule, seeds?: string): str
   const said = `${run.stdout}${run.stderr}`
   if (run.status === 0) return undefined
   if (/Tests +\d+ failed/.test(run.stdout)) return said
-  throw new Error(`vitest run ${files.join(' ')} ends with ${run.status}:\n${said}`)
+  throw new Error(`vitest run ${files.join(' ')} exited with ${run.status}:\n${said}`)
 }
 
 /**
@@ -33,7 +33,7 @@ function search(rule: Rule): string | undefined {
   if (failure === undefined) return undefined
   if (rule.seeds === undefined) return 'found'
   const [, seed, why] = /FAIL .* > seed (\d+): .*\n\w*Error: (.*)/.exec(failure) ?? []
-  if (seed === undefined) throw new Error(`no seed is to blame:\n${failure}`)
+  if (seed === undefined) throw new Error(`The failure does not name a seed:\n${failure}`)
   if (failureOf(rule.found, undefined, `${seed}-${seed}`) !== undefined) {
     throw new Error(`seed ${seed} fails with all rules in place`)
   }

@@ -2,13 +2,13 @@
 import { expect, test } from 'vitest'
 import { consume } from '../../src/cli/consume/command.ts'
 import { topics } from '../../src/cli/topics/command.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
 import { append, deleteTopic } from '../support/requests.ts'
 import { run } from './kafka-tools/run-tool.ts'
 import { fakeContext } from './fake-context.ts'
 
 async function withOneRecord() {
-  const bench = await BrokerBench.start({ set: ['num.partitions=1'] })
+  const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   const send = (input: string) => run(bench, 'producer --topic t', { input, takesTime: true })
   await send('first\n')
   const context = fakeContext({ network: async () => bench.network, clock: bench.clock })

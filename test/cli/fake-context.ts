@@ -45,7 +45,7 @@ export function fakeContext(more: Partial<CommandContext> = {}): FakeContext {
       printed.error += text
     },
     input: async function* () {},
-    run: () => Promise.reject(new Error('a test gives run() where a command needs it')),
+    run: () => Promise.reject(new Error('This command needs run(): pass one to fakeContext()')),
     programs: async () => ({ behind: async () => [], isRunning: async () => false }),
     stopSignal: () => stopped,
     printed,

@@ -4,13 +4,13 @@ import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
 import { consume } from '../../src/cli/consume/command.ts'
 import { produce } from '../../src/cli/produce/command.ts'
 import { StartFailure } from '../../src/config/start-failure.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
 import { clientOf, passing } from '../support/broker-client.ts'
 import { createTopic } from '../support/requests.ts'
 import { fakeContext } from './fake-context.ts'
 
 async function run(
-  bench: BrokerBench,
+  bench: BrokerHarness,
   command: typeof produce,
   words: string[],
   input: () => AsyncIterable<string> = async function* () {},
@@ -30,13 +30,13 @@ async function run(
   return { code: await passing(bench, running), ...context.printed }
 }
 
-async function linesOf(bench: BrokerBench, topic: string): Promise<string[]> {
+async function linesOf(bench: BrokerHarness, topic: string): Promise<string[]> {
   const { out } = await run(bench, consume, [topic, '--from-beginning'])
   return out.trimEnd().split('\n')
 }
 
 test('a line that is too large is named, and all others arrive in their order', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   createTopic(bench.link(), 't', { configs: { 'max.message.bytes': '1000' } })
   const lines = Array.from({ length: 200 }, (_, i) => `line ${i}`)
   const large = [17, 90, 91, 199]
@@ -53,7 +53,7 @@ test('a line that is too large is named, and all others arrive in their order', 
 })
 
 test('of many refused lines ten are named and all are counted', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   createTopic(bench.link(), 't', { configs: { 'max.message.bytes': '100' } })
   const { code, error } = await run(bench, produce, ['t'], async function* () {
     yield `${'x'.repeat(200)}\n`.repeat(25)
@@ -66,7 +66,7 @@ test('of many refused lines ten are named and all are counted', async () => {
 test.each(['all', '1'])(
   'a restart of the broker in between loses no line (acks=%s)',
   async (acks) => {
-    const bench = await BrokerBench.start()
+    const bench = await BrokerHarness.start()
     createTopic(bench.link(), 't')
     const { code, error } = await run(bench, produce, ['t', '--acks', acks], async function* () {
       yield 'one\n'
@@ -81,7 +81,7 @@ test.each(['all', '1'])(
 )
 
 test('a broker that does not come back is given up, with the first line that was not sent', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   createTopic(bench.link(), 't')
   const { code, error } = await run(bench, produce, ['t'], async function* () {
     yield 'one\n'
@@ -94,7 +94,7 @@ test('a broker that does not come back is given up, with the first line that was
 })
 
 test('--partition and --compression are those of the records', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   createTopic(bench.link(), 't', { partitions: 2 })
   const input = async function* () {
     yield 'a\nb\n'
@@ -108,7 +108,7 @@ test('--partition and --compression are those of the records', async () => {
 })
 
 test('a throttle of several minutes is waited for, and no line is written twice', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const entity = [{ entityType: 'client-id', entityName: null }]
   const entries = [{ entity, ops: [{ key: 'producer_byte_rate', value: 100, remove: false }] }]
   const admin = await clientOf(bench)

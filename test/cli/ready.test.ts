@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { ready } from '../../src/cli/ready/command.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
 import { fakeContext } from './fake-context.ts'
 
 test('ready finds the broker that this environment configures', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const context = fakeContext({
     network: async () => bench.network,
     clock: bench.clock,
@@ -24,7 +24,7 @@ test('ready asks without a login where clients have to log in', async () => {
   const module = 'org.apache.kafka.common.security.plain.PlainLoginModule'
   const listeners = 'CLIENTS://localhost:9094'
   const protocols = 'CLIENTS:SASL_PLAINTEXT'
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     set: [
       `listeners=PLAINTEXT://localhost:9092,${listeners}`,
       `listener.security.protocol.map=PLAINTEXT:PLAINTEXT,${protocols}`,
@@ -44,7 +44,7 @@ test('ready asks without a login where clients have to log in', async () => {
 
 test('ready asks the controller listener of a node that is no broker', async () => {
   const listeners = 'PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093'
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     set: [`listeners=${listeners}`, 'controller.listener.names=CONTROLLER'],
   })
   const context = fakeContext({
@@ -63,7 +63,7 @@ test('ready asks the controller listener of a node that is no broker', async () 
 })
 
 test('ready takes --port as start does, and --brokers as the minimum cluster size', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const context = fakeContext({
     network: async () => bench.network,
     clock: bench.clock,

@@ -8,7 +8,7 @@ import { saltedPassword } from '../../src/security/scram.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
 import { readMetaProperties } from '../../storage/directory/identity.ts'
 import { readFile, writeFile } from '../../storage/fs/whole-file.ts'
-import { BrokerBench, DATA } from '../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../support/broker-harness.ts'
 import { fakeContext } from './fake-context.ts'
 
 const ID = 'MkU3OEVBNTcwNTJENDM2Qk'
@@ -218,7 +218,7 @@ test('--add-scram makes users that log in from the first start on', async () => 
       (bits) => `listener.name.clients.scram-sha-${bits}.sasl.jaas.config=${MODULE} required;`,
     ),
   ]
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     set,
     prepare: (fs) => {
       const context = fakeContext({ fs })
@@ -243,7 +243,7 @@ test('--add-scram makes users that log in from the first start on', async () => 
   await bench.stop()
 })
 
-function logsIn(bench: BrokerBench, login) {
+function logsIn(bench: BrokerHarness, login) {
   const around = { clock: bench.clock, random: seededRandom(5) }
   const by = { tls: undefined, login: { ...login, isToken: false } }
   const network = securedNetwork(bench.network, by, around)

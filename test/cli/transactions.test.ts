@@ -4,13 +4,13 @@ import { parseToolOptions } from '../../src/cli/kafka-tools/options.ts'
 import { consume } from '../../src/cli/consume/command.ts'
 import { transactions } from '../../src/cli/transactions/command.ts'
 import { StartFailure } from '../../src/config/start-failure.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
 import { createTopic } from '../support/requests.ts'
 import { TxnProducer } from '../support/txn-producer.ts'
 import { fakeContext } from './fake-context.ts'
 
 async function setUp() {
-  const bench = await BrokerBench.start({ set: ['transaction.state.log.num.partitions=3'] })
+  const bench = await BrokerHarness.start({ set: ['transaction.state.log.num.partitions=3'] })
   const link = bench.link()
   createTopic(link, 't')
   const producer = new TxnProducer(link, 'payments')

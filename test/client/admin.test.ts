@@ -13,11 +13,11 @@ import {
 import { type Client, connectClient } from '../../src/client/client.ts'
 import { commitOffsets, committedOffsets } from '../../src/client/group-offsets.ts'
 import { clientPort } from '../../src/simulation/cluster.ts'
-import { ClusterBench } from '../support/cluster-bench.ts'
+import { ClusterHarness } from '../support/cluster-harness.ts'
 
 const GROUPS = ['a', 'b', 'c']
 const OFFSETS = new Map([['t', new Map([[0, 0]])]])
-let bench: ClusterBench
+let bench: ClusterHarness
 let client: Client
 
 async function run<T>(work: Promise<T>): Promise<T> {
@@ -31,7 +31,7 @@ async function run<T>(work: Promise<T>): Promise<T> {
 }
 
 beforeAll(async () => {
-  bench = await ClusterBench.start({
+  bench = await ClusterHarness.start({
     nodes: 3,
     voters: 1,
     set: [

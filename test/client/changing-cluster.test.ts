@@ -10,7 +10,7 @@ import {
   TransactionalProducer,
 } from '../../src/client/index.ts'
 import { clientPort, type ClusterOptions } from '../../src/simulation/cluster.ts'
-import { ClusterBench } from '../support/cluster-bench.ts'
+import { ClusterHarness } from '../support/cluster-harness.ts'
 
 const T0 = { topic: 't', partition: 0 }
 const ONE_OF_EACH = ['offsets.topic', 'transaction.state.log'].flatMap((log) => [
@@ -21,7 +21,7 @@ const ONE_OF_EACH = ['offsets.topic', 'transaction.state.log'].flatMap((log) => 
 /** Node 1 is the only controller, and stays. */
 async function start({ set = [], ...options }: ClusterOptions) {
   const all = [...ONE_OF_EACH, 'transaction.state.log.min.isr=1', ...set]
-  const cluster = await ClusterBench.start({ voters: 1, set: all, ...options })
+  const cluster = await ClusterHarness.start({ voters: 1, set: all, ...options })
   const bootstrap = [{ host: '127.0.0.1', port: clientPort(1) }]
   const clientOf = () =>
     new Client({ network: cluster.wires.shared, clock: cluster.clock, bootstrap })

@@ -4,7 +4,7 @@ import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
 import { deleteTopics } from '../../src/client/admin.ts'
 import { Client, type ClientOptions, produce, type Producer } from '../../src/client/index.ts'
 import { clientPort, type ClusterOptions } from '../../src/simulation/cluster.ts'
-import { ClusterBench } from '../support/cluster-bench.ts'
+import { ClusterHarness } from '../support/cluster-harness.ts'
 
 export interface Outcome {
   readonly error: Error | null
@@ -18,7 +18,7 @@ export async function startHarness({ set = [], nodes = 1, ...options }: ClusterO
     'offsets.topic.replication.factor=1',
     'group.initial.rebalance.delay.ms=0',
   ]
-  const cluster = await ClusterBench.start({
+  const cluster = await ClusterHarness.start({
     voters: 1,
     nodes,
     set: [...usual, ...set],

@@ -11,9 +11,9 @@ import {
   produce,
 } from '../../src/client/index.ts'
 import { clientPort } from '../../src/simulation/cluster.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
 import { clientOf, passing, until } from '../support/broker-client.ts'
-import { ClusterBench } from '../support/cluster-bench.ts'
+import { ClusterHarness } from '../support/cluster-harness.ts'
 import { createTopic } from '../support/requests.ts'
 import { TxnProducer } from '../support/txn-producer.ts'
 
@@ -27,7 +27,7 @@ const recordsFor = (partition, values) =>
 
 /** A broker with the topic `t` of two partitions. */
 async function start() {
-  const bench = await BrokerBench.start({ set: ['transaction.state.log.num.partitions=1'] })
+  const bench = await BrokerHarness.start({ set: ['transaction.state.log.num.partitions=1'] })
   const client = await clientOf(bench)
   const pass = <Value>(work: Promise<Value>) => passing(bench, work)
   await pass(client.topic('t', true))
@@ -245,7 +245,7 @@ test('a request on a connection that has just ended may be repeated, but not aft
 })
 
 test('a partition without a leader holds up no other, and is read when it has one', async () => {
-  const cluster = await ClusterBench.start()
+  const cluster = await ClusterHarness.start()
   await cluster.createTopic('t', [1], [2])
   const bootstrap = [1, 2, 3].map((node) => ({ host: '127.0.0.1', port: clientPort(node) }))
   const client = new Client({ network: cluster.wires.shared, clock: cluster.clock, bootstrap })

@@ -3,14 +3,14 @@
 import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
 import { consume, Consumer } from '../../src/client/index.ts'
-import { BrokerBench, DATA } from '../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../support/broker-harness.ts'
 import { clientOf, passing } from '../support/broker-client.ts'
 import { append, createTopic } from '../support/requests.ts'
 
 const codecs = new Codecs()
 
 async function start() {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   createTopic(bench.link(), 't')
   append(bench.link(), 't', ['one'])
   await bench.stop()

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { growTopics } from '../../src/client/admin.ts'
 import { Producer } from '../../src/client/index.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
 import { clientOf, passing } from '../support/broker-client.ts'
 
 test('by default, keys reach the new partitions of a topic within a minute', async () => {
-  const bench = await BrokerBench.start({ set: ['num.partitions=1'] })
+  const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   const producer = new Producer({ client: await clientOf(bench) })
   const send = (key: number) =>
     new Promise((resolve) => {

@@ -4,7 +4,7 @@ import { errors } from '../../protocol/errors.ts'
 import { type Client, Producer } from '../../src/client/index.ts'
 import type { ProducerOptions } from '../../src/client/index.ts'
 import type { Network, SocketEvents } from '../../src/net/network.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
 import { clientOf, passing, recordsOf } from '../support/broker-client.ts'
 
 function passedOn(events: SocketEvents): SocketEvents {
@@ -33,7 +33,7 @@ function breaking(network: Network, breaks: () => boolean): Network {
 }
 
 async function start(set: string[] = [], breaks: () => boolean = () => false) {
-  const bench = await BrokerBench.start({ set })
+  const bench = await BrokerHarness.start({ set })
   const client = await clientOf(bench, breaking(bench.network, breaks))
   return { bench, client }
 }
@@ -104,7 +104,7 @@ test.each([1, 2, 3, 4])(
 
 /** Says of some answered batches that their sequence was wrong, as a broker does that has forgotten the
  * producer. The answers are those of Produce 13 for one partition. */
-function forgetting({ network, clock }: BrokerBench, forgets: () => boolean): Network {
+function forgetting({ network, clock }: BrokerHarness, forgets: () => boolean): Network {
   const [topicIdAt, errorCodeAt, length] = [10, 31, 80]
   return {
     listen: (address, accept) => network.listen(address, accept),
@@ -127,7 +127,7 @@ test.each([1, 2, 3])(
   'a forgotten producer loses nothing and keeps the order (seed %i)',
   async (seed) => {
     const random = seededRandom(seed)
-    const bench = await BrokerBench.start({ set: ['num.partitions=1'] })
+    const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
     let forgotten = 0
     const network = forgetting(bench, () => below(random, 3) === 0 && ++forgotten > 0)
     const producer = new Producer({ client: await clientOf(bench, network) })

@@ -8,7 +8,7 @@ import {
   TransactionalProducer,
 } from '../../src/client/index.ts'
 import type { Network } from '../../src/net/network.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
 import { clientOf, passing } from '../support/broker-client.ts'
 
 const [PRODUCE, ADD_PARTITIONS, END_TXN] = [0, 24, 26]
@@ -49,7 +49,7 @@ describe.each([
 ])('transaction protocol %i', (protocol, release) => {
   async function start() {
     const set = ['transaction.state.log.num.partitions=1', 'message.max.bytes=1000']
-    const bench = await BrokerBench.start({ set: [...set, `samsa.release.version=${release}`] })
+    const bench = await BrokerHarness.start({ set: [...set, `samsa.release.version=${release}`] })
     const [sent, lost]: number[][] = [[], []]
     const client = await clientOf(bench, watched(bench.network, sent!, lost!))
     const pass = <Value>(work: Promise<Value>) => passing(bench, work)

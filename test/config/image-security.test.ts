@@ -15,7 +15,7 @@ import { makeDirectory } from '../../storage/fs/durable-directory.ts'
 import { parentOf } from '../../storage/fs/path.ts'
 import { readFile, writeFile } from '../../storage/fs/whole-file.ts'
 import { fakeContext } from '../cli/fake-context.ts'
-import { BrokerBench, DATA } from '../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../support/broker-harness.ts'
 
 const store = (name) => readFileSync(new URL(`../security/stores/${name}`, import.meta.url))
 const SECRETS = {
@@ -58,7 +58,7 @@ async function start(environment, files: Record<string, string | Buffer> = {}) {
   })
   rejectUnsupported(config)
   const set = [...config.explicit].filter(([name]) => !/^(log\.dir|samsa\.container)/.test(name))
-  bench = await BrokerBench.start({
+  bench = await BrokerHarness.start({
     set: [...set.map(([name, value]) => `${name}=${value}`), `log.dirs=${DATA}`],
     prepare(fs) {
       for (const [path, bytes] of contents) {

@@ -31,13 +31,13 @@ export function waitedMs(pid: number): number {
 export async function untilQuiet(pid: number): Promise<void> {
   let cpu = cpuMs(pid)
   let waited = waitedMs(pid)
-  let quietLooks = 0
+  let quietSamples = 0
   await until('the process to be quiet', 30_000, () => {
-    const isQuiet = cpuMs(pid) - cpu < QUIET_MS && waitedMs(pid) - waited < MOST_WAIT_MS
-    quietLooks = isQuiet ? quietLooks + 1 : 0
+    const isQuiet = cpuMs(pid) - cpu < MAX_CPU_MS && waitedMs(pid) - waited < MAX_WAIT_MS
+    quietSamples = isQuiet ? quietSamples + 1 : 0
     cpu = cpuMs(pid)
     waited = waitedMs(pid)
-    return quietLooks === QUIET_LOOKS
+    return quietSamples === QUIET_SAMPLES
   })
 }
 
@@ -45,9 +45,9 @@ export async function untilQuiet(pid: number): Promise<void> {
  * The limits apply between two samples, which are 20 ms apart. Even an idle process wakes up
  * occasionally and may then wait for a CPU.
  */
-const QUIET_MS = 4
-const MOST_WAIT_MS = 15
-const QUIET_LOOKS = 10
+const MAX_CPU_MS = 4
+const MAX_WAIT_MS = 15
+const QUIET_SAMPLES = 10
 
 export function megabytes(bytes: number): string {
   return `${(bytes / 1e6).toFixed(1)} MB`

@@ -17,7 +17,7 @@ const HOST = '127.0.0.1'
 /**
  * The offset of the client ID in a request, after the size, API key, version and correlation ID.
  */
-const CLIENT_ID_AT = 12
+const CLIENT_ID_OFFSET = 12
 const REPLICATED = {
   'default.replication.factor': '3',
   // Removes an isolated node from the ISR quickly, so that the others can continue.
@@ -40,7 +40,7 @@ export interface Cut {
   readonly how: 'silent' | 'refusing'
 }
 
-interface Way {
+interface RelayedConnection {
   readonly from: number
   readonly to: number
   readonly listener: Listener
@@ -52,7 +52,7 @@ export class RelayedNodes {
   /** The number of requests that the nodes have sent each other, by API key. */
   readonly requests = new Map<number, number>()
   readonly #cluster: ThreeNodes<Cluster>
-  readonly #ways = new Set<Way>()
+  readonly #connections = new Set<RelayedConnection>()
   #cut: Cut | undefined
 
   private constructor(cluster: ThreeNodes<Cluster>) {
@@ -64,7 +64,7 @@ export class RelayedNodes {
     const nodes = new RelayedNodes(cluster)
     const directory = trial.directory()
     const clusterId = randomUuid(seededRandom(1))
-    const places = await Promise.all(cluster.addresses.map((at) => nodes.#place(trial, at)))
+    const places = await Promise.all(cluster.addresses.map((at) => nodes.#openRelays(trial, at)))
     await cluster.startAll(({ id }) => {
       const { own, relayed } = places[id - 1]!
       const named = (ports: Readonly<Record<string, number>>): string =>
@@ -121,15 +121,15 @@ export class RelayedNodes {
 
   cut(cut: Cut): void {
     this.#cut = cut
-    for (const way of this.#ways) this.#obey(way)
+    for (const connection of this.#connections) this.#applyCut(connection)
   }
 
   mend(): void {
     this.#cut = undefined
-    for (const way of this.#ways) this.#obey(way)
+    for (const connection of this.#connections) this.#applyCut(connection)
   }
 
-  async #place(trial: Trial, { id, port, controllerPort }: NodeAddress) {
+  async #openRelays(trial: Trial, { id, port, controllerPort }: NodeAddress) {
     const own = {
       CLIENTS: port,
       BROKERS: await stablePort(),
@@ -151,10 +151,10 @@ export class RelayedNodes {
     return { own, relayed }
   }
 
-  #join(way: Way): void {
-    const { caller, callee } = way
+  #join(connection: RelayedConnection): void {
+    const { caller, callee } = connection
     const end = (): void => {
-      this.#ways.delete(way)
+      this.#connections.delete(connection)
       caller.destroy()
       callee.destroy()
     }
@@ -170,11 +170,11 @@ export class RelayedNodes {
     })
     callee.on('data', (bytes: Buffer) => caller.write(bytes))
     for (const socket of [caller, callee]) socket.on('error', end).on('close', end)
-    this.#ways.add(way)
-    this.#obey(way)
+    this.#connections.add(connection)
+    this.#applyCut(connection)
   }
 
-  #obey({ from, to, listener, caller, callee }: Way): void {
+  #applyCut({ from, to, listener, caller, callee }: RelayedConnection): void {
     const cut = this.#cut
     const isCut =
       cut !== undefined &&
@@ -193,9 +193,10 @@ export class RelayedNodes {
  * `broker-1-fetcher`.
  */
 function nodeOf(request: Buffer): number {
-  const from = CLIENT_ID_AT + 2
-  const clientId = request.toString('utf8', from, from + request.readInt16BE(CLIENT_ID_AT))
+  const from = CLIENT_ID_OFFSET + 2
+  const clientId = request.toString('utf8', from, from + request.readInt16BE(CLIENT_ID_OFFSET))
   const id = /^(?:node|broker)-(\d+)/.exec(clientId)?.[1]
-  if (id === undefined) throw new Error(`'${clientId}' calls a relay, and is no node`)
+  if (id === undefined)
+    throw new Error(`A relay was called by client ID '${clientId}', which is not a node`)
   return Number(id)
 }

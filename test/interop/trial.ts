@@ -121,7 +121,7 @@ export class Trial {
       await play(own)
     } catch (error) {
       own.expect(
-        `it comes to its end: ${error instanceof Error ? error.stack : String(error)}`,
+        `finishes without throwing: ${error instanceof Error ? error.stack : String(error)}`,
         false,
       )
     }

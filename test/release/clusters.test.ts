@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
-import { ClusterBench } from '../support/cluster-bench.ts'
+import { ClusterHarness } from '../support/cluster-harness.ts'
 import { fetchDraft, fetched } from '../support/requests.ts'
 import { Links, TxnClient } from '../support/txn-client.ts'
 import { committedValues } from '../support/txn-producer.ts'
@@ -27,7 +27,7 @@ interface ClusterContents {
 function found(name: string) {
   const place = path.join(import.meta.dirname, name)
   const contents = JSON.parse(readFileSync(`${place}.json`, 'utf8')) as ClusterContents
-  const bench = new ClusterBench({
+  const bench = new ClusterHarness({
     epoch: contents.writtenAt,
     findsClusterId: true,
     prepare: (disk, id) => {

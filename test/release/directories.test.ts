@@ -15,7 +15,7 @@ import { crc32c } from '../../protocol/records/crc32c.ts'
 import { RESOURCE_BROKER, RESOURCE_TOPIC } from '../../src/broker/controller/image.ts'
 import { verifyLog } from '../../storage/inspect/verify.ts'
 import { batchesIn, recordsIn } from '../support/batches.ts'
-import { BrokerBench, DATA } from '../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../support/broker-harness.ts'
 import type { RawLink } from '../support/raw-link.ts'
 import { fetchDraft, fetched, offsetAt, produced, produceDraft } from '../support/requests.ts'
 import { type Contents, copyInto, readFrom } from './contents.ts'
@@ -39,8 +39,8 @@ test('there are directories of a stopped and of a killed broker', () => {
 
 describe.each(directories)('the directory %s', (name) => {
   const contents = JSON.parse(readFileSync(path.join(here, `${name}.json`), 'utf8')) as Contents
-  const open = (): Promise<BrokerBench> =>
-    BrokerBench.start({
+  const open = (): Promise<BrokerHarness> =>
+    BrokerHarness.start({
       epoch: contents.writtenAt,
       prepare: (files) => copyInto(files, path.join(here, name), DATA),
     })
@@ -76,7 +76,7 @@ describe.each(directories)('the directory %s', (name) => {
   })
 })
 
-function expectWhole(bench: BrokerBench, contents: Contents): void {
+function expectWhole(bench: BrokerHarness, contents: Contents): void {
   const broker = bench.broker()
   expect([broker.clusterId, broker.nodeId]).toEqual([contents.clusterId, contents.nodeId])
   const link = bench.link()

@@ -8,7 +8,7 @@ import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
 import { areFullyReplicated, replicationIncreases } from '../../src/cli/cluster/widen.ts'
-import { ClusterBench } from '../support/cluster-bench.ts'
+import { ClusterHarness } from '../support/cluster-harness.ts'
 import { offsetAt } from '../support/requests.ts'
 import { type Contents, copyInto, readFrom } from './contents.ts'
 
@@ -21,7 +21,7 @@ test.each(['clean', 'killed'])('the directory of the %s node', async (name) => {
   const place = path.join(import.meta.dirname, '5f1cce0', name)
   const contents = JSON.parse(readFileSync(`${place}.json`, 'utf8')) as Contents
   expect(contents.nodeId).toBe(VOTERS[0])
-  const bench = await ClusterBench.start({
+  const bench = await ClusterHarness.start({
     epoch: contents.writtenAt,
     findsClusterId: true,
     set: ['min.insync.replicas=2', `controller.quorum.voters=${QUORUM}`],

@@ -7,7 +7,7 @@ import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { RESOURCE_GROUP } from '../../src/broker/controller/image.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
 import { newTopic } from '../support/requests.ts'
 import { surface, type Surface } from './surface.ts'
 
@@ -93,7 +93,7 @@ describe.each(releases)('what %s offered', (release) => {
   })
 
   test('are configuration keys of topics and groups that take their old default', async () => {
-    const link = (await BrokerBench.start()).link()
+    const link = (await BrokerHarness.start()).link()
     const topics = set(then.keys.topic).map(([key, value], i) =>
       newTopic(`t${i}`, 1, { [key]: value }),
     )

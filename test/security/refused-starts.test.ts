@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
 import { rejectUnsupported } from '../../src/config/supported.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b";'
 const LISTENERS = [
@@ -18,7 +18,7 @@ const SASL = [
 
 async function start(set) {
   rejectUnsupported(loadConfig({ set }))
-  const bench = await BrokerBench.start({ set })
+  const bench = await BrokerHarness.start({ set })
   await bench.stop()
   return bench.lines.join('\n')
 }
@@ -60,8 +60,16 @@ test.each([
     [...SASL, 'listener.name.clients.principal.builder.class=com.x.Builder'],
     /listener\.name\.clients\.principal\.builder\.class is set to com\.x\.Builder/,
   ],
-  ['a TLS engine', ['ssl.engine.factory.class=com.x.Engine'], /com\.x\.Engine, a custom Java class/],
-  ['an authorizer', ['authorizer.class.name=com.x.Authorizer'], /com\.x\.Authorizer, a custom Java authorizer/],
+  [
+    'a TLS engine',
+    ['ssl.engine.factory.class=com.x.Engine'],
+    /com\.x\.Engine, a custom Java class/,
+  ],
+  [
+    'an authorizer',
+    ['authorizer.class.name=com.x.Authorizer'],
+    /com\.x\.Authorizer, a custom Java authorizer/,
+  ],
   [
     'somebody who checks passwords',
     [...SASL, 'listener.name.clients.plain.sasl.server.callback.handler.class=com.x.Check'],

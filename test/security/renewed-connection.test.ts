@@ -5,7 +5,7 @@ import { connectClient } from '../../src/client/index.ts'
 import { RenewedConnection } from '../../src/security/renewed-connection.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 const SASL = [
@@ -25,7 +25,7 @@ afterEach(async () => {
 })
 
 test('a client of ours logs in again on the same connection', async () => {
-  bench = await BrokerBench.start({ set: SASL })
+  bench = await BrokerHarness.start({ set: SASL })
   const around = { clock: bench.clock, random: seededRandom(5) }
   let connections = 0
   const counted = {

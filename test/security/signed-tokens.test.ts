@@ -9,7 +9,7 @@ import { clientSecurity } from '../../src/security/client-security.ts'
 import { Jwks } from '../../src/security/jwks.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
 import { writeFile } from '../../storage/fs/whole-file.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { BrokerHarness } from '../support/broker-harness.ts'
 
 const OAUTH = 'org.apache.kafka.common.security.oauthbearer.OAuthBearer'
 const MODULE = `${OAUTH}LoginModule required`
@@ -59,7 +59,7 @@ afterEach(async () => {
 
 /** A broker, and a token server that keeps its requests and answers with `server.answer()`. */
 async function start() {
-  bench = await BrokerBench.start({
+  bench = await BrokerHarness.start({
     prepare: (files) => writeFile(files, '/keys.json', Buffer.from(KEYS)),
     set: [
       'listeners=PLAINTEXT://localhost:9092,CLIENTS://localhost:9094',
@@ -178,7 +178,9 @@ test('while the token server fails, a token is used to its end', async () => {
   await (await settled(way.connect())).close()
   bench.advance(20_000)
   const error = await settled(way.connect()).catch((failure) => failure)
-  expect(error.message).toContain('the token endpoint at http://localhost:8443 responded with HTTP status 503')
+  expect(error.message).toContain(
+    'the token endpoint at http://localhost:8443 responded with HTTP status 503',
+  )
   expect(isPassing(error)).toBe(true)
   server.answer = answer
   await (await settled(way.connect())).close()

@@ -13,7 +13,7 @@ export interface Issued {
   readonly chain: string
 }
 
-export interface Wishes {
+export interface CertificateOptions {
   /** The issuer. Without one, the certificate is a self-signed CA. */
   readonly by?: Issued
   readonly isAuthority?: boolean
@@ -34,8 +34,8 @@ const ALGORITHMS: Readonly<Record<string, string>> = {
 }
 const [FROM_MS, UNTIL_MS] = [Date.UTC(2020, 0), Date.UTC(2120, 0)]
 
-export function issue(name: string, wishes: Wishes = {}): Issued {
-  const { by, bits, digest = 'sha256', untilMs = UNTIL_MS } = wishes
+export function issue(name: string, options: CertificateOptions = {}): Issued {
+  const { by, bits, digest = 'sha256', untilMs = UNTIL_MS } = options
   const { publicKey, privateKey } =
     bits === undefined
       ? generateKeyPairSync('ec', { namedCurve: 'P-256' })
@@ -53,7 +53,7 @@ export function issue(name: string, wishes: Wishes = {}): Issued {
     der.sequence(der.time(FROM_MS), der.time(untilMs)),
     commonName(name),
     spki,
-    der.explicit(3, der.sequence(...extensions(wishes))),
+    der.explicit(3, der.sequence(...extensions(options))),
   )
   const signed = der.sequence(content, algorithm, der.bits(sign(digest, content, signer)))
   const lines = signed.toString('base64').replaceAll(/.{1,64}/g, '$&\n')
@@ -67,8 +67,8 @@ function commonName(name: string): Buffer {
   return der.sequence(der.tagged(0x31, der.sequence(der.oid('2.5.4.3'), der.text(name))))
 }
 
-function extensions(wishes: Wishes): Buffer[] {
-  const { by, isAuthority = by === undefined, hosts = ['localhost', '127.0.0.1'] } = wishes
+function extensions(options: CertificateOptions): Buffer[] {
+  const { by, isAuthority = by === undefined, hosts = ['localhost', '127.0.0.1'] } = options
   const extension = (id: string, ...parts: Buffer[]): Buffer =>
     der.sequence(der.oid(id), der.bytes(der.sequence(...parts)))
   if (isAuthority) return [extension('2.5.29.19', der.booleanValue(true))]
@@ -78,5 +78,5 @@ function extensions(wishes: Wishes): Buffer[] {
       : der.tagged(0x82, Buffer.from(host)),
   )
   const purposes = [extension('2.5.29.37', der.oid('1.3.6.1.5.5.7.3.1'))]
-  return [extension('2.5.29.17', ...names), ...(wishes.isOnlyForServers === true ? purposes : [])]
+  return [extension('2.5.29.17', ...names), ...(options.isOnlyForServers === true ? purposes : [])]
 }

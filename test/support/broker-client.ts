@@ -2,41 +2,44 @@
 import { Codecs } from '../../protocol/records/index.ts'
 import { type Client, connectClient, consume, type ConsumedRecord } from '../../src/client/index.ts'
 import type { Network } from '../../src/net/network.ts'
-import type { BrokerBench } from './broker-bench.ts'
+import type { BrokerHarness } from './broker-harness.ts'
 
 /** Runs ticks and advances virtual time until `work` settles. */
-export async function passing<Value>(bench: BrokerBench, work: Promise<Value>): Promise<Value> {
+export async function passing<Value>(harness: BrokerHarness, work: Promise<Value>): Promise<Value> {
   const state = { isDone: false }
   const finish = (): void => {
     state.isDone = true
   }
   work.then(finish, finish)
   for (let turns = 0; !state.isDone; turns++) {
-    if (turns > 200_000) throw new Error('what is waited for never comes')
+    if (turns > 200_000) throw new Error('The promise did not settle within 200,000 ticks')
     for (let i = 0; i < 10; i++) await Promise.resolve()
-    if (!bench.clock.runTurn()) bench.advance(5)
+    if (!harness.clock.runTurn()) harness.advance(5)
   }
   return work
 }
 
 /** Runs ticks and advances virtual time until `isTrue` returns true. */
-export function until(bench: BrokerBench, isTrue: () => boolean): Promise<void> {
-  const { clock } = bench
+export function until(harness: BrokerHarness, isTrue: () => boolean): Promise<void> {
+  const { clock } = harness
   return passing(
-    bench,
+    harness,
     new Promise((resolve) => {
-      const look = (): void => {
+      const poll = (): void => {
         if (isTrue()) resolve()
-        else clock.at(clock.monotonic() + 5, look)
+        else clock.at(clock.monotonic() + 5, poll)
       }
-      look()
+      poll()
     }),
   )
 }
 
-export function clientOf(bench: BrokerBench, network: Network = bench.network): Promise<Client> {
+export function clientOf(
+  harness: BrokerHarness,
+  network: Network = harness.network,
+): Promise<Client> {
   const bootstrap = [{ host: 'localhost', port: 9092 }]
-  return passing(bench, connectClient({ network, clock: bench.clock, bootstrap }))
+  return passing(harness, connectClient({ network, clock: harness.clock, bootstrap }))
 }
 
 /** Reads all records of a topic. */

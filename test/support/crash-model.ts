@@ -14,7 +14,7 @@ import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
 import { errors } from '../../protocol/errors.ts'
 import { batchOf } from './batches.ts'
 import type { Survival } from '../../storage/fs/memory-fs.ts'
-import { BrokerBench } from './broker-bench.ts'
+import { BrokerHarness } from './broker-harness.ts'
 import type { RawLink, Sent } from './raw-link.ts'
 import { append, createTopic, newTopic, produceDraft, produced, readAll } from './requests.ts'
 
@@ -22,7 +22,7 @@ const STABLE = 'stable'
 const PARTITIONS = 2
 const NAMES = ['x0', 'x1', 'x2']
 /** The maximum number of unacknowledged batches per partition. */
-const IN_FLIGHT = 5
+const MAX_IN_FLIGHT = 5
 
 interface Batch {
   readonly sequence: number
@@ -49,7 +49,7 @@ interface InFlight {
 export class CrashModel {
   readonly #random: Random
   readonly #end: End
-  readonly #bench: BrokerBench
+  readonly #harness: BrokerHarness
   #producer: RawLink
   #committer: RawLink
   #admin: RawLink
@@ -65,21 +65,21 @@ export class CrashModel {
    * outcome.
    */
   readonly #topics = new Map<string, string | null | undefined>(NAMES.map((name) => [name, null]))
-  readonly #flying: InFlight[] = []
+  readonly #inFlight: InFlight[] = []
   crashes = 0
 
-  private constructor(bench: BrokerBench, seed: number, end: End) {
-    this.#bench = bench
+  private constructor(harness: BrokerHarness, seed: number, end: End) {
+    this.#harness = harness
     this.#end = end
     this.#random = seededRandom(seed)
-    this.#producer = bench.link()
-    this.#committer = bench.link()
-    this.#admin = bench.link()
+    this.#producer = harness.link()
+    this.#committer = harness.link()
+    this.#admin = harness.link()
   }
 
   static async start(seed: number, end: End): Promise<CrashModel> {
-    const bench = await BrokerBench.start({ seed })
-    const model = new CrashModel(bench, seed, end)
+    const harness = await BrokerHarness.start({ seed })
+    const model = new CrashModel(harness, seed, end)
     createTopic(model.#admin, STABLE, {
       partitions: PARTITIONS,
       configs: { 'internal.segment.bytes': '500' },
@@ -97,13 +97,13 @@ export class CrashModel {
   async round(): Promise<void> {
     for (let count = 1 + below(this.#random, 8); count > 0; count--) this.#sendSomething()
     this.#run()
-    for (const flying of this.#flying.splice(0)) flying.settled()
+    for (const inFlight of this.#inFlight.splice(0)) inFlight.settled()
     this.#crash()
     while (below(this.#random, 3) === 0) await this.#killWhileStarting()
-    await this.#bench.start()
-    this.#producer = this.#bench.link()
-    this.#committer = this.#bench.link()
-    this.#admin = this.#bench.link()
+    await this.#harness.start()
+    this.#producer = this.#harness.link()
+    this.#committer = this.#harness.link()
+    this.#admin = this.#harness.link()
     this.#checkTopics()
     this.#checkCommit()
     this.#checkRecords()
@@ -114,18 +114,18 @@ export class CrashModel {
    * file operation, or past a failed file operation.
    */
   #run(): void {
-    const { clock } = this.#bench
+    const { clock } = this.#harness
     const how = below(this.#random, 5)
-    if (how === 0) return this.#bench.settle()
+    if (how === 0) return this.#harness.settle()
     if (how === 1) {
       this.#killAfter(below(this.#random, 30))
-      return this.#bench.settle()
+      return this.#harness.settle()
     }
     if (how === 2) {
       this.#failOnce(below(this.#random, 30))
-      this.#bench.advance(10_000)
+      this.#harness.advance(10_000)
       // Every request on an open connection must have received a response.
-      for (const { link, sent } of this.#flying) {
+      for (const { link, sent } of this.#inFlight) {
         if (link.state() === 'open') expect(sent.reply).toBeDefined()
       }
       return
@@ -135,26 +135,26 @@ export class CrashModel {
 
   #crash(): void {
     this.crashes++
-    if (this.#end === 'kill') return this.#bench.crash()
+    if (this.#end === 'kill') return this.#harness.crash()
     const any = (): Survival => SURVIVALS[below(this.#random, SURVIVALS.length)]!
     // All files of the topic survive in the same way. Losing data from one segment but keeping a
     // later one would leave a gap, as it would in Apache Kafka.
     const ofRecords = any()
-    this.#bench.crash((path) => {
+    this.#harness.crash((path) => {
       return path.includes(`/${STABLE}-`) ? ofRecords : any()
     })
   }
 
   async #killWhileStarting(): Promise<void> {
     this.#killAfter(below(this.#random, 80))
-    const [outcome] = await Promise.allSettled([this.#bench.start()])
+    const [outcome] = await Promise.allSettled([this.#harness.start()])
     // The start fails if it reaches the fatal operation, but it must never hang.
     if (outcome.status === 'rejected') expect(outcome.reason).not.toHaveProperty('matcherResult')
     this.#crash()
   }
 
   #killAfter(operations: number): void {
-    const { files } = this.#bench
+    const { files } = this.#harness
     const last = files.operations.length + operations
     const bytes = below(this.#random, 100)
     files.decide(({ index }) => (index >= last ? { kind: 'die', bytes } : undefined))
@@ -162,7 +162,7 @@ export class CrashModel {
 
   /** Makes one file operation fail without killing the broker. */
   #failOnce(operations: number): void {
-    const { files } = this.#bench
+    const { files } = this.#harness
     const at = files.operations.length + operations
     const code = below(this.#random, 2) === 0 ? 'EIO' : 'ENOSPC'
     files.decide(({ index }) => (index === at ? { kind: 'fail', code } : undefined))
@@ -178,7 +178,7 @@ export class CrashModel {
   #produce(partition: number): void {
     const open = this.#open[partition]!
     const all = this.#sent[partition]!
-    if (open.length >= IN_FLIGHT) return
+    if (open.length >= MAX_IN_FLIGHT) return
     const count = 1 + below(this.#random, 3)
     const values = Array.from({ length: count }, (_, i) => `${partition}:${all.length + i}`)
     const acks = below(this.#random, 2) === 0 ? 1 : -1
@@ -241,7 +241,7 @@ export class CrashModel {
   }
 
   #watch(link: RawLink, sent: Sent<unknown>, settled: () => void): void {
-    this.#flying.push({ link, sent, settled })
+    this.#inFlight.push({ link, sent, settled })
   }
 
   #checkTopics(): void {

@@ -20,7 +20,7 @@ const TOPIC_RESOURCE = 2
  * Typical client values. Timeouts are long, so that a request that waits instead of failing is
  * noticed.
  */
-const USUAL: Fields = {
+const DEFAULTS: Fields = {
   timeoutMs: 30_000,
   maxWaitMs: 30_000,
   minBytes: 1,
@@ -50,7 +50,7 @@ export function whatItNames({ request }: Api): { topic: boolean; partition: bool
 
 /** Builds the request. A value in `fields` is used for every field of that name, at any depth. */
 export function requestAbout(api: Api, version: number, place: Place, fields: Fields): Fields {
-  const given = { ...USUAL, records: batchOf(['v']), ...fields }
+  const given = { ...DEFAULTS, records: batchOf(['v']), ...fields }
   const fill = (kind: Kind, parent: string): Fields => {
     const present = kind
       .members()!

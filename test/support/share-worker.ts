@@ -25,7 +25,7 @@ export class ShareWorker {
   /** The error codes of failed acknowledgements. */
   readonly refused: number[] = []
   readonly #client: Client
-  readonly #about
+  readonly #member
   readonly #topics: readonly string[]
   /**
    * Processes a record and returns an `ACKNOWLEDGE` type. Null simulates processing that hangs,
@@ -37,7 +37,7 @@ export class ShareWorker {
   #assigned: readonly { readonly topicId: string; readonly partitions: readonly number[] }[] = []
   /** Whether acknowledgements are sent with the next fetch instead of in their own request. */
   readonly #saysLater: boolean
-  #unsaid = []
+  #pendingAcknowledgements = []
   #isStuck = false
   #isLeaving = false
   readonly #ended: Promise<void>
@@ -45,32 +45,32 @@ export class ShareWorker {
   constructor(client: Client, about) {
     const { group, memberId, topics, work = (): number | null => accept, saysLater = false } = about
     this.#client = client
-    this.#about = { groupId: group, memberId }
+    this.#member = { groupId: group, memberId }
     this.#saysLater = saysLater
     this.#topics = topics
     this.#work = work
-    this.#ended = this.#live()
+    this.#ended = this.#run()
   }
 
   async leave(): Promise<void> {
     this.#isLeaving = true
     await this.#ended
-    await this.#beat(LEAVING)
+    await this.#recordErrorstbeat(LEAVING)
     await this.#client.close()
   }
 
-  async #live(): Promise<void> {
+  async #run(): Promise<void> {
     while (!this.#isLeaving) {
-      await this.#beat(this.#epoch)
+      await this.#recordErrorstbeat(this.#epoch)
       if (this.#assigned.length === 0 || this.#isStuck) await this.#client.sleep(WAIT_MS)
       else await this.#fetch()
     }
   }
 
-  async #beat(memberEpoch: number): Promise<void> {
+  async #recordErrorstbeat(memberEpoch: number): Promise<void> {
     const subscribedTopicNames = memberEpoch === JOINING ? this.#topics : null
-    const draft = { ...this.#about, memberEpoch, subscribedTopicNames }
-    const to = await coordinatorOf(this.#client, this.#about.groupId)
+    const draft = { ...this.#member, memberEpoch, subscribedTopicNames }
+    const to = await coordinatorOf(this.#client, this.#member.groupId)
     const reply = await this.#client.send(ShareGroupHeartbeat, draft, { to })
     const { errorCode, errorMessage, assignment } = reply
     if (isForgotten(errorCode)) {
@@ -91,20 +91,21 @@ export class ShareWorker {
 
   async #fetch(): Promise<void> {
     const draft = {
-      ...this.#about,
+      ...this.#member,
       shareSessionEpoch: this.#sessionEpoch,
       maxWaitMs: WAIT_MS,
       minBytes: 1,
       maxRecords: 1,
       batchSize: 1,
       shareAcquireMode: 1,
-      topics: this.#sessionEpoch > 0 ? this.#unsaid.splice(0) : this.#named(),
+      topics:
+        this.#sessionEpoch > 0 ? this.#pendingAcknowledgements.splice(0) : this.#assignedTopics(),
       forgottenTopicsData: [],
     }
     const { errorCode, responses } = await this.#client.send(ShareFetch, draft, { to: 'any' })
     this.#sessionEpoch = errorCode === errors.NONE ? this.#sessionEpoch + 1 : 0
     for (const { topicId, partitions } of responses) {
-      this.#hear(partitions.map(({ acknowledgeErrorCode }) => acknowledgeErrorCode))
+      this.#recordErrors(partitions.map(({ acknowledgeErrorCode }) => acknowledgeErrorCode))
       for (const { partitionIndex, records, acquiredRecords } of partitions) {
         const found = recordsIn(records)
         for (const { firstOffset, deliveryCount } of acquiredRecords) {
@@ -112,32 +113,32 @@ export class ShareWorker {
           this.taken.push(`${value} x${deliveryCount}`)
           const type = await this.#work({ value, deliveryCount })
           if (type === null) this.#isStuck = true
-          else await this.#say(type, { topicId, partitionIndex, firstOffset })
+          else await this.#acknowledge(type, { topicId, partitionIndex, firstOffset })
         }
       }
     }
   }
 
-  async #say(type: number, { topicId, partitionIndex, firstOffset }): Promise<void> {
+  async #acknowledge(type: number, { topicId, partitionIndex, firstOffset }): Promise<void> {
     const said = { firstOffset, lastOffset: firstOffset, acknowledgeTypes: [type] }
     const partitions = [{ partitionIndex, acknowledgementBatches: [said] }]
     const topics = [{ topicId, partitions }]
     if (this.#saysLater) {
-      this.#unsaid.push(...topics)
+      this.#pendingAcknowledgements.push(...topics)
       return
     }
-    const draft = { ...this.#about, shareSessionEpoch: this.#sessionEpoch, topics }
+    const draft = { ...this.#member, shareSessionEpoch: this.#sessionEpoch, topics }
     const reply = await this.#client.send(ShareAcknowledge, draft, { to: 'any' })
     const answers = [reply, ...reply.responses.flatMap((topic) => topic.partitions)]
-    this.#hear(answers.map(({ errorCode }) => errorCode))
+    this.#recordErrors(answers.map(({ errorCode }) => errorCode))
     this.#sessionEpoch = reply.errorCode === errors.NONE ? this.#sessionEpoch + 1 : 0
   }
 
-  #hear(codes: readonly number[]): void {
+  #recordErrors(codes: readonly number[]): void {
     this.refused.push(...codes.filter((errorCode) => errorCode !== errors.NONE))
   }
 
-  #named() {
+  #assignedTopics() {
     return this.#assigned.map(({ topicId, partitions }) => ({
       topicId,
       partitions: partitions.map((partitionIndex) => {

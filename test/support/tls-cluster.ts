@@ -9,7 +9,7 @@ import type { Network } from '../../src/net/network.ts'
 import type { ServerTls } from '../../src/net/tls-server.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'
 import { writeFile } from '../../storage/fs/whole-file.ts'
-import { ClusterBench } from './cluster-bench.ts'
+import { ClusterHarness } from './cluster-harness.ts'
 import type { RawLink } from './raw-link.ts'
 
 const SET = [
@@ -21,7 +21,7 @@ const STORES = ['ssl.keystore.location=/own.pem', 'ssl.truststore.location=/trus
 
 type Files = Readonly<Record<string, string>>
 
-export class TlsCluster extends ClusterBench {
+export class TlsCluster extends ClusterHarness {
   /** The current TLS settings of each listener, by port. */
   readonly served = new Map<number, ServerTls>()
 

@@ -11,7 +11,7 @@ import { TxnOffsetCommit } from '../../protocol/api/28-txn-offset-commit.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Api, RequestDraft, ResponseOf } from '../../protocol/schema/message.ts'
 import { batchOf } from './batches.ts'
-import type { ClusterBench } from './cluster-bench.ts'
+import type { ClusterHarness } from './cluster-harness.ts'
 import type { RawLink } from './raw-link.ts'
 import { produced, produceDraft } from './requests.ts'
 
@@ -27,17 +27,17 @@ const RETRIABLE: ReadonlySet<number> = new Set([
   errors.UNKNOWN_TOPIC_OR_PARTITION,
   errors.KAFKA_STORAGE_ERROR,
 ])
-const ANSWER_MS = 5_000
-const PAUSE_MS = 100
+const RESPONSE_TIMEOUT_MS = 5_000
+const RETRY_BACKOFF_MS = 100
 
 /** One client's connections to the nodes of a cluster. */
 export class Links {
-  readonly bench: ClusterBench
+  readonly bench: ClusterHarness
   readonly #links = new Map<number, RawLink>()
   /** The IDs of the running nodes. */
   readonly alive: Set<number>
 
-  constructor(bench: ClusterBench, alive: Set<number>) {
+  constructor(bench: ClusterHarness, alive: Set<number>) {
     this.bench = bench
     this.alive = alive
   }
@@ -55,7 +55,7 @@ export class Links {
     }
     if (link.state() !== 'open') return undefined
     const sent = link.send(api, version, draft)
-    const end = this.bench.clock.monotonic() + ANSWER_MS
+    const end = this.bench.clock.monotonic() + RESPONSE_TIMEOUT_MS
     const isOver = () => link.state() === 'closed' || this.bench.clock.monotonic() >= end
     await this.bench.until(() => sent.reply !== undefined || isOver())
     if (sent.reply === undefined) link.close()
@@ -90,21 +90,23 @@ export class Links {
   }
 
   /**
-   * Sends a request to the node that `inCharge` returns, and retries until the result is success or
+   * Sends a request to the node that `findNode` returns, and retries until the result is success or
    * a non-retriable error.
    */
   async settled(
-    inCharge: () => Promise<number>,
+    findNode: () => Promise<number>,
     ask: (to: number) => Promise<number | undefined>,
   ): Promise<number> {
     for (let tries = 0; tries < 1000; tries++) {
-      const to = await inCharge()
+      const to = await findNode()
       const errorCode = to < 0 ? undefined : await ask(to)
       if (errorCode !== undefined && !RETRIABLE.has(errorCode)) return errorCode
-      this.bench.clock.advance(PAUSE_MS)
+      this.bench.clock.advance(RETRY_BACKOFF_MS)
       await this.bench.settle()
     }
-    throw new Error(`no answer that stays:\n${this.bench.lines.slice(-20).join('\n')}`)
+    throw new Error(
+      `The request still fails after 1000 attempts:\n${this.bench.lines.slice(-20).join('\n')}`,
+    )
   }
 }
 
@@ -115,15 +117,15 @@ export class TxnClient {
    * Whether to use transaction.version 2, in which Produce adds partitions implicitly and every
    * EndTxn bumps the epoch.
    */
-  readonly #isNew: boolean
+  readonly #isVersion2: boolean
   #producerId = -1
   #epoch = -1
   readonly #sequences = new Map<string, number>()
 
-  constructor(links: Links, id: string, isNew: boolean) {
+  constructor(links: Links, id: string, isVersion2: boolean) {
     this.#links = links
     this.id = id
-    this.#isNew = isNew
+    this.#isVersion2 = isVersion2
   }
 
   #coordinator = (): Promise<number> => this.#links.coordinatorOf(1, this.id)
@@ -146,7 +148,7 @@ export class TxnClient {
 
   async write(topic: string, partition: number, value: string): Promise<number> {
     const producer = { producerId: this.#producerId, producerEpoch: this.#epoch }
-    if (!this.#isNew) {
+    if (!this.#isVersion2) {
       const errorCode = await this.#links.settled(this.#coordinator, async (to) => {
         const reply = await this.#links.ask(to, AddPartitionsToTxn, 3, {
           v3AndBelowTransactionalId: this.id,
@@ -168,7 +170,7 @@ export class TxnClient {
     const errorCode = await this.#links.settled(
       () => this.#links.leaderOf(topic, partition),
       async (to) => {
-        const reply = await this.#links.ask(to, Produce, this.#isNew ? 12 : 9, draft)
+        const reply = await this.#links.ask(to, Produce, this.#isVersion2 ? 12 : 9, draft)
         return reply === undefined ? undefined : produced(reply).errorCode
       },
     )
@@ -183,7 +185,7 @@ export class TxnClient {
       producerEpoch: this.#epoch,
       groupId,
     }
-    if (!this.#isNew) {
+    if (!this.#isVersion2) {
       const errorCode = await this.#links.settled(this.#coordinator, async (to) => {
         return (await this.#links.ask(to, AddOffsetsToTxn, 3, producer))?.errorCode
       })
@@ -194,7 +196,7 @@ export class TxnClient {
     return this.#links.settled(
       () => this.#links.coordinatorOf(0, groupId),
       async (to) => {
-        const reply = await this.#links.ask(to, TxnOffsetCommit, this.#isNew ? 5 : 3, draft)
+        const reply = await this.#links.ask(to, TxnOffsetCommit, this.#isVersion2 ? 5 : 3, draft)
         return reply?.topics[0]?.partitions[0]?.errorCode
       },
     )
@@ -205,8 +207,8 @@ export class TxnClient {
     const producer = { producerId: this.#producerId, producerEpoch: this.#epoch }
     return this.#links.settled(this.#coordinator, async (to) => {
       const draft = { transactionalId, ...producer, committed }
-      const reply = await this.#links.ask(to, EndTxn, this.#isNew ? 5 : 3, draft)
-      if (this.#isNew && reply?.errorCode === errors.NONE) this.#take(reply)
+      const reply = await this.#links.ask(to, EndTxn, this.#isVersion2 ? 5 : 3, draft)
+      if (this.#isVersion2 && reply?.errorCode === errors.NONE) this.#take(reply)
       return reply?.errorCode
     })
   }

@@ -53,7 +53,9 @@ export class VotingCluster {
       if (isDone()) return
       await this.cluster.pass(100)
     }
-    throw new Error(`never so: ${this.cluster.lines.slice(-10).join('\n')}`)
+    throw new Error(
+      `Timed out after 60 s of virtual time:\n${this.cluster.lines.slice(-10).join('\n')}`,
+    )
   }
 
   quorum(id: number) {

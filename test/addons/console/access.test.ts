@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { calls } from '../../../src/addons/console/calls.ts'
 import { MUTATING_CALLS } from '../../../src/addons/console/contract.ts'
 import { aclsOf, NEW_ACL, resourceText } from '../../../src/addons/console/page/acl-form.ts'
-import { ConsoleBench } from './console-bench.ts'
+import { ConsoleHarness } from './console-harness.ts'
 
 const GUARDED = [
   'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
@@ -34,7 +34,7 @@ test('a form stands for the ACLs that kafka-acls gives a consumer and a producer
 })
 
 test('ACLs are added, and deleted one at a time whatever the request says', async () => {
-  const bench = await ConsoleBench.start(GUARDED)
+  const bench = await ConsoleHarness.start(GUARDED)
   const acls = aclsOf(CONSUMER)
   await bench.ask('createAcls', { acls })
   const listed = async () => (await bench.ask('acls', {})).acls
@@ -51,7 +51,7 @@ test('ACLs are added, and deleted one at a time whatever the request says', asyn
 })
 
 test('a new password leaves no old one behind, and a cluster may have no ACLs at all', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   expect(await bench.ask('acls', {})).toEqual({ acls: null })
   const both = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
   await bench.ask('setPassword', { user: 'alice', password: 'one', mechanisms: both })

@@ -4,10 +4,10 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
-import { ConsoleBench } from './console-bench.ts'
+import { ConsoleHarness } from './console-harness.ts'
 
 async function watched() {
-  const bench = await ConsoleBench.ofBroker()
+  const bench = await ConsoleHarness.ofBroker()
   const link = bench.broker.link({ clientId: 'app' })
   const software = { clientSoftwareName: 'kafkajs', clientSoftwareVersion: '2.2.4' }
   link.ask(ApiVersions, 3, software)
@@ -88,12 +88,12 @@ test.each([
 })
 
 test('of other clusters nothing is known', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   expect(await bench.ask('clients', {})).toMatchObject({ clients: null, refusals: [] })
 })
 
 test('segments are those of the broker, whose files may be in memory', async () => {
-  const bench = await ConsoleBench.ofBroker()
+  const bench = await ConsoleHarness.ofBroker()
   await bench.create('t', 1, { 'segment.bytes': '1048576' })
   const value = Buffer.alloc(600_000)
   for (let i = 0; i < 3; i++) await bench.produce('t', [{ key: null, value }])

@@ -4,10 +4,10 @@ import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartb
 import { commitOffsets, ConsumerProtocolMember, GroupMember } from '../../../src/client/index.ts'
 import { coordinatorOf } from '../../../src/client/admin.ts'
 import { clientOf, passing } from '../../support/broker-client.ts'
-import { ConsoleBench, record } from './console-bench.ts'
+import { ConsoleHarness, record } from './console-harness.ts'
 
 async function start() {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   const client = await clientOf(bench.broker)
   const pass = (work) => passing(bench.broker, work)
   const values = ['a', 'b', 'c', 'd'].map((value) => record(value))

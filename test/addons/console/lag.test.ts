@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest'
 import { commitOffsets } from '../../../src/client/index.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
-import { ConsoleBench, record } from './console-bench.ts'
+import { ConsoleHarness, record } from './console-harness.ts'
 
 /** Two partitions of 100 records; the group has read 10 of the first, and never seen the second. */
 async function start() {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 2)
   await bench.produce(
     't',
@@ -18,7 +18,7 @@ async function start() {
 }
 
 /** As the group, the list of groups and the topic tell it. */
-async function lags(bench: ConsoleBench) {
+async function lags(bench: ConsoleHarness) {
   const told = [
     await bench.ask('group', { group: 'g' }),
     ...(await bench.ask('groupFigures', { groups: ['g'] })),
@@ -76,7 +76,7 @@ test('records that were deleted are not left to read', async () => {
 })
 
 test('transaction markers and aborted records are not lag', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 1)
   const producer = new TxnProducer(bench.broker.link(), 'payments')
   producer.findCoordinator()

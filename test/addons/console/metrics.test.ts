@@ -5,7 +5,7 @@ import { ConsumerProtocolMember, GroupMember } from '../../../src/client/index.t
 import { processMetrics } from '../../../src/cli/process/process-metrics.ts'
 import { metricsText, textOf } from '../../../src/addons/console/metrics.ts'
 import { gauge } from '../../../src/telemetry/families.ts'
-import { ConsoleBench, record } from './console-bench.ts'
+import { ConsoleHarness, record } from './console-harness.ts'
 
 /** What the queries of Confluent's dashboards "Kafka Cluster - KRaft" and "Kafka Topics - KRaft" name,
  * with the labels that they choose and group by. `job`, `env` and `instance` are Prometheus' own. Not
@@ -82,7 +82,7 @@ function samplesIn(text: string) {
   return samples
 }
 
-async function sumsOf(bench: ConsoleBench) {
+async function sumsOf(bench: ConsoleHarness) {
   const samples = samplesIn(await bench.run(metricsText(bench.around)))
   return (name: string, wanted: Record<string, string> = {}) =>
     samples
@@ -92,7 +92,7 @@ async function sumsOf(bench: ConsoleBench) {
 }
 
 async function busyBroker() {
-  const bench = await ConsoleBench.ofBroker()
+  const bench = await ConsoleHarness.ofBroker()
   await bench.create('orders', 2)
   await bench.produce('orders', [record('one'), record('two'), record('three')])
   await bench.ask('records', {
@@ -142,7 +142,7 @@ test('the figures are those of what happened', async () => {
 })
 
 test('a partition needs no more replicas in sync than it has', async () => {
-  const bench = await ConsoleBench.ofBroker(['min.insync.replicas=2'])
+  const bench = await ConsoleHarness.ofBroker(['min.insync.replicas=2'])
   await bench.create('orders', 1)
   const sum = await sumsOf(bench)
   expect(sum('kafka_cluster_partition_underminisr')).toBe(0)
@@ -150,7 +150,7 @@ test('a partition needs no more replicas in sync than it has', async () => {
 })
 
 test('refused writes and reads are in the totals; only unusual ones count as failed', async () => {
-  const bench = await ConsoleBench.ofBroker()
+  const bench = await ConsoleHarness.ofBroker()
   await bench.create('t', 1, { 'cleanup.policy': 'compact', 'max.message.bytes': '200' })
   const key = Buffer.from('k')
   await expect(bench.produce('t', [record('no key')])).rejects.toThrow('INVALID_RECORD')
@@ -192,6 +192,6 @@ test('several nodes are told apart by their address, and names cannot break a li
 })
 
 test('for other clusters a sentence says that there are none', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await expect(metricsText(bench.around)).rejects.toThrow('JMX exporter')
 })

@@ -17,10 +17,10 @@ import { planReset } from '../../../src/addons/console/reset.ts'
 import { runSearch, search } from '../../../src/addons/console/search.ts'
 import { emptyTopic, getTopicStats } from '../../../src/addons/console/topics.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
-import { record } from './console-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
+import { record } from './console-harness.ts'
 
-let bench: ClusterBench
+let bench: ClusterHarness
 let around: ClusterSession
 /** Groups whose coordinators are up and down. */
 let [known, hidden] = ['', '']
@@ -37,7 +37,7 @@ async function run<T>(work: Promise<T>): Promise<T> {
 }
 
 beforeAll(async () => {
-  bench = await ClusterBench.start({
+  bench = await ClusterHarness.start({
     nodes: 2,
     voters: 1,
     set: [

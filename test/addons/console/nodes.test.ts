@@ -1,10 +1,10 @@
 import { beforeEach, expect, test } from 'vitest'
-import { ConsoleBench } from './console-bench.ts'
+import { ConsoleHarness } from './console-harness.ts'
 
-let bench: ConsoleBench
+let bench: ConsoleHarness
 
 beforeEach(async () => {
-  bench = await ConsoleBench.start()
+  bench = await ConsoleHarness.start()
 })
 
 async function setting(name: string, of = {}) {
@@ -21,7 +21,7 @@ test('a node says what it leads, and that it is the active controller', async ()
 
 test('the program of a node is known where the console can ask beside the protocol', async () => {
   expect((await bench.ask('nodes', {})).nodes).toMatchObject([{ program: null }])
-  const watched = await ConsoleBench.ofBroker()
+  const watched = await ConsoleHarness.ofBroker()
   expect((await watched.ask('nodes', {})).nodes).toMatchObject([{ program: 'Samsa' }])
 })
 

@@ -4,7 +4,7 @@ import { Codecs } from '../../../protocol/records/index.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { integerText } from '../../../src/addons/console/binary-content.ts'
 import { previewOf } from '../../../src/addons/console/previews.ts'
-import { ConsoleBench, record } from './console-bench.ts'
+import { ConsoleHarness, record } from './console-harness.ts'
 
 const NEWEST = { partitions: null, place: { at: 'newest' } } as const
 
@@ -13,7 +13,7 @@ function textsOf(rows) {
 }
 
 /** Pages of `count` until there are no more. */
-async function allPages(bench: ConsoleBench, wish, count: number) {
+async function allPages(bench: ConsoleHarness, wish, count: number) {
   const rows = []
   for (let next = {}; ;) {
     const page = await bench.ask('records', { ...wish, ...next, count })
@@ -42,7 +42,7 @@ function merged(partitions, isNewest: boolean) {
 }
 
 test('pages of any size give every record once, merged by time, whatever the batches are', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 3)
   const random = seededRandom(7)
   const below = (limit: number) => Math.floor(random.float() * limit)
@@ -73,7 +73,7 @@ function gzip() {
 }
 
 test('from an offset and from a time on, in one partition', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 2)
   const all = Array.from({ length: 20 }, (_, n) => {
     return record(`${n}`, { partition: n % 2, timestamp: 1000 * (n + 1) })
@@ -91,7 +91,7 @@ test('from an offset and from a time on, in one partition', async () => {
 })
 
 test('records of transactions say what became of them', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 1)
   const link = bench.broker.link()
   const [one, other, late] = ['one', 'other', 'late'].map((id) => new TxnProducer(link, id))
@@ -125,7 +125,7 @@ test('records of transactions say what became of them', async () => {
 })
 
 test('a list has the beginning of a large record, and the record itself is whole', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 1)
   const text = `${'é'.repeat(400_000)}end`
   const bytes = Buffer.from([0xff, 0x00, 0x80])
@@ -143,7 +143,7 @@ test('a list has the beginning of a large record, and the record itself is whole
 })
 
 test('what was deleted is neither shown nor a reason to fail', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 2)
   await bench.produce('t', [record('old', { partition: 0 }), record('old', { partition: 1 })])
   const first = await bench.ask('records', { topic: 't', ...NEWEST, count: 1 })
@@ -158,7 +158,7 @@ test('what was deleted is neither shown nor a reason to fail', async () => {
 
 /** Partition 0 has records at these times, partition 1 those of yesterday. */
 async function withWrongClock(times: (now: number) => number[]) {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 2, { 'message.timestamp.after.max.ms': `${2 ** 50}` })
   const now = bench.broker.clock.now()
   for (const [partition, all] of [times(now), run(now - 86_400_000, 20)].entries()) {

@@ -8,9 +8,9 @@ import { errorMessageOf } from '../../../src/addons/console/errors.ts'
 import { examine } from '../../../src/addons/registry/bundled-formats.ts'
 import { memoryStore, openRegistryPort, Registry } from '../../../src/addons/registry/index.ts'
 import { silentLogger } from '../../../base/logger.ts'
-import { askerOf } from '../registry/bench.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
-import { ConsoleBench } from './console-bench.ts'
+import { askerOf } from '../registry/harness.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
+import { ConsoleHarness } from './console-harness.ts'
 
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')
 const ORDER = JSON.stringify({
@@ -29,7 +29,7 @@ const SMALL = '00 00000001 0e 04 4c69'
 const ALL = { topic: 't', partitions: null }
 
 async function start(url = 'http://anna:secret@localhost:8081') {
-  const broker = await BrokerBench.start()
+  const broker = await BrokerHarness.start()
   const { clock, network } = broker
   const examiner = { examine: (job) => Promise.resolve(examine(job)), close: () => undefined }
   const registry = new Registry(memoryStore(clock, 'cluster'), examiner, '1')
@@ -40,7 +40,7 @@ async function start(url = 'http://anna:secret@localhost:8081') {
   const { register } = askerOf({ clock, network }, 8081)
   await register('t-value', { schema: ORDER })
   asked.length = 0
-  const bench = new ConsoleBench(broker, false, url === '' ? undefined : { url, clock, network })
+  const bench = new ConsoleHarness(broker, false, url === '' ? undefined : { url, clock, network })
   await bench.create('t', 1)
   const put = (...values: string[]) =>
     bench.produce(

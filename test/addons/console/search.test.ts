@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { ConsoleBench, record } from './console-bench.ts'
+import { ConsoleHarness, record } from './console-harness.ts'
 
-async function found(bench: ConsoleBench, wish) {
+async function found(bench: ConsoleHarness, wish) {
   const lines = await bench.lines('search', { topic: 't', partitions: null, ...wish })
   const last = lines.at(-1)
   expect(last).toMatchObject({ isDone: true, done: last.total })
@@ -12,7 +12,7 @@ async function found(bench: ConsoleBench, wish) {
 }
 
 async function withRecords(records, options = {}) {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 2)
   const timed = records.map((each, i) => ({ timestamp: 1000 + i, ...each }))
   await bench.produce('t', timed, options)
@@ -96,7 +96,7 @@ test('a time and partitions narrow a search', async () => {
 })
 
 test('times of an expression are in the zone that is asked for, or in the one that they name', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 1, { 'message.timestamp.after.max.ms': `${2 ** 50}` })
   const times = ['2024-07-21T21:00Z', '2024-12-21T21:00Z', '2024-12-21T22:00Z']
   await bench.produce(

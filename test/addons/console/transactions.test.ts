@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { commitOffsets } from '../../../src/client/index.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
-import { ConsoleBench } from './console-bench.ts'
+import { ConsoleHarness } from './console-harness.ts'
 
 test('an open transaction tells where it holds up readers, and can be aborted', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 1)
   await bench.produce('t', [{ key: null, value: Buffer.from('before') }])
   const producer = new TxnProducer(bench.broker.link(), 'payments')
@@ -28,7 +28,7 @@ test('an open transaction tells where it holds up readers, and can be aborted', 
 })
 
 test('a group behind a transaction that stays open says so', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 1)
   await bench.produce('t', [{ key: null, value: Buffer.from('before') }])
   const producer = new TxnProducer(bench.broker.link(), 'payments')

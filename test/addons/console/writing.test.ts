@@ -1,7 +1,7 @@
 // Records that the console writes: when some are refused, it says which are in the topic.
 import { expect, test } from 'vitest'
 import { rowOf } from '../../../src/addons/console/previews.ts'
-import { ConsoleBench, record } from './console-bench.ts'
+import { ConsoleHarness, record } from './console-harness.ts'
 
 function draft(text: string, more = {}) {
   return { key: null, value: { text }, headers: [], partition: null, timestamp: null, ...more }
@@ -11,13 +11,13 @@ function draft(text: string, more = {}) {
 const THIRTY = Array.from({ length: 30 }, (_, n) => draft(n === 27 ? 'x'.repeat(2000) : `${n}`))
 const SMALL = { 'max.message.bytes': '1000' }
 
-async function valuesOf(bench: ConsoleBench, topic: string) {
+async function valuesOf(bench: ConsoleHarness, topic: string) {
   const wish = { topic, partitions: null, place: { at: 'oldest' }, count: 1000 } as const
   return (await bench.ask('records', wish)).rows.map(({ value }) => value!.text)
 }
 
 test('a refusal says how many records were written before it', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 1, SMALL)
   await expect(bench.ask('produce', { topic: 't', records: THIRTY })).rejects.toThrow(
     /^27 of 30 records were written\. .*MESSAGE_TOO_LARGE/,
@@ -28,7 +28,7 @@ test('a refusal says how many records were written before it', async () => {
 test.each([1, 3])(
   'of %i partitions: exactly the records that are not named are there',
   async (partitions) => {
-    const bench = await ConsoleBench.start()
+    const bench = await ConsoleHarness.start()
     await bench.create('t', partitions, SMALL)
     const { left, failure } = await bench.ask('write', { topic: 't', records: THIRTY })
     expect(failure).toMatchObject({ index: 27, isOfRecord: true, unsure: 0 })
@@ -41,7 +41,7 @@ test.each([1, 3])(
 )
 
 test('the record without a key is the one that a topic with compaction refuses', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('t', 1, { 'cleanup.policy': 'compact' })
   const key = { text: 'k' }
   const records = [draft('a', { key }), draft('b'), draft('c', { key })]
@@ -52,7 +52,7 @@ test('the record without a key is the one that a topic with compaction refuses',
 })
 
 test('records that each fit are written and copied, though their batch would not', async () => {
-  const bench = await ConsoleBench.start()
+  const bench = await ConsoleHarness.start()
   await bench.create('from', 1)
   const values = Array.from({ length: 20 }, (_, n) => `${n}`.padEnd(400))
   await bench.produce(

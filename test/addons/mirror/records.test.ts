@@ -14,7 +14,7 @@ import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { batchesIn, batchOf, codecs, recordsIn, START_TIME } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import {
   append,
@@ -26,7 +26,7 @@ import {
   readAll,
 } from '../../support/requests.ts'
 import { committedValues, readCommitted, TxnProducer } from '../../support/txn-producer.ts'
-import { MirrorBench } from './mirror-bench.ts'
+import { MirrorHarness } from './mirror-harness.ts'
 
 function send(link: RawLink, topic: string, batch: Uint8Array) {
   return produced(link.ask(Produce, 9, produceDraft(topic, batch)))
@@ -77,7 +77,7 @@ function producerOn(link: RawLink, id: string): TxnProducer {
 }
 
 test('batches keep their bytes and offsets: compressed, compacted, in transactions, behind a start', async () => {
-  const { bench, source, there } = await MirrorBench.withSource()
+  const { bench, source, there } = await MirrorHarness.withSource()
   createTopic(there, 'mixed')
   append(there, 'mixed', ['gone'])
   append(there, 'mixed', ['gone too', 'first'])
@@ -119,7 +119,7 @@ test('batches keep their bytes and offsets: compressed, compacted, in transactio
 })
 
 test('a local producer is not taken for the one of the source that has the same id', async () => {
-  const { bench, there } = await MirrorBench.withSource()
+  const { bench, there } = await MirrorHarness.withSource()
   const produceFirst = (link: RawLink, value: string) => {
     const draft = { transactionalId: null, transactionTimeoutMs: 0 }
     const { producerId } = link.ask(InitProducerId, 4, draft)
@@ -135,7 +135,7 @@ test('a local producer is not taken for the one of the source that has the same 
 })
 
 test.each(['Ctrl-C', 'kill -9'])('after %s it goes on, inside a transaction too', async (end) => {
-  const { bench, there } = await MirrorBench.withSource()
+  const { bench, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   append(there, 't', ['before'])
   const producer = producerOn(there, 'p')
@@ -162,7 +162,7 @@ test.each(['Ctrl-C', 'kill -9'])('after %s it goes on, inside a transaction too'
 })
 
 test('local clients cannot write to a mirrored topic, not even a marker, but to their own', async () => {
-  const { bench, there } = await MirrorBench.withSource()
+  const { bench, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   append(there, 't', ['one'])
   const run = await bench.follow()
@@ -185,7 +185,7 @@ test('local clients cannot write to a mirrored topic, not even a marker, but to 
 })
 
 test('an administrator cannot end a transaction of the source in a mirrored topic', async () => {
-  const { bench, there } = await MirrorBench.withSource()
+  const { bench, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   const producer = producerOn(there, 'remote')
   producer.add('t')
@@ -212,7 +212,7 @@ test.each([
   ['more others', 13, 20],
   ['only others', 0, 30],
 ])('a source that has lost records and has %s now', async (_, kept, added) => {
-  const { bench, source, there } = await MirrorBench.withSource()
+  const { bench, source, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   for (let n = 0; n < 20; n++) append(there, 't', [`old ${n}`])
   await bench.once()
@@ -224,7 +224,7 @@ test.each([
 })
 
 test('the start follows that of the source, also beyond the end of the copy', async () => {
-  const { bench, there } = await MirrorBench.withSource()
+  const { bench, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   for (const value of 'abc') append(there, 't', [value])
   const run = await bench.follow()
@@ -239,7 +239,7 @@ test('the start follows that of the source, also beyond the end of the copy', as
 })
 
 test('compaction at the source between two runs is no loss', async () => {
-  const { bench, source, there } = await MirrorBench.withSource()
+  const { bench, source, there } = await MirrorHarness.withSource()
   for (const [topic, keys] of [
     ['thinned', 'ab'],
     ['removed', 'a'],
@@ -262,7 +262,7 @@ describe('a tombstone that the source has cleaned', () => {
   const HOUR = 3_600_000
 
   async function compactedSource(deleteRetentionMs: number) {
-    const setup = await MirrorBench.withSource()
+    const setup = await MirrorHarness.withSource()
     const { bench, source, there } = setup
     const configs = { 'cleanup.policy': 'compact', 'delete.retention.ms': `${deleteRetentionMs}` }
     createTopic(there, 'table', { configs })
@@ -381,7 +381,7 @@ describe('a tombstone that the source has cleaned', () => {
 })
 
 test('--max-age leaves older records out, at the start and later; a table keeps its keys', async () => {
-  const { bench, there } = await MirrorBench.withSource()
+  const { bench, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   createTopic(there, 'table', { configs: { 'cleanup.policy': 'compact' } })
   for (const seconds of [300, 100, 10]) {
@@ -398,7 +398,7 @@ test('--max-age leaves older records out, at the start and later; a table keeps 
 })
 
 test('--max-size fetches and keeps the newest records that fit', async () => {
-  const { bench, there } = await MirrorBench.withSource()
+  const { bench, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   const hundred = Array.from({ length: 100 }, () => 'ten bytes.')
   for (let n = 0; n < 50; n++) append(there, 't', hundred)
@@ -413,7 +413,7 @@ test('--max-size fetches and keeps the newest records that fit', async () => {
 })
 
 test('batches above the limits of a fetch come, in every partition', async () => {
-  const { bench, there } = await MirrorBench.withSource(['message.max.bytes=2000000'])
+  const { bench, there } = await MirrorHarness.withSource(['message.max.bytes=2000000'])
   createTopic(there, 't', { partitions: 2 })
   for (const partition of [0, 1]) append(there, 't', ['x'.repeat(1_100_000)], partition)
   expect((await bench.once()).printed()).toContain('Copied: 1 topic, 2 records')
@@ -433,7 +433,7 @@ function withRecords(next: () => Buffer) {
 }
 
 test('messages from before Kafka 0.11 keep their offsets, and a damaged batch is not stored', async () => {
-  const { bench, there, hooks } = await MirrorBench.withSource()
+  const { bench, there, hooks } = await MirrorHarness.withSource()
   createTopic(there, 't')
   append(there, 't', ['a', 'b', 'c'])
   const damaged = batchOf(['a', 'b', 'c'])
@@ -459,9 +459,9 @@ test('messages from before Kafka 0.11 keep their offsets, and a damaged batch is
 })
 
 test('it follows partitions to their new leaders when a broker of the source is killed', async () => {
-  const cluster = await ClusterBench.start()
+  const cluster = await ClusterHarness.start()
   await cluster.createTopic('t', [1, 2, 3], [2, 3, 1])
-  const bench = new MirrorBench(cluster.clock, () => cluster.wires.shared)
+  const bench = new MirrorHarness(cluster.clock, () => cluster.wires.shared)
   const write = async (node: number, partition: number, value: string) => {
     const draft = produceDraft('t', batchOf([value]), { partition, acks: -1, timeoutMs: 20_000 })
     const sent = cluster.link(node).send(Produce, 9, draft)

@@ -6,10 +6,10 @@ import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import { DeleteGroups } from '../../../protocol/api/42-delete-groups.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, deleteTopic, readAll } from '../../support/requests.ts'
-import { commit, committed, MirrorBench, SMALL } from './mirror-bench.ts'
+import { commit, committed, MirrorHarness, SMALL } from './mirror-harness.ts'
 
 /** As `name/partitions`. */
 function topicsOf(link: RawLink, withInternal = false): string[] {
@@ -23,14 +23,14 @@ function topicsOf(link: RawLink, withInternal = false): string[] {
     .toSorted()
 }
 
-function settingsOf(bench: MirrorBench, topic: string) {
+function settingsOf(bench: MirrorHarness, topic: string) {
   const settings = [...bench.parts!.metadata.image().config(2, topic)]
   // All brokers of the bench have small indexes.
   return Object.fromEntries(settings.filter(([name]) => name !== 'segment.index.bytes'))
 }
 
 test('it sends the source only requests that read, and leaves nothing there', async () => {
-  const { bench, source, there, asked, hooks } = await MirrorBench.withSource()
+  const { bench, source, there, asked, hooks } = await MirrorHarness.withSource()
   const bodies = new Set<string>()
   hooks.intervene = ({ api, request }) => {
     const { allowAutoTopicCreation, sessionEpoch } = request as Record<string, unknown>
@@ -64,7 +64,7 @@ test('it sends the source only requests that read, and leaves nothing there', as
 })
 
 test('topics that are made, grown, configured, made anew and deleted at the source', async () => {
-  const { bench, there } = await MirrorBench.withSource(['log.retention.hours=1000'])
+  const { bench, there } = await MirrorHarness.withSource(['log.retention.hours=1000'])
   const configs = { 'segment.ms': '5000000', 'leader.replication.throttled.replicas': '0:1' }
   for (const name of ['shop.grown', 'shop.anew', 'shop.deleted', 'shop.tmp', 'shopXother']) {
     createTopic(there, name, { configs })
@@ -108,7 +108,7 @@ test('topics that are made, grown, configured, made anew and deleted at the sour
 })
 
 test('records that local producers wrote between two runs stay, unless --overwrite is given', async () => {
-  const { bench, there } = await MirrorBench.withSource()
+  const { bench, there } = await MirrorHarness.withSource()
   for (const name of ['used', 'deleted', 'unused']) {
     createTopic(there, name)
     append(there, name, ['one'])
@@ -136,7 +136,7 @@ test('records that local producers wrote between two runs stay, unless --overwri
 })
 
 test('committed offsets follow the source until local consumers commit in their group', async () => {
-  const { bench, there } = await MirrorBench.withSource()
+  const { bench, there } = await MirrorHarness.withSource()
   for (const name of ['t', 'other']) createTopic(there, name)
   append(there, 't', ['a', 'b', 'c', 'd'])
   for (const group of ['app-1', 'app-2', 'app-3', 'foreign']) commit(there, group, 't', 1)
@@ -162,7 +162,7 @@ test('committed offsets follow the source until local consumers commit in their 
 })
 
 test('a source with the versions of Kafka 1.1: no topic ids, no leader epochs, one group at a time', async () => {
-  const { bench, there, hooks } = await MirrorBench.withSource()
+  const { bench, there, hooks } = await MirrorHarness.withSource()
   const newest = new Map([
     [1, 7],
     [2, 2],
@@ -199,7 +199,7 @@ test('a source with the versions of Kafka 1.1: no topic ids, no leader epochs, o
 })
 
 test('a topic that the user may not read is named, and one without settings is copied', async () => {
-  const { bench, there, hooks } = await MirrorBench.withSource()
+  const { bench, there, hooks } = await MirrorHarness.withSource()
   const secret = createTopic(there, 'secret')
   createTopic(there, 'open')
   for (const name of ['secret', 'open']) append(there, name, ['one'])
@@ -228,7 +228,7 @@ test('a topic that the user may not read is named, and one without settings is c
 })
 
 test('it outlasts a source that is away, and says so; a single run gives up', async () => {
-  const { bench, source, there, hooks } = await MirrorBench.withSource()
+  const { bench, source, there, hooks } = await MirrorHarness.withSource()
   createTopic(there, 't')
   const run = await bench.follow('--json')
   await bench.settled(source.broker().stop())
@@ -256,7 +256,7 @@ test('it outlasts a source that is away, and says so; a single run gives up', as
 })
 
 test('a directory of another cluster or of a broker, and wrong options, are refused', async () => {
-  const { bench } = await MirrorBench.withSource()
+  const { bench } = await MirrorHarness.withSource()
   const refusal = async (...words: string[]) => (await bench.once(...words)).outcome
   expect(await refusal('--from', 'localhost:1')).toBe(
     'No broker is responding at localhost:1. Check the address in --from.',
@@ -274,8 +274,8 @@ test('a directory of another cluster or of a broker, and wrong options, are refu
     '/copy already contains topics and is not a mirror. Choose another --data-dir.',
   )
   expect(await refusal('-d', '/second')).toBe(0)
-  const other = await BrokerBench.start({ seed: 5 })
-  const second = new MirrorBench(other.clock, () => other.network)
+  const other = await BrokerHarness.start({ seed: 5 })
+  const second = new MirrorHarness(other.clock, () => other.network)
   second.files = bench.files
   expect((await second.once('-d', '/second')).outcome).toMatch(
     /^\/second holds a mirror of cluster \S+, but localhost:9092 belongs to cluster \S+\. Choose another/,
@@ -288,7 +288,7 @@ test.each([
 ])(
   'another cluster at the address of the source takes no %s from the copy',
   async (_, refresh, slow) => {
-    const { bench, source, there, hooks } = await MirrorBench.withSource()
+    const { bench, source, there, hooks } = await MirrorHarness.withSource()
     createTopic(there, 't')
     append(there, 't', ['a', 'b'])
     commit(there, 'g', 't', 1)

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
 import { parseRoute } from '../../../src/addons/mqtt/routes.ts'
 import type { Listening } from '../../../src/net/network.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing, recordsOf, until } from '../../support/broker-client.ts'
 import { FakeMqttBroker } from './fake-mqtt-broker.ts'
 
@@ -10,9 +10,9 @@ const MQTT_PORT = 1883
 
 async function start(
   routes: readonly string[],
-  prepare: (mqtt: FakeMqttBroker, bench: BrokerBench) => unknown = () => {},
+  prepare: (mqtt: FakeMqttBroker, bench: BrokerHarness) => unknown = () => {},
 ) {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const { clock, network } = bench
   const mqtt = await FakeMqttBroker.start(clock, network, MQTT_PORT)
   await prepare(mqtt, bench)
@@ -102,7 +102,7 @@ test('the key of a record can be a field of the payload', async () => {
 })
 
 /** Accepts connections on the port of Kafka, and never answers. */
-async function mute(bench: BrokerBench) {
+async function mute(bench: BrokerHarness) {
   await bench.stop()
   const nothing = () => undefined
   const events = { bytes: nothing, drained: nothing, ended: nothing, closed: nothing }
@@ -121,7 +121,7 @@ test('a number is the key of its own digits', async () => {
 })
 
 test.each([
-  ['refuses connections', (bench: BrokerBench) => bench.stop().then(() => undefined)],
+  ['refuses connections', (bench: BrokerHarness) => bench.stop().then(() => undefined)],
   ['is silent', mute],
 ])('a stop while Kafka %s is the end: nothing connects later', async (_what, away) => {
   let listening: Listening | undefined

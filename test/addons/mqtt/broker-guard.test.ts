@@ -14,7 +14,7 @@ import { mqttGuard } from '../../../src/cli/start/mqtt-guard.ts'
 import { Producer } from '../../../src/client/index.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing, until } from '../../support/broker-client.ts'
 import { createTopic } from '../../support/requests.ts'
 import { TestDevice } from './test-device.ts'
@@ -33,7 +33,7 @@ const [READ, WRITE, CREATE] = [3, 4, 5]
 /** alice may write to and read `a*`, bob may do everything. The topics `a1` and `b1` exist. */
 async function start(more: string[] = [], messageMs = 0) {
   const set = [...SET, ...more]
-  const bench = await BrokerBench.start({ set })
+  const bench = await BrokerHarness.start({ set })
   const { clock, network } = bench
   const config = loadConfig({ set })
   const around = { context: fakeContext(), config, refused: () => 0, parts: () => bench.parts }

@@ -8,7 +8,7 @@ import { loadConfig } from '../../../src/config/load.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { TestDevice } from './test-device.ts'
 
 const LOGIN = [
@@ -53,7 +53,7 @@ async function publish(bench, device, topic, retain = false) {
 }
 
 test('messages go to and come from partitions that other nodes lead', async () => {
-  const bench = await ClusterBench.start({ nodes: 2, voters: 1 })
+  const bench = await ClusterHarness.start({ nodes: 2, voters: 1 })
   await bench.createTopic('there', [1])
   await bench.createTopic('here', [2])
   await bench.createTopic('mqtt-retained', [1])
@@ -71,7 +71,7 @@ test('messages go to and come from partitions that other nodes lead', async () =
 })
 
 test('subscribers read a new partition on a node that led none of the topic before', async () => {
-  const bench = await ClusterBench.start({ nodes: 2, voters: 1 })
+  const bench = await ClusterHarness.start({ nodes: 2, voters: 1 })
   await bench.createTopic('grown', [2])
   const port = await take(bench)
   await port.serve()
@@ -87,7 +87,7 @@ test('subscribers read a new partition on a node that led none of the topic befo
 })
 
 test('the port waits for the leader of the retained messages', async () => {
-  const bench = await ClusterBench.start({ nodes: 3, voters: 1 })
+  const bench = await ClusterHarness.start({ nodes: 3, voters: 1 })
   await bench.createTopic('mqtt-retained', [3])
   await bench.kill(3)
   const port = await take(bench)
@@ -98,7 +98,7 @@ test('the port waits for the leader of the retained messages', async () => {
 })
 
 test('a kept session subscribes while the topic of sessions has no leader', async () => {
-  const bench = await ClusterBench.start({ nodes: 3, voters: 1 })
+  const bench = await ClusterHarness.start({ nodes: 3, voters: 1 })
   await bench.createTopic('mqtt-retained', [2])
   await bench.createTopic('__mqtt_sessions', [3])
   const port = await take(bench)
@@ -110,7 +110,7 @@ test('a kept session subscribes while the topic of sessions has no leader', asyn
 })
 
 test('sessions are on three nodes where there are three', async () => {
-  const bench = await ClusterBench.start({
+  const bench = await ClusterHarness.start({
     nodes: 3,
     voters: 1,
     setOf: () => ['default.replication.factor=1'],
@@ -124,7 +124,7 @@ test('sessions are on three nodes where there are three', async () => {
 })
 
 test('a node without the rights for the topic of sessions serves kept sessions', async () => {
-  const bench = await ClusterBench.start({
+  const bench = await ClusterHarness.start({
     security: () => Promise.resolve(listenerSecurity),
     nodes: 2,
     voters: 1,
@@ -152,7 +152,7 @@ test('a controller that alone has an authorizer decides which device creates a t
     'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'super.users=User:ANONYMOUS',
   ]
-  const bench = await ClusterBench.start({
+  const bench = await ClusterHarness.start({
     security: () => Promise.resolve(listenerSecurity),
     nodes: 2,
     voters: 1,
@@ -177,7 +177,7 @@ test('a controller that alone has an authorizer decides which device creates a t
 })
 
 test('no more devices wait for the broker than it has descriptors for connections', async () => {
-  const bench = await ClusterBench.start({ nodes: 2, voters: 1 })
+  const bench = await ClusterHarness.start({ nodes: 2, voters: 1 })
   const context = fakeContext()
   // The least share: 16 connections.
   context.fs.descriptorLimit = () => 64

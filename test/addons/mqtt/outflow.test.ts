@@ -4,7 +4,7 @@ import { growTopics } from '../../../src/client/admin.ts'
 import { committedOffsets, produce } from '../../../src/client/index.ts'
 import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing, recordsOf, until } from '../../support/broker-client.ts'
 import { failRequests } from '../../support/failing-requests.ts'
 import { FakeMqttBroker } from './fake-mqtt-broker.ts'
@@ -13,7 +13,7 @@ import { mortal, recordsFrom } from './own-port.ts'
 const OUT = 'd/{key}/cmd <= commands'
 
 async function start(routes = [OUT], version?: 4 | 5) {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const { clock } = bench
   const mqtt = await FakeMqttBroker.start(clock, bench.network, 1883)
   const client = await clientOf(bench)

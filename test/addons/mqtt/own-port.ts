@@ -5,7 +5,7 @@ import { openMqttPort, type RunningMqttPort } from '../../../src/addons/mqtt/por
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'
 import { type Client, produce } from '../../../src/client/index.ts'
 import type { Network, Socket } from '../../../src/net/network.ts'
-import { type BenchOptions, BrokerBench } from '../../support/broker-bench.ts'
+import { type HarnessOptions, BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing, recordsOf } from '../../support/broker-client.ts'
 import { TestDevice } from './test-device.ts'
 
@@ -37,7 +37,12 @@ export function mortal(inner: Network) {
 
 const kills = new WeakMap<RunningMqttPort, () => void>()
 
-async function open(bench: BrokerBench, said: string[], routes: readonly string[], guard?: Guard) {
+async function open(
+  bench: BrokerHarness,
+  said: string[],
+  routes: readonly string[],
+  guard?: Guard,
+) {
   const { clock } = bench
   const { network, kill } = mortal(bench.network)
   const port = await passing(
@@ -61,11 +66,11 @@ async function open(bench: BrokerBench, said: string[], routes: readonly string[
 
 export async function start(
   routes: readonly string[] = ['cars/+/obd => obd key={1}'],
-  prepare: (bench: BrokerBench, client: Client) => Promise<unknown> = () => Promise.resolve(),
+  prepare: (bench: BrokerHarness, client: Client) => Promise<unknown> = () => Promise.resolve(),
   guard?: Guard,
-  options: BenchOptions = {},
+  options: HarnessOptions = {},
 ) {
-  const bench = await BrokerBench.start(options)
+  const bench = await BrokerHarness.start(options)
   const said: string[] = []
   const client = await clientOf(bench)
   await prepare(bench, client)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { type Client, produce } from '../../../src/client/index.ts'
-import type { BrokerBench } from '../../support/broker-bench.ts'
+import type { BrokerHarness } from '../../support/broker-harness.ts'
 import { passing, until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
 import type { TestDevice } from './test-device.ts'
@@ -183,7 +183,7 @@ test('retained messages and wills outlast a restart, and an empty message ends t
 const RETAINED = Array.from({ length: 5000 }, (_, i) => `home/${i}`)
 
 /** 2 MB in 5,000 topics, as a start of Samsa finds them. */
-function retain(bench: BrokerBench, client: Client): Promise<unknown> {
+function retain(bench: BrokerHarness, client: Client): Promise<unknown> {
   const value = Buffer.from('x'.repeat(400))
   const records = RETAINED.map((topic) => ({ key: Buffer.from(topic), value, partition: 0 }))
   return passing(bench, produce(client, 'mqtt-retained', records))

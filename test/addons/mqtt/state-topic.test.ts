@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest'
 import { Producer } from '../../../src/client/index.ts'
 import { StateTopic } from '../../../src/addons/mqtt/state-topic.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing, recordsOf } from '../../support/broker-client.ts'
 
 test('the first save waits until the own node has heard of the new topic', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const client = await clientOf(bench)
   const heardAt = bench.clock.monotonic() + 300
   const metadata = client.metadata.bind(client)

@@ -2,7 +2,7 @@
 import { generate, type ISubscription, parser } from 'mqtt-packet'
 import { PacketLink } from '../../../src/addons/mqtt/packet-link.ts'
 import type { IConnectPacket, Packet } from '../../../src/addons/mqtt/packets.ts'
-import type { BrokerBench } from '../../support/broker-bench.ts'
+import type { BrokerHarness } from '../../support/broker-harness.ts'
 import { until } from '../../support/broker-client.ts'
 
 /** mqtt-packet alone: Samsa's own reading and writing of packets is what is tested. */
@@ -29,10 +29,10 @@ export class TestDevice {
   completes = true
   isClosed = false
   readonly link: PacketLink
-  readonly #bench: BrokerBench
+  readonly #bench: BrokerHarness
   #nextId = 1
 
-  constructor(bench: BrokerBench, port: number) {
+  constructor(bench: BrokerHarness, port: number) {
     this.#bench = bench
     this.link = new PacketLink({
       clock: bench.clock,

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { deleteTopics } from '../../../src/client/admin.ts'
 import { passed, played } from '../../net/rest/played.ts'
-import { askerOf, avro, onKafka, withDefault } from './bench.ts'
+import { askerOf, avro, onKafka, withDefault } from './harness.ts'
 
 const ONE = avro('id')
 const TWO = avro('id', withDefault('note'))

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { ClientError } from '../../../src/client/index.ts'
 import { passed } from '../../net/rest/played.ts'
 import { failRequests } from '../../support/failing-requests.ts'
-import { onKafka } from './bench.ts'
+import { onKafka } from './harness.ts'
 
 test('logs once that the broker is too old for the election', async () => {
   const { clock, lines, start } = await onKafka()

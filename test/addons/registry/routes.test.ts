@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
-import { avro, inMemory, withDefault } from './bench.ts'
+import { avro, inMemory, withDefault } from './harness.ts'
 
 const ONE = avro('id')
 const TWO = avro('id', withDefault('note'))

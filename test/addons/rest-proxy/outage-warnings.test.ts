@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { KafkaError } from '../../../src/client/index.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { failRequests } from '../../support/failing-requests.ts'
-import { proxied } from './bench.ts'
+import { proxied } from './harness.ts'
 
 async function start() {
   const warn = vi.spyOn(silentLogger, 'warn')

@@ -4,7 +4,7 @@ import { MOST_WAITING_CALLS } from '../../../src/addons/rest-proxy/instance.ts'
 import { MOST_INSTANCES } from '../../../src/addons/rest-proxy/instances.ts'
 import type { Socket } from '../../../src/net/network.ts'
 import { halfCloser } from '../../net/rest/played.ts'
-import { base64, proxied, PROXY, typeOf } from './bench.ts'
+import { base64, proxied, PROXY, typeOf } from './harness.ts'
 
 const T0 = { topic: 't', partition: 0 }
 

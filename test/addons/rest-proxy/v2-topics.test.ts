@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { growTopics } from '../../../src/client/admin.ts'
-import { base64, proxied, typeOf } from './bench.ts'
+import { base64, proxied, typeOf } from './harness.ts'
 
 const as = (format) => ({ 'content-type': typeOf(format) })
 const texts = (records) => records.map(({ key, value }) => `${key} ${value}`)

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { Budget, MOST_WAITING_BYTES } from '../../../src/addons/rest-proxy/sender.ts'
 import { ObjectSplitter } from '../../../src/addons/rest-proxy/v3/object-splitter.ts'
 import { SocketStream } from '../../../src/net/rest/socket-stream.ts'
-import { base64, PROXY, proxied } from './bench.ts'
+import { base64, PROXY, proxied } from './harness.ts'
 
 const AUTHORIZER = [
   'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',

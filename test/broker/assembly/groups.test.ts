@@ -3,12 +3,12 @@ import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { changeConfig } from '../../support/configs.ts'
 import { createTopic } from '../../support/requests.ts'
 
 test("max.message.bytes of __consumer_offsets limits the size of a group's writes", async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const link = bench.link()
   createTopic(link, '__consumer_offsets', { configs: { 'max.message.bytes': '5000000' } })
   const joined = link.ask(JoinGroup, 3, {

@@ -11,7 +11,7 @@ import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
 import * as apache from '../raft/apache-files.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 
 const OWN_ID = 'xtSHvXVP-7_CZqwgaj6yiA'
 const OTHER_ID = 'hl9TDVcpSVCcOlnyJeZDFA'
@@ -177,7 +177,7 @@ function registration(logDirs: readonly string[]): Buffer {
 }
 
 test('a broker leaves a rejected directory unchanged and creates no lock file', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   await bench.stop()
   const log = bench.memory.open(`${DATA}/${LOG}`, 'read-write')
   const level = newRecord('FeatureLevelRecord', 0, { name: 'tea.version', featureLevel: 1 })

@@ -6,7 +6,7 @@ import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import {
   append,
@@ -18,11 +18,11 @@ import {
   readAll,
 } from '../../support/requests.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
 })
 

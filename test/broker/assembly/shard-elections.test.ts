@@ -8,7 +8,7 @@ import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { deleteTopic } from '../../support/requests.ts'
 
@@ -80,7 +80,7 @@ test('a stopped shard is re-elected with increasing backoff while this broker le
   expect(said).toEqual(['resign 0'])
 })
 
-function findCoordinator(bench: BrokerBench, link: RawLink): void {
+function findCoordinator(bench: BrokerHarness, link: RawLink): void {
   const asked = () => link.ask(FindCoordinator, 3, { key: 'g', keyType: 0 }).errorCode
   for (let tries = 0; asked() !== errors.NONE; tries++) {
     expect(tries).toBeLessThan(5)
@@ -89,7 +89,7 @@ function findCoordinator(bench: BrokerBench, link: RawLink): void {
 }
 
 test('groups keep working after __consumer_offsets is deleted and recreated', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const link = bench.link()
   const join = (): number => {
     const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }]

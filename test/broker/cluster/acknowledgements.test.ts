@@ -3,12 +3,12 @@ import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
 test('neither a write nor its retry succeeds until min.insync.replicas replicas have it', async () => {
   const set = ['min.insync.replicas=2', 'replica.lag.time.max.ms=2000']
-  const bench = await ClusterBench.start({ set })
+  const bench = await ClusterHarness.start({ set })
   await bench.createTopic('t', [1, 2])
   await bench.pass(500)
   const send = () => {

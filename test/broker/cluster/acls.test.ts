@@ -11,7 +11,7 @@ import { Envelope } from '../../../protocol/api/58-envelope.ts'
 import { errors } from '../../../protocol/errors.ts'
 import * as listenerSecurity from '../../../src/broker/assembly/listener-security.ts'
 import { plainToken } from '../../../src/security/plain.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { newTopic } from '../../support/requests.ts'
 
 const USERS = 'user_node="node" user_alice="alice"'
@@ -43,7 +43,7 @@ async function logIn(bench, link, user) {
 
 test("the controller authorizes forwarded requests with the client's principal", async () => {
   const security = () => Promise.resolve(listenerSecurity)
-  const bench = await ClusterBench.start({ security, set: SET })
+  const bench = await ClusterHarness.start({ security, set: SET })
   const active = bench.node(1).parts.quorum.raft.quorum.leaderId
   const other = [1, 2, 3].find((id) => id !== active)
   const alice = await logIn(bench, bench.link(other), 'alice')

@@ -9,7 +9,7 @@ import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
 function topicNamed(name: string, replicationFactor = 3, numPartitions = 3) {
@@ -19,7 +19,7 @@ function topicNamed(name: string, replicationFactor = 3, numPartitions = 3) {
 
 describe('three nodes', () => {
   test('elect a controller and share topics created through any node', async () => {
-    const bench = await ClusterBench.start()
+    const bench = await ClusterHarness.start()
     for (const id of [1, 2, 3]) {
       const created = bench.link(id).send(CreateTopics, 7, topicNamed(`by-${id}`))
       await bench.until(() => created.reply !== undefined)
@@ -37,7 +37,7 @@ describe('three nodes', () => {
   })
 
   test('accept older request versions regardless of which node is the controller', async () => {
-    const bench = await ClusterBench.start()
+    const bench = await ClusterHarness.start()
     for (const id of [1, 2, 3]) {
       await bench.createTopic('t', [1])
       const deleted = bench.link(id).send(DeleteTopics, 5, { topicNames: ['t'], timeoutMs: 1000 })
@@ -57,7 +57,7 @@ describe('three nodes', () => {
   })
 
   test('retry a request when the controller loses its majority, until the request times out', async () => {
-    const bench = await ClusterBench.start()
+    const bench = await ClusterHarness.start()
     const { leaderId } = bench.node(1)!.parts!.quorum.raft.quorum
     const others = [1, 2, 3].filter((id) => id !== leaderId)
     const create = (name: string, timeoutMs: number) =>
@@ -77,7 +77,7 @@ describe('three nodes', () => {
   })
 
   test('keep working while each node is killed and restarted in turn', async () => {
-    const bench = await ClusterBench.start()
+    const bench = await ClusterHarness.start()
     for (const id of [1, 2, 3]) {
       await bench.kill(id)
       const other = (id % 3) + 1
@@ -91,7 +91,7 @@ describe('three nodes', () => {
   })
 
   test('shut down one by one, even when the last node has no majority', async () => {
-    const bench = await ClusterBench.start()
+    const bench = await ClusterHarness.start()
     for (const id of [2, 1, 3]) {
       const before = bench.clock.monotonic()
       await bench.stop(id)
@@ -102,7 +102,7 @@ describe('three nodes', () => {
 })
 
 describe('three replicas', () => {
-  async function coordinatorOf(bench: ClusterBench, ask: number): Promise<number> {
+  async function coordinatorOf(bench: ClusterHarness, ask: number): Promise<number> {
     let found = -1
     await bench.until(() => {
       const reply = bench.link(ask).ask(FindCoordinator, 3, { key: 'g', keyType: 0 })
@@ -112,7 +112,7 @@ describe('three replicas', () => {
     return found
   }
 
-  async function leaderOf(bench: ClusterBench, ask: number, topic: string): Promise<number> {
+  async function leaderOf(bench: ClusterHarness, ask: number, topic: string): Promise<number> {
     let leader = -1
     await bench.until(() => {
       const { topics } = bench.link(ask).ask(Metadata, 12, { topics: [{ name: topic }] })
@@ -122,7 +122,7 @@ describe('three replicas', () => {
     return leader
   }
 
-  async function write(bench: ClusterBench, to: number, value: string): Promise<number> {
+  async function write(bench: ClusterHarness, to: number, value: string): Promise<number> {
     const draft = produceDraft('t', batchOf([value]), { acks: -1, timeoutMs: 20_000 })
     const sent = bench.link(to).send(Produce, 9, draft)
     await bench.until(() => sent.reply !== undefined)
@@ -130,7 +130,7 @@ describe('three replicas', () => {
   }
 
   test('keep acknowledged records and converge after the leader is killed', async () => {
-    const bench = await ClusterBench.start({ set: ['min.insync.replicas=2'] })
+    const bench = await ClusterHarness.start({ set: ['min.insync.replicas=2'] })
     const created = bench.link(1).send(CreateTopics, 7, topicNamed('t', 3, 1))
     await bench.until(() => created.reply !== undefined)
     const first = await leaderOf(bench, 1, 't')
@@ -159,7 +159,7 @@ describe('three replicas', () => {
   })
 
   test('keep committed offsets after a coordinator failover', async () => {
-    const bench = await ClusterBench.start()
+    const bench = await ClusterHarness.start()
     const created = bench.link(1).send(CreateTopics, 7, topicNamed('t', 3, 1))
     await bench.until(() => created.reply !== undefined)
     const first = await coordinatorOf(bench, 1)
@@ -190,7 +190,7 @@ describe('three replicas', () => {
     expect(bench.failures).toEqual([])
   })
   test('fail an unreplicated offset commit after offsets.commit.timeout.ms', async () => {
-    const bench = await ClusterBench.start({ set: ['offsets.topic.num.partitions=1'] })
+    const bench = await ClusterHarness.start({ set: ['offsets.topic.num.partitions=1'] })
     await bench.createTopic('t', [1])
     const coordinator = await coordinatorOf(bench, 1)
     const commit = () => {

@@ -5,15 +5,15 @@ import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import { errorName } from '../../../protocol/errors.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { APPEND, BROKER, DELETE, SET, SUBTRACT } from '../../support/configs.ts'
 import { newTopic } from '../../support/requests.ts'
 
-let bench: ClusterBench
+let bench: ClusterHarness
 
 beforeEach(async () => {
   const setOf = (id: number) => (id === 2 ? ['log.dirs=/data,/other'] : [])
-  bench = await ClusterBench.start({ nodes: 2, voters: 1, setOf })
+  bench = await ClusterHarness.start({ nodes: 2, voters: 1, setOf })
 })
 
 async function ask(link, api, version, draft) {

@@ -4,14 +4,14 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { batchOf, valuesIn } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { fetchDraft, fetched, produceDraft } from '../../support/requests.ts'
 
 const imageOf = (bench) => bench.node(3).parts.metadata.image().topicsByName.get('t').partitions[0]
 
 /** Broker 1 leads, broker 2 follows, and every read comes from the file. */
 async function setUp() {
-  const bench = await ClusterBench.start({ set: ['samsa.tail.cache.bytes=0'] })
+  const bench = await ClusterHarness.start({ set: ['samsa.tail.cache.bytes=0'] })
   await bench.createTopic('t', [1, 2])
   await bench.pass(500)
   const sent = bench.link(1).send(Produce, 9, produceDraft('t', batchOf(['one']), { acks: -1 }))

@@ -7,15 +7,15 @@ import { OffsetForLeaderEpoch } from '../../../protocol/api/23-offset-for-leader
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
 const NODES = [1, 2, 3]
-let bench: ClusterBench
+let bench: ClusterHarness
 
 beforeAll(async () => {
-  bench = await ClusterBench.start()
+  bench = await ClusterHarness.start()
   await bench.createTopic('t', [1, 2])
   const draft = produceDraft('t', batchOf(['a', 'b']), { acks: -1, timeoutMs: 20_000 })
   const sent = bench.link(1).send(Produce, 9, draft)

@@ -4,11 +4,11 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
 /** Wipes the data directory of a killed node. */
-function replaceDisk(bench: ClusterBench, id: number, directory = '/data'): void {
+function replaceDisk(bench: ClusterHarness, id: number, directory = '/data'): void {
   const disk = bench.disk(id)!
   for (const name of disk.readdir(directory)) {
     const path = `${directory}/${name}`
@@ -22,7 +22,7 @@ function replaceDisk(bench: ClusterBench, id: number, directory = '/data'): void
 }
 
 test('an empty replica is not elected until it is back in sync', async () => {
-  const bench = await ClusterBench.start({ nodes: 5, voters: 3 })
+  const bench = await ClusterHarness.start({ nodes: 5, voters: 3 })
   await bench.createTopic('t', [4, 5])
   const partition = () => {
     const { topics } = bench.link(1).ask(Metadata, 12, { topics: [{ name: 't' }] })

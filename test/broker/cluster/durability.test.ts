@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
 /** Only synced data survives. The data directory itself already existed. */
@@ -16,7 +16,7 @@ test.each([
 ])('with %s, every in-sync replica has synced records older than %i ms', async (set, ageMs) => {
   // The followers' disks are slower than the leader's.
   const syncMs = (id: number): number => (id === 1 ? 0 : 5)
-  const bench = await ClusterBench.start({ set: [set], syncMs })
+  const bench = await ClusterHarness.start({ set: [set], syncMs })
   await bench.createTopic('t', [1, 2, 3])
   const values = ['a', 'b', 'c', 'd', 'e']
   for (const value of values) {

@@ -5,12 +5,12 @@ import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
 /** A partition with replicas on brokers 4 and 5. */
 async function twoReplicas(set: readonly string[] = []) {
-  const bench = await ClusterBench.start({ nodes: 5, voters: 3, set })
+  const bench = await ClusterHarness.start({ nodes: 5, voters: 3, set })
   await bench.createTopic('t', [4, 5])
   return {
     bench,

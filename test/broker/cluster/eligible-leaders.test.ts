@@ -6,11 +6,11 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
 async function stopOneAndCutPowerOfTheOther({ elr }: { elr: boolean }) {
-  const bench = await ClusterBench.start({
+  const bench = await ClusterHarness.start({
     nodes: 5,
     voters: 3,
     set: ['min.insync.replicas=2', 'samsa.release.version=3.9'],

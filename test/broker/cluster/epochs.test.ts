@@ -4,13 +4,13 @@ import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 
 const OFFSETS = '__consumer_offsets'
 
 test('an epoch bump on __consumer_offsets does not disturb a pending JoinGroup', async () => {
   const set = ['offsets.topic.num.partitions=1', 'group.initial.rebalance.delay.ms=3000']
-  const bench = await ClusterBench.start({ set })
+  const bench = await ClusterHarness.start({ set })
   const offsets = () => bench.metadata?.topicsByName.get(OFFSETS)?.partitions[0]
   await bench.until(() => {
     const { errorCode } = bench.link(1).ask(FindCoordinator, 3, { key: 'g', keyType: 0 })

@@ -6,7 +6,7 @@ import { SimulatedProducer } from '../../../src/simulation/clients/producer.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 
 const NODES = [1, 2, 3]
 const PARTITIONS = 6
@@ -16,7 +16,7 @@ const PARTITIONS = 6
  * With `isControllerNew`, each kill closely follows a controller failover.
  */
 async function pauses(seed: number, isControllerNew = false): Promise<number[]> {
-  const bench = await ClusterBench.start({ seed, set: ['min.insync.replicas=2'] })
+  const bench = await ClusterHarness.start({ seed, set: ['min.insync.replicas=2'] })
   const topic = { name: 't', numPartitions: PARTITIONS, replicationFactor: 3 }
   const topics = [{ ...topic, assignments: [], configs: [] }]
   const created = bench.link(1).send(CreateTopics, 7, { topics, timeoutMs: 9000 })
@@ -60,7 +60,7 @@ async function pauses(seed: number, isControllerNew = false): Promise<number[]> 
   return waited
 }
 
-function controllerOf(bench: ClusterBench): number {
+function controllerOf(bench: ClusterHarness): number {
   return NODES.find((id) => bench.node(id)!.parts!.quorum.raft.isLeader())!
 }
 
@@ -73,7 +73,7 @@ test('writes resume within one second when the kill follows a controller failove
 })
 
 test("only the paused controller's own broker is fenced after a controller failover", async () => {
-  const bench = await ClusterBench.start({ nodes: 4, voters: 3 })
+  const bench = await ClusterHarness.start({ nodes: 4, voters: 3 })
   await bench.createTopic('t', [1, 2, 3], [2, 3, 4])
   const controller = controllerOf(bench)
   const others = [1, 2, 3, 4].filter((id) => id !== controller)

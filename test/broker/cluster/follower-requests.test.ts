@@ -5,17 +5,17 @@ import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { DescribeProducers } from '../../../protocol/api/61-describe-producers.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produceDraft } from '../../support/requests.ts'
 
 const [FOLLOWER, NO_REPLICA] = [2, 3]
 const [CONSUMER, DEBUGGING_REPLICA] = [-1, -2]
 const [LATEST, EARLIEST] = [-1, -2]
 
-let bench: ClusterBench
+let bench: ClusterHarness
 
 beforeAll(async () => {
-  bench = await ClusterBench.start({ voters: 1 })
+  bench = await ClusterHarness.start({ voters: 1 })
   await bench.createTopic('t', [1, FOLLOWER])
   const batch = batchOf(['a', 'b'], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
   const sent = bench.link(1).send(Produce, 9, produceDraft('t', batch, { acks: -1 }))

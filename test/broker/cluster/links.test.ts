@@ -1,9 +1,9 @@
 // Tests network partitions that heal, and dead connections that close much later.
 import { expect, test } from 'vitest'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 
 test('a reconnected broker is not fenced when its old connection closes', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   const { leaderId: controller } = bench.node(1)!.parts!.quorum.raft.quorum
   const follower = (controller % 3) + 1
   const isFenced = () =>

@@ -3,14 +3,14 @@ import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
 /** Node 1 is the controller. t-0 is in /b of nodes 2 and 3, and has the record a. */
 async function filled(name: string, value: string) {
   const second = new Map<number, string>()
   const setOf = (id: number) => [`log.dirs=/data,${second.get(id) ?? '/b'}`]
-  const bench = await ClusterBench.start({ nodes: 3, voters: 1, setOf })
+  const bench = await ClusterHarness.start({ nodes: 3, voters: 1, setOf })
   await bench.createTopic('first', [2, 3])
   await bench.createTopic('t', [2, 3])
   const configs = [{ name, value, configOperation: 0 }]
@@ -76,7 +76,7 @@ test('an unclean election does not leave a partition with a leader whose disk is
 })
 
 test("a broker's heartbeats still arrive after it reports a cordon", async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   const controller = (id) => bench.node(id)!.parts!.quorum.raft.quorum.leaderId
   // The first connection to a new controller carries heartbeats. The request connection is newer.
   const former = controller(1)

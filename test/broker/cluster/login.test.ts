@@ -1,7 +1,7 @@
 // Tests SASL authentication between nodes for metadata, replication and heartbeats.
 import { expect, test } from 'vitest'
 import * as listenerSecurity from '../../../src/broker/assembly/listener-security.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 
 const SCRAMBLED = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
 
@@ -21,7 +21,7 @@ function sasl(password) {
 const security = () => Promise.resolve(listenerSecurity)
 
 test('three nodes with SASL on all listeners replicate', async () => {
-  const bench = await ClusterBench.start({
+  const bench = await ClusterHarness.start({
     security,
     set: [...sasl('secret'), 'transaction.state.log.num.partitions=1'],
   })
@@ -30,7 +30,7 @@ test('three nodes with SASL on all listeners replicate', async () => {
 })
 
 test('a node with a wrong password cannot join the cluster', async () => {
-  const bench = new ClusterBench({
+  const bench = new ClusterHarness({
     security,
     nodes: 3,
     set: sasl('secret'),
@@ -46,6 +46,6 @@ test('a node with a wrong password cannot join the cluster', async () => {
 })
 
 test('unformatted nodes form a cluster although none can serve SASL authentication yet', async () => {
-  const bench = await ClusterBench.start({ security, set: sasl('secret'), findsClusterId: true })
+  const bench = await ClusterHarness.start({ security, set: sasl('secret'), findsClusterId: true })
   expect(bench.metadata.brokers.size).toBe(3)
 })

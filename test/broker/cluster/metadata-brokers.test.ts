@@ -6,7 +6,7 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
 import { clientPort, controllerPort } from '../../../src/simulation/cluster.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 
 const BROKERS = { endpointType: 1, includeClusterAuthorizedOperations: false }
 
@@ -18,7 +18,7 @@ const SEPARATE = {
 }
 
 /** Queries each node at every step, connecting as soon as the node's port is open. */
-function watch(bench: ClusterBench, ids: readonly number[]) {
+function watch(bench: ClusterHarness, ids: readonly number[]) {
   const links = new Map()
   const sent: { id: number; asked: { reply } }[] = []
   const linkOf = (key, open) => {
@@ -48,7 +48,7 @@ test.each([
   ['three nodes with both roles', {}, [1, 2, 3], [1, 2, 3]],
   ['a controller and a broker', SEPARATE, [1, 2], [2]],
 ])('every response lists a broker while %s stop and restart', async (_, options, all, brokers) => {
-  const bench = await ClusterBench.start(options)
+  const bench = await ClusterHarness.start(options)
   // With uneven connection delays, a node can learn that it is unfenced before its metadata image
   // shows it.
   const random = seededRandom(1)
@@ -71,7 +71,7 @@ test.each([
 })
 
 test('the last broker lists itself after it is unregistered', async () => {
-  const bench = await ClusterBench.start(SEPARATE)
+  const bench = await ClusterHarness.start(SEPARATE)
   const link = bench.link(2)
   bench.controllerLink(1).send(UnregisterBroker, 0, { brokerId: 2 })
   await bench.until(() => bench.node(2)!.parts!.metadata.image().brokers.size === 0)
@@ -89,7 +89,7 @@ test('the last broker lists itself after it is unregistered', async () => {
 })
 
 test('a controller lists itself before any controller is registered', async () => {
-  const bench = new ClusterBench({})
+  const bench = new ClusterHarness({})
   bench.boot(1)
   await bench.pass(100)
   const { brokers } = bench

@@ -10,14 +10,14 @@ import { ListPartitionReassignments } from '../../../protocol/api/46-list-partit
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { offsetAt, produced, produceDraft, read } from '../../support/requests.ts'
 
 /**
  * Reassigns the partition and waits for completion. Any broker accepts the request and reports
  * progress.
  */
-async function move(bench: ClusterBench, name: string, ...replicas: number[]): Promise<void> {
+async function move(bench: ClusterHarness, name: string, ...replicas: number[]): Promise<void> {
   const topics = [{ name, partitions: [{ partitionIndex: 0, replicas }] }]
   const draft = { timeoutMs: 30_000, topics }
   const asked = bench.link(2).send(AlterPartitionReassignments, 1, draft)
@@ -30,20 +30,20 @@ async function move(bench: ClusterBench, name: string, ...replicas: number[]): P
   })
 }
 
-async function write(bench: ClusterBench, to: number, value: string): Promise<number> {
+async function write(bench: ClusterHarness, to: number, value: string): Promise<number> {
   const draft = produceDraft('t', batchOf([value]), { acks: -1, timeoutMs: 20_000 })
   const sent = bench.link(to).send(Produce, 9, draft)
   await bench.until(() => sent.reply !== undefined)
   return produced(sent.reply).errorCode
 }
 
-function partition(bench: ClusterBench, ask: number) {
+function partition(bench: ClusterHarness, ask: number) {
   const { topics } = bench.link(ask).ask(Metadata, 12, { topics: [{ name: 't' }] })
   return topics[0]!.partitions[0]!
 }
 
 test('a partition grows from one replica to three and survives losing its first broker', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   await bench.createTopic('t', [1])
   for (const value of ['a', 'b']) expect(await write(bench, 1, value)).toBe(0)
   await move(bench, 't', 1, 2, 3)
@@ -56,7 +56,7 @@ test('a partition grows from one replica to three and survives losing its first 
 })
 
 test('reassignment moves the records and deletes the old directory', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   await bench.createTopic('t', [1])
   for (const value of ['a', 'b']) expect(await write(bench, 1, value)).toBe(0)
   await move(bench, 't', 2, 3)
@@ -75,7 +75,7 @@ test('reassignment moves the records and deletes the old directory', async () =>
 })
 
 test('reassignment does not copy deleted records', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   await bench.createTopic('t', [1])
   for (const value of ['a', 'b', 'c']) expect(await write(bench, 1, value)).toBe(0)
   const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }]
@@ -90,7 +90,7 @@ test('reassignment does not copy deleted records', async () => {
 })
 
 test('DeleteRecords survives a leader kill and times out if a follower is unresponsive', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   await bench.createTopic('t', [1, 2, 3])
   for (const value of ['a', 'b', 'c', 'd']) expect(await write(bench, 1, value)).toBe(0)
   const deleteBefore = async (offset: number) => {
@@ -111,7 +111,7 @@ test('DeleteRecords survives a leader kill and times out if a follower is unresp
 })
 
 test('a replica reassigned while its broker was down is deleted at the next start', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   await bench.createTopic('t', [2, 1])
   expect(await write(bench, 2, 'a')).toBe(0)
   await bench.kill(1)
@@ -126,7 +126,7 @@ test('a replica reassigned while its broker was down is deleted at the next star
 
 test("a group's coordinator moves with its __consumer_offsets partition", async () => {
   const set = ['offsets.topic.num.partitions=1', 'offsets.topic.replication.factor=1']
-  const bench = await ClusterBench.start({ set })
+  const bench = await ClusterHarness.start({ set })
   await bench.createTopic('t', [1])
   const coordinator = async (): Promise<number> => {
     const sent = bench.link(1).send(FindCoordinator, 3, { key: 'g', keyType: 0 })

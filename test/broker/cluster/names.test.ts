@@ -4,11 +4,11 @@ import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
 test('a broker that sees deletion and creation in one update replicates the whole new topic', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   const { leaderId: controller } = bench.node(1)!.parts!.quorum.raft.quorum
   const late = controller === 3 ? 2 : 3
   const partitions = Array.from({ length: 12 }, () => [1, late])

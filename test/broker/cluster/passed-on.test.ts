@@ -15,7 +15,7 @@ import { FORWARDED_APIS } from '../../../src/broker/controller/calls.ts'
 import { handlers } from '../../../src/broker/handlers/index.ts'
 import { plainToken } from '../../../src/security/plain.ts'
 import { WORD_COUNT } from '../coordinator/group/streams/topologies.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { newTopic } from '../../support/requests.ts'
 
 const MODULE =
@@ -37,7 +37,7 @@ const CONTROLLER = ['process.roles=controller', 'listeners=CONTROLLER://127.0.0.
 
 /** Node 1 is the controller, node 2 the broker. */
 function start(ofController, ofBroker: string[] = []) {
-  return ClusterBench.start({
+  return ClusterHarness.start({
     security: () => Promise.resolve(listenerSecurity),
     nodes: 2,
     voters: 1,

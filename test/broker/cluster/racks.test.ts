@@ -4,13 +4,13 @@ import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { batchOf, valuesIn } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { fetched, fetchDraft, produced, produceDraft } from '../../support/requests.ts'
 
-let bench: ClusterBench
+let bench: ClusterHarness
 
 beforeAll(async () => {
-  bench = await ClusterBench.start({
+  bench = await ClusterHarness.start({
     set: ['replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector'],
     setOf: (id) => [`broker.rack=rack-${id}`],
   })

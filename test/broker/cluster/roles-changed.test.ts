@@ -5,20 +5,20 @@ import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { batchOf } from '../../support/batches.ts'
 import { produceDraft, produced } from '../../support/requests.ts'
 
 const LATEST = -1
 
-async function write(bench: ClusterBench, to: number, value: string, acks = -1): Promise<void> {
+async function write(bench: ClusterHarness, to: number, value: string, acks = -1): Promise<void> {
   const draft = produceDraft('t', batchOf([value]), { acks, timeoutMs: 20_000 })
   const sent = bench.link(to).send(Produce, 9, draft)
   await bench.until(() => sent.reply !== undefined)
   expect(produced(sent.reply).errorCode).toBe(0)
 }
 
-function endOf(bench: ClusterBench, at: number): number {
+function endOf(bench: ClusterHarness, at: number): number {
   const partitions = [{ partitionIndex: 0, timestamp: LATEST }]
   const { topics } = bench.link(at).ask(ListOffsets, 7, {
     replicaId: -1,
@@ -27,13 +27,13 @@ function endOf(bench: ClusterBench, at: number): number {
   return topics[0]!.partitions[0]!.offset
 }
 
-function inSync(bench: ClusterBench, topic: string): number {
+function inSync(bench: ClusterHarness, topic: string): number {
   const { topics } = bench.link(1).ask(Metadata, 12, { topics: [{ name: topic }] })
   return Math.min(...topics[0]!.partitions.map(({ isrNodes }) => isrNodes.length))
 }
 
 test('a new leader exposes acknowledged records without any further write', async () => {
-  const bench = await ClusterBench.start({ set: ['min.insync.replicas=1'] })
+  const bench = await ClusterHarness.start({ set: ['min.insync.replicas=1'] })
   await bench.createTopic('t', [2, 3])
   for (const value of ['a', 'b']) await write(bench, 2, value)
   await bench.kill(2)
@@ -41,7 +41,7 @@ test('a new leader exposes acknowledged records without any further write', asyn
 })
 
 test('topics created while a node is starting are replicated to it', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   await bench.kill(3)
   bench.wires.delayMs = () => 10
   bench.boot(3)
@@ -63,7 +63,7 @@ test('topics created while a node is starting are replicated to it', async () =>
 test.each(['3.9', '4.4'])(
   'lowering min.insync.replicas makes records visible in release %s',
   async (release) => {
-    const bench = await ClusterBench.start({
+    const bench = await ClusterHarness.start({
       set: ['min.insync.replicas=2', `samsa.release.version=${release}`],
     })
     await bench.createTopic('t', [2, 3])

@@ -9,9 +9,9 @@ import { loadConfig } from '../../../src/config/load.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 
-async function create(bench: ClusterBench, by: number, name: string, replicationFactor: number) {
+async function create(bench: ClusterHarness, by: number, name: string, replicationFactor: number) {
   const topic = { name, numPartitions: 1, replicationFactor, assignments: [], configs: [] }
   const draft = { topics: [topic], timeoutMs: 30_000, validateOnly: false }
   const created = bench.link(by).send(CreateTopics, 7, draft)
@@ -19,7 +19,7 @@ async function create(bench: ClusterBench, by: number, name: string, replication
   return created.reply!.topics[0]!.errorCode
 }
 
-function topicsOf(bench: ClusterBench, id: number): (string | null)[] {
+function topicsOf(bench: ClusterHarness, id: number): (string | null)[] {
   return bench
     .link(id)
     .ask(Metadata, 12, { topics: null })
@@ -27,7 +27,7 @@ function topicsOf(bench: ClusterBench, id: number): (string | null)[] {
 }
 
 test('brokers find a controller-only node through its bootstrap address', async () => {
-  const bench = await ClusterBench.start({
+  const bench = await ClusterHarness.start({
     voters: 1,
     findsClusterId: true,
     setOf: (id) =>
@@ -94,14 +94,14 @@ test('a node waiting for a quorum can be stopped and releases its directory', as
 })
 
 test('new nodes agree on a cluster ID', async () => {
-  const bench = await ClusterBench.start({ findsClusterId: true })
+  const bench = await ClusterHarness.start({ findsClusterId: true })
   const ids = [1, 2, 3].map((id) => bench.node(id)!.broker!.clusterId)
   expect(new Set(ids).size).toBe(1)
   expect(bench.failures).toEqual([])
 })
 
 test('two empty nodes wait for the node with the metadata, and later survive losing it', async () => {
-  const bench = await ClusterBench.start({ nodes: 1, findsClusterId: true })
+  const bench = await ClusterHarness.start({ nodes: 1, findsClusterId: true })
   const { clusterId } = bench.node(1)!.broker!
   expect(await create(bench, 1, 'old', 1)).toBe(0)
   await bench.stop(1)
@@ -109,7 +109,7 @@ test('two empty nodes wait for the node with the metadata, and later survive los
   bench.boot(2)
   bench.boot(3)
   await expect(bench.until(() => bench.node(3)!.broker !== undefined, 10_000)).rejects.toThrow(
-    'nothing came of it',
+    'Timed out after',
   )
   await bench.kill(3)
   bench.boot(1)
@@ -120,7 +120,7 @@ test('two empty nodes wait for the node with the metadata, and later survive los
   // Node 2 now has all the metadata, and node 3 has none.
   bench.boot(3)
   await expect(bench.until(() => bench.node(3)!.broker !== undefined, 10_000)).rejects.toThrow(
-    'nothing came of it',
+    'Timed out after',
   )
   bench.boot(2)
   await bench.running(2)
@@ -135,7 +135,7 @@ test('two empty nodes wait for the node with the metadata, and later survive los
 })
 
 test('a controller-only node keeps its snapshots while it waits for a quorum', async () => {
-  const bench = await ClusterBench.start({
+  const bench = await ClusterHarness.start({
     nodes: 4,
     voters: 3,
     setOf: (id) =>

@@ -4,11 +4,11 @@ import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
 import { AlterShareGroupOffsets } from '../../../protocol/api/91-alter-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 
 const PARTITIONS = 6
 
-async function coordinatorOf(bench: ClusterBench, keyType: number, key: string): Promise<number> {
+async function coordinatorOf(bench: ClusterHarness, keyType: number, key: string): Promise<number> {
   for (;;) {
     const asked = bench.link(1).send(FindCoordinator, 6, { keyType, coordinatorKeys: [key] })
     await bench.until(() => asked.reply !== undefined)
@@ -19,7 +19,7 @@ async function coordinatorOf(bench: ClusterBench, keyType: number, key: string):
 }
 
 test('share group state survives share coordinator failures', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   await bench.createTopic('t', ...Array.from({ length: PARTITIONS }, () => [1, 2, 3]))
 
   const group = await coordinatorOf(bench, 0, 'g')

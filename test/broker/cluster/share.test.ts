@@ -11,7 +11,7 @@ import { InitializeShareGroupState } from '../../../protocol/api/83-initialize-s
 import { errorName } from '../../../protocol/errors.ts'
 import { ACKNOWLEDGE } from '../../../src/broker/share/share-partition.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produceDraft } from '../../support/requests.ts'
 import { sharedIn } from '../../support/share-member.ts'
 
@@ -66,7 +66,7 @@ function fetchDraft(topicId, memberId) {
 }
 
 async function setUp() {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   const feature = { feature: 'share.version', maxVersionLevel: 2, upgradeType: 1 }
   await ask(bench, 1, [UpdateFeatures, 1], { timeoutMs: 1000, featureUpdates: [feature] })
   await bench.createTopic('t', [1, 2, 3])

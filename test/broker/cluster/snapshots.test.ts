@@ -1,11 +1,11 @@
 // Tests nodes that receive their metadata as a snapshot.
 import { expect, test } from 'vitest'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 
 test('a broker starts from a snapshot that already includes its own registration', async () => {
   // Take a snapshot after every metadata change.
   const set = ['metadata.log.max.record.bytes.between.snapshots=1']
-  const bench = await ClusterBench.start({ set })
+  const bench = await ClusterHarness.start({ set })
   await bench.createTopic('t', [1, 2])
   await bench.kill(3)
   await bench.createTopic('u', [1, 2])

@@ -8,7 +8,7 @@ import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
 const [TOPIC, BROKER] = [2, 4]
@@ -61,7 +61,7 @@ test.each([
   '%s throttle with throttled replicas %s slows a reassignment: %s',
   async (side, named, isSlow) => {
     // Room for two batches.
-    const bench = await ClusterBench.start({ set: ['replica.fetch.max.bytes=20500'] })
+    const bench = await ClusterHarness.start({ set: ['replica.fetch.max.bytes=20500'] })
     for (const id of ['1', '2']) {
       await alter(bench, BROKER, id, { [`${side}.replication.throttled.rate`]: '10000' })
     }
@@ -75,14 +75,14 @@ test.each([
 )
 
 test.each(['leader', 'follower'])('the %s throttle can be a cluster default', async (side) => {
-  const bench = await ClusterBench.start({ set: ['replica.fetch.max.bytes=20500'] })
+  const bench = await ClusterHarness.start({ set: ['replica.fetch.max.bytes=20500'] })
   await alter(bench, BROKER, '', { [`${side}.replication.throttled.rate`]: '10000' })
   const ms = await moveMs(bench, { [`${side}.replication.throttled.replicas`]: '*' })
   expect(ms).toBeGreaterThan(25_000)
 })
 
 test('controller_mutation_rate is enforced across the whole cluster', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   const entity = [{ entityType: 'client-id', entityName: 'bench' }]
   const ops = [{ key: 'controller_mutation_rate', value: 1, remove: false }]
   const quota = { entries: [{ entity, ops }], validateOnly: false }

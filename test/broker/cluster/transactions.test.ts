@@ -8,7 +8,7 @@ import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { committedValues } from '../../support/txn-producer.ts'
 import { fetchDraft, fetched, newTopic } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
@@ -27,14 +27,14 @@ interface Txn {
 
 class Simulation {
   readonly #random: Random
-  readonly #bench: ClusterBench
+  readonly #bench: ClusterHarness
   readonly #links: Links
   readonly #clients: TxnClient[]
   readonly #open = new Map<TxnClient, Txn>()
   readonly #all: Txn[] = []
   #serial = 0
 
-  constructor(bench: ClusterBench, links: Links, options: { random: Random; isNew: boolean }) {
+  constructor(bench: ClusterHarness, links: Links, options: { random: Random; isNew: boolean }) {
     this.#bench = bench
     this.#links = links
     this.#random = options.random
@@ -166,7 +166,7 @@ class Simulation {
 
 async function simulate(seed: number, nodes: number, transactionVersion: number): Promise<void> {
   const set = ['transaction.state.log.num.partitions=2', 'transaction.state.log.min.isr=1']
-  const bench = await ClusterBench.start({ nodes, seed, set })
+  const bench = await ClusterHarness.start({ nodes, seed, set })
   const alive = new Set(Array.from({ length: nodes }, (_, i) => i + 1))
   const links = new Links(bench, alive)
   const topic = { ...newTopic('t', PARTITIONS), replicationFactor: nodes }

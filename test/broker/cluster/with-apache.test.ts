@@ -7,7 +7,7 @@ import { Envelope } from '../../../protocol/api/58-envelope.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { encodeEnvelopeRequest } from '../../../src/broker/controller/envelope.ts'
 import { readCheckpoint } from '../../../src/broker/partition/read-checkpoint.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
 
 let bench
@@ -15,7 +15,7 @@ let active
 let other
 
 beforeAll(async () => {
-  bench = await ClusterBench.start({
+  bench = await ClusterHarness.start({
     setOf: (id) => [`log.dirs=/data${id}`, `num.io.threads=${4 ** id}`],
   })
   active = [1, 2, 3].find((id) => bench.node(id).parts.metadata.isActive())

@@ -16,7 +16,7 @@ import {
 } from '../../../src/broker/coordinator/group-coordinator-service.ts'
 import { ManualClock } from '../machine/manual-clock.ts'
 import { MemoryShardLog } from './group/memory-shard-log.ts'
-import { CALLER, type Changes, NO_TOPICS, settingsWith } from './group/shard-bench.ts'
+import { CALLER, type Changes, NO_TOPICS, settingsWith } from './group/shard-harness.ts'
 import { subscription } from './group/shard-script.ts'
 
 const COUNT = 4

@@ -7,19 +7,19 @@ import { Partition } from '../../../src/broker/partition/partition.ts'
 import { ReplicaManager } from '../../../src/broker/partition/replica-manager.ts'
 import { simpleBatch } from '../../oracle/batch.ts'
 import { batchesIn, batchOf, codecs, START_TIME } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic, fetchDraft, fetched, produced } from '../../support/requests.ts'
 import { produceDraft, read, readAll } from '../../support/requests.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 let topicId: string
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
   topicId = createTopic(link, 'letters', { partitions: 2 })
 })

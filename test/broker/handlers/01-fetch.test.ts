@@ -4,19 +4,19 @@ import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { fetch } from '../../../src/broker/handlers/01-fetch.ts'
 import { batchesIn, recordsIn, valuesIn } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, deleteTopic, fetchDraft, fetched } from '../../support/requests.ts'
 import { read, sendFetch } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 let writer: RawLink
 let topicId: string
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
   writer = bench.link()
   topicId = createTopic(writer, 'letters', { partitions: 3 })
@@ -86,7 +86,7 @@ describe('size limits', () => {
   })
 
   test("are capped by the broker's fetch.max.bytes", async () => {
-    const small = await BrokerBench.start({ set: ['fetch.max.bytes=1500'] })
+    const small = await BrokerHarness.start({ set: ['fetch.max.bytes=1500'] })
     const other = small.link()
     createTopic(other, 'letters')
     for (let i = 0; i < 5; i++) append(other, 'letters', [value])
@@ -277,7 +277,9 @@ describe('sessions', () => {
   })
 
   test('are not created while the cache is full of recent sessions', async () => {
-    const small = await BrokerBench.start({ set: ['max.incremental.fetch.session.cache.slots=1'] })
+    const small = await BrokerHarness.start({
+      set: ['max.incremental.fetch.session.cache.slots=1'],
+    })
     const other = small.link()
     createTopic(other, 'letters')
     const open = () => other.ask(Fetch, 12, { ...fetchDraft('letters'), sessionEpoch: 0 }).sessionId

@@ -6,10 +6,10 @@ import { errors } from '../../../protocol/errors.ts'
 import { listOffsets } from '../../../src/broker/handlers/02-list-offsets.ts'
 import { simpleBatch } from '../../oracle/batch.ts'
 import { START_TIME } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic, offsetAt, produceDraft, produced } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 const LATEST = -1
 const EARLIEST = -2
@@ -21,7 +21,7 @@ const EARLIEST_PENDING_UPLOAD = -6
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
   createTopic(link, 'letters', { partitions: 2 })
   // Two batches of three records, at relative times 0, 10, 20 and then -5, 5, 15.
   send(simpleBatch(3))

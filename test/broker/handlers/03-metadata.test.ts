@@ -5,19 +5,19 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { metadata } from '../../../src/broker/handlers/03-metadata.ts'
 import { batchesIn } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, deleteTopic, fetchDraft, fetched } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 const NOT_ASKED = -2147483648
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 let topicId: string
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
   topicId = createTopic(link, 'letters', { partitions: 3 })
   createTopic(link, 'numbers')
@@ -76,7 +76,7 @@ test('does not auto-create a topic if the client disallows it', () => {
 })
 
 test('does not auto-create a topic if the broker disallows it', async () => {
-  const strict = await BrokerBench.start({ set: ['auto.create.topics.enable=false'] })
+  const strict = await BrokerHarness.start({ set: ['auto.create.topics.enable=false'] })
   const topics = [{ name: 'fresh' }]
   for (let i = 0; i < 2; i++) {
     const reply = strict.link().ask(Metadata, 12, { topics })

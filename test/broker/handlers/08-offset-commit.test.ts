@@ -5,7 +5,7 @@ import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { offsetCommit } from '../../../src/broker/handlers/08-offset-commit.ts'
 import { offsetFetch } from '../../../src/broker/handlers/09-offset-fetch.ts'
-import { GroupBench, ORDERS_ID, versionsOf } from './group-bench.ts'
+import { GroupHarness, ORDERS_ID, versionsOf } from './group-harness.ts'
 
 function commitBody(version: number, partitions: readonly number[], topic = 'orders') {
   const id = topic === 'orders' ? ORDERS_ID : 'bm8tc3VjaC10b3BpYy1pZA'
@@ -27,7 +27,7 @@ function commitBody(version: number, partitions: readonly number[], topic = 'ord
 test.each(versionsOf(offsetCommit))(
   'version %i commits offsets for existing partitions',
   (version) => {
-    const bench = new GroupBench()
+    const bench = new GroupHarness()
     const reply = bench.now(offsetCommit, OffsetCommit, version, commitBody(version, [0, 1, 7]))
     expect(reply.topics).toHaveLength(1)
     expect(reply.topics[0]).toMatchObject(
@@ -51,7 +51,7 @@ test.each([
   [9, errors.UNKNOWN_TOPIC_OR_PARTITION],
   [10, errors.UNKNOWN_TOPIC_ID],
 ])('version %i returns error %i for an unknown topic', (version, errorCode) => {
-  const reply = new GroupBench().now(
+  const reply = new GroupHarness().now(
     offsetCommit,
     OffsetCommit,
     version,
@@ -61,7 +61,7 @@ test.each([
 })
 
 test('returns NOT_COORDINATOR for each valid partition on another broker', () => {
-  const bench = new GroupBench({}, false)
+  const bench = new GroupHarness({}, false)
   const reply = bench.now(offsetCommit, OffsetCommit, 9, commitBody(9, [0, 7]))
   expect(reply.topics[0]?.partitions).toEqual([
     { partitionIndex: 7, errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION },

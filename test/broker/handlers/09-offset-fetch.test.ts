@@ -4,10 +4,10 @@ import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { offsetCommit } from '../../../src/broker/handlers/08-offset-commit.ts'
 import { offsetFetch } from '../../../src/broker/handlers/09-offset-fetch.ts'
-import { GroupBench, ORDERS_ID, versionsOf } from './group-bench.ts'
+import { GroupHarness, ORDERS_ID, versionsOf } from './group-harness.ts'
 
-function benchWithOffsets(): GroupBench {
-  const bench = new GroupBench()
+function benchWithOffsets(): GroupHarness {
+  const bench = new GroupHarness()
   for (const groupId of ['a', 'b']) {
     const partitions = [{ partitionIndex: 0, committedOffset: 7, committedMetadata: null }]
     const topics = [{ name: 'orders', partitions }]
@@ -62,7 +62,7 @@ test('an unknown topic ID fails only that topic', () => {
 test.each([1, 7, 8])(
   'version %i returns NOT_COORDINATOR in the field that it supports',
   (version) => {
-    const bench = new GroupBench({}, false)
+    const bench = new GroupHarness({}, false)
     const group = { groupId: 'a', topics: [{ name: 'orders', partitionIndexes: [0] }] }
     const request = version >= 8 ? { groups: [group] } : group
     const reply = bench.now(offsetFetch, OffsetFetch, version, request)

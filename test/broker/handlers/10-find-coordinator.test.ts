@@ -4,19 +4,19 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { findCoordinator } from '../../../src/broker/handlers/10-find-coordinator.ts'
-import { AclBench } from '../../support/acl-bench.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { AclHarness } from '../../support/acl-harness.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 const TRANSACTION = 1
 const SHARE = 2
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
 })
 
@@ -76,7 +76,7 @@ test('rejects an unknown key type', () => {
 })
 
 test("an unauthorized client gets Apache Kafka's error message", async () => {
-  const acls = await AclBench.start()
+  const acls = await AclHarness.start()
   const reply = acls.as('alice').ask(FindCoordinator, 2, { key: 'g', keyType: 0 })
   expect(reply.errorCode).toBe(errors.GROUP_AUTHORIZATION_FAILED)
   expect(reply.errorMessage).toBe('Group authorization failed.')

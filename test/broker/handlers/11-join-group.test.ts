@@ -2,11 +2,11 @@ import { expect, test } from 'vitest'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { joinGroup } from '../../../src/broker/handlers/11-join-group.ts'
-import { GroupBench, versionsOf } from './group-bench.ts'
+import { GroupHarness, versionsOf } from './group-harness.ts'
 import { joinBody } from './group-members.ts'
 
 test.each(versionsOf(joinGroup))('version %i joins a group and starts a generation', (version) => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   const first = bench.now(joinGroup, JoinGroup, version, joinBody())
   expect(first.memberId).toMatch(/^app-[0-9a-f-]{36}$/)
   if (version >= 4) {
@@ -25,7 +25,7 @@ test.each(versionsOf(joinGroup))('version %i joins a group and starts a generati
 })
 
 test('the member ID has an empty prefix if the client has no client ID', () => {
-  const reply = new GroupBench().now(joinGroup, JoinGroup, 3, joinBody(), null)
+  const reply = new GroupHarness().now(joinGroup, JoinGroup, 3, joinBody(), null)
   expect(reply.memberId).toMatch(/^-[0-9a-f]{8}-/)
 })
 
@@ -34,13 +34,13 @@ test.each([
   [{ sessionTimeoutMs: 5_999 }, errors.INVALID_SESSION_TIMEOUT],
   [{ sessionTimeoutMs: 1_800_001 }, errors.INVALID_SESSION_TIMEOUT],
 ])('validates the request before looking up the coordinator (%j)', (change, errorCode) => {
-  const bench = new GroupBench({}, false)
+  const bench = new GroupHarness({}, false)
   const body = { ...joinBody('me'), ...change }
   expect(bench.now(joinGroup, JoinGroup, 9, body)).toMatchObject({ errorCode, memberId: 'me' })
 })
 
 test('returns NOT_COORDINATOR on another broker', () => {
-  const bench = new GroupBench({}, false)
+  const bench = new GroupHarness({}, false)
   const reply = bench.now(joinGroup, JoinGroup, 5, joinBody('me'))
   expect(reply).toMatchObject({
     errorCode: errors.NOT_COORDINATOR,
@@ -50,7 +50,7 @@ test('returns NOT_COORDINATOR on another broker', () => {
 })
 
 test('version 0 uses the session timeout as the rebalance timeout', () => {
-  const bench = new GroupBench({ 'group.initial.rebalance.delay.ms': 3_000 })
+  const bench = new GroupHarness({ 'group.initial.rebalance.delay.ms': 3_000 })
   const { rebalanceTimeoutMs: _, ...request } = joinBody()
   const generations: number[] = []
   const join = (): void =>
@@ -68,7 +68,7 @@ test('version 0 uses the session timeout as the rebalance timeout', () => {
 })
 
 test('accepts a member that lists the same protocol twice', () => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   const [protocol] = joinBody().protocols
   const twice = { ...joinBody(), protocols: [protocol!, protocol!] }
   const reply = bench.now(joinGroup, JoinGroup, 3, twice)

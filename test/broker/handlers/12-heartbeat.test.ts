@@ -3,11 +3,11 @@ import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { heartbeat } from '../../../src/broker/handlers/12-heartbeat.ts'
 import { MemoryShardLog } from '../coordinator/group/memory-shard-log.ts'
-import { GroupBench, versionsOf } from './group-bench.ts'
+import { GroupHarness, versionsOf } from './group-harness.ts'
 import { stableGroup } from './group-members.ts'
 
 test.each(versionsOf(heartbeat))('version %i keeps a member alive', (version) => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   const memberId = stableGroup(bench)
   const body = { groupId: 'g', generationId: 1, memberId }
   expect(bench.now(heartbeat, Heartbeat, version, body).errorCode).toBe(errors.NONE)
@@ -16,7 +16,7 @@ test.each(versionsOf(heartbeat))('version %i keeps a member alive', (version) =>
 })
 
 test('rejects an empty group ID, and returns NOT_COORDINATOR on another broker', () => {
-  const bench = new GroupBench({}, false)
+  const bench = new GroupHarness({}, false)
   const body = { groupId: 'g', generationId: 1, memberId: 'm' }
   expect(bench.now(heartbeat, Heartbeat, 4, body).errorCode).toBe(errors.NOT_COORDINATOR)
   const empty = { ...body, groupId: '' }
@@ -24,7 +24,7 @@ test('rejects an empty group ID, and returns NOT_COORDINATOR on another broker',
 })
 
 test('a heartbeat succeeds while the shard is loading', () => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   const log = new MemoryShardLog()
   log.endOffset = () => 1
   // Advance time so fast that the first time slice expires before the first read.

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest'
 import { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { syncGroup } from '../../../src/broker/handlers/14-sync-group.ts'
-import { GroupBench, versionsOf } from './group-bench.ts'
+import { GroupHarness, versionsOf } from './group-harness.ts'
 import { stableGroup } from './group-members.ts'
 
 test.each(versionsOf(syncGroup))('version %i fetches the assignment', (version) => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   const memberId = stableGroup(bench)
   const names = version >= 5 ? { protocolType: 'consumer', protocolName: 'range' } : {}
   const body = { groupId: 'g', generationId: 1, memberId, assignments: [], ...names }
@@ -21,7 +21,7 @@ test.each([
   [{ groupId: '' }, errors.INVALID_GROUP_ID],
   [{}, errors.NOT_COORDINATOR],
 ])('version 5 runs its checks in order (%j)', (change, errorCode) => {
-  const bench = new GroupBench({}, false)
+  const bench = new GroupHarness({}, false)
   const names = { protocolType: 'consumer', protocolName: 'range' }
   const body = { groupId: 'g', generationId: 1, memberId: 'm', assignments: [], ...names }
   const reply = bench.now(syncGroup, SyncGroup, 5, { ...body, ...change })

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest'
 import { DescribeGroups } from '../../../protocol/api/15-describe-groups.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { describeGroups } from '../../../src/broker/handlers/15-describe-groups.ts'
-import { GroupBench, versionsOf } from './group-bench.ts'
+import { GroupHarness, versionsOf } from './group-harness.ts'
 import { stableGroup } from './group-members.ts'
 
 test.each(versionsOf(describeGroups))('version %i describes live and dead groups', (version) => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   const memberId = stableGroup(bench)
   const request = { groups: ['none', 'g'], includeAuthorizedOperations: version >= 3 }
   const [none, group] = bench.now(describeGroups, DescribeGroups, version, request).groups
@@ -25,7 +25,7 @@ test.each(versionsOf(describeGroups))('version %i describes live and dead groups
 })
 
 test('returns NOT_COORDINATOR for each group of another broker', () => {
-  const bench = new GroupBench({}, false)
+  const bench = new GroupHarness({}, false)
   const reply = bench.now(describeGroups, DescribeGroups, 5, { groups: ['a', 'b'] })
   expect(reply.groups).toMatchObject([
     { groupId: 'a', errorCode: errors.NOT_COORDINATOR, groupState: '' },

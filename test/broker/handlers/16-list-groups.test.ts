@@ -2,11 +2,11 @@ import { expect, test } from 'vitest'
 import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { listGroups } from '../../../src/broker/handlers/16-list-groups.ts'
-import { GroupBench, versionsOf } from './group-bench.ts'
+import { GroupHarness, versionsOf } from './group-harness.ts'
 import { stableGroup } from './group-members.ts'
 
 test.each(versionsOf(listGroups))('version %i lists a group', (version) => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   stableGroup(bench)
   const reply = bench.now(listGroups, ListGroups, version, {})
   expect(reply.errorCode).toBe(errors.NONE)
@@ -26,12 +26,12 @@ test.each([
   [{ typesFilter: ['Classic'] }, 1],
   [{ typesFilter: ['share', 'nonsense'] }, 0],
 ])('applies the filter %j', (filter, count) => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   stableGroup(bench)
   expect(bench.now(listGroups, ListGroups, 5, filter).groups).toHaveLength(count)
 })
 
 test('a broker that leads no partition lists nothing', () => {
-  const reply = new GroupBench({}, false).now(listGroups, ListGroups, 5, {})
+  const reply = new GroupHarness({}, false).now(listGroups, ListGroups, 5, {})
   expect(reply).toMatchObject({ errorCode: errors.NONE, groups: [] })
 })

@@ -4,17 +4,17 @@ import { errors } from '../../../protocol/errors.ts'
 import { decode } from '../../../protocol/schema/codec.ts'
 import { apiVersions } from '../../../src/broker/handlers/18-api-versions.ts'
 import { handlers } from '../../../src/broker/handlers/index.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 const SOFTWARE = { clientSoftwareName: 'bench', clientSoftwareVersion: '1.0' }
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
 })
 

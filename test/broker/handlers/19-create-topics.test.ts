@@ -3,15 +3,15 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { newTopic } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
 })
 
 function create(

@@ -9,18 +9,18 @@ import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { deleteTopics } from '../../../src/broker/handlers/20-delete-topics.ts'
 import { batchOf } from '../../support/batches.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, deleteTopic, produceDraft, produced } from '../../support/requests.ts'
 import { read } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 let topicId: string
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
   topicId = createTopic(link, 'letters')
 })

@@ -3,16 +3,16 @@ import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { deleteRecords } from '../../../src/broker/handlers/21-delete-records.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, fetchDraft, fetched, offsetAt, read } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
   createTopic(link, 'letters')
   for (const value of ['a', 'b', 'c', 'd']) append(link, 'letters', [value])

@@ -3,15 +3,15 @@ import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { initProducerId } from '../../../src/broker/handlers/22-init-producer-id.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
 })
 

@@ -2,16 +2,16 @@ import { beforeEach, expect, test } from 'vitest'
 import { OffsetForLeaderEpoch } from '../../../protocol/api/23-offset-for-leader-epoch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { offsetForLeaderEpoch } from '../../../src/broker/handlers/23-offset-for-leader-epoch.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
   createTopic(link, 'letters')
 })

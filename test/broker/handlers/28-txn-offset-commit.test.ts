@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { TxnOffsetCommit } from '../../../protocol/api/28-txn-offset-commit.ts'
 import { errorName } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { createTopic } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 
@@ -10,7 +10,7 @@ test.each([
   [5, 'ILLEGAL_GENERATION'],
   [6, 'GROUP_ID_NOT_FOUND'],
 ])('version %i rejects a member of an unknown group with %s', async (version, outcome) => {
-  const bench = await BrokerBench.start({ set: ['transaction.state.log.num.partitions=1'] })
+  const bench = await BrokerHarness.start({ set: ['transaction.state.log.num.partitions=1'] })
   const link = bench.link()
   const topicId = createTopic(link, 't')
   link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { describeConfigs } from '../../../src/broker/handlers/32-describe-configs.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import {
   TOPIC,
   BROKER,
@@ -15,13 +15,13 @@ import {
 } from '../../support/configs.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
   createTopic(link, 'letters', { configs: { 'retention.ms': '1000' } })
 })

@@ -1,16 +1,16 @@
 import { beforeEach, expect, test } from 'vitest'
 import { AlterConfigs } from '../../../protocol/api/33-alter-configs.ts'
 import { alterConfigs } from '../../../src/broker/handlers/33-alter-configs.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { TOPIC, DEFAULT, valueOf } from '../../support/configs.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
   createTopic(link, 'letters', { configs: { 'retention.ms': '1000' } })
 })
 

@@ -2,15 +2,15 @@ import { beforeEach, expect, test } from 'vitest'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { alterReplicaLogDirs } from '../../../src/broker/handlers/34-alter-replica-log-dirs.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
   createTopic(link, 'letters', { partitions: 2 })
 })
 

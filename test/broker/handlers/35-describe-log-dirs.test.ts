@@ -3,16 +3,16 @@ import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { describeLogDirs } from '../../../src/broker/handlers/35-describe-log-dirs.ts'
 import { Log } from '../../../storage/log/log.ts'
 import { batchOf } from '../../support/batches.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
   createTopic(link, 'letters', { partitions: 2 })
   createTopic(link, 'numbers')

@@ -2,15 +2,15 @@ import { beforeEach, expect, test } from 'vitest'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, read } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
   createTopic(link, 'letters')
 })
 

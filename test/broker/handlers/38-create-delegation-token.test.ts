@@ -2,14 +2,14 @@ import { beforeEach, expect, test } from 'vitest'
 import { CreateDelegationToken } from '../../../protocol/api/38-create-delegation-token.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { createDelegationToken } from '../../../src/broker/handlers/38-create-delegation-token.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
 })
 
 test.each(versionsOf(createDelegationToken))(

@@ -2,14 +2,14 @@ import { beforeEach, expect, test } from 'vitest'
 import { ExpireDelegationToken } from '../../../protocol/api/40-expire-delegation-token.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { expireDelegationToken } from '../../../src/broker/handlers/40-expire-delegation-token.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
 })
 
 test.each(versionsOf(expireDelegationToken))(

@@ -4,13 +4,13 @@ import { DeleteGroups } from '../../../protocol/api/42-delete-groups.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { offsetCommit } from '../../../src/broker/handlers/08-offset-commit.ts'
 import { deleteGroups } from '../../../src/broker/handlers/42-delete-groups.ts'
-import { GroupBench, versionsOf } from './group-bench.ts'
+import { GroupHarness, versionsOf } from './group-harness.ts'
 import { stableGroup } from './group-members.ts'
 
 test.each(versionsOf(deleteGroups))(
   'version %i deletes empty groups and ignores duplicate names',
   (version) => {
-    const bench = new GroupBench()
+    const bench = new GroupHarness()
     stableGroup(bench)
     const partitions = [{ partitionIndex: 0, committedOffset: 7, committedMetadata: null }]
     const topics = [{ name: 'orders', partitions }]
@@ -27,7 +27,7 @@ test.each(versionsOf(deleteGroups))(
 )
 
 test('returns NOT_COORDINATOR for a group of another broker', () => {
-  const bench = new GroupBench({}, false)
+  const bench = new GroupHarness({}, false)
   const reply = bench.now(deleteGroups, DeleteGroups, 2, { groupsNames: ['g'] })
   expect(reply.results).toMatchObject([{ groupId: 'g', errorCode: errors.NOT_COORDINATOR }])
 })

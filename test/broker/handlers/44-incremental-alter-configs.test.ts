@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from 'vitest'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { incrementalAlterConfigs } from '../../../src/broker/handlers/44-incremental-alter-configs.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import {
   TOPIC,
   SET,
@@ -16,12 +16,12 @@ import {
 } from '../../support/configs.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
   createTopic(link, 'letters', { configs: { 'retention.ms': '1000' } })
 })
 

@@ -1,14 +1,14 @@
 import { beforeEach, expect, test } from 'vitest'
 import { ListPartitionReassignments } from '../../../protocol/api/46-list-partition-reassignments.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic } from '../../support/requests.ts'
 
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
   createTopic(link, 'letters')
 })
 

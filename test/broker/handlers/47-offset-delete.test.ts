@@ -4,7 +4,7 @@ import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { offsetCommit } from '../../../src/broker/handlers/08-offset-commit.ts'
 import { offsetDelete } from '../../../src/broker/handlers/47-offset-delete.ts'
-import { GroupBench } from './group-bench.ts'
+import { GroupHarness } from './group-harness.ts'
 import { stableGroup } from './group-members.ts'
 
 function deleteBody(groupId: string) {
@@ -14,7 +14,7 @@ function deleteBody(groupId: string) {
 }
 
 test('returns an error only for partitions that do not exist', () => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   const partitions = [{ partitionIndex: 0, committedOffset: 7, committedMetadata: null }]
   const topics = [{ name: 'orders', partitions }]
   bench.now(offsetCommit, OffsetCommit, 9, { groupId: 'simple', topics })
@@ -42,7 +42,7 @@ test('returns an error only for partitions that do not exist', () => {
 })
 
 test('keeps the offsets of a topic that an active group subscribes to', () => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   stableGroup(bench)
   const reply = bench.now(offsetDelete, OffsetDelete, 0, deleteBody('g'))
   expect(reply.topics[0]?.partitions[1]).toEqual({
@@ -56,7 +56,7 @@ test.each([
   ['none', true, errors.GROUP_ID_NOT_FOUND],
   ['g', false, errors.NOT_COORDINATOR],
 ])('returns a top-level error for an unusable group (%j)', (groupId, elected, errorCode) => {
-  const bench = new GroupBench({}, elected)
+  const bench = new GroupHarness({}, elected)
   const reply = bench.now(offsetDelete, OffsetDelete, 0, deleteBody(groupId))
   expect(reply).toMatchObject({ errorCode, topics: [] })
 })

@@ -3,14 +3,14 @@ import { DescribeClientQuotas } from '../../../protocol/api/48-describe-client-q
 import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { alterClientQuotas } from '../../../src/broker/handlers/49-alter-client-quotas.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
 })
 
 type Entity = Readonly<Record<string, string | null>>

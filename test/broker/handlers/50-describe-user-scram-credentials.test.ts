@@ -5,14 +5,14 @@ import { newRecord } from '../../../src/broker/controller/records.ts'
 import { encodeRecord } from '../../../src/broker/controller/record-codec.ts'
 import { scanMetadataLog } from '../../../src/broker/raft/scan.ts'
 import { dataBatch } from '../../../src/broker/raft/snapshot.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
 })
 

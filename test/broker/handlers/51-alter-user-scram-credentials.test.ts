@@ -3,10 +3,10 @@ import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-
 import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
 import { alterUserScramCredentials } from '../../../src/broker/handlers/51-alter-user-scram-credentials.ts'
 import { ANONYMOUS } from '../../../src/net/session.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 
 test('stored credentials can be described after a restart', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const secrets = { salt: Buffer.from('salt'), saltedPassword: Buffer.from('salted') }
   const upsertions = [{ name: 'ann', mechanism: 2, iterations: 8192, ...secrets }]
   const reply = bench.link().ask(AlterUserScramCredentials, 0, { deletions: [], upsertions })

@@ -3,17 +3,17 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { describeCluster } from '../../../src/broker/handlers/60-describe-cluster.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 const NOT_ASKED = -2147483648
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start({ set: ['broker.rack=r1'] })
+  bench = await BrokerHarness.start({ set: ['broker.rack=r1'] })
   link = bench.link()
 })
 

@@ -3,16 +3,16 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { DescribeProducers } from '../../../protocol/api/61-describe-producers.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { batchOf } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { BROKER, changeConfig } from '../../support/configs.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic, produced, produceDraft } from '../../support/requests.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
   createTopic(link, 'letters', { partitions: 2 })
 })

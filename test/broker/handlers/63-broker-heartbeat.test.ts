@@ -2,10 +2,10 @@ import { expect, test } from 'vitest'
 import { BrokerHeartbeat } from '../../../protocol/api/63-broker-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { brokerHeartbeat } from '../../../src/broker/handlers/63-broker-heartbeat.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 
 test("rejects a late heartbeat from a broker's older connection", async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   const { leaderId } = bench.node(1)!.parts!.quorum.raft.quorum
   const brokerId = (leaderId % 3) + 1
   const { epoch: brokerEpoch } = bench.metadata!.brokers.get(brokerId)!

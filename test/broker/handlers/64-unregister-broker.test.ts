@@ -2,12 +2,12 @@ import { expect, test } from 'vitest'
 import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { append, createTopic, readAll } from '../../support/requests.ts'
 
 test('unregisters a dead broker and rejects an unregistered broker ID', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   await bench.kill(3)
   const unregister = async (brokerId: number): Promise<number> => {
     const sent = bench.link(2).send(UnregisterBroker, 0, { brokerId })
@@ -26,7 +26,7 @@ test('unregisters a dead broker and rejects an unregistered broker ID', async ()
 })
 
 test('the only broker re-registers immediately and keeps leading its partitions', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const link = bench.link()
   createTopic(link, 'letters')
   append(link, 'letters', ['a'])

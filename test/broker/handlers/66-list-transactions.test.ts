@@ -1,16 +1,16 @@
 import { beforeAll, expect, test } from 'vitest'
 import { ListTransactions } from '../../../protocol/api/66-list-transactions.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeAll(async () => {
-  bench = await BrokerBench.start({ set: ['transaction.state.log.num.partitions=3'] })
+  bench = await BrokerHarness.start({ set: ['transaction.state.log.num.partitions=3'] })
   link = bench.link()
   createTopic(link, 't')
   for (const id of ['orders-1', 'orders-2', 'payments']) {

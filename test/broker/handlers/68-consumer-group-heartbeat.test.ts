@@ -6,7 +6,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { joinGroup } from '../../../src/broker/handlers/11-join-group.ts'
 import { consumerGroupHeartbeat } from '../../../src/broker/handlers/68-consumer-group-heartbeat.ts'
 import { consumerGroupDescribe } from '../../../src/broker/handlers/69-consumer-group-describe.ts'
-import { GroupBench, ORDERS_ID, versionsOf } from './group-bench.ts'
+import { GroupHarness, ORDERS_ID, versionsOf } from './group-harness.ts'
 import { joinBody } from './group-members.ts'
 
 const JOIN = {
@@ -19,7 +19,7 @@ const JOIN = {
 }
 
 test.each(versionsOf(consumerGroupHeartbeat))('version %i joins and leaves', (version) => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   const ask = (body: Partial<typeof JOIN>) =>
     bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, version, { ...JOIN, ...body })
   expect(ask({})).toMatchObject({
@@ -31,7 +31,7 @@ test.each(versionsOf(consumerGroupHeartbeat))('version %i joins and leaves', (ve
 })
 
 test('version 0 generates a member ID if the request has none', () => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   const body = { ...JOIN, memberId: '' }
   const ask = (version: number) =>
     bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, version, body)
@@ -50,7 +50,7 @@ test.each([
   [{ memberEpoch: -3 }, errors.INVALID_REQUEST, 'MemberEpoch is invalid.'],
   [{ serverAssignor: 'mine' }, errors.UNSUPPORTED_ASSIGNOR, /uniform, range/],
 ])('rejects %o with an error message', (body, errorCode, message) => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   const request = { ...JOIN, ...body }
   expect(bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, request)).toMatchObject({
     errorCode,
@@ -59,7 +59,7 @@ test.each([
 })
 
 test.each(versionsOf(consumerGroupDescribe))('version %i describes a group', (version) => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, JOIN)
   const body = { groupIds: ['g', 'other'], includeAuthorizedOperations: false }
   const { groups } = bench.now(consumerGroupDescribe, ConsumerGroupDescribe, version, body)
@@ -76,13 +76,13 @@ test.each(versionsOf(consumerGroupDescribe))('version %i describes a group', (ve
 })
 
 test('returns NOT_COORDINATOR on another broker', () => {
-  const bench = new GroupBench({}, false)
+  const bench = new GroupHarness({}, false)
   const reply = bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, JOIN)
   expect(reply.errorCode).toBe(errors.NOT_COORDINATOR)
 })
 
 test('the consumer protocol is not served if group.coordinator.rebalance.protocols omits it', () => {
-  const bench = new GroupBench({ 'group.coordinator.rebalance.protocols': ['classic'] })
+  const bench = new GroupHarness({ 'group.coordinator.rebalance.protocols': ['classic'] })
   const joined = bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, JOIN)
   expect(joined.errorCode).toBe(errors.UNSUPPORTED_VERSION)
   const asked = { groupIds: ['g'], includeAuthorizedOperations: false }
@@ -91,7 +91,7 @@ test('the consumer protocol is not served if group.coordinator.rebalance.protoco
 })
 
 test('a JoinGroup that a consumer group rejects gets an empty member id', () => {
-  const bench = new GroupBench()
+  const bench = new GroupHarness()
   bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, JOIN)
   const request = { ...joinBody('classic'), groupId: 'g', protocolType: 'connect' }
   expect(bench.now(joinGroup, JoinGroup, 9, request)).toMatchObject({

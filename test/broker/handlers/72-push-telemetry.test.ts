@@ -6,14 +6,14 @@ import { GetTelemetrySubscriptions } from '../../../protocol/api/71-get-telemetr
 import { PushTelemetry } from '../../../protocol/api/72-push-telemetry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { RESOURCE_CLIENT_METRICS } from '../../../src/broker/controller/image.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start({ isWatched: true })
+  bench = await BrokerHarness.start({ isWatched: true })
   link = bench.link({ clientId: 'app-1' })
 })
 
@@ -92,7 +92,7 @@ test('the APIs are advertised only after a subscription is created', () => {
 test.each([{ isWatched: false }, { isWatched: true, set: ['samsa.profile=kafka'] }])(
   'the APIs are not advertised, as in Apache Kafka without a plugin (%j)',
   async (options) => {
-    bench = await BrokerBench.start(options)
+    bench = await BrokerHarness.start(options)
     link = bench.link()
     subscribe('all', { metrics: '*' })
     const keys = bench

@@ -2,10 +2,10 @@ import { beforeEach, expect, test } from 'vitest'
 import { ListConfigResources } from '../../../protocol/api/74-list-config-resources.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { listConfigResources } from '../../../src/broker/handlers/74-list-config-resources.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic } from '../../support/requests.ts'
-import { versionsOf } from './group-bench.ts'
+import { versionsOf } from './group-harness.ts'
 
 const TOPIC = 2
 const BROKER = 4
@@ -15,7 +15,7 @@ const CLIENT_METRICS = 16
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
   createTopic(link, 'letters')
 })
 

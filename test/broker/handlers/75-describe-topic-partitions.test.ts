@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic } from '../../support/requests.ts'
 
@@ -13,7 +13,7 @@ interface Cursor {
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
   for (const name of ['c', 'a', 'b']) createTopic(link, name, { partitions: 3 })
 })
 

@@ -2,15 +2,15 @@ import { expect, test } from 'vitest'
 import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { addRaftVoter } from '../../../src/broker/handlers/change-voters.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
-import { versionsOf } from './group-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
+import { versionsOf } from './group-harness.ts'
 
 const DIRECTORY = 'hl9TDVcpSVCcOlnyJeZDFA'
 
 test.each(versionsOf(addRaftVoter))(
   'version %i rejects a voter that cannot be added, with the reason',
   async (version) => {
-    const link = (await BrokerBench.start()).link()
+    const link = (await BrokerHarness.start()).link()
     const voter = { clusterId: null, timeoutMs: 1000, voterId: 2, voterDirectoryId: DIRECTORY }
     const listeners = [{ name: 'CONTROLLER', host: 'localhost', port: 9093 }]
     expect(link.ask(AddRaftVoter, version, { ...voter, listeners })).toEqual({

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest'
 import { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 
 test('rejects removing a voter from a static quorum', async () => {
-  const link = (await BrokerBench.start()).link()
+  const link = (await BrokerHarness.start()).link()
   const voter = { clusterId: null, voterId: 1, voterDirectoryId: 'hl9TDVcpSVCcOlnyJeZDFA' }
   expect(link.ask(RemoveRaftVoter, 0, voter)).toEqual({
     throttleTimeMs: 0,

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { UnregisterController } from '../../../protocol/api/94-unregister-controller.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 
 test('unregisters a dead controller from metadata version 4.4 on', async () => {
-  const bench = await ClusterBench.start({ set: ['samsa.release.version=3.9'] })
+  const bench = await ClusterHarness.start({ set: ['samsa.release.version=3.9'] })
   const ask = async (api, version, draft) => {
     const sent = bench.link(1).send(api, version, draft)
     await bench.until(() => sent.reply !== undefined)

@@ -8,7 +8,7 @@ import { TxnOffsetCommit } from '../../../protocol/api/28-txn-offset-commit.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import type { Node } from '../../../src/broker/handlers/node.ts'
 import { batchOf } from '../../support/batches.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 import { Links } from '../../support/txn-client.ts'
 
@@ -20,7 +20,9 @@ const [GROUPS, TRANSACTIONS] = [0, 1]
 async function setUp() {
   // Without followers, the coordinator keeps working while it is cut off.
   const log = ['num.partitions=3', 'replication.factor=1', 'min.isr=1']
-  const bench = await ClusterBench.start({ set: log.map((one) => `transaction.state.log.${one}`) })
+  const bench = await ClusterHarness.start({
+    set: log.map((one) => `transaction.state.log.${one}`),
+  })
   const links = new Links(bench, new Set([1, 2, 3]))
   const find = async (keyType, key) => {
     let found = -1

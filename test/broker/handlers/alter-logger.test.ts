@@ -4,8 +4,8 @@ import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errorName } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { APPEND, DELETE, SET } from '../../support/configs.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 
@@ -27,7 +27,7 @@ function loggers(link: RawLink, node = '1') {
 }
 
 test('the level of the root logger takes effect at once, and lasts until a restart', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const link = bench.link()
   const logsRequests = (): boolean => {
     bench.lines.length = 0
@@ -53,13 +53,13 @@ test.each([
   [{ configOperation: DELETE }, {}, 'INVALID_REQUEST'],
   [{ configOperation: APPEND }, {}, 'INVALID_REQUEST'],
 ])('%o with %o gives %s and leaves the level', async (change, options, outcome) => {
-  const link = (await BrokerBench.start()).link()
+  const link = (await BrokerHarness.start()).link()
   expect(alter(link, change, options)).toBe(outcome)
   expect(loggers(link)).toEqual({ root: 'INFO' })
 })
 
 test('each node has its own level, and a controller listener needs CLUSTER_ACTION', async () => {
-  const bench = await ClusterBench.start({
+  const bench = await ClusterHarness.start({
     nodes: 2,
     voters: 1,
     set: [

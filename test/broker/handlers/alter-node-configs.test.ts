@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 
 test('a broker accepts changes to its own configuration, whichever node is the controller', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   const config = { name: 'log.retention.ms', configOperation: 0, value: '7' }
   const resources = ['1', '2', '', '3', 'x'].map((resourceName) => {
     return { resourceType: 4, resourceName, configs: [config] }

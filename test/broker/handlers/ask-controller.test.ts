@@ -6,7 +6,7 @@ import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic, newTopic } from '../../support/requests.ts'
 
@@ -15,7 +15,7 @@ const { REQUEST_TIMED_OUT, INVALID_REQUEST } = errors
 let link: RawLink
 
 beforeEach(async () => {
-  link = (await BrokerBench.start()).link()
+  link = (await BrokerHarness.start()).link()
   createTopic(link, 'letters', { partitions: 2 })
 })
 

@@ -14,7 +14,7 @@ import * as listenerSecurity from '../../../src/broker/assembly/listener-securit
 import { controllerHandlers, handlers } from '../../../src/broker/handlers/index.ts'
 import { clientPort, controllerPort } from '../../../src/simulation/cluster.ts'
 import { plainToken } from '../../../src/security/plain.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { type Fields, type Place, requestAbout } from '../../support/place-requests.ts'
 import { RawLink } from '../../support/raw-link.ts'
 
@@ -52,7 +52,7 @@ const NEVER_FILLED = {
   'Fetch.responses.partitions.snapshotId': 'the metadata log is served only in versions with it',
 }
 
-let bench: ClusterBench
+let bench: ClusterHarness
 let orders: Place
 let common: Fields
 const links = new Map<string, RawLink>()
@@ -87,7 +87,7 @@ async function accepted(name: string, version: number, fields: Fields): Promise<
 }
 
 beforeAll(async () => {
-  bench = await ClusterBench.start({
+  bench = await ClusterHarness.start({
     security: () => Promise.resolve(listenerSecurity),
     nodes: 3,
     voters: 1,

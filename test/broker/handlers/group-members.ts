@@ -4,7 +4,7 @@ import { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
 import { joinGroup } from '../../../src/broker/handlers/11-join-group.ts'
 import { syncGroup } from '../../../src/broker/handlers/14-sync-group.ts'
 import { subscription } from '../coordinator/group/shard-script.ts'
-import type { GroupBench } from './group-bench.ts'
+import type { GroupHarness } from './group-harness.ts'
 
 export function joinBody(memberId = '') {
   return {
@@ -18,7 +18,7 @@ export function joinBody(memberId = '') {
 }
 
 /** A group g in generation 1 whose only member owns 'p0'; returns its member id. */
-export function stableGroup(bench: GroupBench): string {
+export function stableGroup(bench: GroupHarness): string {
   const { memberId } = bench.now(joinGroup, JoinGroup, 3, joinBody())
   const assignments = [{ memberId, assignment: Buffer.from('p0') }]
   const body = { groupId: 'g', generationId: 1, memberId, assignments }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { describeConfigsOf, TOPIC_CONFIG } from '../../support/configs.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic } from '../../support/requests.ts'
@@ -42,7 +42,7 @@ function partitionsOf(link: RawLink, topic: string): number {
 test.each(Object.entries(OWN_SETTINGS))(
   "a Metadata request creates %s with the coordinator's settings",
   async (topic, settings) => {
-    const bench = await BrokerBench.start({ set: ['offsets.topic.num.partitions=50'] })
+    const bench = await BrokerHarness.start({ set: ['offsets.topic.num.partitions=50'] })
     const link = bench.link()
     expect(partitionsOf(link, topic)).toBe(50)
     expect(settingsOf(link, topic)).toEqual(settings)
@@ -52,7 +52,7 @@ test.each(Object.entries(OWN_SETTINGS))(
 test.each(Object.entries(OWN_SETTINGS))(
   'startup adds the missing settings to %s once',
   async (topic, settings) => {
-    const bench = await BrokerBench.start()
+    const bench = await BrokerHarness.start()
     createTopic(bench.link(), topic, { configs: { 'flush.messages': '5' } })
     await bench.stop()
     await bench.start()
@@ -66,7 +66,7 @@ test.each(Object.entries(OWN_SETTINGS))(
 )
 
 test('startup leaves an internal topic with an explicit cleanup.policy unchanged', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const configs = { 'cleanup.policy': 'compact,delete' }
   createTopic(bench.link(), '__consumer_offsets', { configs })
   await bench.stop()

@@ -10,17 +10,17 @@ import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-sha
 import { AlterShareGroupOffsets } from '../../../protocol/api/91-alter-share-group-offsets.ts'
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, deleteTopic } from '../../support/requests.ts'
 import { ShareStates } from '../../support/share-states.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 let topicId: string
 
 beforeEach(async () => {
-  bench = await BrokerBench.start({ set: ['share.coordinator.state.topic.num.partitions=3'] })
+  bench = await BrokerHarness.start({ set: ['share.coordinator.state.topic.num.partitions=3'] })
   link = bench.link()
   link.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['g'] })
   topicId = createTopic(link, 't', { partitions: 2 })
@@ -121,7 +121,7 @@ test('deleting a topic deletes its share state', () => {
 })
 
 test('share groups are unsupported without share.version', async () => {
-  const plain = await BrokerBench.start({ set: ['samsa.release.version=4.1'] })
+  const plain = await BrokerHarness.start({ set: ['samsa.release.version=4.1'] })
   const draft = { groupId: 'g', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['t'] }
   const reply = plain.link().ask(ShareGroupHeartbeat, 1, draft)
   expect(reply.errorCode).toBe(errors.UNSUPPORTED_VERSION)

@@ -8,15 +8,15 @@ import { decode, encode } from '../../../protocol/schema/codec.ts'
 import { ERROR_CODES, isPresent, type Kind } from '../../../protocol/schema/kind.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
 import { failureInPlaceOf } from '../../../src/broker/handlers/error-response.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { newTopic } from '../../support/requests.ts'
 
 /** The longest string of the protocol. An error message that quotes it is too long. */
 const LONGEST = 'x'.repeat(32_767)
 
 test('the client gets an error for each resource, and keeps its connection', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const link = bench.link()
   const resources = ['1', LONGEST].map((resourceName) => {
     return { resourceType: 4, resourceName, configurationKeys: null }
@@ -31,7 +31,7 @@ test('the client gets an error for each resource, and keeps its connection', asy
 })
 
 test('a controller keeps the connection of the broker that forwarded the request', async () => {
-  const bench = await ClusterBench.start({ nodes: 2, voters: 1 })
+  const bench = await ClusterHarness.start({ nodes: 2, voters: 1 })
   bench.lines.length = 0
   const create = (topic: ReturnType<typeof newTopic>) =>
     bench.link(2).send(CreateTopics, 7, { topics: [topic], timeoutMs: 30_000 })

@@ -23,7 +23,7 @@ import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
 import { ListConfigResources } from '../../../protocol/api/74-list-config-resources.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { AclBench } from '../../support/acl-bench.ts'
+import { AclHarness } from '../../support/acl-harness.ts'
 import { createTopic, newTopic } from '../../support/requests.ts'
 
 const { NONE, TOPIC_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED } = errors
@@ -32,7 +32,7 @@ let bench
 let alice
 
 beforeEach(async () => {
-  bench = await AclBench.start()
+  bench = await AclHarness.start()
   alice = bench.as('alice')
 })
 afterEach(() => bench.stop())

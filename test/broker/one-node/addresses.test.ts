@@ -3,13 +3,13 @@
 import { describe, expect, test } from 'vitest'
 import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 
 const SPELLINGS = ['localhost', 'Office.example', '127.1', '127.000.0.001', '::FFFF:7f00:1']
 
 async function start(set: string[] = []) {
   const names = new Map([['office.example', ['10.0.0.1', '127.0.0.1']]])
-  const bench = await BrokerBench.start({ set, names })
+  const bench = await BrokerHarness.start({ set, names })
   const admin = bench.link()
   const limit = (...rates) => {
     const entries = rates.map(([entityName, value]) => ({

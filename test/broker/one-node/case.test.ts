@@ -3,13 +3,13 @@ import { expect, test } from 'vitest'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { append, createTopic, deleteTopic, newTopic, read } from '../../support/requests.ts'
 
 const WHY = '(the file system of the data directory ignores case)'
 
 test('rejects a topic name that differs only in case, and leaves the existing topic intact', async () => {
-  const bench = await BrokerBench.start({ ignoresCase: true })
+  const bench = await BrokerHarness.start({ ignoresCase: true })
   let link = bench.link()
   createTopic(link, 'orders')
   append(link, 'orders', ['first'])
@@ -28,7 +28,7 @@ test('rejects a topic name that differs only in case, and leaves the existing to
 })
 
 test('auto-creation of a colliding name fails immediately and logs the reason', async () => {
-  const bench = await BrokerBench.start({ ignoresCase: true })
+  const bench = await BrokerHarness.start({ ignoresCase: true })
   const link = bench.link()
   createTopic(link, 'orders')
   const asked = { topics: [{ name: 'Orders' }, { name: '__Cluster_Metadata' }] }
@@ -43,7 +43,7 @@ test('auto-creation of a colliding name fails immediately and logs the reason', 
 })
 
 test('a name in different case can be used after deletion, and survives a restart', async () => {
-  const bench = await BrokerBench.start({ ignoresCase: true })
+  const bench = await BrokerHarness.start({ ignoresCase: true })
   let link = bench.link()
   createTopic(link, 'orders')
   append(link, 'orders', ['old'])
@@ -58,7 +58,7 @@ test('a name in different case can be used after deletion, and survives a restar
 })
 
 test('creates both topics on a case-sensitive file system', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const link = bench.link()
   for (const name of ['orders', 'Orders']) {
     createTopic(link, name)

@@ -15,16 +15,16 @@ import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { handlers } from '../../../src/broker/handlers/index.ts'
 import { batchOf, valuesIn } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink, Sent } from '../../support/raw-link.ts'
 import { append, createTopic, fetchDraft, fetched, newTopic } from '../../support/requests.ts'
 import { produceDraft, produced, read, sendFetch } from '../../support/requests.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
 })
 
@@ -280,7 +280,7 @@ test('serves a request that arrives one byte at a time', () => {
 })
 
 test('a connection that is idle for too long is closed', async () => {
-  const short = await BrokerBench.start({ set: ['connections.max.idle.ms=10000'] })
+  const short = await BrokerHarness.start({ set: ['connections.max.idle.ms=10000'] })
   const idle = short.link()
   const busy = short.link()
   for (let i = 0; i < 5; i++) {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { CrashModel } from '../../support/crash-model.ts'
 import { append, createTopic, deleteTopic, read } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
@@ -26,7 +26,7 @@ test.each(SEEDS)(
 )
 
 test('a power failure keeps acknowledged topics and leaves usable logs', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   let link = bench.link()
   createTopic(link, 'letters')
   createTopic(link, 'gone')
@@ -50,7 +50,7 @@ test.each(['written', 'synced', 'torn'] as const)(
     let died = true
     let deletions = 0
     for (let at = 0; died; at++) {
-      const bench = await BrokerBench.start()
+      const bench = await BrokerHarness.start()
       const link = bench.link()
       // Make sure that the topic's directories and IDs are on disk.
       createTopic(link, 'gone', { partitions: 4, configs: { 'flush.messages': '1' } })
@@ -77,7 +77,7 @@ test.each(['written', 'synced', 'torn'] as const)(
 )
 
 test('recovers from a power failure that tears the last writes', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   for (let round = 0; round < 5; round++) {
     const link = bench.link()
     if (round === 0) createTopic(link, 'letters')

@@ -9,7 +9,7 @@ import { OffsetForLeaderEpoch } from '../../../protocol/api/23-offset-for-leader
 import { errorName } from '../../../protocol/errors.ts'
 import { readFile, removeFile } from '../../../storage/fs/whole-file.ts'
 import { batchesIn, recordsIn } from '../../support/batches.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { append, createTopic, fetchDraft, fetched, offsetAt } from '../../support/requests.ts'
 import {
   enableShareGroups,
@@ -25,7 +25,7 @@ const LATEST = -1
 
 /** Writes ten records to a closed segment, then restarts so that none is served from memory. */
 async function withClosedSegment() {
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     set: ['share.coordinator.state.topic.num.partitions=1'],
   })
   createTopic(bench.link(), 't', { configs: { 'segment.bytes': '1048576' } })
@@ -175,7 +175,7 @@ test.each([
   ['a length of zero', setLength(1, 0)],
   ['a changed record', (bytes) => bytes.fill(7, bytes.length - 3)],
 ])('a group coordinator does not load a damaged log: %s', async (_, change) => {
-  const bench = await BrokerBench.start({ set: ['offsets.topic.num.partitions=1'] })
+  const bench = await BrokerHarness.start({ set: ['offsets.topic.num.partitions=1'] })
   const link = bench.link()
   createTopic(link, 't')
   link.ask(FindCoordinator, 3, { key: 'g' })

@@ -11,7 +11,7 @@ import { DescribeDelegationToken } from '../../../protocol/api/41-describe-deleg
 import { errors } from '../../../protocol/errors.ts'
 import { plainToken } from '../../../src/security/plain.ts'
 import { scramClient, type ScramMechanism } from '../../../src/security/scram.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { RawLink } from '../../support/raw-link.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule'
@@ -31,7 +31,7 @@ const NO_HMAC = Buffer.alloc(0)
 let bench
 
 beforeEach(async () => {
-  bench = await BrokerBench.start({ set: [...SASL, SECRET], epoch: 1_700_000_000_000 })
+  bench = await BrokerHarness.start({ set: [...SASL, SECRET], epoch: 1_700_000_000_000 })
 })
 afterEach(() => bench.stop())
 
@@ -207,7 +207,7 @@ test('rejects renewers that are not users, and unauthenticated clients', () => {
 
 test('tokens are disabled without a secret key', async () => {
   await bench.stop()
-  bench = await BrokerBench.start({ set: SASL })
+  bench = await BrokerHarness.start({ set: SASL })
   const alice = as('alice')
   for (const { errorCode } of [
     create(alice),

@@ -7,11 +7,11 @@ import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
 import { errorName } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { readCommitted, TxnProducer } from '../../support/txn-producer.ts'
 
 async function start() {
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     set: [
       'samsa.profile=development',
       'offsets.topic.num.partitions=1',

@@ -10,7 +10,7 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
 import { batchOf, valuesIn } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic, fetched, newTopic, produceDraft, produced } from '../../support/requests.ts'
 import { readAll, sendFetch } from '../../support/requests.ts'
@@ -20,8 +20,8 @@ const POWER_LOSS = (path: string): Survival => (path === '' ? 'written' : 'synce
 
 /** Runs `scene` once, then repeats it with a power loss at each of its file operations. */
 async function everywhere(
-  prepare: () => Promise<BrokerBench>,
-  scene: (bench: BrokerBench) => () => Promise<void>,
+  prepare: () => Promise<BrokerHarness>,
+  scene: (bench: BrokerHarness) => () => Promise<void>,
 ): Promise<void> {
   let wasReached = true
   for (let after = 0; wasReached; after++) {
@@ -50,8 +50,8 @@ function committed(link: RawLink): number {
 }
 
 describe.each([1, -1])('with flush.messages=1 and acks=%i', (acks) => {
-  async function prepare(): Promise<BrokerBench> {
-    const bench = await BrokerBench.start()
+  async function prepare(): Promise<BrokerHarness> {
+    const bench = await BrokerHarness.start()
     const configs = { 'flush.messages': '1', 'internal.segment.bytes': '300' }
     createTopic(bench.link(), 'letters', { configs })
     return bench
@@ -118,8 +118,8 @@ describe.each([1, -1])('with flush.messages=1 and acks=%i', (acks) => {
 
 test('with log.flush.interval.messages=1, committed offsets survive any power loss', async () => {
   let most = 0
-  const prepare = async (): Promise<BrokerBench> => {
-    const bench = await BrokerBench.start({ set: ['log.flush.interval.messages=1'] })
+  const prepare = async (): Promise<BrokerHarness> => {
+    const bench = await BrokerHarness.start({ set: ['log.flush.interval.messages=1'] })
     const link = bench.link()
     createTopic(link, 'letters')
     link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })
@@ -144,7 +144,7 @@ test('with log.flush.interval.messages=1, committed offsets survive any power lo
 test('a created topic survives any power loss, regardless of the flush settings', async () => {
   let most = 0
   await everywhere(
-    () => BrokerBench.start(),
+    () => BrokerHarness.start(),
     (bench) => {
       const link = bench.link()
       const sent = ['a', 'b'].map((name) => {
@@ -168,7 +168,7 @@ test('a created topic survives any power loss, regardless of the flush settings'
 
 test('offset checkpoints are written at the shortest of their configured intervals', async () => {
   const writes = async (set: string[]): Promise<number> => {
-    const bench = await BrokerBench.start({ set })
+    const bench = await BrokerHarness.start({ set })
     const link = bench.link()
     createTopic(link, 'letters', { configs: { 'flush.messages': '1' } })
     const before = bench.files.operations.length

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { BROKER, changeConfig, DELETE } from '../../support/configs.ts'
 import { RawLink } from '../../support/raw-link.ts'
 
@@ -12,7 +12,7 @@ function isServed(link: RawLink): boolean {
 }
 
 test('max.connections.per.ip takes effect while the broker runs', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const first = bench.link()
   const alter = { type: BROKER, text: '3' }
   expect(changeConfig(first, '', 'max.connections.per.ip', alter)).toBe(errors.NONE)
@@ -23,7 +23,7 @@ test('max.connections.per.ip takes effect while the broker runs', async () => {
 })
 
 test("a listener's max.connections does not limit other listeners", async () => {
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     set: [
       'listeners=PLAINTEXT://127.0.0.1:9092,SMALL://127.0.0.1:9095',
       'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SMALL:PLAINTEXT',
@@ -51,7 +51,7 @@ test('advertised.listeners can be altered only in a container', async () => {
   const set = [`listeners=${listeners}`, map, 'inter.broker.listener.name=BROKER']
   const value = 'PLAINTEXT://localhost:32777,BROKER://b:9092'
   const told = async (more: readonly string[], text = value) => {
-    const bench = await BrokerBench.start({ set: [...set, ...more] })
+    const bench = await BrokerHarness.start({ set: [...set, ...more] })
     const change = { type: BROKER, text }
     const code = changeConfig(bench.link(), '1', 'advertised.listeners', change)
     const outside = new RawLink(bench.clock, bench.network, { port: 9093 })
@@ -67,7 +67,7 @@ test('advertised.listeners can be altered only in a container', async () => {
 })
 
 test.each(['', '1'])('rejects log.retention.ms=0 for broker "%s"', async (name) => {
-  const link = (await BrokerBench.start()).link()
+  const link = (await BrokerHarness.start()).link()
   const alter = (text: string): number =>
     changeConfig(link, name, 'log.retention.ms', { type: BROKER, text })
   expect([alter('0'), alter('-1'), alter('1')]).toEqual([errors.INVALID_REQUEST, 0, 0])

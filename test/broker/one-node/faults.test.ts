@@ -12,16 +12,16 @@ import { errors } from '../../../protocol/errors.ts'
 import type { FsErrorCode } from '../../../storage/fs/fs-error.ts'
 import type { OperationKind } from '../../../storage/fs/faulty-fs.ts'
 import { batchOf, valuesIn } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, deleteTopic, fetchDraft, fetched } from '../../support/requests.ts'
 import { newTopic, produceDraft, produced, read, sendFetch } from '../../support/requests.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
   createTopic(link, 'letters', { partitions: 2 })
   append(link, 'letters', ['a'])
@@ -186,7 +186,7 @@ test('a failed read affects only its own partition', () => {
 })
 
 test('shutdown releases the directory even if the clean shutdown marker cannot be written', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   createTopic(bench.link(), 'letters')
   append(bench.link(), 'letters', ['a'])
   bench.files.decide(({ kind, path }) =>
@@ -202,7 +202,7 @@ test('shutdown releases the directory even if the clean shutdown marker cannot b
 })
 
 test('producer state expires after producer.id.expiration.ms', async () => {
-  const bench = await BrokerBench.start({ set: ['producer.id.expiration.ms=60000'] })
+  const bench = await BrokerHarness.start({ set: ['producer.id.expiration.ms=60000'] })
   createTopic(bench.link(), 'letters')
   const first = batchOf(['a'], { producerId: 5, producerEpoch: 0, baseSequence: 0 })
   const send = (): number =>
@@ -217,8 +217,8 @@ test('producer state expires after producer.id.expiration.ms', async () => {
 
 describe('a single failed file operation', () => {
   /** A broker with records, a group coordinator and a deleted topic. */
-  async function prepared(): Promise<BrokerBench> {
-    const fresh = await BrokerBench.start()
+  async function prepared(): Promise<BrokerHarness> {
+    const fresh = await BrokerHarness.start()
     const on = fresh.link()
     createTopic(on, 'letters')
     createTopic(on, 'gone')
@@ -233,7 +233,7 @@ describe('a single failed file operation', () => {
    * Fails one file operation, after skipping `after` operations. Returns a function that reports
    * whether it was reached.
    */
-  function failOne(on: BrokerBench, after: number): () => boolean {
+  function failOne(on: BrokerHarness, after: number): () => boolean {
     const index = on.files.operations.length + after
     on.files.decide((operation) =>
       operation.index === index ? { kind: 'fail', code: 'EIO' } : undefined,
@@ -241,7 +241,7 @@ describe('a single failed file operation', () => {
     return () => on.files.operations.length > index
   }
 
-  async function expectWhole(on: BrokerBench): Promise<void> {
+  async function expectWhole(on: BrokerHarness): Promise<void> {
     on.files.decide(() => undefined)
     await on.start()
     const whole = on.link()

@@ -14,17 +14,17 @@ import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { batchOf } from '../../support/batches.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, fetched, newTopic, produceDraft } from '../../support/requests.ts'
 import { produced, read, readAll, sendFetch } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
   createTopic(link, 'letters', { partitions: 2 })
   append(link, 'letters', ['a'])
@@ -329,7 +329,7 @@ describe('metadata', () => {
   test('matches the log wherever in a change the disk fills', async () => {
     let wasReached = true
     for (let after = 0; wasReached; after++) {
-      bench = await BrokerBench.start()
+      bench = await BrokerHarness.start()
       link = bench.link()
       createTopic(link, 'letters')
       const from = bench.files.operations.length + after
@@ -360,7 +360,9 @@ describe('metadata', () => {
 })
 
 test('a metadata snapshot that fails for lack of space is written later', async () => {
-  bench = await BrokerBench.start({ set: ['metadata.log.max.record.bytes.between.snapshots=2000'] })
+  bench = await BrokerHarness.start({
+    set: ['metadata.log.max.record.bytes.between.snapshots=2000'],
+  })
   link = bench.link()
   const snapshots = (): string[] =>
     bench.memory.readdir(`${DATA}/__cluster_metadata-0`).filter((name) => /checkpoint/.test(name))
@@ -409,7 +411,7 @@ describe('shutdown and startup', () => {
   test('startup reports a full disk clearly, at whichever operation it occurs', async () => {
     let wasReached = true
     for (let after = 0; wasReached; after++) {
-      bench = await BrokerBench.start()
+      bench = await BrokerHarness.start()
       link = bench.link()
       createTopic(link, 'letters')
       append(link, 'letters', ['a'])
@@ -444,7 +446,7 @@ test.each(seedsOf(1, 6))(
   'seed %i: acknowledged records are stored exactly once while the disk fills and empties',
   async (seed) => {
     const random = seededRandom(seed)
-    bench = await BrokerBench.start({ seed })
+    bench = await BrokerHarness.start({ seed })
     link = bench.link()
     const configs = { 'internal.segment.bytes': '900' }
     createTopic(link, 'letters')

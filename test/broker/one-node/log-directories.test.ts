@@ -11,7 +11,7 @@ import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-al
 import { errorName } from '../../../protocol/errors.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { batchOf } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import {
   append,
   createTopic,
@@ -26,7 +26,7 @@ import {
 const THREE = ['log.dirs=/data,/b,/c']
 const THROTTLE = 'replica.alter.log.dirs.io.max.bytes.per.second'
 
-const start = (set = THREE) => BrokerBench.start({ set })
+const start = (set = THREE) => BrokerHarness.start({ set })
 
 function described(bench) {
   return bench.link().ask(DescribeLogDirs, 5, { topics: null }).results

@@ -19,7 +19,7 @@ import { saltedPassword, scramClient } from '../../../src/security/scram.ts'
 import { securedNetwork } from '../../../src/security/secured-network.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { batchOf } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { produceDraft } from '../../support/requests.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule'
@@ -37,7 +37,7 @@ let bench
 afterEach(() => bench.stop())
 
 async function start(...set) {
-  bench = await BrokerBench.start({ set: [...SASL, ...set] })
+  bench = await BrokerHarness.start({ set: [...SASL, ...set] })
 }
 
 const client = () =>
@@ -250,7 +250,7 @@ describe('a regular request during the SASL exchange', () => {
 describe('listener settings', () => {
   async function startWithFile(modules, ...set) {
     const text = Buffer.from(`KafkaServer { ${modules} };`)
-    bench = await BrokerBench.start({
+    bench = await BrokerHarness.start({
       prepare: (files) => writeFile(files, '/jaas.conf', text),
       set: [...SASL.slice(0, 2), 'samsa.jaas.file=/jaas.conf', ...set],
     })

@@ -10,7 +10,7 @@ import { errorName } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { txnMarkerBatch } from '../../../storage/producers/txn-marker.ts'
 import { batchesIn, codecs, recordsIn } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { createTopic, fetchDraft, fetched, produced, produceDraft } from '../../support/requests.ts'
 
 const FILLER = '.'.repeat(100_000)
@@ -18,7 +18,7 @@ const THROTTLE = 'replica.alter.log.dirs.io.max.bytes.per.second'
 const ABORTED = { producerId: 7, producerEpoch: 0, baseSequence: 0, transactional: true }
 
 async function start(policy = 'compact') {
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     set: ['log.dirs=/data,/b', 'log.cleaner.backoff.ms=100'],
   })
   const configs = {

@@ -7,7 +7,7 @@ import { SaslAuthenticate } from '../../../protocol/api/36-sasl-authenticate.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { oauthBearerToken } from '../../../src/security/oauthbearer.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { RawLink } from '../../support/raw-link.ts'
 
 const OAUTH = 'org.apache.kafka.common.security.oauthbearer.OAuthBearer'
@@ -16,7 +16,7 @@ let bench
 
 beforeEach(async () => {
   const jwks = JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] })
-  bench = await BrokerBench.start({
+  bench = await BrokerHarness.start({
     prepare: (fs) => writeFile(fs, '/keys.json', Buffer.from(jwks)),
     set: [
       'listeners=PLAINTEXT://localhost:9092,CLIENTS://localhost:9094',

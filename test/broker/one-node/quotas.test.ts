@@ -12,14 +12,14 @@ import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { batchOf } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { append, createTopic, fetchDraft, newTopic, produceDraft } from '../../support/requests.ts'
 
 let bench
 let admin
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   admin = bench.link({ clientId: 'admin' })
 })
 
@@ -195,7 +195,7 @@ test('closes connections from an address that exceeds connection_creation_rate',
 
 test('max.connection.creation.rate delays new connections', async () => {
   await bench.stop()
-  bench = await BrokerBench.start({ set: ['max.connection.creation.rate=2'] })
+  bench = await BrokerHarness.start({ set: ['max.connection.creation.rate=2'] })
   const sent = Array.from({ length: 24 }, () =>
     bench.link({ clientId: 'shop' }).send(ApiVersions, 3, versions),
   )

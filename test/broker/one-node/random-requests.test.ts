@@ -9,10 +9,10 @@ import { encode } from '../../../protocol/schema/codec.ts'
 import { isPresent, type Member } from '../../../protocol/schema/kind.ts'
 import type { Handler } from '../../../src/broker/handlers/handler.ts'
 import { handlers } from '../../../src/broker/handlers/index.ts'
-import { versionsOf } from '../handlers/group-bench.ts'
+import { versionsOf } from '../handlers/group-harness.ts'
 import { randomValue } from '../../protocol/random-value.ts'
 import { batchOf } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, readAll } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
@@ -83,12 +83,12 @@ class Sense {
 
 /** A broker with a topic and a group, to which arbitrary requests can be sent. */
 class Trial {
-  readonly bench: BrokerBench
+  readonly bench: BrokerHarness
   readonly #random: Random
   readonly #known: Known
   #link: RawLink
 
-  private constructor(bench: BrokerBench, known: Known, seed: number) {
+  private constructor(bench: BrokerHarness, known: Known, seed: number) {
     this.bench = bench
     this.#known = known
     this.#random = seededRandom(seed)
@@ -96,7 +96,7 @@ class Trial {
   }
 
   static async start(seed: number): Promise<Trial> {
-    const bench = await BrokerBench.start({ seed })
+    const bench = await BrokerHarness.start({ seed })
     const link = bench.link()
     const topicId = createTopic(link, 'letters', { partitions: 2 })
     link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })

@@ -10,18 +10,18 @@ import { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
 import { DescribeGroups } from '../../../protocol/api/15-describe-groups.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, newTopic, offsetAt, read, sendFetch } from '../../support/requests.ts'
 
-async function restart(bench: BrokerBench): Promise<RawLink> {
+async function restart(bench: BrokerHarness): Promise<RawLink> {
   await bench.stop()
   await bench.start()
   return bench.link()
 }
 
 test('1000 partitions survive a clean shutdown and a kill -9', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   let link = bench.link()
   const topics = Array.from({ length: 10 }, (_, i) => newTopic(`t${i}`, 100))
   const made = link.ask(CreateTopics, 7, { topics, timeoutMs: 60_000 })
@@ -51,7 +51,7 @@ test('1000 partitions survive a clean shutdown and a kill -9', async () => {
 })
 
 test('shutdown writes the clean shutdown marker and releases all resources', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const link = bench.link()
   createTopic(link, 'letters')
   append(link, 'letters', ['a'])
@@ -84,7 +84,7 @@ test('shutdown writes the clean shutdown marker and releases all resources', asy
 })
 
 test('a failed startup releases all resources, including the directory lock', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   await bench.stop()
   const { files } = bench
   files.decide(({ kind, path }) =>
@@ -101,13 +101,13 @@ test('a failed startup releases all resources, including the directory lock', as
 })
 
 test('a second broker cannot use a directory that is in use', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   await expect(bench.start()).rejects.toThrow(/in use/)
   createTopic(bench.link(), 'letters')
 })
 
 test('each restart bumps the leader epoch and keeps committed offsets and timestamps', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   let link = bench.link()
   createTopic(link, 'letters')
   link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })
@@ -139,7 +139,7 @@ test('each restart bumps the leader epoch and keeps committed offsets and timest
 })
 
 test('the cluster ID and the node ID survive restarts', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const { clusterId } = bench.broker()
   await restart(bench)
   expect(bench.broker().clusterId).toBe(clusterId)
@@ -150,7 +150,7 @@ test('the cluster ID and the node ID survive restarts', async () => {
 })
 
 test.each(['kill -9', 'stop'])('a group, its members and assignments survive a %s', async (how) => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   let link = bench.link()
   link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })
   const join = {

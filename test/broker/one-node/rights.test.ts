@@ -31,7 +31,7 @@ import { DescribeTransactions } from '../../../protocol/api/65-describe-transact
 import { ListTransactions } from '../../../protocol/api/66-list-transactions.ts'
 import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { AclBench } from '../../support/acl-bench.ts'
+import { AclHarness } from '../../support/acl-harness.ts'
 import { batchOf } from '../../support/batches.ts'
 import { append, createTopic, fetchDraft, produceDraft } from '../../support/requests.ts'
 
@@ -46,7 +46,7 @@ let admin
 let alice
 
 beforeEach(async () => {
-  bench = await AclBench.start()
+  bench = await AclHarness.start()
   admin = bench.broker.link()
   alice = bench.as('alice')
   createTopic(admin, 't')

@@ -7,9 +7,9 @@ import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { ACKNOWLEDGE } from '../../../src/broker/share/share-partition.ts'
-import { AclBench } from '../../support/acl-bench.ts'
+import { AclHarness } from '../../support/acl-harness.ts'
 import { batchOf, recordsIn } from '../../support/batches.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { changeConfig } from '../../support/configs.ts'
 import { append, createTopic, produced, produceDraft } from '../../support/requests.ts'
 import {
@@ -30,7 +30,7 @@ async function setUp({
   group = {},
   startOffset = 0,
 }: { set?: string[]; group?: Record<string, string>; startOffset?: number } = {}) {
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     set: [
       'share.coordinator.state.topic.num.partitions=2',
       'transaction.state.log.num.partitions=2',
@@ -293,7 +293,7 @@ test('a throttled client gets its records later, without an extra delivery attem
 })
 
 test('members need READ on the group and on the topic', async () => {
-  const bench = await AclBench.start(['share.coordinator.state.topic.num.partitions=2'])
+  const bench = await AclHarness.start(['share.coordinator.state.topic.num.partitions=2'])
   const admin = bench.broker.link()
   enableShareGroups(admin)
   const topicId = createTopic(admin, 't')
@@ -335,7 +335,9 @@ test('the group restarts from offset 0 after its topic is cleared', async () => 
 })
 
 test("a new group's share state is initialized when its first member joins", async () => {
-  const bench = await BrokerBench.start({ set: ['share.coordinator.state.topic.num.partitions=2'] })
+  const bench = await BrokerHarness.start({
+    set: ['share.coordinator.state.topic.num.partitions=2'],
+  })
   const link = bench.link()
   enableShareGroups(link)
   const topicId = createTopic(link, 't')

@@ -11,8 +11,8 @@ import { StreamsGroupTopologyDescriptionUpdate } from '../../../protocol/api/93-
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { STATUS } from '../../../src/broker/coordinator/group/streams/status.ts'
 import { WORD_COUNT } from '../coordinator/group/streams/topologies.ts'
-import { AclBench } from '../../support/acl-bench.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { AclHarness } from '../../support/acl-harness.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { createTopic } from '../../support/requests.ts'
 
 const FAST = [
@@ -44,7 +44,7 @@ const codes = ({ status }) => status.map(({ statusCode }) => statusCode)
 test.each([0, 1])(
   'version %i creates the internal topics and then assigns tasks',
   async (version) => {
-    const bench = await BrokerBench.start({ set: FAST })
+    const bench = await BrokerHarness.start({ set: FAST })
     const link = bench.link()
     prepare(link)
     const first = beat(link, {}, version)
@@ -86,7 +86,7 @@ test.each([0, 1])(
 )
 
 test('commits need the member epoch, and the group can be deleted once it is empty', async () => {
-  const bench = await BrokerBench.start({ set: FAST })
+  const bench = await BrokerHarness.start({ set: FAST })
   const link = bench.link()
   prepare(link)
   const { memberEpoch } = beat(link)
@@ -109,7 +109,7 @@ test('commits need the member epoch, and the group can be deleted once it is emp
 })
 
 test('rejects streams groups without the feature, and always rejects topology descriptions', async () => {
-  const bench = await BrokerBench.start({ set: ['samsa.release.version=4.1'] })
+  const bench = await BrokerHarness.start({ set: ['samsa.release.version=4.1'] })
   const link = bench.link()
   prepare(link)
   expect(beat(link).errorCode).toBe(errors.UNSUPPORTED_VERSION)
@@ -130,7 +130,7 @@ test('rejects streams groups without the feature, and always rejects topology de
 })
 
 test('a member needs permissions on the group and its topics, and CREATE for missing topics', async () => {
-  const bench = await AclBench.start(FAST)
+  const bench = await AclHarness.start(FAST)
   prepare(bench.broker.link())
   const alice = bench.as('alice')
   expect(errorName(beat(alice).errorCode)).toBe('GROUP_AUTHORIZATION_FAILED')
@@ -149,7 +149,7 @@ test('a member needs permissions on the group and its topics, and CREATE for mis
 })
 
 test('a requested topology description is reported as not stored', async () => {
-  const link = (await BrokerBench.start({ set: FAST })).link()
+  const link = (await BrokerHarness.start({ set: FAST })).link()
   prepare(link)
   beat(link)
   const statuses = (includeTopologyDescription: boolean) => {

@@ -1,13 +1,13 @@
 // Tests transactions on a complete broker: what a read_committed consumer sees, and crash recovery.
 import { expect, test } from 'vitest'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic, read } from '../../support/requests.ts'
 import { readCommitted, TxnProducer } from '../../support/txn-producer.ts'
 
 async function setUp(set: readonly string[] = []) {
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     set: ['transaction.state.log.num.partitions=3', ...set],
   })
   const link = bench.link()

@@ -5,7 +5,7 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { batchesIn, batchOf } from '../../support/batches.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { createTopic, fetchDraft, fetched, produced, produceDraft } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
@@ -14,12 +14,12 @@ const MB = 1024 * 1024
 const COMPRESSING = [1, 2, 3, 4]
 const CAP = 24 * MB
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
   const set = [`samsa.decompressed.max.bytes=${CAP}`, 'message.max.bytes=4000000']
-  bench = await BrokerBench.start({ set })
+  bench = await BrokerHarness.start({ set })
   link = bench.link()
   createTopic(link, 'large')
   createTopic(link, 'small')

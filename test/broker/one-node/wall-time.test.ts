@@ -8,13 +8,13 @@ import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { verifyLog } from '../../../storage/inspect/verify.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { createTopic, produced, produceDraft, read } from '../../support/requests.ts'
 
 const HOUR_MS = 3_600_000
 
 /** Moves wall time alone. */
-function jump({ clock }: BrokerBench, ms: number): void {
+function jump({ clock }: BrokerHarness, ms: number): void {
   const now = clock.now.bind(clock)
   clock.now = () => now() + ms
 }
@@ -22,7 +22,7 @@ function jump({ clock }: BrokerBench, ms: number): void {
 test.each([2 * HOUR_MS, -2 * HOUR_MS, 40 * 24 * HOUR_MS])(
   'members stay in their group and writes succeed when the clock jumps by %i ms',
   async (ms) => {
-    const bench = await BrokerBench.start()
+    const bench = await BrokerHarness.start()
     const link = bench.link()
     createTopic(link, 'given', { configs: { 'retention.ms': '-1' } })
     const configs = { 'message.timestamp.type': 'LogAppendTime', 'retention.ms': '-1' }

@@ -2,14 +2,14 @@
 import { describe, expect, test } from 'vitest'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { WindowsFiles } from '../../support/memory-files.ts'
 import { append, createTopic, deleteTopic, readAll } from '../../support/requests.ts'
 
 const SEGMENT = '/data/t-0/00000000000000000000.log'
 
 async function start(set: string[] = []) {
-  const bench = await BrokerBench.start({ set, isWindows: true })
+  const bench = await BrokerHarness.start({ set, isWindows: true })
   createTopic(bench.link(), 't', { partitions: 1 })
   append(bench.link(), 't', ['old'])
   return { bench, files: bench.memory as WindowsFiles }

@@ -30,7 +30,7 @@ function outcome(highWatermark: number, recordsBytes = 0, errorCode = 0): FetchO
   return { errorCode, highWatermark, logStartOffset: 0, recordsBytes, mustSend: false }
 }
 
-class Bench {
+class SessionHarness {
   now = 0
   #id = 0
   readonly sessions = new FetchSessionCache(
@@ -70,7 +70,7 @@ class Bench {
 
 describe('incremental fetch sessions', () => {
   test('a full fetch opens a session, and an idle one then sends nothing', () => {
-    const bench = new Bench()
+    const bench = new SessionHarness()
     const full = bench.fetch(0, 0, { partitions: [asked('t', 0), asked('t', 1)] })
     expect(full).toMatchObject({ errorCode: errors.NONE, sessionId: 1, sent: [0, 1] })
     expect(bench.fetch(1, 1).sent).toEqual([])
@@ -80,7 +80,7 @@ describe('incremental fetch sessions', () => {
   })
 
   test('epoch -1 closes the session and opens none', () => {
-    const bench = new Bench()
+    const bench = new SessionHarness()
     bench.fetch(0, 0, { partitions: [asked('t', 0)] })
     expect(bench.fetch(1, -1, { partitions: [asked('t', 0)] })).toMatchObject({
       sessionId: 0,
@@ -90,7 +90,7 @@ describe('incremental fetch sessions', () => {
   })
 
   test('rejects an unknown session, a wrong epoch and a switch between topic names and IDs', () => {
-    const bench = new Bench()
+    const bench = new SessionHarness()
     bench.fetch(0, 0, { partitions: [asked('t', 0)] })
     expect(bench.fetch(9, 1).errorCode).toBe(errors.FETCH_SESSION_ID_NOT_FOUND)
     expect(bench.fetch(1, 7).errorCode).toBe(errors.INVALID_FETCH_SESSION_EPOCH)
@@ -98,7 +98,7 @@ describe('incremental fetch sessions', () => {
   })
 
   test('limits the total number of partitions across all sessions', () => {
-    const bench = new Bench()
+    const bench = new SessionHarness()
     const some = (topic: string, count: number): FetchPartition[] =>
       Array.from({ length: count }, (_, i) => asked(topic, i))
     expect(bench.fetch(0, 0, { partitions: some('t', 6) })).toMatchObject({ sessionId: 0 })
@@ -114,7 +114,7 @@ describe('incremental fetch sessions', () => {
   })
 
   test('partitions are added, changed and forgotten; an empty session closes', () => {
-    const bench = new Bench()
+    const bench = new SessionHarness()
     bench.fetch(0, 0, { partitions: [asked('t', 0)] })
     const grown = bench.fetch(1, 1, { partitions: [asked('t', 0, 3), asked('u', 2)] })
     expect(grown.read.map(({ fetchOffset }) => fetchOffset)).toEqual([3, 0])
@@ -126,14 +126,14 @@ describe('incremental fetch sessions', () => {
   })
 
   test('a partition that returned records is read last the next time', () => {
-    const bench = new Bench()
+    const bench = new SessionHarness()
     bench.fetch(0, 0, { partitions: [asked('t', 0), asked('t', 1)] })
     bench.fetch(1, 1, { outcomes: ({ partition }) => outcome(5, partition === 0 ? 10 : 0) })
     expect(bench.fetch(1, 2).read.map(({ partition }) => partition)).toEqual([1, 0])
   })
 
   test('sends a partition in every response while it has an error, and once after recovery', () => {
-    const bench = new Bench()
+    const bench = new SessionHarness()
     bench.fetch(0, 0, { partitions: [asked('t', 0)] })
     const failing = { outcomes: () => outcome(-1, 0, errors.UNKNOWN_TOPIC_OR_PARTITION) }
     expect(bench.fetch(1, 1, failing).sent).toEqual([0])
@@ -143,7 +143,7 @@ describe('incremental fetch sessions', () => {
   })
 
   test('a new session evicts only stale sessions when the cache is full', () => {
-    const bench = new Bench()
+    const bench = new SessionHarness()
     const partitions = () => [asked('t', 0)]
     bench.fetch(0, 0, { partitions: partitions() })
     bench.fetch(0, 0, { partitions: partitions() })
@@ -154,7 +154,7 @@ describe('incremental fetch sessions', () => {
   })
 
   test("a follower can evict an active consumer's session, but not the reverse", () => {
-    const bench = new Bench()
+    const bench = new SessionHarness()
     bench.fetch(0, 0, { partitions: [asked('t', 0)] })
     bench.fetch(0, 0, { partitions: [asked('t', 0)], isFollower: true })
     expect(bench.fetch(0, 0, { partitions: [asked('t', 0)], isFollower: true }).sessionId).toBe(3)

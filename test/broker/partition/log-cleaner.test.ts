@@ -4,7 +4,7 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { recordsIn } from '../../support/batches.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { GROUP_METADATA_TOPIC } from '../../../src/broker/handlers/internal-topics.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
@@ -25,11 +25,11 @@ import { Fetch } from '../../../protocol/api/01-fetch.ts'
 const COMPACT = { 'cleanup.policy': 'compact' }
 const CHECKPOINT = `${DATA}/cleaner-offset-checkpoint`
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 async function start(set: readonly string[] = []): Promise<void> {
-  bench = await BrokerBench.start({ set })
+  bench = await BrokerHarness.start({ set })
   link = bench.link()
 }
 

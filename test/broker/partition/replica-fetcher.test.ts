@@ -6,12 +6,12 @@ import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { batchOf } from '../../support/batches.ts'
 import { records } from '../../storage/log/log-kit.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft, readAll } from '../../support/requests.ts'
 
 test('followers delete the segments of records that were deleted on the leader', async () => {
   const set = ['log.roll.ms=1000', 'log.retention.check.interval.ms=1000', 'log.retention.ms=-1']
-  const bench = await ClusterBench.start({ set })
+  const bench = await ClusterHarness.start({ set })
   await bench.createTopic('t', [1, 2, 3])
   for (let i = 0; i < 4; i++) {
     const at = bench.clock.monotonic() + 2000
@@ -36,7 +36,7 @@ test('followers delete the segments of records that were deleted on the leader',
 })
 
 test('a truncated follower fetches again immediately, even if the leader is otherwise idle', async () => {
-  const bench = await ClusterBench.start({
+  const bench = await ClusterHarness.start({
     nodes: 5,
     voters: 3,
     set: ['replica.fetch.wait.max.ms=20000'],
@@ -73,7 +73,7 @@ test('a truncated follower fetches again immediately, even if the leader is othe
 
 test('a follower that lost a middle segment in a power loss refetches the missing records', async () => {
   let syncMs = 0
-  const bench = await ClusterBench.start({
+  const bench = await ClusterHarness.start({
     set: ['log.roll.ms=1000', 'log.retention.ms=-1'],
     syncMs: (id) => (id === 3 ? syncMs : 0),
   })
@@ -103,7 +103,7 @@ test.each([
   ['batches of a size that a leader keeps in their frame', 100_000],
   ['replies of several chunks', 400_000],
 ])('a follower keeps no view of the buffer that received %s', async (_, bytes) => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   await bench.createTopic('t', [1, 2, 3])
   const values = ['a', 'b', 'c'].map((letter) => letter.repeat(bytes))
   for (const value of values) {

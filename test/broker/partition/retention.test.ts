@@ -7,7 +7,7 @@ import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { START_TIME } from '../../support/batches.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { BROKER, changeConfig, DELETE, SET } from '../../support/configs.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import {
@@ -30,7 +30,7 @@ function dropBefore(link: RawLink, topic: string, offset: number) {
   return link.ask(DeleteRecords, 2, { topics, timeoutMs: 1000 }).topics[0]!.partitions[0]!
 }
 
-async function rolled(bench: BrokerBench, link: RawLink, topic: string, values: string[]) {
+async function rolled(bench: BrokerHarness, link: RawLink, topic: string, values: string[]) {
   for (const value of values) {
     append(link, topic, [value])
     await bench.settled(bench.broker().logs.roll(topic))
@@ -39,7 +39,7 @@ async function rolled(bench: BrokerBench, link: RawLink, topic: string, values: 
 
 describe('the retention check', () => {
   test('first runs 30 seconds after startup, and then every five minutes', async () => {
-    const bench = await BrokerBench.start()
+    const bench = await BrokerHarness.start()
     const link = bench.link()
     createTopic(link, 'short', { configs: { 'retention.ms': '1' } })
     append(link, 'short', ['a'])
@@ -62,7 +62,7 @@ describe('the retention check', () => {
 
   test('obeys log.retention.check.interval.ms and log.initial.task.delay.ms', async () => {
     const set = ['log.retention.check.interval.ms=1000', 'log.initial.task.delay.ms=100']
-    const bench = await BrokerBench.start({ set: [...set, 'log.retention.ms=1'] })
+    const bench = await BrokerHarness.start({ set: [...set, 'log.retention.ms=1'] })
     const link = bench.link()
     createTopic(link, 'short')
     append(link, 'short', ['a'])
@@ -76,7 +76,7 @@ describe('the retention check', () => {
 
 describe('consumers', () => {
   test('waiting at a deleted offset get OFFSET_OUT_OF_RANGE', async () => {
-    const bench = await BrokerBench.start()
+    const bench = await BrokerHarness.start()
     const link = bench.link()
     createTopic(link, 'short', { configs: { 'retention.ms': '1000' } })
     append(link, 'short', ['a'])
@@ -96,7 +96,7 @@ describe('consumers', () => {
 
 describe('retention settings', () => {
   test('changed at any level apply from the next check', async () => {
-    const bench = await BrokerBench.start()
+    const bench = await BrokerHarness.start()
     const link = bench.link()
     createTopic(link, 'a')
     createTopic(link, 'b', { configs: { 'cleanup.policy': 'compact', 'retention.ms': '1' } })
@@ -121,7 +121,7 @@ describe('retention settings', () => {
 describe('a failure while deleting records', () => {
   for (const survival of ['written', 'synced'] as const) {
     test(`a crash right after the DeleteRecords response restores no records (${survival})`, async () => {
-      const bench = await BrokerBench.start()
+      const bench = await BrokerHarness.start()
       const link = bench.link()
       createTopic(link, 'letters', { configs: { 'flush.messages': '1' } })
       await rolled(bench, link, 'letters', ['a', 'b', 'c', 'd'])
@@ -135,7 +135,7 @@ describe('a failure while deleting records', () => {
   }
 
   test('startup deletes segments left by a crash between the checkpoint and the deletion', async () => {
-    const bench = await BrokerBench.start()
+    const bench = await BrokerHarness.start()
     const link = bench.link()
     createTopic(link, 'letters')
     await rolled(bench, link, 'letters', ['a', 'b', 'c', 'd'])
@@ -153,7 +153,7 @@ describe('a failure while deleting records', () => {
   })
 
   test('a partition whose rename hits a full disk reopens automatically and leaves no files', async () => {
-    const bench = await BrokerBench.start()
+    const bench = await BrokerHarness.start()
     const link = bench.link()
     createTopic(link, 'letters')
     await rolled(bench, link, 'letters', ['a', 'b', 'c', 'd'])
@@ -177,7 +177,7 @@ describe('a failure while deleting records', () => {
 })
 
 test('DeleteRecords fails if the log start offset cannot be checkpointed', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const link = bench.link()
   createTopic(link, 'letters')
   for (const value of ['a', 'b']) append(link, 'letters', [value])
@@ -194,7 +194,7 @@ test('DeleteRecords fails if the log start offset cannot be checkpointed', async
 })
 
 test('retention continues when checkpoints cannot be written, as on a full disk', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const link = bench.link()
   createTopic(link, 'short', { configs: { 'retention.ms': '1000', 'file.delete.delay.ms': '0' } })
   append(link, 'short', ['a'.repeat(1000)])
@@ -209,7 +209,7 @@ test('retention continues when checkpoints cannot be written, as on a full disk'
 })
 
 test('a check of 1000 partitions is spread over many short ticks', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const link = bench.link()
   const topics = [newTopic('wide', 1000, { 'retention.ms': '1000' })]
   link.ask(CreateTopics, 7, { topics, timeoutMs: 60_000 })
@@ -239,7 +239,7 @@ test('a check of 1000 partitions is spread over many short ticks', async () => {
 })
 
 test('warns once per check about records with future timestamps', async () => {
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     set: ['log.message.timestamp.after.max.ms=9223372036854775807'],
   })
   const link = bench.link()

@@ -5,7 +5,7 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { batchesIn, batchOf, START_TIME } from '../../support/batches.ts'
 import { BROKER, changeConfig, DELETE, SET, TOPIC } from '../../support/configs.ts'
 import type { RawLink } from '../../support/raw-link.ts'
@@ -19,11 +19,11 @@ import {
   produceDraft,
 } from '../../support/requests.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link()
   createTopic(link, 't')
   append(link, 't', ['first'])

@@ -8,15 +8,15 @@ import { moveIntoNode } from '../../../src/cli/cluster/grow.ts'
 import { retentionChangeFindings, startFindings } from '../../../src/cli/cluster/new-settings.ts'
 import { planFor, readPlan, writePlan } from '../../../src/cli/cluster/plan.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
-import { AclBench, WITH_ACLS } from '../../support/acl-bench.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { AclHarness, WITH_ACLS } from '../../support/acl-harness.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { codecs, START_TIME } from '../../support/batches.ts'
 import { BROKER, changeConfig } from '../../support/configs.ts'
 import { createTopic, produced, produceDraft } from '../../support/requests.ts'
 import { fakeContext } from '../fake-context.ts'
 
 /** The findings of a check, and how it ends. --host needs no Java. */
-async function checked(bench: BrokerBench, words: string[], environment = {}) {
+async function checked(bench: BrokerHarness, words: string[], environment = {}) {
   const context = fakeContext({ fs: bench.memory, clock: bench.clock, environment })
   const goal = ['hand-over', '--host', '127.0.0.1', '--dry-run', '--data-dir', DATA]
   const end = await cluster(context, [...goal, ...words]).catch((error) => error.message)
@@ -26,7 +26,7 @@ async function checked(bench: BrokerBench, words: string[], environment = {}) {
 const set = (...settings: string[]) => settings.flatMap((one) => ['--set', one])
 
 test('ACLs without an authorizer stop it, also with --force', async () => {
-  const bench = await AclBench.start()
+  const bench = await AclHarness.start()
   bench.allow('alice', ['READ', 'TOPIC', 'orders'])
   const text = await checked(bench.broker, ['--force'])
   expect(text).toMatch(/^obstacle +The broker has ACLs, but the node has no authorizer/m)
@@ -54,7 +54,7 @@ test('a broker that asked everybody for a login does not become an open one', as
     'inter.broker.listener.name=PLAINTEXT',
     'listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT',
   ]
-  const bench = await BrokerBench.start({ set: logins })
+  const bench = await BrokerHarness.start({ set: logins })
   await bench.stop()
   expect(await checked(bench, ['--force'])).toMatch(
     /^obstacle +The broker had listeners with SASL_PLAINTEXT.*No node was moved/ms,
@@ -73,7 +73,7 @@ test('a broker that asked everybody for a login does not become an open one', as
 })
 
 test('variables and log directories that would be left behind are named', async () => {
-  const bench = await BrokerBench.start({ set: [`log.dirs=${DATA},/more`] })
+  const bench = await BrokerHarness.start({ set: [`log.dirs=${DATA},/more`] })
   await bench.stop()
   expect(await checked(bench, [])).toMatch(/^obstacle +The broker had 2 log directories/m)
   const both = set(`log.dirs=${DATA}/node1,/more`)
@@ -90,7 +90,7 @@ const DAY_MS = 86_400_000
 
 /** A stopped broker without a retention limit, whose records are 30 days old. */
 async function brokerWithOldRecords(prepare = (_link) => {}) {
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     epoch: START_TIME + 30 * DAY_MS,
     set: ['log.retention.ms=-1'],
   })

@@ -16,7 +16,7 @@ import { Launcher, type LauncherStatus } from '../../../src/cli/cluster/launcher
 import { planFor, readPlan, writePlan } from '../../../src/cli/cluster/plan.ts'
 import { renderView } from '../../../src/cli/cluster/view.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { fakeContext } from '../fake-context.ts'
 
 const WISHES = { voters: 3, port: 9001, set: [], host: '127.0.0.1' }
@@ -29,7 +29,7 @@ afterEach(async () => {
 })
 
 async function scene() {
-  bench = new ClusterBench({})
+  bench = new ClusterHarness({})
   const { clock } = bench
   const after = (ms, run) => clock.at(clock.monotonic() + ms, run)
   const when = (isTrue, run) => (isTrue() ? run() : after(LOOK_MS, () => when(isTrue, run)))

@@ -3,7 +3,7 @@ import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { alterMinIsr } from '../../../src/cli/cluster/minimum.ts'
 import { minIsrOf, setsMinIsr, planFor } from '../../../src/cli/cluster/plan.ts'
 import { seededRandom } from '../../../base/random.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing } from '../../support/broker-client.ts'
 
 test('the minimum of a start is what its settings say', () => {
@@ -17,7 +17,7 @@ test('the minimum of a start is what its settings say', () => {
 })
 
 test('the minimum is altered in the metadata only where it lies there', async () => {
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     set: ['min.insync.replicas=1', 'samsa.release.version=3.9'],
   })
   const { network, clock } = bench

@@ -19,7 +19,7 @@ import { loadConfig } from '../../../src/config/load.ts'
 import { parseJaasConfig } from '../../../src/security/jaas.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { fakeContext } from '../fake-context.ts'
 import { skipWithout } from '../../support/platform.ts'
 
@@ -39,7 +39,7 @@ async function run(context, words) {
 
 /** A stopped broker that ran with the settings and files of `samsa start --secure`. */
 async function secureBroker() {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   await bench.stop()
   const context = fakeContext({
     fs: bench.memory,

@@ -1,13 +1,13 @@
 // The texts here were printed by Apache Kafka's own tools; test/scripts compares many more with them.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { javaDouble } from '../../../src/cli/kafka-tools/java-error.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { run } from './run-tool.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 
 beforeEach(async () => {
-  bench = await BrokerBench.start({ set: ['num.partitions=1'] })
+  bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   await run(bench, 'producer --topic pay', { input: 'a\nb\nc\n' })
 })
 

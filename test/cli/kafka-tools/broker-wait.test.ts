@@ -9,20 +9,20 @@ import { topics, topicsTool } from '../../../src/cli/kafka-tools/topics.ts'
 import { withCommandConfig } from '../../../src/cli/shared/command-config.ts'
 import type { Network } from '../../../src/net/network.ts'
 import { LoginRefused } from '../../../src/net/session.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { fakeContext } from '../fake-context.ts'
 import { launch } from './run-tool.ts'
 
 const SERVER = ['--bootstrap-server', '127.0.0.1:9092']
 
-async function stoppedBroker(): Promise<BrokerBench> {
-  const bench = await BrokerBench.start()
+async function stoppedBroker(): Promise<BrokerHarness> {
+  const bench = await BrokerHarness.start()
   await bench.stop()
   return bench
 }
 
 /** Advances the clock until `work` fails. Returns the error and the elapsed seconds. */
-async function failure(bench: BrokerBench, work: Promise<unknown>) {
+async function failure(bench: BrokerHarness, work: Promise<unknown>) {
   const start = bench.clock.monotonic()
   const state: { error?: Error } = {}
   work.catch((error) => (state.error = error))

@@ -1,10 +1,10 @@
 // kafka-client-metrics; test/scripts has the same beside Apache Kafka's tool.
 import { expect, test } from 'vitest'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { run } from './run-tool.ts'
 
 test('a subscription is made, described, changed and deleted in Apache’s words', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const tool = (words: string) => run(bench, `client-metrics ${words}`)
   const settings = '--metrics a.,b. --metrics c. --interval 2000 --match client_id=x.*'
   expect(await tool(`--alter --name one ${settings}`)).toBe(

@@ -3,11 +3,11 @@ import { expect, test } from 'vitest'
 import { configs, configsTool } from '../../../src/cli/kafka-tools/configs.ts'
 import { parseToolOptions } from '../../../src/cli/kafka-tools/options.ts'
 import { controllerPort } from '../../../src/simulation/cluster.ts'
-import { ClusterBench } from '../../support/cluster-bench.ts'
+import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { fakeContext } from '../fake-context.ts'
 
 test('any controller leads to the active one for a change, and to a node for its settings', async () => {
-  const bench = await ClusterBench.start()
+  const bench = await ClusterHarness.start()
   await bench.until(() => bench.metadata.controllers.size === 3)
   const active = bench.node(1).parts.quorum.raft.quorum.leaderId
   const [asked, altered] = [1, 2, 3].filter((id) => id !== active)

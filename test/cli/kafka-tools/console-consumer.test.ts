@@ -2,15 +2,15 @@
 // Kafka's tool.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { createTopic } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { launch, run } from './run-tool.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 beforeAll(async () => {
   const set = ['num.partitions=1', 'transaction.state.log.num.partitions=1']
-  bench = await BrokerBench.start({ set })
+  bench = await BrokerHarness.start({ set })
 })
 afterAll(() => bench.stop())
 

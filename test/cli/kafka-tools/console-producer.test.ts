@@ -1,11 +1,11 @@
 // Lines to records, as Apache Kafka's LineMessageReader makes them; test/scripts has the same beside it.
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { run } from './run-tool.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 beforeAll(async () => {
-  bench = await BrokerBench.start({ set: ['num.partitions=1'] })
+  bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
 })
 afterAll(() => bench.stop())
 

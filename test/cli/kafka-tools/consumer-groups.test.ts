@@ -1,12 +1,12 @@
 // kafka-consumer-groups on a broker in memory: groups with members that stay, and without any.
 import { expect, test } from 'vitest'
 import { commitOffsets, GroupMember } from '../../../src/client/index.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing } from '../../support/broker-client.ts'
 import { run } from './run-tool.ts'
 
 async function start() {
-  const bench = await BrokerBench.start({ set: ['num.partitions=2'] })
+  const bench = await BrokerHarness.start({ set: ['num.partitions=2'] })
   const client = await clientOf(bench)
   await run(bench, 'producer --topic t', { input: 'a\nb\nc\n' })
   const committed = new Map([['t', new Map([[0, 0]])]])

@@ -1,14 +1,14 @@
 // The texts here were printed by Apache Kafka's own tool; test/scripts compares many more with it.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { runKafkaTool } from '../../../src/cli/kafka-tools/tools.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { fakeContext } from '../fake-context.ts'
 import { run } from './run-tool.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 
 beforeEach(async () => {
-  bench = await BrokerBench.start({ set: ['samsa.release.version=3.9'] })
+  bench = await BrokerHarness.start({ set: ['samsa.release.version=3.9'] })
 })
 
 afterEach(() => bench.stop())

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { groupRecords, shareRecords, txnRecords } from '../../../protocol/state/index.ts'
 import { formatterOf } from '../../../src/cli/kafka-tools/formatters.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { run, sayings } from './run-tool.ts'
 
 const GOLDEN = readFileSync(new URL('../../golden/record-json.tsv', import.meta.url), 'utf8')
@@ -76,7 +76,7 @@ test.each([
 })
 
 test('the tool prints commits, and ends at a record that it cannot read unless told to go on', async () => {
-  const bench = await BrokerBench.start({ set: ['num.partitions=1'] })
+  const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   await run(bench, 'producer --topic t', { input: 'short\n\0\0\0\0\0\0\0\u0001\n' })
   await run(bench, 'groups --reset-offsets --group g --topic t --to-latest --execute')
   const old = 'kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter'

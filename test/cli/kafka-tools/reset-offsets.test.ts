@@ -1,12 +1,12 @@
 // --reset-offsets of the tools for groups; test/scripts has the same beside Apache Kafka's tools.
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { run, sayings } from './run-tool.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 /** t-0 has the offsets 2 and 3, and group g is at 1. */
 beforeAll(async () => {
-  bench = await BrokerBench.start({ set: ['num.partitions=1'] })
+  bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   await run(bench, 'producer --topic t', { input: 'a\nb\nc\nd\n' })
   await run(bench, 'groups --reset-offsets --group g --topic t --to-offset 1 --execute')
   const file = { version: 1, partitions: [{ topic: 't', partition: 0, offset: 2 }] }

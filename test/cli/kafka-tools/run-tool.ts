@@ -47,7 +47,7 @@ import { streamsGroups, streamsGroupsTool } from '../../../src/cli/kafka-tools/s
 import { topics, topicsTool } from '../../../src/cli/kafka-tools/topics.ts'
 import type { CommandContext } from '../../../src/cli/context.ts'
 import type { Network } from '../../../src/net/network.ts'
-import type { BrokerBench } from '../../support/broker-bench.ts'
+import type { BrokerHarness } from '../../support/broker-harness.ts'
 import { fakeContext } from '../fake-context.ts'
 
 type Run = (context: CommandContext, options: ToolOptions) => Promise<number>
@@ -89,12 +89,16 @@ interface RunOptions {
 }
 
 /** What a command line prints; a failure is the last line. `file` is the content of /file.json. */
-export async function run(bench: BrokerBench, line: string, options?: RunOptions): Promise<string> {
+export async function run(
+  bench: BrokerHarness,
+  line: string,
+  options?: RunOptions,
+): Promise<string> {
   return (await sayings(bench, line, options)).out
 }
 
 /** The same with the standard error. */
-export async function sayings(bench: BrokerBench, line: string, options: RunOptions = {}) {
+export async function sayings(bench: BrokerHarness, line: string, options: RunOptions = {}) {
   const tool = launch(bench, line, options)
   if (options.takesTime === true) await tool.until(tool.isOver)
   await bench.settled(tool.ended)
@@ -107,7 +111,7 @@ const STEPS = 30
 
 /** Starts a tool, which goes on while the clock of the bench runs. */
 export function launch(
-  bench: BrokerBench,
+  bench: BrokerHarness,
   line: string,
   { input = '', file = {}, text, network = bench.network }: RunOptions = {},
 ) {

@@ -3,16 +3,16 @@ import { beforeEach, expect, test } from 'vitest'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic } from '../../support/requests.ts'
 import { run } from './run-tool.ts'
 
-let bench: BrokerBench
+let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerBench.start()
+  bench = await BrokerHarness.start()
   link = bench.link({ clientId: 'app' })
   link.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['g'] })
   createTopic(link, 't', { partitions: 2 })

@@ -9,7 +9,7 @@ import {
   subtopology,
   topologyOf,
 } from '../../broker/coordinator/group/streams/topologies.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { createTopic } from '../../support/requests.ts'
 import { run } from './run-tool.ts'
 
@@ -22,7 +22,7 @@ const TOPOLOGY = topologyOf(
 )
 
 async function start() {
-  const bench = await BrokerBench.start({
+  const bench = await BrokerHarness.start({
     set: ['group.streams.initial.rebalance.delay.ms=0', 'group.streams.assignment.interval.ms=0'],
   })
   const link = bench.link()

@@ -2,15 +2,15 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { securedNetwork } from '../../../src/security/secured-network.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { run } from './run-tool.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule'
-let bench: BrokerBench
+let bench: BrokerHarness
 
 beforeEach(async () => {
-  bench = await BrokerBench.start({
+  bench = await BrokerHarness.start({
     epoch: 1_700_000_000_000,
     set: [
       'listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT',
@@ -80,7 +80,7 @@ test.each([
     /ResourceType TOPIC only supports operations \[READ, WRITE, /,
   ],
 ])('kafka-acls %s says what is wrong', async (words, sentence) => {
-  const plain = await BrokerBench.start()
+  const plain = await BrokerHarness.start()
   expect(await run(plain, `acls ${words}`)).toMatch(sentence)
   await plain.stop()
 })

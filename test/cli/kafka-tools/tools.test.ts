@@ -3,12 +3,12 @@ import { expect, test } from 'vitest'
 import { consoleProducerTool } from '../../../src/cli/kafka-tools/console-producer.ts'
 import { parseToolOptions } from '../../../src/cli/kafka-tools/options.ts'
 import { runKafkaTool } from '../../../src/cli/kafka-tools/tools.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { fakeContext } from '../fake-context.ts'
 import { run } from './run-tool.ts'
 
 test('topics are created, listed, described and deleted in Apache’s words', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const create = 'topics --create --config retention.ms=60000 --config cleanup.policy=compact'
   expect(await run(bench, `${create} --topic orders`)).toBe('Created topic orders.\n')
   expect(await run(bench, 'topics --create --topic orders')).toBe(
@@ -31,7 +31,7 @@ test('topics are created, listed, described and deleted in Apache’s words', as
 })
 
 test('a group goes on where it was, and its offsets are shown and reset', async () => {
-  const bench = await BrokerBench.start({ set: ['num.partitions=1'] })
+  const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   const keys = '--reader-property parse.key=true --reader-property key.separator=:'
   await run(bench, `producer --topic t ${keys}`, { input: 'a:1\nb:2\nc:3\n' })
   const read = 'consumer --topic t --group g --formatter-property print.key=true'
@@ -56,7 +56,7 @@ test('a group goes on where it was, and its offsets are shown and reset', async 
 })
 
 test('a reset to a time behind the last record says that it takes the end', async () => {
-  const bench = await BrokerBench.start({ set: ['num.partitions=1'] })
+  const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   await run(bench, 'producer --topic t', { input: 'a\nb\n' })
   const reset = 'groups --reset-offsets --group g --topic t --dry-run --to-datetime'
   const table = (offset: number) =>
@@ -70,7 +70,7 @@ test('a reset to a time behind the last record says that it takes the end', asyn
 })
 
 test('a line without its key is named, and what stands before it is sent', async () => {
-  const bench = await BrokerBench.start({ set: ['num.partitions=1'] })
+  const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   const sent = await run(bench, 'producer --topic t --reader-property parse.key=true', {
     input: 'a\t1\nb\n',
   })
@@ -92,7 +92,7 @@ test.each([
 })
 
 test('a formatter that prints something else is refused', async () => {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerHarness.start()
   const words = 'consumer --topic t --formatter com.example.AvroMessageFormatter'
   expect(await run(bench, words)).toMatch(
     /Unsupported formatter .*AvroMessageFormatter: expected one of/,

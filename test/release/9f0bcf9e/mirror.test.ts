@@ -5,8 +5,12 @@ import path from 'node:path'
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
-import { committed, MirrorBench, SMALL } from '../../addons/mirror/mirror-bench.ts'
-import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import {
+  committed,
+  MirrorHarness as MirrorBench,
+  SMALL,
+} from '../../addons/mirror/mirror-harness.ts'
+import { BrokerHarness as BrokerBench, DATA } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { produceDraft } from '../../support/requests.ts'
 import { copyInto, readFrom } from '../contents.ts'

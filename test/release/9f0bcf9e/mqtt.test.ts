@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
 import { start } from '../../addons/mqtt/own-port.ts'
-import { DATA } from '../../support/broker-bench.ts'
+import { DATA } from '../../support/broker-harness.ts'
 import { copyInto } from '../contents.ts'
 
 const here = import.meta.dirname

@@ -2,8 +2,8 @@
 // these requests have to keep working, and the responses have to keep these fields.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { avro, inMemory, withDefault } from '../../addons/registry/bench.ts'
-import { base64, proxied, typeOf } from '../../addons/rest-proxy/bench.ts'
+import { avro, inMemory, withDefault } from '../../addons/registry/harness.ts'
+import { base64, proxied, typeOf } from '../../addons/rest-proxy/harness.ts'
 
 const routes = JSON.parse(readFileSync(new URL('rest-routes.json', import.meta.url), 'utf8'))
 

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { onKafka } from '../../addons/registry/bench.ts'
-import { proxied } from '../../addons/rest-proxy/bench.ts'
-import { DATA } from '../../support/broker-bench.ts'
+import { onKafka } from '../../addons/registry/harness.ts'
+import { proxied } from '../../addons/rest-proxy/harness.ts'
+import { DATA } from '../../support/broker-harness.ts'
 import { copyInto } from '../contents.ts'
 
 const directory = path.join(import.meta.dirname, 'schemas')

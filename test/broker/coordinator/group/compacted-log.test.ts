@@ -8,7 +8,7 @@ import { ZERO_UUID } from '../../../../base/uuid.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { protocolRecord } from '../../../../src/broker/coordinator/group/protocol-record.ts'
 import type { GroupRecord } from '../../../../src/broker/coordinator/group/records.ts'
-import { ShardBench } from './shard-bench.ts'
+import { ShardHarness } from './shard-harness.ts'
 
 const groupId = 'app'
 /** A simple group has offsets but no group record. */
@@ -132,14 +132,14 @@ function logsOf(kind: Kind, end: Batch): Map<string, Batch> {
   return new Map(logs.map((log) => [textOf(log), log]))
 }
 
-function load(bench: ShardBench, log: Batch): ShardBench {
+function load(bench: ShardHarness, log: Batch): ShardHarness {
   bench.records.splice(0, Infinity, ...log)
   bench.restart()
   return bench
 }
 
 /** Returns what the admin APIs report for the group ID. */
-function seen(bench: ShardBench) {
+function seen(bench: ShardHarness) {
   const groups = [groupId]
   const descriptions = {
     classic: bench.now('describe', { groups })[0]!,
@@ -167,13 +167,13 @@ function only(kind: Kind) {
 }
 
 test('a streams group can be deleted when its offset precedes its group records', () => {
-  const bench = load(new ShardBench(), [OFFSET, ...RECORDS.streams])
+  const bench = load(new ShardHarness(), [OFFSET, ...RECORDS.streams])
   expect(bench.now('delete', { groups: [groupId] })[0]!.errorCode).toBe(errors.NONE)
   expect(bench.now('list', { statesFilter: [], typesFilter: [] })).toEqual([])
 })
 
 test.each(KINDS)('a %s group loads with the right type and can be deleted', (kind) => {
-  const bench = new ShardBench()
+  const bench = new ShardHarness()
   // The group rewrites its records after the offset, as it does at each new epoch.
   for (const [text, log] of logsOf(kind, RECORDS[kind])) {
     assert.deepEqual([text, seen(load(bench, log))], [text, only(kind)])
@@ -183,7 +183,7 @@ test.each(KINDS)('a %s group loads with the right type and can be deleted', (kin
 })
 
 test.each(KINDS)('a %s group expires with its offsets, if it can have offsets', (kind) => {
-  const bench = new ShardBench({ 'offsets.retention.check.interval.ms': 100 })
+  const bench = new ShardHarness({ 'offsets.retention.check.interval.ms': 100 })
   for (const [text, log] of logsOf(kind, RECORDS[kind])) {
     load(bench, log).clock.advance(200)
     assert.deepEqual([text, seen(bench)], [text, kind === 'share' ? only(kind) : NOTHING])
@@ -191,7 +191,7 @@ test.each(KINDS)('a %s group expires with its offsets, if it can have offsets', 
 })
 
 test.each(KINDS)('a deleted %s group stays deleted after a reload', (kind) => {
-  const bench = new ShardBench()
+  const bench = new ShardHarness()
   for (const [text, log] of logsOf(kind, tombstones(kind, { ofOffsets: true }))) {
     assert.deepEqual([text, seen(load(bench, log))], [text, NOTHING])
   }

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { errors } from '../../../../protocol/errors.ts'
-import { ShardBench } from './shard-bench.ts'
+import { ShardHarness } from './shard-harness.ts'
 
 test('members that come and go on one connection do not leak memory', () => {
-  const bench = new ShardBench({ ghostEviction: true })
+  const bench = new ShardHarness({ ghostEviction: true })
   for (let i = 0; i < 1000; i++) {
     const { errorCode, memberId } = bench.now('join', {
       groupId: `g${i % 7}`,

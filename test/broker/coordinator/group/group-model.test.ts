@@ -9,7 +9,7 @@ import type { JoinGroupResponse } from '../../../../src/broker/coordinator/group
 import { groupMachine } from '../../../../src/broker/coordinator/group/shard.ts'
 import { seedsOf } from '../../../support/seeds.ts'
 import { storedGroup } from '../../../../src/broker/coordinator/group/stored-groups.ts'
-import { ShardBench } from './shard-bench.ts'
+import { ShardHarness } from './shard-harness.ts'
 import { subscription } from './shard-script.ts'
 
 const PARTITIONS = 6
@@ -23,11 +23,11 @@ class Consumer {
   /** Counts incarnations, so that responses to an earlier incarnation are ignored. */
   life = 0
   readonly instance: string | null
-  readonly #bench: ShardBench
+  readonly #bench: ShardHarness
   readonly #name: number
   readonly #world: World
 
-  constructor(bench: ShardBench, name: number, world: World) {
+  constructor(bench: ShardHarness, name: number, world: World) {
     this.#bench = bench
     this.#name = name
     this.#world = world
@@ -230,14 +230,14 @@ function act(random: Random, consumer: Consumer): void {
   }
 }
 
-function checkAssignments(bench: ShardBench): void {
+function checkAssignments(bench: ShardHarness): void {
   const group = storedGroup(bench.state().hard, 'classic', 'g')?.metadata
   if (group === undefined || group.members.length === 0) return
   const owned = group.members.flatMap(({ assignment }) => [...assignment]).sort((a, b) => a - b)
   expect(owned).toEqual(Array.from({ length: PARTITIONS }, (_, p) => p))
 }
 
-function checkOffsets(bench: ShardBench, world: World): void {
+function checkOffsets(bench: ShardHarness, world: World): void {
   const topics = [...world.committed.keys()].map((partition) => ({
     name: 't',
     topicId: ZERO_UUID,
@@ -253,7 +253,7 @@ function checkOffsets(bench: ShardBench, world: World): void {
 for (const seed of seedsOf(1, 40)) {
   test(`a group of three to five consumers stays consistent (seed ${seed})`, () => {
     const random = seededRandom(seed)
-    const bench = new ShardBench({ ghostEviction: seed % 2 === 0 }, seed)
+    const bench = new ShardHarness({ ghostEviction: seed % 2 === 0 }, seed)
     const world = new World()
     const count = 3 + below(random, 3)
     const consumers = Array.from({ length: count }, (_, name) => new Consumer(bench, name, world))

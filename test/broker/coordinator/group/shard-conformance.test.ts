@@ -10,7 +10,7 @@ import {
   type GroupTypes,
 } from '../../../../src/broker/coordinator/group/shard.ts'
 import { conformanceSuite } from '../../machine/conformance.ts'
-import { CALLER, NO_TOPICS, settingsWith } from './shard-bench.ts'
+import { CALLER, NO_TOPICS, settingsWith } from './shard-harness.ts'
 import { subscription } from './shard-script.ts'
 
 const settings = settingsWith({

@@ -7,7 +7,7 @@ import { protocolRecord } from '../../../../src/broker/coordinator/group/protoco
 import type { GroupRecord } from '../../../../src/broker/coordinator/group/records.ts'
 import { createMember } from '../../../../src/broker/coordinator/group/streams/streams-group.ts'
 import { ERROR_NAMES } from './error-names.ts'
-import { ShardBench } from './shard-bench.ts'
+import { ShardHarness } from './shard-harness.ts'
 
 type Arguments = ReadonlyMap<string, string>
 /** Share and streams groups have tests of their own. */
@@ -26,7 +26,7 @@ export function playScript(text: string): string {
 }
 
 class Player {
-  #bench = new ShardBench()
+  #bench = new ShardHarness()
   readonly #ids = new Map<string, string>()
   #lines: string[] = []
   #seen = 0

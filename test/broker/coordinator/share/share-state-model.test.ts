@@ -6,7 +6,7 @@ import { below, type Random, seededRandom } from '../../../../base/random.ts'
 import { FindCoordinator } from '../../../../protocol/api/10-find-coordinator.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import type { StateBatch } from '../../../../src/broker/coordinator/share/state-batches.ts'
-import { BrokerBench } from '../../../support/broker-bench.ts'
+import { BrokerHarness } from '../../../support/broker-harness.ts'
 import { createTopic } from '../../../support/requests.ts'
 import { seedsOf } from '../../../support/seeds.ts'
 import { ShareStates } from '../../../support/share-states.ts'
@@ -28,7 +28,7 @@ const SETTINGS = [
 
 test.each(seedsOf(1, 12))('reads return the state that was written (seed %i)', async (seed) => {
   const random = seededRandom(seed)
-  const bench = await BrokerBench.start({ seed, set: SETTINGS })
+  const bench = await BrokerHarness.start({ seed, set: SETTINGS })
   let link = bench.link()
   const topicId = createTopic(link, 't', { partitions: 2 })
   const coordinatorKeys = [`g:${topicId}:0`]
@@ -52,7 +52,7 @@ test.each(seedsOf(1, 12))('reads return the state that was written (seed %i)', a
 })
 
 test('a repeated initialization does not undo later writes', async () => {
-  const bench = await BrokerBench.start({ set: SETTINGS })
+  const bench = await BrokerHarness.start({ set: SETTINGS })
   const link = bench.link()
   const topicId = createTopic(link, 't')
   link.ask(FindCoordinator, 6, { keyType: 2, coordinatorKeys: [`g:${topicId}:0`] })

@@ -10,7 +10,7 @@ import type {
   JoinGroupResponse,
   SyncGroupResponse,
 } from '../../../../../src/broker/coordinator/group/messages.ts'
-import type { ShardBench } from '../shard-bench.ts'
+import type { ShardHarness } from '../shard-harness.ts'
 import { topicId } from './topics.ts'
 
 type Owned = Map<string, number[]>
@@ -35,10 +35,10 @@ export class ClassicClient {
   readonly owned = new Set<string>()
   #assignments: { memberId: string; assignment: Buffer }[] = []
   #life = 0
-  readonly #bench: ShardBench
+  readonly #bench: ShardHarness
   readonly #options: Options
 
-  constructor(bench: ShardBench, options: Options = {}) {
+  constructor(bench: ShardHarness, options: Options = {}) {
     this.#bench = bench
     this.#options = options
   }

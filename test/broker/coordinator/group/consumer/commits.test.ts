@@ -1,14 +1,14 @@
 import { beforeEach, expect, test } from 'vitest'
 import { errors } from '../../../../../protocol/errors.ts'
-import { ShardBench } from '../shard-bench.ts'
+import { ShardHarness } from '../shard-harness.ts'
 import { ConsumerClient, settle } from './consumer-client.ts'
 import { clusterOf, topicId } from './topics.ts'
 
-let bench: ShardBench
+let bench: ShardHarness
 let member: ConsumerClient
 
 beforeEach(() => {
-  bench = new ShardBench()
+  bench = new ShardHarness()
   bench.cluster = clusterOf({ orders: 4 })
   member = new ConsumerClient(bench, 'a')
   member.heartbeat()

@@ -2,7 +2,7 @@
 // have, says so with its next heartbeat, and starts over when it is fenced.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { ConsumerHeartbeatResponse } from '../../../../../src/broker/coordinator/group/messages.ts'
-import type { ShardBench } from '../shard-bench.ts'
+import type { ShardHarness } from '../shard-harness.ts'
 
 export interface ConsumerOptions {
   readonly topics?: readonly string[]
@@ -26,10 +26,10 @@ export class ConsumerClient {
   #reported: string | null = null
   #topics: readonly string[] | null
   #hasNewTopics = false
-  readonly #bench: ShardBench
+  readonly #bench: ShardHarness
   readonly #options: ConsumerOptions
 
-  constructor(bench: ShardBench, memberId: string, options: ConsumerOptions = {}) {
+  constructor(bench: ShardHarness, memberId: string, options: ConsumerOptions = {}) {
     this.#bench = bench
     this.memberId = memberId
     this.#options = options
@@ -145,7 +145,7 @@ function listed(owned: ReadonlySet<string>): { topicId: string; partitions: numb
 }
 
 /** Heartbeats of all, a second apart, until nobody hears news any more. */
-export function settle(bench: ShardBench, consumers: readonly ConsumerClient[]): void {
+export function settle(bench: ShardHarness, consumers: readonly ConsumerClient[]): void {
   for (let round = 0; round < 20; round++) {
     for (const consumer of consumers) consumer.heartbeat()
     bench.clock.advance(1_000)

@@ -9,7 +9,7 @@ import type { ShardState } from '../../../../../src/broker/coordinator/group/sha
 import { groupMachine } from '../../../../../src/broker/coordinator/group/shard.ts'
 import { seedsOf } from '../../../../support/seeds.ts'
 import { storedGroup } from '../../../../../src/broker/coordinator/group/stored-groups.ts'
-import { ShardBench } from '../shard-bench.ts'
+import { ShardHarness } from '../shard-harness.ts'
 import { CLASSIC_PARTITIONS, ClassicClient } from './classic-client.ts'
 import { ConsumerClient, type ConsumerOptions } from './consumer-client.ts'
 import { clusterOf, topicId } from './topics.ts'
@@ -22,12 +22,12 @@ class Seat {
   #lives = 0
   /** The time at which the coordinator last heard from this member. */
   heardAt = 0
-  readonly #bench: ShardBench
+  readonly #bench: ShardHarness
   readonly #name: string
   readonly #make: (memberId: string) => ConsumerClient | ClassicClient
 
   constructor(
-    bench: ShardBench,
+    bench: ShardHarness,
     name: string,
     make: (memberId: string) => ConsumerClient | ClassicClient,
   ) {
@@ -63,7 +63,7 @@ class Seat {
   }
 }
 
-function seatsOf(bench: ShardBench, random: Random, hasClassic: boolean): Seat[] {
+function seatsOf(bench: ShardHarness, random: Random, hasClassic: boolean): Seat[] {
   const assignor = below(random, 2) === 0 ? 'uniform' : 'range'
   const plain: ConsumerOptions = { assignor }
   const options: [string, ConsumerOptions][] = [
@@ -118,7 +118,7 @@ function hardState({ hard }: ShardState) {
   return { ...hard, groups }
 }
 
-function changeTopics(bench: ShardBench, random: Random): void {
+function changeTopics(bench: ShardHarness, random: Random): void {
   const { offset, topicsByName } = bench.cluster
   const payments = topicsByName.get('payments')?.partitions.length ?? 0
   const next = below(random, 3) === 0 ? {} : { payments: payments + 1 + below(random, 2) }
@@ -128,7 +128,7 @@ function changeTopics(bench: ShardBench, random: Random): void {
 for (const seed of seedsOf(1, 60)) {
   test(`partitions never have two owners and are all assigned in the end (seed ${seed})`, () => {
     const random = seededRandom(seed)
-    const bench = new ShardBench({}, seed)
+    const bench = new ShardHarness({}, seed)
     bench.cluster = clusterOf({ orders: CLASSIC_PARTITIONS, payments: 2 })
     const seats = seatsOf(bench, random, seed % 3 === 0)
     const epochs = new Epochs()

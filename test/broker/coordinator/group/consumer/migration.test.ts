@@ -1,14 +1,14 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { errors } from '../../../../../protocol/errors.ts'
-import { ShardBench } from '../shard-bench.ts'
+import { ShardHarness } from '../shard-harness.ts'
 import { CLASSIC_PARTITIONS, ClassicClient } from './classic-client.ts'
 import { ConsumerClient } from './consumer-client.ts'
 import { clusterOf } from './topics.ts'
 
-let bench: ShardBench
+let bench: ShardHarness
 
 beforeEach(() => {
-  bench = new ShardBench()
+  bench = new ShardHarness()
   bench.cluster = clusterOf({ orders: CLASSIC_PARTITIONS })
 })
 

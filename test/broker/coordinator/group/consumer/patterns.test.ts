@@ -4,14 +4,14 @@ import {
   InvalidPattern,
   topicPattern,
 } from '../../../../../src/broker/coordinator/group/consumer/topic-pattern.ts'
-import { ShardBench } from '../shard-bench.ts'
+import { ShardHarness } from '../shard-harness.ts'
 import { ConsumerClient, settle } from './consumer-client.ts'
 import { clusterOf, topicId } from './topics.ts'
 
-let bench: ShardBench
+let bench: ShardHarness
 
 beforeEach(() => {
-  bench = new ShardBench()
+  bench = new ShardHarness()
   bench.cluster = clusterOf({ orders: 2, 'orders-eu': 1, payments: 1 })
 })
 

@@ -6,7 +6,7 @@ import type {
   TopicImage,
 } from '../../../../../src/broker/controller/image.ts'
 import type { ClusterView } from '../../../../../src/broker/coordinator/group/shard-state.ts'
-import { NO_TOPICS } from '../shard-bench.ts'
+import { NO_TOPICS } from '../shard-harness.ts'
 
 /** The same for each topic of that name. */
 export function topicId(name: string): Uuid {

@@ -2,13 +2,13 @@ import { beforeEach, expect, test } from 'vitest'
 import { errors } from '../../../../../protocol/errors.ts'
 import type { StatesToInitialize } from '../../../../../src/broker/coordinator/group/share/messages.ts'
 import { clusterOf, topicId } from '../consumer/topics.ts'
-import { ShardBench } from '../shard-bench.ts'
+import { ShardHarness } from '../shard-harness.ts'
 
 const ORDERS = topicId('orders')
-let bench: ShardBench
+let bench: ShardHarness
 
 beforeEach(() => {
-  bench = new ShardBench()
+  bench = new ShardHarness()
   bench.cluster = clusterOf({ orders: 4, payments: 2 })
 })
 

@@ -3,14 +3,14 @@ import { errors } from '../../../../../protocol/errors.ts'
 import { checkHeartbeat } from '../../../../../src/broker/coordinator/group/streams/check-heartbeat.ts'
 import { STATUS } from '../../../../../src/broker/coordinator/group/streams/status.ts'
 import { clusterOf } from '../consumer/topics.ts'
-import { ShardBench } from '../shard-bench.ts'
+import { ShardHarness } from '../shard-harness.ts'
 import { settle, StreamsClient } from './streams-client.ts'
 import { internal, subtopology, topologyOf, WORD_COUNT } from './topologies.ts'
 
-let bench: ShardBench
+let bench: ShardHarness
 
 beforeEach(() => {
-  bench = new ShardBench()
+  bench = new ShardHarness()
   bench.cluster = clusterOf({ lines: 2, words: 2, counts: 2 })
 })
 

@@ -7,7 +7,7 @@ import type {
 } from '../../../../../src/broker/coordinator/group/messages.ts'
 import { taskIdsOf, taskSetOf } from '../../../../../src/broker/coordinator/group/streams/tasks.ts'
 import type { Topology } from '../../../../../src/broker/coordinator/group/streams/topology.ts'
-import type { ShardBench } from '../shard-bench.ts'
+import type { ShardHarness } from '../shard-harness.ts'
 import { WORD_COUNT } from './topologies.ts'
 
 export interface StreamsOptions {
@@ -33,10 +33,10 @@ export class StreamsClient {
     warmupTasks: new Set(),
   }
   #reported: string | null = null
-  readonly #bench: ShardBench
+  readonly #bench: ShardHarness
   readonly #options: StreamsOptions
 
-  constructor(bench: ShardBench, memberId: string, options: StreamsOptions = {}) {
+  constructor(bench: ShardHarness, memberId: string, options: StreamsOptions = {}) {
     this.#bench = bench
     this.memberId = memberId
     this.#options = options
@@ -152,7 +152,7 @@ export const BLANK_HEARTBEAT: StreamsHeartbeatRequest = {
 }
 
 /** Heartbeats of all, a second apart, until nobody hears news any more. */
-export function settle(bench: ShardBench, clients: readonly StreamsClient[]): void {
+export function settle(bench: ShardHarness, clients: readonly StreamsClient[]): void {
   for (let round = 0; round < 20; round++) {
     for (const client of clients) client.heartbeat()
     bench.clock.advance(1_000)

@@ -8,7 +8,7 @@ import { groupMachine } from '../../../../../src/broker/coordinator/group/shard.
 import { seedsOf } from '../../../../support/seeds.ts'
 import { clusterOf } from '../consumer/topics.ts'
 import { storedGroup } from '../../../../../src/broker/coordinator/group/stored-groups.ts'
-import { ShardBench } from '../shard-bench.ts'
+import { ShardHarness } from '../shard-harness.ts'
 import { StreamsClient, type StreamsOptions } from './streams-client.ts'
 
 const SESSION_MS = 45_000
@@ -19,11 +19,11 @@ class Seat {
   client: StreamsClient
   heardAt = 0
   #lives = 0
-  readonly #bench: ShardBench
+  readonly #bench: ShardHarness
   readonly #name: string
   readonly #options: StreamsOptions
 
-  constructor(bench: ShardBench, name: string, options: StreamsOptions) {
+  constructor(bench: ShardHarness, name: string, options: StreamsOptions) {
     this.#bench = bench
     this.#name = name
     this.#options = options
@@ -52,7 +52,7 @@ class Seat {
   }
 }
 
-function seatsOf(bench: ShardBench, random: Random): Seat[] {
+function seatsOf(bench: ShardHarness, random: Random): Seat[] {
   const options: [string, StreamsOptions][] = [
     ['static', { processId: 'p1', instanceId: 'one' }],
     ['a', { processId: 'p1' }],
@@ -75,7 +75,7 @@ function checkOwners(seats: readonly Seat[]): void {
 for (const seed of seedsOf(1, 20)) {
   test(`active tasks never have two owners and are all assigned in the end (seed ${seed})`, () => {
     const random = seededRandom(seed)
-    const bench = new ShardBench({}, seed)
+    const bench = new ShardHarness({}, seed)
     const replicas = below(random, 3)
     bench.configure({ 'streams.num.standby.replicas': replicas })
     bench.cluster = clusterOf({ lines: TASKS, words: TASKS, counts: TASKS })

@@ -17,7 +17,7 @@ import { silentLogger } from '../../../base/logger.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { RawLink } from '../../support/raw-link.ts'
 
 export const SMALL = [
@@ -34,7 +34,7 @@ export interface MirrorRun {
   stop(): Promise<number | string | undefined>
 }
 
-export class MirrorBench {
+export class MirrorHarness {
   readonly clock: VirtualClock
   files: MemoryFileSystem
   /** The internals of the most recently started local broker. */
@@ -62,8 +62,8 @@ export class MirrorBench {
       asked.push(request.api.name)
       return hooks.intervene?.(request) ?? null
     }
-    const source = await BrokerBench.start({ set: [...SMALL, ...set], interceptor: { arrived } })
-    const bench = new MirrorBench(source.clock, () => source.network)
+    const source = await BrokerHarness.start({ set: [...SMALL, ...set], interceptor: { arrived } })
+    const bench = new MirrorHarness(source.clock, () => source.network)
     return { bench, source, there: source.link(), asked, hooks }
   }
 
@@ -154,12 +154,12 @@ export class MirrorBench {
   }
 
   /** Runs until `isTrue`. Time advances only when no tick or promise is pending. */
-  async until(isTrue: () => boolean, mostMs = 30_000): Promise<void> {
-    const end = this.clock.monotonic() + mostMs
+  async until(isTrue: () => boolean, timeoutMs = 30_000): Promise<void> {
+    const end = this.clock.monotonic() + timeoutMs
     for (;;) {
       await new Promise(setImmediate)
       if (isTrue()) return
-      assert(this.clock.monotonic() <= end, `nothing came of it within ${mostMs} ms`)
+      assert(this.clock.monotonic() <= end, `Timed out after ${timeoutMs} ms`)
       if (!this.clock.runTurn()) this.clock.fireNext()
     }
   }

@@ -10,16 +10,16 @@ import { Schemas } from '../../../src/addons/console/schemas.ts'
 import { runSearch } from '../../../src/addons/console/search.ts'
 import type { RegistryOptions } from '../../../src/addons/registry/serde/index.ts'
 import { played } from '../../net/rest/played.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 
 const BOOTSTRAP = [{ host: '127.0.0.1', port: 9092 }]
 
-export class ConsoleBench {
-  readonly broker: BrokerBench
+export class ConsoleHarness {
+  readonly broker: BrokerHarness
   readonly around: ClusterSession
 
   /** With `isWatched`, the console can query the broker directly, as it can under `samsa start`. */
-  constructor(broker: BrokerBench, isWatched = false, registry?: RegistryOptions) {
+  constructor(broker: BrokerHarness, isWatched = false, registry?: RegistryOptions) {
     this.broker = broker
     const { network, clock } = broker
     this.around = new ClusterSession({
@@ -46,12 +46,12 @@ export class ConsoleBench {
     })
   }
 
-  static async start(set: readonly string[] = []): Promise<ConsoleBench> {
-    return new ConsoleBench(await BrokerBench.start({ set }))
+  static async start(set: readonly string[] = []): Promise<ConsoleHarness> {
+    return new ConsoleHarness(await BrokerHarness.start({ set }))
   }
 
-  static async ofBroker(set: readonly string[] = []): Promise<ConsoleBench> {
-    return new ConsoleBench(await BrokerBench.start({ set, isWatched: true }), true)
+  static async ofBroker(set: readonly string[] = []): Promise<ConsoleHarness> {
+    return new ConsoleHarness(await BrokerHarness.start({ set, isWatched: true }), true)
   }
 
   /** Advances virtual time until `work` settles. */

@@ -16,7 +16,7 @@ import {
 import { callRest } from '../../../src/net/rest/call.ts'
 import { createLogger, silentLogger } from '../../../base/logger.ts'
 import { played } from '../../net/rest/played.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 
 /**
  * Returns an Avro record schema with these fields. A plain name stands for a string field without a
@@ -88,7 +88,7 @@ export function inMemory() {
 }
 
 export async function onKafka(set: string[] = [], options = {}) {
-  const broker = await BrokerBench.start({
+  const broker = await BrokerHarness.start({
     ...options,
     set: ['group.initial.rebalance.delay.ms=0', ...set],
   })

@@ -9,7 +9,7 @@ import {
   type ResourceType,
 } from '../../src/broker/controller/authorizer.ts'
 import { plainToken } from '../../src/security/plain.ts'
-import { BrokerBench } from './broker-bench.ts'
+import { BrokerHarness } from './broker-harness.ts'
 import { RawLink } from './raw-link.ts'
 
 const USERS = ['admin', 'alice', 'bob'].map((name) => `user_${name}="${name}"`).join(' ')
@@ -25,17 +25,17 @@ export const WITH_ACLS = [
   'super.users=User:admin;User:ANONYMOUS',
 ]
 
-export type Right = readonly [operation: Operation | 'ALL', type: ResourceType, name: string]
+export type Permission = readonly [operation: Operation | 'ALL', type: ResourceType, name: string]
 
-export class AclBench {
-  readonly broker: BrokerBench
+export class AclHarness {
+  readonly broker: BrokerHarness
 
-  private constructor(broker: BrokerBench) {
+  private constructor(broker: BrokerHarness) {
     this.broker = broker
   }
 
-  static async start(set: readonly string[] = []): Promise<AclBench> {
-    return new AclBench(await BrokerBench.start({ set: [...WITH_ACLS, ...set] }))
+  static async start(set: readonly string[] = []): Promise<AclHarness> {
+    return new AclHarness(await BrokerHarness.start({ set: [...WITH_ACLS, ...set] }))
   }
 
   /** Opens a connection that is authenticated as `user`. */
@@ -47,17 +47,17 @@ export class AclBench {
   }
 
   /** Adds ALLOW ACLs for literal resource names. */
-  allow(user: string, ...rights: readonly Right[]): void {
-    this.#add(user, rights, 3)
+  allow(user: string, ...permissions: readonly Permission[]): void {
+    this.#add(user, permissions, 3)
   }
 
   /** Adds DENY ACLs for literal resource names. */
-  deny(user: string, ...rights: readonly Right[]): void {
-    this.#add(user, rights, 2)
+  deny(user: string, ...permissions: readonly Permission[]): void {
+    this.#add(user, permissions, 2)
   }
 
-  #add(user: string, rights: readonly Right[], permissionType: number): void {
-    const creations = rights.map(([operation, type, resourceName]) => ({
+  #add(user: string, permissions: readonly Permission[], permissionType: number): void {
+    const creations = permissions.map(([operation, type, resourceName]) => ({
       resourceType: RESOURCE_TYPES[type],
       resourceName,
       principal: `User:${user}`,
@@ -67,7 +67,7 @@ export class AclBench {
     }))
     const { results } = this.broker.link().ask(CreateAcls, 3, { creations })
     const failed = results.find(({ errorCode }) => errorCode !== 0)
-    if (failed !== undefined) throw new Error(`no ACL: ${failed.errorMessage}`)
+    if (failed !== undefined) throw new Error(`CreateAcls failed: ${failed.errorMessage}`)
   }
 
   stop(): Promise<void> {

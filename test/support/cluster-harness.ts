@@ -14,13 +14,13 @@ import { readFile } from '../../storage/fs/whole-file.ts'
 import { valuesIn } from './batches.ts'
 import { RawLink } from './raw-link.ts'
 
-export class ClusterBench extends Cluster {
-  static async start(options: ClusterOptions = {}): Promise<ClusterBench> {
-    const bench = new ClusterBench(options)
+export class ClusterHarness extends Cluster {
+  static async start(options: ClusterOptions = {}): Promise<ClusterHarness> {
+    const harness = new ClusterHarness(options)
     const ids = Array.from({ length: options.nodes ?? 3 }, (_, i) => i + 1)
-    for (const id of ids) bench.boot(id)
-    for (const id of ids) await bench.running(id)
-    return bench
+    for (const id of ids) harness.boot(id)
+    for (const id of ids) await harness.running(id)
+    return harness
   }
 
   async running(id: number): Promise<RunningBroker> {
@@ -70,14 +70,14 @@ export class ClusterBench extends Cluster {
   }
 
   /** Advances virtual time in small steps until `isTrue` returns true. Throws after `timeoutMs`. */
-  async until(isTrue: () => boolean, mostMs = 60_000): Promise<void> {
-    const end = this.clock.monotonic() + mostMs
+  async until(isTrue: () => boolean, timeoutMs = 60_000): Promise<void> {
+    const end = this.clock.monotonic() + timeoutMs
     for (;;) {
       await this.settle()
       if (isTrue()) return
       if (this.clock.monotonic() >= end) {
-        const said = [...this.failures.map(String), ...this.lines.slice(-20)].join('\n')
-        throw new Error(`nothing came of it within ${mostMs} ms:\n${said}`)
+        const details = [...this.failures.map(String), ...this.lines.slice(-20)].join('\n')
+        throw new Error(`Timed out after ${timeoutMs} ms:\n${details}`)
       }
       await this.pass(10)
     }

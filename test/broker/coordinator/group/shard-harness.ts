@@ -67,7 +67,7 @@ export const CALLER: Caller = {
 
 type Outcome = { readonly reply: GroupReply } | { readonly refused: RejectionReason }
 
-export class ShardBench {
+export class ShardHarness {
   readonly clock = new ManualClock()
   readonly records: GroupRecord[] = []
   cluster: ClusterView = NO_TOPICS

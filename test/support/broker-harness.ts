@@ -20,7 +20,7 @@ import { memoryFiles } from './memory-files.ts'
 
 export const DATA = '/data'
 
-export interface BenchOptions {
+export interface HarnessOptions {
   /** `key=value` settings that override the harness's defaults. */
   readonly set?: readonly string[]
   readonly seed?: number
@@ -46,7 +46,7 @@ const SMALL = [
   'log.index.size.max.bytes=4096',
 ]
 
-export class BrokerBench {
+export class BrokerHarness {
   /**
    * The clock of the current process. `crash` replaces it with one that continues from the same
    * wall-clock time.
@@ -62,11 +62,11 @@ export class BrokerBench {
   network: Network
   /** The internals of the most recently started broker. */
   parts: BrokerInternals | undefined
-  readonly #options: BenchOptions
+  readonly #options: HarnessOptions
   #broker: RunningBroker | undefined
   #starts = 0
 
-  private constructor(options: BenchOptions) {
+  private constructor(options: HarnessOptions) {
     this.#options = options
     this.clock = new VirtualClock(options.epoch)
     this.memory = memoryFiles(
@@ -83,10 +83,10 @@ export class BrokerBench {
     this.network = memoryNetwork(this.clock, { names: this.#options.names })
   }
 
-  static async start(options: BenchOptions = {}): Promise<BrokerBench> {
-    const bench = new BrokerBench(options)
-    await bench.start()
-    return bench
+  static async start(options: HarnessOptions = {}): Promise<BrokerHarness> {
+    const harness = new BrokerHarness(options)
+    await harness.start()
+    return harness
   }
 
   /** Starts the broker on the existing files. `set` replaces the settings given in the options. */

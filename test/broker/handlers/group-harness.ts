@@ -11,14 +11,14 @@ import { GroupCoordinatorService } from '../../../src/broker/coordinator/group-c
 import type { Handler } from '../../../src/broker/handlers/handler.ts'
 import { handlers } from '../../../src/broker/handlers/index.ts'
 import { MemoryShardLog } from '../coordinator/group/memory-shard-log.ts'
-import { type Changes, NO_TOPICS, settingsWith } from '../coordinator/group/shard-bench.ts'
+import { type Changes, NO_TOPICS, settingsWith } from '../coordinator/group/shard-harness.ts'
 import { ManualClock } from '../machine/manual-clock.ts'
 
 export const ORDERS_ID = 'b3JkZXJzLXRvcGljLWlkMQ'
 const SHARDS = 3
 const FEATURES = new Map([['group.version', 1]])
 
-export class GroupBench {
+export class GroupHarness {
   readonly clock = new ManualClock()
   readonly coordinator: GroupCoordinatorService
   readonly #image: Pick<MetadataImage, 'topicsByName' | 'topicsById'>

@@ -8,7 +8,7 @@ import { loadFormats } from '../../../src/addons/rest-proxy/schemas.ts'
 import { callRest } from '../../../src/net/rest/call.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { passed, played } from '../../net/rest/played.ts'
-import { BrokerBench } from '../../support/broker-bench.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { recordsOf } from '../../support/broker-client.ts'
 
 export const PROXY = { host: 'localhost', port: 8082 }
@@ -27,11 +27,11 @@ export async function proxied({
   set = [] as string[],
   hasRegistry = true,
   protobufJson = undefined as 'standard' | undefined,
-  running = undefined as BrokerBench | undefined,
+  running = undefined as BrokerHarness | undefined,
 } = {}) {
   await loadFormats()
   const bench =
-    running ?? (await BrokerBench.start({ set: ['group.initial.rebalance.delay.ms=0', ...set] }))
+    running ?? (await BrokerHarness.start({ set: ['group.initial.rebalance.delay.ms=0', ...set] }))
   const { clock, network } = bench
   const faults = []
   const log = { ...silentLogger, error: (_, facts) => faults.push(facts.error) }
