@@ -121,10 +121,10 @@ describe('directories that fail inspection', () => {
   })
 
   test.each([
-    ['refused', [OWN_ID, OTHER_ID], ONE_UUID, 't-0 may be in another directory. Nothing'],
-    ['refused', [OWN_ID, OTHER_ID], OTHER_ID, `t-0 is in directory ${OTHER_ID}. Nothing`],
-    ['taken', [OWN_ID, OTHER_ID], OWN_ID, 'fine'],
-    ['taken', [OWN_ID], ONE_UUID, 'fine'],
+    ['rejected', [OWN_ID, OTHER_ID], ONE_UUID, 't-0 may be in another directory. Nothing'],
+    ['rejected', [OWN_ID, OTHER_ID], OTHER_ID, `t-0 is in directory ${OTHER_ID}. Nothing`],
+    ['accepted', [OWN_ID, OTHER_ID], OWN_ID, 'fine'],
+    ['accepted', [OWN_ID], ONE_UUID, 'fine'],
   ])(
     '%s: registered directories %s, partition assigned to %s, message %s',
     (_, logDirs, assigned, said) => {

@@ -51,33 +51,43 @@ test.each([
     true,
   ],
   ['ALL allows everything', [{ operation: ALL }], 'ALTER_CONFIGS', true],
-  ['DENY goes before ALLOW', [{}, { permissionType: DENY }], 'READ', false],
+  ['DENY overrides ALLOW', [{}, { permissionType: DENY }], 'READ', false],
   [
-    'DENY of READ leaves DESCRIBE',
+    'DENY of READ does not deny DESCRIBE',
     [{ operation: ALL }, { permissionType: DENY }],
     'DESCRIBE',
     true,
   ],
   [
-    'DENY of a prefix counts for a name',
+    'a prefixed DENY applies to a matching name',
     [{}, { resourceName: 'or', patternType: PREFIXED, permissionType: DENY }],
     'READ',
     false,
   ],
   [
-    'a prefix allows what begins with it',
+    'a prefixed ACL allows names with that prefix',
     [{ resourceName: 'ord', patternType: PREFIXED }],
     'READ',
     true,
   ],
-  ['a literal name is no prefix', [{ resourceName: 'ord' }], 'READ', false],
-  ['* allows each name', [{ resourceName: '*' }], 'READ', true],
-  ['* is a letter in a prefix', [{ resourceName: '*', patternType: PREFIXED }], 'READ', false],
-  ['User:* is everyone', [{ principal: 'User:*' }], 'READ', true],
-  ['another principal is another one', [{ principal: 'User:bob' }], 'READ', false],
-  ['an ACL counts for its host', [{ host: HOME }], 'READ', true],
-  ['an ACL counts for no other host', [{ host: '10.0.0.1' }], 'READ', false],
-  ['a group is no topic', [{ resourceType: RESOURCE_TYPES.GROUP }], 'READ', false],
+  ['a literal ACL does not match as a prefix', [{ resourceName: 'ord' }], 'READ', false],
+  ['* matches every name', [{ resourceName: '*' }], 'READ', true],
+  [
+    '* is an ordinary character in a prefix',
+    [{ resourceName: '*', patternType: PREFIXED }],
+    'READ',
+    false,
+  ],
+  ['User:* matches every user', [{ principal: 'User:*' }], 'READ', true],
+  ['an ACL does not apply to another principal', [{ principal: 'User:bob' }], 'READ', false],
+  ['an ACL applies to its host', [{ host: HOME }], 'READ', true],
+  ['an ACL does not apply to another host', [{ host: '10.0.0.1' }], 'READ', false],
+  [
+    'a group ACL does not apply to a topic',
+    [{ resourceType: RESOURCE_TYPES.GROUP }],
+    'READ',
+    false,
+  ],
 ])('%s', (_, changes, operation, isAllowed) => {
   expect(alice(changes.map((each) => acl(each))).may(operation as 'READ', 'TOPIC', 'orders')).toBe(
     isAllowed,
@@ -117,11 +127,11 @@ test('permissions follow the latest metadata image', () => {
 
 test.each([
   ['one name', [{}], true],
-  ['none', [], false],
+  ['no ACL', [], false],
   ['one name that is denied', [{}, { permissionType: DENY }], false],
   ['one name of two', [{}, { resourceName: 'a' }, { permissionType: DENY }], true],
   [
-    'a prefix below a denied one',
+    'an allowed prefix longer than a denied one',
     [
       { patternType: PREFIXED },
       { patternType: PREFIXED, resourceName: 'ord', permissionType: DENY },
@@ -129,7 +139,7 @@ test.each([
     false,
   ],
   [
-    'a prefix above a denied one',
+    'an allowed prefix shorter than a denied one',
     [
       { patternType: PREFIXED, resourceName: 'ord' },
       { patternType: PREFIXED, permissionType: DENY },

@@ -103,7 +103,7 @@ describe('brokers', () => {
       { features: [{ name: 'metadata.version', minSupportedVersion: 7, maxSupportedVersion: 20 }] },
       35,
     ],
-    ['a live twin', { brokerId: 2, logDirs: ['xtSHvXVP-7_CZqwgaj6yiB'] }, 101],
+    ['the ID of a live broker', { brokerId: 2, logDirs: ['xtSHvXVP-7_CZqwgaj6yiB'] }, 101],
   ])('rejects a registration with %s', (_what, change, code) => {
     const controller = new ControllerUnderTest()
     controller.startBroker(1)

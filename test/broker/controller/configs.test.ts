@@ -51,18 +51,18 @@ describe('incremental changes', () => {
   })
 
   test.each<[string, [string, number, string | null][], [number, string], number]>([
-    ['appending to what is no list', [['retention.ms', APPEND, '7']], [2, 't'], 40],
+    ['an append to a non-list value', [['retention.ms', APPEND, '7']], [2, 't'], 40],
     ['an illegal value', [['retention.ms', SET, 'bad']], [2, 't'], 40],
     ['a value over 32767 characters', [['x', SET, 'x'.repeat(32_768)]], [2, 't'], 40],
     ['an unknown topic', [['retention.ms', SET, '7']], [2, 'nope'], 3],
     ['an unknown broker', [['log.retention.ms', SET, '7']], [4, '9'], 102],
-    ['a broker that is no number', [['log.retention.ms', SET, '7']], [4, 'x'], 42],
-    ['the topic without a name', [['retention.ms', SET, '7']], [2, ''], 42],
+    ['a non-numeric broker ID', [['log.retention.ms', SET, '7']], [4, 'x'], 42],
+    ['an empty topic name', [['retention.ms', SET, '7']], [2, ''], 42],
     ['an illegal topic name', [['retention.ms', SET, '7']], [2, 'a b'], 17],
-    ['the group without a name', [['x', SET, '7']], [32, ''], 42],
+    ['an empty group name', [['x', SET, '7']], [32, ''], 42],
     ['an unknown resource type', [['x', SET, '7']], [77, 't'], 42],
     ['a logger', [['x', SET, '7']], [8, '1'], 42],
-    ['a null to set', [['retention.ms', SET, null]], [2, 't'], 42],
+    ['SET with a null value', [['retention.ms', SET, null]], [2, 't'], 42],
     ['a key named twice', [['flush.ms', SET, '7']], [2, 't'], 42],
     ['an unknown operation on a topic', [['retention.ms', 9, '7']], [2, 't'], -1],
     ['an unknown operation on a broker', [['log.retention.ms', 9, '7']], [4, '1'], 42],
@@ -116,12 +116,12 @@ describe('feature levels', () => {
 
   test.each([
     ['the same level', update(21), [0, 21]],
-    ['a level nobody implements', update(34), [95, 21]],
-    ['a lower level without saying so', update(20), [95, 21]],
+    ['an unsupported level', update(34), [95, 21]],
+    ['a lower level without the downgrade flag', update(20), [95, 21]],
     ['a lower level that loses nothing', update(20, 2), [0, 20]],
     ['a lower level that loses records', update(16, 3), [95, 21]],
-    ['a feature nobody knows', update(1, 1, 'tea.version'), [95, 21]],
-    ['an unknown kind of change', update(21, 9), [95, 21]],
+    ['an unknown feature', update(1, 1, 'tea.version'), [95, 21]],
+    ['an unknown upgrade type', update(21, 9), [95, 21]],
   ])('%s', (_what, outcome, expected) => {
     expect(outcome).toEqual(expected)
   })

@@ -148,14 +148,14 @@ test('completes when the last missing replica is removed from the target', () =>
 })
 
 test.each([
-  ['of nobody', [], '39 The manual partition assignment includes an empty replica list.'],
+  ['without replicas', [], '39 The manual partition assignment includes an empty replica list.'],
   [
-    'of a stranger',
+    'to an unknown broker',
     [1, 9],
     '39 The manual partition assignment includes broker 9, but no such broker is registered.',
   ],
   [
-    'that names one twice',
+    'that names a broker twice',
     [1, 1],
     '39 The manual partition assignment includes the broker 1 more than once.',
   ],

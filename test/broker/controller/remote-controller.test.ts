@@ -95,10 +95,17 @@ test.each([
 )
 
 test.each([
-  ['goes on in its own version', 1, 1, true, [1], { errorCode: errors.NONE }],
+  ['is forwarded in its own version', 1, 1, true, [1], { errorCode: errors.NONE }],
   ['keeps an older version', 0, 1, true, [0], { errorCode: errors.NONE }],
-  ["goes on in the controller's newest version", 1, 0, true, [0], { errorCode: errors.NONE }],
-  ['is refused where that lacks a field', 1, 0, false, [], { refused: errors.UNSUPPORTED_VERSION }],
+  ["is forwarded in the controller's newest version", 1, 0, true, [0], { errorCode: errors.NONE }],
+  [
+    "is rejected if the controller's version lacks a field",
+    1,
+    0,
+    false,
+    [],
+    { refused: errors.UNSUPPORTED_VERSION },
+  ],
 ])('a client request %s', async (_, version, newest, mayChange, versions, reply) => {
   const { clock, controller, heard, lines } = await olderController(
     AlterPartitionReassignments,

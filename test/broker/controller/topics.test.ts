@@ -65,7 +65,7 @@ describe('creating topics', () => {
     ['-2 partitions', newTopic('t', -2), 37],
     ['0 replicas', newTopic('t', 1, 0), 38],
     ['more replicas than brokers', newTopic('t', 1, 2), 38],
-    ['replicas are checked before partitions', newTopic('t', 0, 0), 38],
+    ['a bad replication factor before a bad partition count', newTopic('t', 0, 0), 38],
     ['more than 10,000 partitions', newTopic('t', 10_001), 44],
     ['a null value', { ...newTopic('t'), configs: [{ name: 'a', value: null }] }, 40],
     ['a bad value', { ...newTopic('t'), configs: [{ name: 'retention.ms', value: 'bad' }] }, 40],

@@ -94,13 +94,13 @@ describe('AlterConfigs', () => {
   const hosts = ['localhost']
   test.each([
     [
-      'is not there',
+      'does not exist',
       '',
       { [KEY_STORE]: '/none.pem' },
       '/none.pem (ssl.keystore.location) does not exist',
     ],
     ['is a directory', '', { [KEY_STORE]: '/data' }, '/data: the path is not a regular file'],
-    ['is no store', 'hello', NEW_KEY, 'unrecognized store format'],
+    ['is not a key store', 'hello', NEW_KEY, 'unrecognized store format'],
     ['has no key', OWN.certificate, NEW_KEY, 'does not contain a private key'],
     [
       'is damaged',
@@ -109,7 +109,7 @@ describe('AlterConfigs', () => {
       'cannot be parsed',
     ],
     [
-      'has the key of another',
+      'has the key of another certificate',
       keyOf(OWN) + RENEWED.chain,
       NEW_KEY,
       'does not match its private key',
@@ -122,13 +122,13 @@ describe('AlterConfigs', () => {
       /lacks .* names IP Address:127.0.0.1.*allow\.san/,
     ],
     [
-      'is of a strange authority',
+      'is signed by an untrusted CA',
       ours({ by: OTHER }).store,
       NEW_KEY,
       'does not contain the CA certificate',
     ],
     [
-      'is signed by no authority',
+      'is not signed by a CA',
       ours({ by: OWN }).store,
       NEW_KEY,
       'does not contain the CA certificate',
@@ -147,13 +147,13 @@ describe('AlterConfigs', () => {
       'does not contain the CA certificate',
     ],
     [
-      'changes the authority in one step',
+      'changes the CA in one step',
       ours({ by: OTHER }).store,
       { ...NEW_KEY, [TRUST_STORE]: '/other.pem' },
       'the old stores and brokers with the new stores would not accept each other',
     ],
     [
-      'stands beside a file',
+      'is given inline in addition to a file',
       '',
       { 'listener.name.plaintext.ssl.truststore.certificates': AUTHORITY.certificate },
       'cannot both be set',
@@ -175,9 +175,9 @@ describe('AlterConfigs', () => {
   })
 
   test.each([
-    ['the same name in other letters', ours({}, 'NODE'), []],
+    ['the same name in different case', ours({}, 'NODE'), []],
     ['one more host', ours({ hosts: ['localhost', 'more', '127.0.0.1'] }), []],
-    ['an authority between', ours({ by: ours({ isAuthority: true }, 'between') }), []],
+    ['an intermediate CA', ours({ by: ours({ isAuthority: true }, 'between') }), []],
     ['another name, if allowed', ours({}, 'other'), ['ssl.allow.dn.changes=true']],
     ['fewer hosts, if allowed', ours({ hosts }), ['ssl.allow.san.changes=true']],
   ])('accepts a certificate with %s', async (_, issued, set) => {

@@ -153,14 +153,14 @@ describe('fields that the leader sets', () => {
 describe('the leader rejects', () => {
   test.each([
     ['no batch at all', new Uint8Array(0), errors.INVALID_RECORD],
-    ['a batch that is cut short', batchOf(1).subarray(0, 60), errors.INVALID_RECORD],
+    ['a truncated batch', batchOf(1).subarray(0, 60), errors.INVALID_RECORD],
     ['two batches', Buffer.concat([batchOf(1), batchOf(1)]), errors.INVALID_RECORD],
     [
       'a control batch',
       batchOf(1, { control: true, producerId: 5, producerEpoch: 0, baseSequence: 0 }),
       errors.INVALID_RECORD,
     ],
-    ['a base offset of its own', batchOf(1, { baseOffset: 7 }), errors.INVALID_RECORD],
+    ['a nonzero base offset', batchOf(1, { baseOffset: 7 }), errors.INVALID_RECORD],
     [
       'a producer id without a sequence',
       batchOf(1, { producerId: 5, producerEpoch: 0, baseSequence: -1 }),

@@ -101,7 +101,7 @@ test('a follower that lost a middle segment in a power loss refetches the missin
 test.each([
   ['small batches', 100],
   ['batches of a size that a leader keeps in their frame', 100_000],
-  ['replies of several chunks', 400_000],
+  ['responses of several chunks', 400_000],
 ])('a follower keeps no view of the buffer that received %s', async (_, bytes) => {
   const bench = await ClusterHarness.start()
   await bench.createTopic('t', [1, 2, 3])

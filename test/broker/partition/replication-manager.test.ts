@@ -35,7 +35,7 @@ function leading() {
 }
 
 test.each([
-  ['refuses it', { errorCode: errors.INELIGIBLE_REPLICA }],
+  ['rejects it', { errorCode: errors.INELIGIBLE_REPLICA }],
   ['has nothing to change', { errorCode: errors.NONE, partitionEpoch: 7 }],
 ])('rechecks the high watermark when the controller gets an ISR expansion and %s', (_, said) => {
   const { partition, replication, looked, answers } = leading()

@@ -86,16 +86,19 @@ test('copartitioned source topics must have the same partition count', () => {
 
 test.each([
   ['reads nothing', subtopology('0')],
-  ['reads what nobody writes', subtopology('0', { repartitionSourceTopics: [internal('words')] })],
   [
-    'writes what it reads',
+    'reads a topic that no subtopology writes',
+    subtopology('0', { repartitionSourceTopics: [internal('words')] }),
+  ],
+  [
+    'writes a topic that it reads',
     subtopology('0', {
       repartitionSourceTopics: [internal('words')],
       repartitionSinkTopics: ['words'],
     }),
   ],
   [
-    'joins what it has not',
+    'copartitions a topic that it does not have',
     subtopology('0', { sourceTopics: ['lines'], copartitionGroups: [JOIN] }),
   ],
 ])('rejects a subtopology that %s', (_, one) => {
