@@ -1,4 +1,5 @@
-// Fetched bytes as batches that a log takes, and whether a fetched batch is one that the copy has.
+// Splits fetched bytes into record batches that can be appended to a log, and compares a fetched
+// batch with a copied one.
 import {
   type BatchFault,
   BatchView,
@@ -11,11 +12,14 @@ import { buildBatch } from '../../../protocol/records/builder.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { readMessageSet } from '../../../protocol/records/legacy.ts'
 
-/** Of one compressed message from before Kafka 0.11. */
+/** The maximum decompressed size of one message in the format used before Kafka 0.11. */
 const MOST_UNFOLDED_BYTES = 256 * 1024 * 1024
 
-/** The whole batches, as views; a fetch may cut the last one. Messages from before Kafka 0.11,
- * which no log of Samsa holds, become uncompressed batches with the same offsets. */
+/**
+ * Returns views of the complete batches, ignoring a last batch that the fetch truncated. Samsa's
+ * logs cannot store messages from before Kafka 0.11, so these are converted to uncompressed batches
+ * with the same offsets.
+ */
 export function batchesOf(bytes: Uint8Array): BatchView[] | BatchFault {
   const batches: BatchView[] = []
   let codecs: Codecs | undefined
@@ -43,8 +47,10 @@ function converted(message: Uint8Array, codecs: Codecs): BatchView | BatchFault 
   return new BatchView(buildBatch(records, { baseOffset }))
 }
 
-/** Compaction, on either side, takes records from a batch and marks it for deletion; it keeps its
- * offsets and its producer. */
+/**
+ * Whether two batches are the same, allowing for compaction on either side. Compaction can remove
+ * records from a batch and set its delete horizon, but preserves its offsets and producer.
+ */
 export function isSameBatch(one: BatchView, other: BatchView): boolean {
   if (one.baseOffset !== other.baseOffset || one.lastOffset !== other.lastOffset) return false
   if (one.crc === other.crc) return true

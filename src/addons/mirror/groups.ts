@@ -1,5 +1,5 @@
-// Copies the committed offsets of groups, for the topics that are copied. A group in which local
-// consumers have committed is theirs from then on, and is left as it is.
+// Copies the committed offsets of consumer groups for the mirrored topics. Once local consumers
+// have committed offsets in a group, the mirror no longer changes that group.
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { Coordinator, deleteGroup } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
@@ -18,21 +18,24 @@ export interface GroupsOptions {
   readonly memory: MirrorMemory
   readonly topics: Pick<MirroredTopics, 'logOf'>
   readonly selection: Selection
-  /** What local consumers have committed before this run does not count. */
+  /** Whether to overwrite offsets that local consumers committed before this run. */
   readonly overwrites: boolean
-  /** Rejects where that cluster is not the source. */
+  /** Rejects if `clusterId` is not the ID of the source cluster. */
   readonly confirm: (clusterId: string) => Promise<void>
   readonly warnOnce: (line: string) => void
 }
 
-/** By the ids of all selected groups of the source; undefined for one that it did not tell of. */
+/**
+ * The committed offsets of each selected source group, by group ID. The value is undefined if the
+ * source returned an error for the group.
+ */
 export type GroupsReading = ReadonlyMap<string, readonly Committed[] | undefined>
 
 const WITHOUT_MEMBER = { memberId: '', generationId: -1 }
 const HAS_MEMBERS: readonly number[] = [errors.UNKNOWN_MEMBER_ID, errors.ILLEGAL_GENERATION]
 
 export class MirroredGroups {
-  /** Groups that had the offsets of the source after the last round. */
+  /** The number of groups whose offsets matched the source after the last round. */
   count = 0
   readonly #options: GroupsOptions
   #overwrites: boolean
@@ -42,7 +45,10 @@ export class MirroredGroups {
     this.#overwrites = options.overwrites
   }
 
-  /** Rejects as requests to the source do, also while a coordinator moves. */
+  /**
+   * Reads the offsets of the selected groups. Rejects if a request to the source fails, including
+   * while a coordinator is moving.
+   */
   async read(): Promise<GroupsReading> {
     const { source, selection, confirm, warnOnce } = this.#options
     const listed = await source.groups()
@@ -66,7 +72,8 @@ export class MirroredGroups {
         warnOnce(`The group ${groupId} is not copied: the source answers ${errorName(errorCode)}`)
       }
     }
-    // Groups that another cluster lacks would be deleted from the copy.
+    // If a different cluster had responded, the groups that it lacks would be deleted from the
+    // mirror.
     await confirm(await source.clusterId('any'))
     return reading
   }
@@ -78,7 +85,8 @@ export class MirroredGroups {
       const changes = offsets && (await this.#changesOf(groupId, offsets))
       if (changes !== undefined) due.set(groupId, changes)
     }
-    // Before the commits, or a crash would leave offsets that look like those of local consumers.
+    // Save before committing. Otherwise a crash would leave offsets that look as if local consumers
+    // had committed them.
     memory.save()
     let count = 0
     for (const [groupId, changes] of due) if (await this.#commit(groupId, changes)) count++
@@ -89,10 +97,11 @@ export class MirroredGroups {
     }
   }
 
-  /** undefined for a group that is not copied. */
+  /** Returns the offsets that need to be committed, or undefined if the group is not mirrored. */
   async #changesOf(groupId: string, all: readonly Committed[]): Promise<Committed[] | undefined> {
     const { memory, topics, warnOnce } = this.#options
-    // A consumer behind the end of the copy would be sent to its start or end.
+    // Cap each offset at the local log end offset. A consumer with a higher offset would be reset
+    // to the start or end of the log.
     const offsets = all.flatMap((one) => {
       const log = topics.logOf(one.topic, one.partition)
       return log === undefined ? [] : [{ ...one, offset: Math.min(one.offset, log.end) }]
@@ -112,7 +121,7 @@ export class MirroredGroups {
     return changes
   }
 
-  /** By the names of the partitions. */
+  /** Returns the group's local committed offsets, by partition name. */
   async #present(groupId: string): Promise<Map<string, number>> {
     const present = new Map<string, number>()
     for (const [topic, offsets] of await committedOffsets(this.#options.local, groupId)) {
@@ -129,7 +138,7 @@ export class MirroredGroups {
   async #commit(groupId: string, changes: readonly Committed[]): Promise<boolean> {
     if (changes.length === 0) return true
     const { local, warnOnce } = this.#options
-    // The leader epochs of the source mean nothing here.
+    // The source's leader epochs are meaningless on the local broker.
     const places = new Map(
       Array.from(byTopic(changes), ([topic, ofTopic]) => [
         topic,
@@ -148,7 +157,10 @@ export class MirroredGroups {
     }
   }
 
-  /** The source has deleted it. One with local members stays: the broker refuses. */
+  /**
+   * Deletes a group that the source has deleted. If the group has local members, the broker rejects
+   * the deletion and the group stays.
+   */
   async #forget(groupId: string): Promise<void> {
     const { local, memory } = this.#options
     if (this.#isOwnWork(groupId, await this.#present(groupId))) await deleteGroup(local, groupId)

@@ -1,5 +1,6 @@
-// The requests to one broker of the source, for all partitions that it leads: one at a time, and
-// the next when the records of the last are written. Ends when the broker leads none of them.
+// Fetches all partitions that one source broker leads. The loop sends one request at a time, after
+// the records of the previous response are written. It ends when the broker no longer leads any
+// mirrored partition.
 import type { Clock } from '../../../base/clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
@@ -11,30 +12,35 @@ import type { Source } from './source.ts'
 
 export interface LeaderLoopOptions {
   readonly clock: Clock
-  /** With connections of its own. */
+  /** A source client with its own connections. */
   readonly source: Source
   readonly leaderId: number
-  /** Infinity: no limit. */
+  /** The maximum age of records to copy, or Infinity for no limit. */
   readonly maxAgeMs: number
-  /** Rejects where that cluster is not the source. */
+  /** Rejects if `clusterId` is not the ID of the source cluster. */
   readonly confirm: (clusterId: string) => Promise<void>
-  /** The copies that it is to work on now; none when the mirror stops. */
+  /** Returns the partitions to fetch now, or an empty list when the mirror is stopping. */
   readonly copies: () => readonly PartitionCopy[]
-  /** Ends early when the mirror stops. */
+  /** Waits for `ms`, or until the mirror stops. */
   readonly sleep: (ms: number) => Promise<void>
-  /** After each request. `isRefused`: the leaders may be others by now. */
+  /**
+   * Called after each round of requests. The argument is true after a retriable error, which may
+   * mean that leaders have changed.
+   */
   readonly answered: (isRefused: boolean) => void
 }
 
 const RETRY_MS = 250
 const LASTING_RETRY_MS = 10_000
-/** Between two searches for the first record within the age limit. */
+/** How often to look up the first offset within the age limit. */
 const AGE_CHECK_MS = 60_000
 
 export class LeaderLoop {
   readonly #options: LeaderLoopOptions
-  /** When a copy last got a batch, in counts of those. It goes to the end of the next request, so
-   * that every partition gets to be the first. */
+  /**
+   * For each partition, the value of `#count` when it last received a batch. Recently served
+   * partitions go last in the next request, so that no partition starves.
+   */
   readonly #served = new WeakMap<PartitionCopy, number>()
   #count = 0
 
@@ -42,7 +48,7 @@ export class LeaderLoop {
     this.#options = options
   }
 
-  /** Rejects with what trying again cannot mend. */
+  /** Runs the loop. Rejects on an error that is not retriable. */
   async run(): Promise<void> {
     const { clock, copies, sleep, maxAgeMs } = this.#options
     let agedAt = clock.monotonic()
@@ -88,12 +94,14 @@ export class LeaderLoop {
         timestamp,
       )
     }
-    // The end first: a search by time that finds nothing holds for all records before it.
+    // Get the end offset first. If the search by timestamp then finds nothing, all records before
+    // that offset are known to be too old.
     const ends = await ask(copies, LATEST)
     const starts = await ask(copies, EARLIEST)
     const aging = maxAgeMs < Infinity ? copies.filter(({ topic }) => topic.isLimited) : []
     const young = await ask(aging, Math.max(0, clock.now() - maxAgeMs))
-    // These requests name topics, and the offsets of another cluster would cut the copy.
+    // These requests identify topics by name, and offsets from a different cluster would truncate
+    // the local log.
     await confirm(await source.clusterId(leaderId))
     await withLogs(copies, async (copy, log) => {
       const [end, start] = [ends.get(copy.name), starts.get(copy.name)]
@@ -125,7 +133,7 @@ export class LeaderLoop {
     await withLogs(copies, async (copy, log) => {
       const answer = answers.get(copy.name)
       if (answer === undefined) {
-        // A broker answers without partitions while a quota holds the client back.
+        // A broker responds without partitions while it is throttling the client.
         if (throttleTimeMs === 0) copy.refused(errors.UNKNOWN_SERVER_ERROR)
       } else if (await copy.take(log, answer, isEmpty && throttleTimeMs === 0, sentAt)) {
         this.#served.set(copy, ++this.#count)
@@ -135,7 +143,10 @@ export class LeaderLoop {
   }
 }
 
-/** All at once, so that they share their writes. A log that fails holds up no other. */
+/**
+ * Runs `work` for all partitions concurrently, so that their writes are batched. A failing log does
+ * not block the others.
+ */
 async function withLogs(
   copies: readonly PartitionCopy[],
   work: (copy: PartitionCopy, log: MirroredLog) => Promise<void>,

@@ -1,5 +1,6 @@
-// What a mirror remembers between its runs, in samsa.mirror.json of the data directory: which
-// topics and offsets are its own work. How far each partition is copied is told by its log alone.
+// The state that a mirror keeps between runs, in samsa.mirror.json in the data directory. It
+// records which topics and offsets the mirror wrote. The progress of each partition is not stored
+// here, because the log end offset provides it.
 import type { Uuid } from '../../../base/uuid.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
@@ -9,18 +10,27 @@ import { StartFailure } from '../../config/start-failure.ts'
 export interface RememberedTopic {
   readonly sourceId: Uuid
   readonly localId: Uuid
-  /** By partition: the last local leader epoch in which the mirror may have appended. Records of a
-   * later one are those of local producers. */
+  /**
+   * For each partition, the last local leader epoch in which the mirror may have appended. Records
+   * with a later epoch came from local producers.
+   */
   readonly epochs: number[]
-  /** Partitions whose open transactions the mirror has aborted, each with the first offset of
-   * those: from there on the next run copies again. */
+  /**
+   * The partitions in which the mirror aborted open transactions, each with the first offset of
+   * those transactions. The next run copies again from that offset.
+   */
   aborted: (readonly [partition: number, offset: number])[]
-  /** By partition: the last wall-clock time at which the copy was empty or, for a compacted topic,
-   * had all records of the source. Earlier releases do not write it. */
+  /**
+   * For each partition, the last wall-clock time at which the copy was empty or, for a compacted
+   * topic, had all records of the source. Earlier releases do not write this field.
+   */
   currentAt?: (number | null)[]
 }
 
-/** By partition name: the offset that the mirror found there, and the one that it wrote. */
+/**
+ * For each partition name, the committed offset that the mirror found locally and the offset that
+ * it wrote.
+ */
 export type RememberedGroup = ReadonlyMap<string, readonly number[]>
 
 interface Stored {
@@ -36,13 +46,16 @@ const VERSION = 1
 export class MirrorMemory {
   readonly topics = new Map<string, RememberedTopic>()
   readonly groups = new Map<string, RememberedGroup>()
-  /** Of the source; undefined before the first run. */
+  /** The ID of the source cluster, or undefined before the first run. */
   clusterId: string | undefined
   readonly #fs: FileSystem
   readonly #path: string | undefined
   #written = ''
 
-  /** Without a directory nothing is kept. Throws StartFailure. */
+  /**
+   * Loads the state from `directory`. Without a directory, nothing is persisted. Throws
+   * StartFailure.
+   */
   constructor(fs: FileSystem, directory: string | undefined) {
     this.#fs = fs
     this.#path = directory === undefined ? undefined : join(directory, FILE)
@@ -61,7 +74,7 @@ export class MirrorMemory {
     for (const [groupId, offsets] of groups) this.groups.set(groupId, new Map(offsets))
   }
 
-  /** It is on disk when this returns. Throws StartFailure. */
+  /** Writes the state to disk synchronously. Throws StartFailure. */
   save(): void {
     if (this.#path === undefined) return
     const groups = Array.from(this.groups, ([groupId, offsets]) => [groupId, [...offsets]])

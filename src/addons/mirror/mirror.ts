@@ -1,6 +1,6 @@
-// A mirror from its start to its end: looks at the topics and groups of the source again and again,
-// keeps a loop for each leader, and knows when everything is copied. It outlasts a source that is
-// away, unless it is to copy once.
+// Runs a mirror. It polls the source cluster for topics and groups, runs a fetch loop for each
+// leader, and detects when everything is copied. A continuous mirror waits indefinitely for an
+// unavailable source, whereas a one-time copy times out.
 import type { Clock } from '../../../base/clock.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { MirrorTarget } from '../../broker/assembly/mirror-target.ts'
@@ -19,23 +19,23 @@ import { MirroredTopics } from './topics.ts'
 
 export interface MirrorWishes {
   readonly topics: Selection
-  /** undefined: no group is asked for. */
+  /** The groups whose offsets are copied, or undefined to copy none. */
   readonly groups: Selection | undefined
-  /** Of each partition. Infinity: no limit. */
+  /** The size limit per partition, or Infinity for no limit. */
   readonly maxBytes: number
   readonly maxAgeMs: number
-  /** Between two looks at topics, settings and groups. */
+  /** How often to refresh topics, topic configurations and groups. */
   readonly refreshMs: number
-  /** Ends when it has what the source had at the start. */
+  /** Whether to stop after copying the records that the source had at the start. */
   readonly isOnce: boolean
-  /** Drops what local clients have written to the topics and groups of the source. */
+  /** Whether to discard what local clients have written to mirrored topics and groups. */
   readonly overwrites: boolean
 }
 
 export interface MirrorOptions extends MirrorWishes {
   readonly clock: Clock
   readonly log: Logger
-  /** It is closed at the end. */
+  /** The source cluster. The mirror closes this client when it stops. */
   readonly source: Source
   readonly target: MirrorTarget
   /** A client of the local broker. */
@@ -49,25 +49,31 @@ export interface Progress {
   readonly topics: number
   readonly partitions: number
   readonly groups: number
-  /** Copied by this process. */
+  /** The number of records that this process has copied. */
   readonly records: number
   readonly bytes: number
-  /** Offsets that are still to be copied. */
+  /** The number of offsets that remain to be copied. */
   readonly lag: number
-  /** It has what the source had at the start, as far as that can be copied. */
+  /**
+   * Whether the mirror has everything that the source had at the start, apart from data that cannot
+   * be copied.
+   */
   readonly hasArrived: boolean
-  /** What holds the mirror up, and may pass. */
+  /** A description of the temporary problem that is blocking the mirror, if any. */
   readonly waitsFor: string | undefined
-  /** A sentence for each topic that is not copied. */
+  /** A message for each topic that is not copied. */
   readonly leftOut: readonly string[]
 }
 
 const TICK_MS = 250
-/** Between two questions for leaders while partitions are refused, and between two attempts. */
+/** The delay between retries, and between metadata requests while partitions return errors. */
 const RETRY_MS = 1000
-/** A mirror that is to copy once gives up after so long without a step. */
+/** A one-time copy fails after this long without progress. */
 const PATIENCE_MS = 60_000
-/** Beyond it a warning may be repeated. */
+/**
+ * The number of warnings remembered in order to suppress duplicates. Beyond this, a warning may be
+ * repeated.
+ */
 const MOST_WARNINGS = 10_000
 
 export class Mirror {
@@ -76,13 +82,13 @@ export class Mirror {
   readonly #groups: MirroredGroups | undefined
   readonly #copied = { records: 0, bytes: 0 }
   readonly #stopped = new AbortController()
-  /** Rung by answers; `#sleeper` only by the end. */
+  /** Notified on each response and on stop. `#sleeper` is notified only on stop. */
   readonly #bell: Bell
   readonly #sleeper: Bell
-  /** By the ids of the leaders. */
+  /** The running fetch loops, by leader ID. */
   readonly #loops = new Map<number, Promise<void>>()
   readonly #warned = new Set<string>()
-  /** Why the last look at topics or groups has failed. */
+  /** The error messages of the last topic refresh and group refresh, if they failed. */
   readonly #troubles = new Map<'topics' | 'groups', string>()
   #failure: { readonly error: unknown } | undefined
   #hasTopics = false
@@ -104,14 +110,17 @@ export class Mirror {
       copied: this.#copied,
     })
     this.#topics = topics
-    // A coordinator that does not answer holds up no question for leaders.
+    // Groups use separate connections, so that an unresponsive coordinator does not block metadata
+    // requests.
     const source = options.source.fork()
     this.#groups =
       options.groups && new MirroredGroups({ ...shared, source, topics, selection: options.groups })
   }
 
-  /** Resolves when it was stopped or has copied once. Rejects with StartFailure, and with what the
-   * source refuses for good. */
+  /**
+   * Resolves when the mirror is stopped or a one-time copy is complete. Rejects with StartFailure
+   * or with a non-retriable error from the source.
+   */
   async run(): Promise<Progress> {
     const { source, log, memory, isOnce } = this.#options
     const jobs = isOnce
@@ -140,7 +149,10 @@ export class Mirror {
     return this.#stopped.signal.aborted
   }
 
-  /** The first failure ends the mirror. Requests that fail because of its end are none. */
+  /**
+   * Stops the mirror on the first failure of a job. Errors that occur after the mirror has stopped
+   * are ignored.
+   */
   async #guarded(job: Promise<void>): Promise<void> {
     try {
       await job
@@ -154,7 +166,10 @@ export class Mirror {
     if (!this.#isStopped) await bell.wait(this.#options.clock.monotonic() + ms)
   }
 
-  /** The offsets of groups are read before the ends of the logs, so that none lies behind them. */
+  /**
+   * Copies once. Group offsets are read before the log end offsets, so that no committed offset is
+   * past the end of its log.
+   */
   async #copyOnce(): Promise<void> {
     const groups = this.#groups
     let reading: GroupsReading | undefined
@@ -204,7 +219,7 @@ export class Mirror {
         if (isLookDue) lookedAt = askedAt
       }
       this.#startLoops()
-      // The last answer ends a single run at once.
+      // A one-time copy wakes up on each response, so that it ends right after the last one.
       await this.#sleep(TICK_MS, this.#options.isOnce ? this.#bell : this.#sleeper)
     }
   }
@@ -215,7 +230,7 @@ export class Mirror {
     return metadata
   }
 
-  /** Rejects with StartFailure unless it is the id of the source. */
+  /** Rejects with StartFailure unless `found` is the ID of the source cluster. */
   async #confirm(found: string): Promise<void> {
     const { memory, local } = this.#options
     if (found === memory.clusterId) return
@@ -250,7 +265,7 @@ export class Mirror {
     while (!this.#isStopped && !(await this.#attempt(about, work))) await this.#sleep(RETRY_MS)
   }
 
-  /** False after a failure that may pass. */
+  /** Runs `work`, and returns false if it failed with a retriable error. */
   async #attempt(about: 'topics' | 'groups', work: () => Promise<void>): Promise<boolean> {
     try {
       await work()

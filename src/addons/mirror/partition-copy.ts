@@ -1,11 +1,12 @@
-// The copy of one partition: where it begins, what is fetched next, and what becomes of an answer.
-// Its place is the end of its log and nothing else, so a new process goes on wherever one ended.
+// Copies one partition: decides where the copy starts, which offset to fetch next, and how to
+// handle each response. The position is always the local log end offset, so a new process resumes
+// where the previous one stopped. The phases are:
 //
-//   placing   the source is asked where its log begins and ends
-//   sizing    a fetch near the end tells how many offsets fit into the size limit
-//   checking  the last batch is fetched again. Where the source has another one there, it has lost
-//             records: the copy steps back, twice as far each time, until both agree
-//   copying   until an error, or another leader, leads back to placing
+// - placing: ask the source for its log start and end offsets.
+// - sizing: fetch near the end to estimate how many offsets fit within the size limit.
+// - checking: fetch the last copied batch again. If it differs, the source has lost records, and
+//   the local log is truncated, twice as far each time, until both logs agree.
+// - copying: append fetched batches until an error or a leader change restarts at placing.
 import type { Clock } from '../../../base/clock.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errorFacts, errorName, errors } from '../../../protocol/errors.ts'
@@ -17,14 +18,19 @@ import { batchesOf, isSameBatch } from './batches.ts'
 import type { Fetched, SourcePartition } from './source.ts'
 import { hasGaps, mayHaveLostTombstones } from './tombstones.ts'
 
-/** What the copies of one topic share. */
+/** The state shared by all mirrored partitions of one topic. */
 export interface CopiedTopic {
   readonly name: string
   readonly sourceId: Uuid
-  /** Its cleanup.policy has `compact`, or is not known: batches may vanish from its middle. */
+  /**
+   * True if cleanup.policy includes `compact` or is unknown, so batches may be missing from the
+   * middle of the log.
+   */
   readonly mayHaveGaps: boolean
-  /** The limits of size and age hold. They do not where only compaction deletes, as such a topic
-   * would lose keys. */
+  /**
+   * Whether the size and age limits apply. They do not apply to a compact-only topic, which would
+   * lose keys.
+   */
   readonly isLimited: boolean
   /** The source's delete.retention.ms, or 0 if it is not known. */
   readonly deleteRetentionMs: number
@@ -38,11 +44,11 @@ export interface CopiedTopic {
 }
 
 export interface CopySurroundings {
-  /** Of each partition; Infinity: no limit. */
+  /** The size limit per partition, or Infinity for no limit. */
   readonly maxBytes: number
   readonly clock: Clock
   readonly log: Logger
-  /** Records and their bytes since the start of the process. */
+  /** The records and bytes copied since the process started. */
   readonly copied: { records: number; bytes: number }
 }
 
@@ -55,40 +61,49 @@ export interface SourceRange {
 
 export interface Problem {
   readonly text: string
-  /** Asking again will not help. */
+  /** True if retrying will not help. */
   readonly isLasting: boolean
 }
 
-/** The size of a record is estimated from the last so many offsets. */
+/** The number of offsets at the end of the log from which the record size is estimated. */
 const SAMPLED_OFFSETS = 1000
 
 export class PartitionCopy {
   readonly name: string
   readonly partition: number
   readonly topic: CopiedTopic
-  /** A request of some leader's loop is about this partition. */
+  /** True while a fetch loop has a request in flight for this partition. */
   isBusy = false
-  /** It is not asked for before this monotonic time. */
+  /** The monotonic time before which the partition is not retried. */
   notBefore = 0
-  /** Until the next answer that is taken. */
+  /** The last error. The next successful response clears it. */
   problem: Problem | undefined
   readonly #around: CopySurroundings
   #phase: 'placing' | 'sizing' | 'checking' | 'copying' = 'placing'
   #leader = { id: -1, epoch: -1 }
   #sourceStart = 0
   #sourceEnd = 0
-  /** The end of the source when this process first saw it. */
+  /** The source's end offset when this process first saw it. */
   #goal = Infinity
-  /** Records before it are gone at the source, or outside the limits. */
+  /**
+   * The lowest offset to keep. Earlier records are deleted at the source or are outside the size or
+   * age limit.
+   */
   #floor = 0
-  /** The end of the copy, or further if compaction has left nothing in between. */
+  /**
+   * The offset up to which the partition is copied. It is past the local log end offset if
+   * compaction removed the records in between.
+   */
   #reached = 0
-  /** How far the next step back goes; 0 while no batch has differed. */
+  /** The number of offsets to truncate at the next mismatch, or 0 if no batch has differed. */
   #stepBack = 0
-  /** What a check expects. */
+  /** The last local batch, which the checking phase compares with the source. */
   #last: BatchView | undefined
-  /** A pass from an empty log that has not caught up yet. It is never started again because of
-   * tombstones, or a partition that takes longer than delete.retention.ms would never be copied. */
+  /**
+   * The state of a pass that started from an empty log and has not caught up yet. Such a pass is
+   * never restarted because of tombstones. Otherwise a partition that takes longer than
+   * delete.retention.ms would never be copied.
+   */
   #firstPass: 'running' | 'warned' | 'none' = 'none'
   /** The end of the source when the copy last caught up. It is after the end of the copy if
    * compaction has removed the last batches. */
@@ -107,11 +122,11 @@ export class PartitionCopy {
   get needsPlace(): boolean {
     return this.#phase === 'placing'
   }
-  /** It has what the source had when this process began. */
+  /** Whether the copy has all records that the source had when this process started. */
   get hasArrived(): boolean {
     return this.#phase === 'copying' && this.#reached >= this.#goal
   }
-  /** Offsets that are still to be copied, as far as known. */
+  /** The number of offsets that remain to be copied, based on the last known end offset. */
   get lag(): number {
     return Math.max(0, this.#sourceEnd - this.#reached)
   }
@@ -121,7 +136,10 @@ export class PartitionCopy {
     return { topic, topicId, partition: this.partition, leaderEpoch: this.#leader.epoch }
   }
 
-  /** Another leader may have another log. */
+  /**
+   * Records the current leader. After a leader change the position is checked again, because the
+   * new leader's log may differ.
+   */
   ledBy(id: number, epoch: number): void {
     if (id !== this.#leader.id || epoch !== this.#leader.epoch) this.doubt()
     this.#leader = { id, epoch }
@@ -143,7 +161,7 @@ export class PartitionCopy {
     this.doubt()
   }
 
-  /** Rejects with LogFailure. */
+  /** Positions the copy within the source's offset range. Rejects with LogFailure. */
   async place(log: MirroredLog, { start, end, firstYoung }: SourceRange): Promise<void> {
     this.#sourceStart = start
     this.#sourceEnd = end
@@ -161,8 +179,11 @@ export class PartitionCopy {
     return this.#phase === 'checking' ? this.#last!.lastOffset : log.end
   }
 
-  /** `isAllThereIs`: no limit or quota kept records out of the answer. `sentAt` is the wall-clock time
-   * of the request. Resolves with whether it had a whole batch; rejects with LogFailure. */
+  /**
+   * Handles a fetch response, and resolves with whether it contained a complete batch.
+   * `isAllThereIs` means that no size limit or quota kept records out of the response. `sentAt` is
+   * the wall-clock time of the request. Rejects with LogFailure.
+   */
   async take(
     log: MirroredLog,
     answer: Fetched,
@@ -216,7 +237,7 @@ export class PartitionCopy {
     await this.#begin(log)
   }
 
-  /** Chooses between a new start, a check and going on. */
+  /** Decides whether to start from scratch, check the last batch, or continue copying. */
   async #begin(log: MirroredLog): Promise<void> {
     const isSuspect = this.#stepBack > 0
     const isGone = log.end <= this.#sourceStart
@@ -237,7 +258,7 @@ export class PartitionCopy {
     const last = this.#last!
     const [first] = batches
     const isMissing = first === undefined || first.baseOffset > last.lastOffset
-    // A batch that compaction has removed says nothing against the copy, nor for it.
+    // A batch that compaction has removed neither confirms nor contradicts the copy.
     const isAgreed = isMissing
       ? this.topic.mayHaveGaps && this.#stepBack === 0 && this.#sourceEnd >= log.end
       : isSameBatch(first, last)
@@ -257,7 +278,7 @@ export class PartitionCopy {
     await this.#begin(log)
   }
 
-  /** To the start of the batch that holds `offset`. */
+  /** Truncates the local log to the start of the batch that contains `offset`. */
   async #cutBack(log: MirroredLog, offset: number): Promise<void> {
     if (this.#stepBack === 0) {
       this.#around.log.warn(
@@ -278,7 +299,8 @@ export class PartitionCopy {
     const [first] = batches
     if (first !== undefined && first.baseOffset < log.end) {
       if (!log.isEmpty) return this.#differ(log)
-      // A batch cannot be split: the log begins with it, and its start is moved below.
+      // A batch cannot be split, so the log restarts at its base offset. The log start offset is
+      // advanced at the end of this method.
       this.#floor = Math.max(this.#floor, log.start)
       await log.cut(first.baseOffset, 'all')
     }

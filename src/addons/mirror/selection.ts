@@ -1,11 +1,11 @@
-// Which topics and groups a mirror copies: patterns in which * stands for any text and ? for one
-// character. They are no regular expressions, because most topic names have dots.
+// Selects the topics and groups to mirror with glob patterns, in which * matches any text and ?
+// matches one character. Regular expressions are not used because most topic names contain dots.
 
 export class Selection {
   readonly #included: ReadonlyMap<string, RegExp>
   readonly #excluded: readonly RegExp[]
 
-  /** Without `included`, all names that are not excluded. */
+  /** If `included` is empty, every name that is not excluded is selected. */
   constructor(included: readonly string[], excluded: readonly string[] = []) {
     this.#included = new Map(included.map((pattern) => [pattern, expressionOf(pattern)]))
     this.#excluded = excluded.map(expressionOf)
@@ -17,7 +17,7 @@ export class Selection {
     return isIncluded && !this.#excluded.some(matches)
   }
 
-  /** The patterns that none of the names fits. */
+  /** Returns the included patterns that match none of the names. */
   unmatched(names: readonly string[]): string[] {
     return [...this.#included]
       .filter(([, expression]) => !names.some((name) => expression.test(name)))

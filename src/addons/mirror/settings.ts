@@ -1,5 +1,5 @@
-// Which settings the copy of a topic gets: those under which it behaves as at the source, where the
-// source's brokers have other defaults too.
+// Chooses the configuration of a mirrored topic so that it behaves as it does at the source, even
+// if the source's brokers have different defaults.
 import { errors } from '../../../protocol/errors.ts'
 import { topicKey } from '../../config/keys/index.ts'
 import { validateTopicConfig } from '../../config/topic.ts'
@@ -7,21 +7,24 @@ import type { Described } from './source.ts'
 
 export interface CopiedSettings {
   readonly values: ReadonlyMap<string, string>
-  /** Set on the topic at the source, and not here. */
+  /** The keys that are set on the source topic but not copied. */
   readonly leftOut: readonly string[]
-  /** As in CopiedTopic. */
+  /** This field and the next two are documented in `CopiedTopic`. */
   readonly mayHaveGaps: boolean
   readonly isLimited: boolean
   readonly deleteRetentionMs: number
 }
 
-/** DescribeConfigs: the value is set on the topic itself. */
+/** The DescribeConfigs source DYNAMIC_TOPIC_CONFIG: the value is set on the topic itself. */
 const OF_TOPIC = 1
 
-/** They name brokers of the source, or its tiered storage. */
+/** Matches keys that refer to the source's brokers or tiered storage. */
 const OF_THE_CLUSTER = /\.throttled\.replicas$|^remote\.|^local\.retention\./
 
-/** For a topic whose settings the source does not tell: only the source decides what is deleted. */
+/**
+ * Used if the source topic's configuration cannot be read. Retention is unlimited, so that only the
+ * source decides which records are deleted.
+ */
 export const UNKNOWN_SETTINGS: CopiedSettings = {
   values: new Map([['retention.ms', '-1']]),
   leftOut: [],
@@ -30,7 +33,10 @@ export const UNKNOWN_SETTINGS: CopiedSettings = {
   deleteRetentionMs: 0,
 }
 
-/** undefined where the source has refused to describe the topic. */
+/**
+ * Returns the configuration for the local topic, or undefined if the source did not describe the
+ * topic.
+ */
 export function copiedSettings(described: Described | undefined): CopiedSettings | undefined {
   if (described?.errorCode !== errors.NONE) return undefined
   const values = new Map<string, string>()

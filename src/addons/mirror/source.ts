@@ -1,6 +1,7 @@
-// The cluster that is mirrored. Every request to it is in this file, and none changes anything:
-// Metadata never creates a topic, Fetch opens no session, and offsets are asked of the broker that
-// lists the group, because FindCoordinator would create __consumer_offsets.
+// The client for the source cluster. All requests to the source are in this file, and all are
+// read-only. Metadata never creates a topic, and Fetch opens no session. Committed offsets are
+// requested from the broker that lists the group, because FindCoordinator would create
+// __consumer_offsets.
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
@@ -37,15 +38,20 @@ export const TOPIC_RESOURCE = 2
 const FETCH_BYTES = 8 * 1024 * 1024
 const PARTITION_FETCH_BYTES = 1024 * 1024
 const FETCH_WAIT_MS = 500
-/** The newest versions that name topics. */
+/** The newest versions of Fetch and OffsetFetch that identify topics by name. */
 const FETCH_BY_NAME = 12
 const OFFSETS_BY_NAME = 9
 /** The first version of OffsetFetch that takes several groups. */
 const MANY_GROUPS = 8
-/** Topics of one DescribeConfigs, and groups of one OffsetFetch. */
+/**
+ * The maximum number of topics per DescribeConfigs request and of groups per OffsetFetch request.
+ */
 const NAMES_AT_ONCE = 200
 
-/** Its requests reject with PeerError, ClientError or KafkaError. */
+/**
+ * Sends read-only requests to the source cluster. Its methods reject with PeerError, ClientError or
+ * KafkaError.
+ */
 export class Source {
   readonly #client: Client
 
@@ -53,27 +59,30 @@ export class Source {
     this.#client = client
   }
 
-  /** With connections of its own, for requests that wait. */
+  /** Returns a client with its own connections, for requests that may block. */
   fork(): Source {
     return new Source(this.#client.fork())
   }
 
-  /** Also ends the requests of its forks. */
+  /** Closes the client and also aborts the requests of its forks. */
   close(): Promise<void> {
     return this.#client.close()
   }
 
-  /** A broker that is cut off from its controller keeps naming the leaders that it knew. */
+  /**
+   * Switches to another broker for metadata. A broker that is disconnected from its controller
+   * keeps reporting stale leaders.
+   */
   askAnother(): void {
     this.#client.askAnother()
   }
 
-  /** Of these topics; null: of all. */
+  /** Returns the metadata of the given topics, or of all topics for null. */
   metadata(topics: readonly string[] | null): Promise<ClusterMetadata> {
     return this.#client.metadata(topics, false)
   }
 
-  /** Of whoever answers at the address of that broker. */
+  /** Returns the cluster ID reported by the server at the address of the given broker. */
   async clusterId(to: number | 'any'): Promise<string> {
     const draft = { topics: [], allowAutoTopicCreation: false }
     return (await this.#client.send(Metadata, draft, { to })).clusterId ?? ''
@@ -88,7 +97,7 @@ export class Source {
     return found
   }
 
-  /** For a time, EARLIEST or LATEST; by the names of the partitions. */
+  /** Lists the offsets for a timestamp, EARLIEST or LATEST, by partition name. */
   async offsets(
     leader: number,
     partitions: readonly SourcePartition[],
@@ -111,8 +120,11 @@ export class Source {
     )
   }
 
-  /** Up to the high watermark. The leader serves the partitions in their order, and a batch above
-   * the limits only as the first one. The answers are by the names of the partitions. */
+  /**
+   * Fetches up to the high watermark and returns the responses by partition name. The leader serves
+   * partitions in request order, and returns a batch that exceeds the size limits only if it is the
+   * first in the response.
+   */
   async fetch(
     leader: number,
     wanted: readonly (SourcePartition & { readonly offset: number })[],
@@ -148,12 +160,12 @@ export class Source {
     return { answers, throttleTimeMs: reply.throttleTimeMs }
   }
 
-  /** Of all brokers; rejects if one does not answer. */
+  /** Lists the groups of all brokers. Rejects if any broker does not respond. */
   groups(): Promise<ListedGroup[]> {
     return listGroups(this.#client)
   }
 
-  /** Of groups that this broker coordinates, by their ids. */
+  /** Returns the committed offsets of groups that the given broker coordinates, by group ID. */
   async committed(node: number, groupIds: readonly string[]): Promise<Map<string, GroupReading>> {
     const link = await this.#client.link(node)
     const version = Math.min(link.version(OffsetFetch) ?? 0, OFFSETS_BY_NAME)

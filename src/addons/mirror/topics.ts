@@ -1,6 +1,6 @@
-// Makes the local topics those of the source: creates, grows, configures, replaces and deletes
-// them, and owns the copies of their partitions. It leaves topics alone to which local producers
-// have written.
+// Keeps the local topics in sync with the source by creating, expanding, configuring, replacing and
+// deleting them, and owns their `PartitionCopy` objects. Topics to which local producers have
+// written are left unchanged.
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
@@ -20,7 +20,7 @@ export interface TopicsOptions extends CopySurroundings {
   readonly local: Client
   readonly memory: MirrorMemory
   readonly selection: Selection
-  /** Records of local producers do not keep a topic from being copied anew. */
+  /** Whether to recreate a topic even if local producers have written to it. */
   readonly overwrites: boolean
   readonly warnOnce: (line: string) => void
 }
@@ -37,13 +37,13 @@ type Listed = TopicMetadata & { readonly name: string }
 const SET = 0
 const DELETE = 1
 
-/** The local broker has refused a change of a topic. */
+/** Thrown when a local topic cannot be created, changed or used for the mirror. */
 class TopicRefusal extends Error {}
 
 export class MirroredTopics {
   /** Selected topics that are not copied, with the reason. */
   readonly leftOut = new Map<string, string>()
-  /** Selected topics of which the source has not told enough yet. */
+  /** Selected topics whose metadata or configuration the source has not returned yet. */
   readonly awaited = new Set<string>()
   readonly #options: TopicsOptions
   readonly #followed = new Map<string, Followed>()
@@ -60,12 +60,12 @@ export class MirroredTopics {
     return [...this.#followed.values()].flatMap(({ copies }) => copies)
   }
 
-  /** undefined for a partition that is not copied. */
+  /** Returns the local log of a partition, or undefined if the partition is not mirrored. */
   logOf(topic: string, partition: number): MirroredLog | undefined {
     return this.#followed.get(topic)?.log(partition)
   }
 
-  /** Only notes who leads the partitions that are copied. */
+  /** Updates the leaders of the mirrored partitions without changing any topic. */
   findLeaders({ topics }: ClusterMetadata): void {
     for (const { name, partitions } of topics) {
       const copies = this.#followed.get(name ?? '')?.copies ?? []
@@ -75,7 +75,10 @@ export class MirroredTopics {
     }
   }
 
-  /** `metadata` is of all topics. Rejects as requests to the source do, and with LogFailure. */
+  /**
+   * Syncs the local topics with `metadata`, which must cover all source topics. Rejects with
+   * LogFailure or with the error of a request to the source.
+   */
   async follow(metadata: ClusterMetadata): Promise<void> {
     const { source, selection, memory, target, warnOnce } = this.#options
     const listed = metadata.topics.filter(
@@ -98,7 +101,8 @@ export class MirroredTopics {
       const known = this.#followed.get(name)?.settings ?? (isDenied ? UNKNOWN_SETTINGS : undefined)
       await this.#followOne(topic, copiedSettings(settings) ?? known)
     }
-    // Before the first append: the copies have no leader until then.
+    // Save before the first append. New partitions have no leader, and so are not fetched, until
+    // `findLeaders` runs below.
     memory.save()
     for (const name of target.guarded) {
       if (!this.#followed.has(name) && !this.awaited.has(name)) target.guarded.delete(name)
@@ -168,8 +172,10 @@ export class MirroredTopics {
     })
   }
 
-  /** Transactions that were open are copied again: the mirror may have aborted them, and compaction
-   * at the source may have removed their markers meanwhile. */
+  /**
+   * Resumes a topic from an earlier run. Transactions that were open are copied again, because the
+   * mirror may have aborted them and compaction at the source may have removed their markers since.
+   */
   async #resume(name: string, known: RememberedTopic, settings: CopiedSettings): Promise<Followed> {
     const aborted = new Map(known.aborted)
     await Promise.all(
@@ -253,7 +259,10 @@ export class MirroredTopics {
     }
   }
 
-  /** A list of all topics also lacks those that the user may not see, so each is asked for. */
+  /**
+   * Deletes local topics that the source has deleted. A topic listing also omits topics that the
+   * user may not describe, so each missing topic is requested by name.
+   */
   async #forgetDeleted(listed: ReadonlySet<string>): Promise<void> {
     const { source, selection, memory, target, local, log, warnOnce } = this.#options
     const missed = [...memory.topics.keys()].filter((one) => selection.has(one) && !listed.has(one))
@@ -281,8 +290,11 @@ export class MirroredTopics {
     }
   }
 
-  /** At the end of a run: nobody would end these transactions, and they would hold up readers of
-   * committed records for good. Resolves with their number; rejects with LogFailure. */
+  /**
+   * Aborts open transactions at the end of a run. No producer would complete them, so they would
+   * block read_committed consumers forever. Resolves with the number of aborted transactions, or
+   * rejects with LogFailure.
+   */
   async abortOpenTransactions(): Promise<number> {
     const open = [...this.#followed.values()].flatMap((topic) =>
       topic.copies.flatMap(({ partition }) => {
@@ -300,7 +312,10 @@ export class MirroredTopics {
   }
 }
 
-/** Without ids, a topic that was made anew shows by fewer partitions, or by its records. */
+/**
+ * Whether the source topic is still the one that was copied. Without topic IDs, a recreated topic
+ * is detected only by a lower partition count, or later by its records.
+ */
 function isSameTopic({ sourceId, epochs }: RememberedTopic, topic: Listed): boolean {
   if (sourceId !== ZERO_UUID && topic.topicId !== ZERO_UUID) return sourceId === topic.topicId
   return epochs.length <= topic.partitions.length

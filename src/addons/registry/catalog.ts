@@ -1,5 +1,5 @@
-// Everything that a registry knows: the state over the records of `_schemas`, with its indexes.
-// Only `apply` and `forget` change it. It parses no schema and refuses no request.
+// The registry's in-memory state and indexes, built from the records of `_schemas`. Only `apply`
+// and `forget` change it. The catalog does not parse schemas or validate requests.
 import type { Change, StoredSchema } from './changes.ts'
 import type { Config, Level, Mode } from './config.ts'
 import { asUuid, type Content, guidOf, isSameContent, type Reference } from './content.ts'
@@ -18,18 +18,21 @@ export interface Version extends StoredSchema {
   readonly subject: string
   readonly version: number
   readonly guid: string
-  /** Time of its record, in milliseconds. */
+  /** The timestamp of the version's record, in milliseconds. */
   readonly ts: number
 }
 
-/** In place of a version number. */
+/** Passed instead of a version number to select the latest version. */
 export const LATEST = -1
-/** Each leader begins with this record, so it has to fit into Kafka's default limit of a batch. */
+/**
+ * Each new leader writes a NOOP record first, so the record must fit within Kafka's default batch
+ * size limit.
+ */
 const MOST_NOOP_BYTES = 512 * 1024
 
 export class Catalog {
   readonly #defaultLevel: Level
-  /** Soft-deleted versions too, in the order of their numbers. */
+  /** The versions of each subject in ascending order, including soft-deleted ones. */
   readonly #subjects = new Map<string, Version[]>()
   readonly #byId = new Index()
   readonly #byGuid = new Index()
@@ -38,14 +41,17 @@ export class Catalog {
   readonly #modes = new Map<string, Mode>()
   readonly #contexts = new Set<string>()
   readonly #maxIds = new Map<string, number>()
-  /** What `forget` has left of the versions, by id and by GUID. */
+  /** The versions that `forget` removed, indexed by ID, by GUID, and by subject and version. */
   readonly #forgotten = new Index()
 
   constructor(defaultLevel: Level) {
     this.#defaultLevel = defaultLevel
   }
 
-  /** False: the change would give an id a second schema, and is skipped by every reader. */
+  /**
+   * Applies a change. Returns false, and skips the change, if it would assign an existing ID to a
+   * different schema. Every reader of the topic does the same.
+   */
   apply(change: Change, ts: number): boolean {
     switch (change.kind) {
       case 'SCHEMA': {
@@ -84,8 +90,10 @@ export class Catalog {
     return true
   }
 
-  /** Empties the catalog, but ids keep their meaning: serializers have cached them, and a schema
-   * under the id of another one would be decoded wrongly. */
+  /**
+   * Empties the catalog but keeps schema IDs resolvable. Serializers have cached the IDs, so
+   * reusing one for a different schema would decode records incorrectly.
+   */
   forget(): void {
     for (const one of [...this.#subjects.values()].flat()) {
       const keys = [idKey(contextOf(one.subject), one.id), one.guid, versionKey(one)]
@@ -100,7 +108,10 @@ export class Catalog {
     for (const settings of [this.#configs, this.#modes, this.#contexts]) settings.clear()
   }
 
-  /** In alphabetical order; also those whose versions are all soft-deleted. */
+  /**
+   * Returns all subjects in alphabetical order, including those whose versions are all
+   * soft-deleted.
+   */
   subjects(): string[] {
     return [...this.#subjects.keys()].sort()
   }
@@ -118,13 +129,13 @@ export class Catalog {
       )
   }
 
-  /** With the soft-deleted ones. */
+  /** Returns the versions in a subject or context, including soft-deleted ones. */
   inScope(scope: string): Version[] {
     const subjects = this.subjects().filter((subject) => isInScope(subject, scope))
     return subjects.flatMap((subject) => this.versions(subject, true))
   }
 
-  /** The versions that have the id, the oldest first; soft-deleted ones too. */
+  /** Returns the versions with this ID, oldest first, including soft-deleted ones. */
   withId(context: string, id: number): Version[] {
     return this.#byId.get(idKey(context, id))
   }
@@ -133,12 +144,12 @@ export class Catalog {
     return this.#byGuid.get(guid)
   }
 
-  /** What an id, a GUID or a version number stood for before `forget`. */
+  /** Returns the version that an ID key, GUID or version key referred to before `forget`. */
   forgotten(key: string): Version | undefined {
     return this.#forgotten.get(key).at(-1)
   }
 
-  /** The id that this content has in the context, under any subject. */
+  /** Returns the ID that this content has in the context, under any subject. */
   idOf(context: string, content: Content): number | undefined {
     const guid = guidOf(content)
     const isFree = ({ id }: Version): boolean => this.withId(context, id).length === 0
@@ -151,8 +162,11 @@ export class Catalog {
     return this.#maxIds.get(context) ?? 0
   }
 
-  /** The record that keeps the highest ids. Where they do not all fit, it has those that the topic
-   * would lose: of the contexts of `going`, then of the newest whose highest id has no schema. */
+  /**
+   * Returns the NOOP record that preserves the highest ID of each context. If not all contexts fit,
+   * it prefers those whose highest ID the topic would lose: first the contexts of the versions
+   * being deleted, then the newest contexts whose highest ID has no schema.
+   */
   noop(going: readonly Version[] = []): Change {
     const all = [...this.#maxIds.keys()].reverse()
     const bare = all.filter((each) => !this.#byId.first(idKey(each, this.maxId(each))))
@@ -163,12 +177,12 @@ export class Catalog {
     return { kind: 'NOOP', maxIds: Object.fromEntries(kept) }
   }
 
-  /** The versions that refer to this one; soft-deleted ones too. */
+  /** Returns the versions that reference `target`, including soft-deleted ones. */
   referrers(target: Version): Version[] {
     return this.#byReference.get(versionKey(target))
   }
 
-  /** The default context first. */
+  /** Returns all contexts, with the default context first. */
   contexts(): string[] {
     return [DEFAULT_CONTEXT, ...[...this.#contexts].sort()]
   }
@@ -177,7 +191,7 @@ export class Catalog {
     return this.#configs.get(scope)
   }
 
-  /** Each field from the nearest scope that sets it. */
+  /** Returns the effective config, taking each field from the narrowest scope that sets it. */
   config(scope: string): Config & { readonly compatibilityLevel: Level } {
     const [own, ...wider] = scopesOf(scope).map((each) => this.#configs.get(each))
     const { alias: _, ...inherited } = { ...wider[1], ...wider[0] }
@@ -247,7 +261,10 @@ export class Catalog {
   }
 }
 
-/** The reference of a schema of `subject`, with the subject as it is stored. */
+/**
+ * Returns a reference of a schema in `subject`, with the referenced subject qualified by its
+ * context.
+ */
 export function targetOf(subject: string, reference: Reference): Reference {
   return { ...reference, subject: qualified(reference.subject, contextOf(subject)) }
 }
@@ -260,7 +277,7 @@ export function versionKey({ subject, version }: Pick<Version, 'subject' | 'vers
   return `version ${version} ${subject}`
 }
 
-/** From the narrowest to the widest. */
+/** Returns the scope, its context and the global context, from narrowest to widest. */
 function scopesOf(scope: string): string[] {
   return [scope, joined(contextOf(scope), ''), joined(GLOBAL_CONTEXT, '')]
 }

@@ -1,5 +1,5 @@
-// The records of `_schemas`, in the JSON of Confluent's registry. Compaction compares keys byte for
-// byte, so their fields have its order.
+// Encodes and decodes the records of `_schemas` in the JSON format of Confluent's registry.
+// Compaction compares keys byte for byte, so key fields are written in Confluent's order.
 import type { JsonObject } from '../../net/rest/exchange.ts'
 import { type Config, type Mode, readConfig, readMode } from './config.ts'
 import { type Content, readContent } from './content.ts'
@@ -8,11 +8,14 @@ import { mapOf, object, optional, text, truth, unlessEmpty, whole } from './fiel
 export interface StoredSchema extends Content {
   readonly id: number
   readonly deleted: boolean
-  /** Confluent's registry stores the GUID where it has encrypted the metadata. */
+  /** Confluent's registry stores the GUID in this field when it has encrypted the metadata. */
   readonly md5?: string | undefined
 }
 
-/** A `scope` is a subject or a context; '' is the default context. undefined removes. */
+/**
+ * One record of `_schemas`. A `scope` is a subject or a context, and '' is the default context. An
+ * undefined value removes the entry.
+ */
 export type Change =
   | {
       readonly kind: 'SCHEMA'
@@ -27,8 +30,10 @@ export type Change =
   /** Removes the soft-deleted versions. */
   | { readonly kind: 'CLEAR_SUBJECT'; readonly scope: string }
   | { readonly kind: 'CONTEXT'; readonly context: string; readonly exists: boolean }
-  /** Other registries skip its value. Here it has the highest id of each context, so that no id is
-   * given out again when compaction has removed its schema. */
+  /**
+   * Other registries ignore the value of this record. Samsa stores the highest ID of each context
+   * in it, so that an ID is not reused after compaction has removed its schema.
+   */
   | { readonly kind: 'NOOP'; readonly maxIds: Readonly<Record<string, number>> }
 
 const TENANT = 'default'
@@ -73,7 +78,10 @@ function storedFields(stored: StoredSchema): object {
   return { id, md5, schemaType, references, metadata, ruleSet, schema, deleted }
 }
 
-/** undefined: the record changes nothing that this registry keeps. Throws for a malformed one. */
+/**
+ * Decodes a record. Returns undefined if the record does not affect this registry's state, and
+ * throws if it is malformed.
+ */
 export function changeOf(
   keyBytes: Uint8Array | null,
   valueBytes: Uint8Array | null,

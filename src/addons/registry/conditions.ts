@@ -1,4 +1,4 @@
-// Waiting, with a deadline, for something that a loop in the background brings about.
+// Lets callers wait, with a deadline, for a condition that a background loop makes true.
 import type { Clock } from '../../../base/clock.ts'
 
 export class Conditions {
@@ -26,7 +26,7 @@ export class Conditions {
     })
   }
 
-  /** Something has changed that a condition may depend on. */
+  /** Rechecks all pending conditions. Call this after any state that they depend on has changed. */
   changed(): void {
     for (const check of this.#checks) check()
   }

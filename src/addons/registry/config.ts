@@ -1,4 +1,4 @@
-// Config and mode of a subject or a context: their fields and words.
+// The config fields, compatibility levels and modes of a subject or context.
 import type { JsonObject } from '../../net/rest/exchange.ts'
 import { readMetadata, readRuleSet } from './contracts.ts'
 import { optional, text, truth } from './fields.ts'
@@ -34,10 +34,10 @@ const FIELDS = {
   overrideRuleSet: readRuleSet,
 }
 
-/** Has only the fields that are set. */
+/** A config object, which contains only the fields that are set. */
 export type Config = { readonly [Name in keyof typeof FIELDS]?: ReturnType<(typeof FIELDS)[Name]> }
 
-/** Throws RestError. */
+/** Reads a config from JSON. Throws RestError if a field is invalid. */
 export function readConfig(from: JsonObject): Config {
   const fields = Object.entries(FIELDS).map(([name, read]) => {
     return [name, optional<unknown>(from, name, read)] as const
@@ -45,7 +45,7 @@ export function readConfig(from: JsonObject): Config {
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined && value !== ''))
 }
 
-/** In any case. Throws RestError. */
+/** Reads a compatibility level, ignoring case. Throws RestError if it is invalid. */
 export function readLevel(value: unknown, name: string): Level {
   const word = text(value, name).toUpperCase()
   const found = LEVELS.find((level) => level === word)
@@ -53,7 +53,7 @@ export function readLevel(value: unknown, name: string): Level {
   throw refusal('invalidCompatibility', `The compatibility has to be one of ${LEVELS.join(', ')}.`)
 }
 
-/** In any case. Throws RestError. */
+/** Reads a mode, ignoring case. Throws RestError if it is invalid. */
 export function readMode(value: unknown, name: string): Mode {
   const word = text(value, name).toUpperCase()
   const found = MODES.find((mode) => mode === word)

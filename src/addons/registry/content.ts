@@ -1,5 +1,5 @@
-// What an id stands for: the text of a schema with its type, references, metadata and rules. And
-// its GUID, which is the same in every registry.
+// The content that a schema ID identifies: the schema text with its type, references, metadata and
+// rules. This file also computes the content's GUID, which is the same in every registry.
 import { createHash } from 'node:crypto'
 import type { JsonObject } from '../../net/rest/exchange.ts'
 import { type Metadata, readMetadata, readRuleSet, type RuleSet, rulesOf } from './contracts.ts'
@@ -7,7 +7,9 @@ import { listOf, object, optional, sortedEntries, text, whole } from './fields.t
 
 export interface Reference {
   readonly name: string
-  /** Without a context it is in that of the schema that refers to it. */
+  /**
+   * The referenced subject. If it names no context, it is in the context of the referencing schema.
+   */
   readonly subject: string
   readonly version: number
 }
@@ -21,7 +23,7 @@ export interface Content {
   readonly schema: string
 }
 
-/** Of a request or a record. Throws RestError. */
+/** Reads the content from a request body or a `_schemas` record. Throws RestError. */
 export function readContent(from: JsonObject): Content {
   return {
     schemaType: optional(from, 'schemaType', text) || 'AVRO',
@@ -49,8 +51,11 @@ export function besidesText({ schemaType, references, metadata, ruleSet }: Conte
   return JSON.stringify([schemaType, references, metadata, ruleSet])
 }
 
-/** MD5 over the parts in the order of Confluent's registry, written as a UUID. Records name it in
- * a header, so it has to stay the same when one registry takes the topic over from the other. */
+/**
+ * Returns the GUID: an MD5 hash of the content's parts in Confluent's order, formatted as a UUID.
+ * Records can carry the GUID in a header, so it must not change when a topic moves between Samsa's
+ * registry and Confluent's.
+ */
 export function guidOf({ schema, references, metadata, ruleSet }: Content): string {
   const hash = createHash('md5').update(schema)
   const add = (...parts: (string | undefined)[]): void => void hash.update(parts.join(''))
@@ -76,7 +81,10 @@ export function guidOf({ schema, references, metadata, ruleSet }: Content): stri
 
 const PRESENT = '\u0001'
 
-/** Of 32 hexadecimal digits; a UUID stays as it is. */
+/**
+ * Formats 32 hexadecimal digits as a UUID. Text that is already a UUID is only converted to
+ * lowercase.
+ */
 export function asUuid(hex: string): string {
   return hex.toLowerCase().replace(/^(\w{8})(\w{4})(\w{4})(\w{4})(\w{12})$/, '$1-$2-$3-$4-$5')
 }

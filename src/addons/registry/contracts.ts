@@ -1,6 +1,6 @@
-// `metadata` and `ruleSet` of a schema: read, checked and merged. The registry only keeps them;
-// serializers run the rules. Every object is built with its fields in one order, so equal ones
-// have equal JSON.
+// Reads, validates and merges a schema's data contract (`metadata` and `ruleSet`). The registry
+// only stores rules, and serializers run them. Objects are built with a fixed field order, so that
+// equal objects have equal JSON.
 import type { JsonObject } from '../../net/rest/exchange.ts'
 import { listOf, mapOf, object, oneOf, optional, text, truth, unlessEmpty } from './fields.ts'
 import { refusal } from './refusals.ts'
@@ -23,17 +23,23 @@ export interface RuleSet {
 const MIGRATION_MODES = ['UPGRADE', 'DOWNGRADE', 'UPDOWN'] as const
 const RECORD_MODES = ['WRITE', 'READ', 'WRITEREAD'] as const
 const RULE_LISTS = ['migrationRules', 'domainRules', 'encodingRules'] as const
-/** The property in which a schema that was registered with a version number has it. */
+/**
+ * The metadata property that holds the version number of a schema registered with an explicit
+ * version.
+ */
 const VERSION_PROPERTY = 'confluent:version'
-/** Characters of JSON. They are sorted and compared on the event loop, which a broker may share. */
+/**
+ * The maximum length of metadata and rules, in characters of JSON. They are sorted and compared on
+ * the event loop, which a broker may share.
+ */
 const MOST_CONTRACT_LENGTH = 128 * 1024
 
-/** Of the metadata and rules of a request, before they are read. Throws RestError. */
+/** Checks the size of a request's metadata and rules before they are read. Throws RestError. */
 export function checkContractSize(...parts: unknown[]): void {
   try {
     if (JSON.stringify(parts).length <= MOST_CONTRACT_LENGTH) return
   } catch {
-    // They are nested more deeply than the stack allows.
+    // The values are nested too deeply for the stack, which is reported as too large.
   }
   const limit = `${MOST_CONTRACT_LENGTH} characters of JSON`
   throw refusal('schemaTooLarge', `Metadata and rules are over ${limit}.`)
@@ -43,7 +49,7 @@ function textSet(value: unknown, name: string): string[] {
   return [...new Set(listOf(text)(value, name))].sort()
 }
 
-/** Throws RestError. */
+/** Reads a `metadata` object. Throws RestError if it is malformed. */
 export function readMetadata(value: unknown, name: string): Metadata {
   const from = object(value, name)
   return {
@@ -53,7 +59,7 @@ export function readMetadata(value: unknown, name: string): Metadata {
   }
 }
 
-/** Throws RestError. */
+/** Reads a `ruleSet` object. Throws RestError if it is malformed. */
 export function readRuleSet(value: unknown, name: string): RuleSet {
   const from = object(value, name)
   const rules = (list: string): Rule[] | undefined =>
@@ -87,7 +93,10 @@ export function rulesOf(ruleSet: RuleSet | undefined): Rule[] {
   return RULE_LISTS.flatMap((list) => ruleSet?.[list] ?? [])
 }
 
-/** Throws RestError. */
+/**
+ * Throws RestError if a rule has an invalid or duplicate name, no type, or a mode that its list
+ * does not allow.
+ */
 export function checkRuleSet(ruleSet: RuleSet | undefined): void {
   const names = new Set<string>()
   for (const list of RULE_LISTS) {
@@ -107,7 +116,7 @@ export function checkRuleSet(ruleSet: RuleSet | undefined): void {
   }
 }
 
-/** Later ones win, entry by entry. */
+/** Merges metadata entry by entry. Later layers override earlier ones. */
 export function mergedMetadata(...layers: (Metadata | undefined)[]): Metadata | undefined {
   const given = layers.filter((layer) => layer !== undefined)
   if (given.length < 2) return given[0]
@@ -117,7 +126,7 @@ export function mergedMetadata(...layers: (Metadata | undefined)[]): Metadata | 
   return readMetadata({ tags: entries('tags'), properties: entries('properties'), sensitive }, '')
 }
 
-/** A later rule takes the place of an earlier one of its name. */
+/** Merges rule sets. A later rule replaces an earlier rule with the same name. */
 export function mergedRuleSets(...layers: (RuleSet | undefined)[]): RuleSet | undefined {
   const given = layers.filter((layer) => layer !== undefined)
   if (given.length < 2) return given[0]
@@ -141,7 +150,7 @@ export function versionIn(metadata: Metadata | undefined): string | undefined {
   return metadata?.properties?.[VERSION_PROPERTY]
 }
 
-/** With undefined the property is removed. */
+/** Sets the `confluent:version` property, or removes it if `version` is undefined. */
 export function withVersion(metadata: Metadata | undefined, version: number | undefined): Metadata {
   const others = Object.entries(metadata?.properties ?? {}).filter(
     ([key]) => key !== VERSION_PROPERTY,

@@ -1,4 +1,5 @@
-// Soft and permanent deletes of versions and subjects, and of contexts: which records they write.
+// Decides which records to write to delete versions, subjects and contexts, for both soft and
+// permanent deletes.
 import { type Catalog, LATEST, type Version } from './catalog.ts'
 import type { Change } from './changes.ts'
 import { noSubject, noVersion, refusal } from './refusals.ts'
@@ -13,7 +14,7 @@ export interface Deleted {
 const THEN = 'permanent=true deletes it for good'
 const FIRST = 'has to be soft-deleted first, by the same request without permanent=true'
 
-/** Throws RestError. */
+/** Returns the changes that delete one version. Throws RestError if the deletion is not allowed. */
 export function deleteVersion(
   catalog: Catalog,
   subject: string,
@@ -41,7 +42,7 @@ export function deleteVersion(
   return { versions: [version], changes: [...removalOf(catalog, [one]), ...settings] }
 }
 
-/** Throws RestError. */
+/** Returns the changes that delete a subject. Throws RestError if the deletion is not allowed. */
 export function deleteSubject(catalog: Catalog, subject: string, isPermanent: boolean): Deleted {
   if (catalog.version(subject, LATEST, true) === undefined) throw noSubject(subject)
   const all = catalog.versions(subject, isPermanent)
@@ -65,7 +66,7 @@ export function deleteSubject(catalog: Catalog, subject: string, isPermanent: bo
   return { versions, changes: [...removalOf(catalog, all), ...withoutSettings(catalog, subject)] }
 }
 
-/** Throws RestError. */
+/** Returns the changes that delete a context. Throws RestError if the context is not empty. */
 export function deleteContext(catalog: Catalog, context: string): Change[] {
   if (catalog.inScope(joined(context, '')).length > 0) {
     throw refusal('contextNotEmpty', `The context ${context} has subjects, perhaps soft-deleted.`)
@@ -73,7 +74,10 @@ export function deleteContext(catalog: Catalog, context: string): Change[] {
   return context === DEFAULT_CONTEXT ? [] : [{ kind: 'CONTEXT', context, exists: false }]
 }
 
-/** What makes room for an import: the soft-deleted versions go. Throws RestError. */
+/**
+ * Returns the changes that prepare a scope for an import by removing its soft-deleted versions.
+ * Throws RestError if the scope has active versions.
+ */
 export function clearForImport(catalog: Catalog, scope: string): Change[] {
   const all = catalog.inScope(scope)
   if (all.some(({ deleted }) => !deleted)) {
@@ -97,7 +101,10 @@ function withoutSettings(catalog: Catalog, scope: string): Change[] {
   return changes
 }
 
-/** Records of a soft-deleted schema are still read, so its references stay as long as it does. */
+/**
+ * Throws if another schema references one of the versions being deleted. Records written with a
+ * soft-deleted schema can still be read, so its references block a permanent delete too.
+ */
 function refuseReferred(catalog: Catalog, going: readonly Version[], isPermanent: boolean): void {
   const all = new Set(going)
   for (const one of going) {

@@ -1,6 +1,7 @@
-// Which of the registries of one topic writes. They are the members of a group with the protocol
-// "sr" of Confluent's registry, so both programs can be in it: the eligible one with the smallest
-// URL leads. Members are static, so that one which restarts does not wait for its old session.
+// Elects the leader, the only registry that writes to the schemas topic. Registries join a group
+// with Confluent's "sr" protocol, so Samsa and Confluent instances can be mixed. The eligible
+// member with the smallest URL leads. Membership is static, so a restarted member does not wait for
+// its old session to expire.
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
 import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
@@ -15,7 +16,7 @@ import type { Logger } from '../../../base/logger.ts'
 import { Conditions } from './conditions.ts'
 import { messageOf, refusal } from './refusals.ts'
 
-/** Where the other registries reach one. */
+/** The address at which other registries reach a registry, and whether it may lead. */
 export interface Identity {
   readonly scheme: string
   readonly host: string
@@ -54,7 +55,7 @@ export class Election {
   #state: 'running' | 'fenced' | 'closed' = 'running'
   #coordinator: number | undefined
   #term: Term | undefined
-  /** The coordinator keeps this member until then at least. */
+  /** The earliest monotonic time at which the coordinator can expire this member's session. */
   #sessionEnd = 0
   #problem = 'the election has not ended'
 
@@ -64,19 +65,26 @@ export class Election {
     this.#clientOptions = client
     this.#client = new Client(client)
     this.#conditions = new Conditions(client.clock)
-    // A member that comes back under its name keeps its old metadata, so the name says all of it.
+    // A static member that rejoins keeps its old metadata, so the instance ID must encode the whole
+    // identity.
     const name = `${urlOf(identity)}${identity.isEligible ? '' : '-follower'}`
     this.#member = { groupId, memberId: '', groupInstanceId: name.replaceAll(/[^\w.-]+/g, '-') }
-    // Ends with close(), and never rejects.
+    // The loop runs until close() and never rejects.
     void this.#run()
   }
 
-  /** A new object for each election. undefined: this member is sure of no leader. */
+  /**
+   * Returns the current term, which is a new object after each election, or undefined if no leader
+   * is known for certain.
+   */
   term(): Term | undefined {
     return this.#client.clock.monotonic() < this.#sessionEnd ? this.#term : undefined
   }
 
-  /** Waits for a term that `fits`. Rejects with RestError. */
+  /**
+   * Waits for a term that satisfies the predicate. Rejects with RestError if there is none by the
+   * deadline.
+   */
   async awaited(deadline: number, fits: (term: Term) => boolean): Promise<Term> {
     const found = (): Term | undefined => [this.term()].find((term) => term && fits(term))
     await this.#conditions.until(() => found() !== undefined || this.#state !== 'running', deadline)
@@ -92,12 +100,12 @@ export class Election {
     this.#end('this registry stops')
     await this.#client.close()
     if (!isMember || this.#coordinator === undefined) return
-    // The first connection may have been waiting for a JoinGroup.
+    // Use a new connection, because the first may have been blocked by a JoinGroup request.
     const client = new Client({ ...this.#clientOptions, requestTimeoutMs: LEAVE_MS })
     const { groupId, ...member } = this.#member
     await client
       .send(LeaveGroup, { groupId, members: [member] }, { to: this.#coordinator })
-      // The session ends by itself.
+      // If the request fails, the session expires anyway.
       .catch(() => undefined)
     await client.close()
   }
@@ -161,7 +169,7 @@ export class Election {
       log.warn('The registries have no leader', { why: this.#problem })
     } else {
       const isOwn = urlOf(leader) === urlOf(identity)
-      // It holds from the first heartbeat on.
+      // The term takes effect after the first successful heartbeat.
       this.#term = { leader, isOwn }
       log[isOwn && joined.members.length === 1 ? 'debug' : 'info']('The registries have a leader', {
         leader: urlOf(leader),
@@ -184,7 +192,10 @@ export class Election {
     if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `group ${this.#options.groupId}`)
   }
 
-  /** Joining again would fence the other one, and both would write in between. */
+  /**
+   * Leaves the election after being fenced. Rejoining would fence the other registry in turn, and
+   * both would write in the meantime.
+   */
   #fenced(): void {
     const why = `another one has the same URL ${urlOf(this.#options.identity)}`
     this.#state = 'fenced'
@@ -240,7 +251,10 @@ function identityOf(fields: unknown): Identity | undefined {
   return { host, port, scheme, isEligible: isEligible === true }
 }
 
-/** Empty for what is no JSON object: such a member is none of the registries. */
+/**
+ * Parses member data. Returns an empty object for anything but a JSON object, which means that the
+ * member is not a registry.
+ */
 function objectIn(bytes: Uint8Array): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(Buffer.from(bytes).toString())

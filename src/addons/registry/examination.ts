@@ -1,5 +1,5 @@
-// The work that needs a parsed schema, as jobs of plain values, so that a thread can do it. Knows
-// neither subjects nor the topic.
+// Defines the jobs that need a parsed schema. Jobs consist of plain values, so that a worker thread
+// can run them. This file does not depend on subjects or the schemas topic.
 import {
   incompatibilities,
   InvalidSchema,
@@ -14,14 +14,20 @@ export interface Earlier {
 }
 
 export type Job =
-  /** Answered with the text, and with a reason if only a stored schema may be like this. `form` is
-   * 'canonical', 'normalized', or a value of `format=`. */
+  /**
+   * Formats a schema. The result is the text, followed by an error message if the schema is valid
+   * only as a stored schema and not as a new one. `form` is 'canonical', 'normalized', or a value
+   * of `format=`.
+   */
   | {
       readonly kind: 'spell'
       readonly source: SchemaSource
       readonly form: string
     }
-  /** Answered with the reasons against the first earlier version that has any. */
+  /**
+   * Checks compatibility. The result lists the incompatibilities with the first incompatible
+   * version in `earlier`.
+   */
   | {
       readonly kind: 'compare'
       readonly source: SchemaSource
@@ -33,9 +39,9 @@ export type Job =
 
 export type Outcome = { readonly texts: readonly string[] } | { readonly invalid: string }
 
-/** Does jobs, in their order. */
+/** Runs schema jobs in the order in which they are submitted. */
 export interface Examiner {
-  /** Rejects with RestError where the job could not be done. */
+  /** Rejects with RestError if the job could not be run. */
   examine(job: Job): Outcome | Promise<Outcome>
   close(): void
 }

@@ -1,5 +1,5 @@
-// Parses and compares schemas in a thread, so that a large one holds up neither look-ups nor the
-// broker of the same process. The thread is started for the first job and ends when it is idle.
+// Parses and compares schemas in a worker thread, so that a large schema blocks neither lookups nor
+// a broker in the same process. The thread starts with the first job and exits when idle.
 import { Worker } from 'node:worker_threads'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../../base/clock.ts'
@@ -7,8 +7,11 @@ import type { Examiner, Job, Outcome } from './examination.ts'
 import { messageOf, refusal } from './refusals.ts'
 import { Turns } from './turns.ts'
 
-/** The formats bound their own work; this is for a fault in those bounds. On an overloaded machine
- * the start of the thread alone has taken ten seconds, and a refusal ends a connector's task. */
+/**
+ * The job timeout. The formats limit their own work, so this only guards against a bug in those
+ * limits. It is long because starting the thread has taken ten seconds on an overloaded machine,
+ * and an error fails a connector's task.
+ */
 const JOB_MS = 60_000
 const IDLE_MS = 30_000
 const HEAP_MB = 512
@@ -26,7 +29,7 @@ export class ExaminerThread implements Examiner {
   #alarm: Alarm | undefined
   #settle: ((result: Outcome | Error) => void) | undefined
 
-  /** `program` is a built file that exports `examine`. */
+  /** `program` is the path of a bundle that exports `examine`. */
   constructor(program: string, clock: Clock) {
     this.#program = program
     this.#clock = clock
@@ -75,7 +78,7 @@ export class ExaminerThread implements Examiner {
 
   #end(why: string): void {
     this.#alarm?.cancel()
-    // Nothing waits for the end of the thread.
+    // Nothing needs to wait for the thread to exit.
     void this.#worker?.terminate()
     this.#worker = undefined
     this.#settle?.(refusal('storeFailed', `The schema could not be examined: ${why}.`))

@@ -1,8 +1,8 @@
-// Typed fields of a JSON object, from a request or from a record of the topic. As in Confluent's
+// Reads typed fields from the JSON object of a request or a `_schemas` record. As in Confluent's
 // registry, null is the same as a missing field, and unknown fields are ignored.
 import { isJsonObject, type JsonObject, RestError } from '../../net/rest/exchange.ts'
 
-/** Returns the value or throws RestError. `name` is for the message. */
+/** Returns the typed value or throws RestError. `name` is the field name for the error message. */
 export type Reader<Value> = (value: unknown, name: string) => Value
 
 export function optional<Value>(
@@ -63,7 +63,7 @@ export function sortedEntries<Value>(map: Readonly<Record<string, Value>> = {}):
   return Object.entries(map).sort(([one], [other]) => (one < other ? -1 : 1))
 }
 
-/** undefined in place of a list or an object without entries, which Confluent's records omit. */
+/** Returns undefined for an empty array or object, because Confluent's records omit these. */
 export function unlessEmpty<Value extends object>(value: Value | undefined): Value | undefined {
   return value === undefined || Object.keys(value).length === 0 ? undefined : value
 }

@@ -1,5 +1,5 @@
-// Built as dist/registry.cjs, which only a program with a registry loads: the server, without the
-// formats (bundled-formats.ts).
+// The entry point of dist/registry.cjs, which is loaded only when a schema registry runs. It
+// contains the server but not the schema formats (see bundled-formats.ts).
 import { RestPort, type RestPortOptions } from '../../net/rest/port.ts'
 import { MEDIA_TYPE, MOST_BODY_BYTES } from './registry.ts'
 
@@ -9,7 +9,9 @@ export { KafkaStore } from './kafka-store.ts'
 export { memoryStore } from './memory-store.ts'
 export { Registry } from './registry.ts'
 
-/** Rejects with Node's own `code` (EADDRINUSE, ...). */
+/**
+ * Opens the registry's HTTP port. Rejects with an error that has Node's `code`, such as EADDRINUSE.
+ */
 export function openRegistryPort(
   options: Omit<RestPortOptions, 'mediaType' | 'maxBodyBytes'>,
 ): Promise<RestPort> {

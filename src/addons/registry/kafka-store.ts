@@ -1,5 +1,6 @@
-// The store of a registry in a Kafka cluster: the elected registry writes to the topic, and the
-// others forward their changes to it. Either answers when it has read the change itself.
+// Stores the registry's state in a Kafka topic. The elected leader writes to the topic, and the
+// other registries forward changes to it. A registry reads a change back from the topic before it
+// responds.
 import { errors } from '../../../protocol/errors.ts'
 import type { ClientOptions } from '../../client/client.ts'
 import { isPassing, type KafkaError } from '../../client/errors.ts'
@@ -21,20 +22,23 @@ import { Turns } from './turns.ts'
 
 export interface KafkaStoreOptions extends TopicOptions, ElectionOptions {
   readonly client: ClientOptions
-  /** Where no config says otherwise. */
+  /** The default compatibility level, used if no config sets one. */
   readonly level: Level
-  /** Leads to the other registries. */
+  /** The network used to reach the other registries. */
   readonly network: Network
-  /** For those among them that speak HTTPS. */
+  /** The TLS settings for forwarding to registries that use HTTPS. */
   readonly tls: () => ClientTls
 }
 
-/** For one request. Longer than the session of a leader that has died. */
+/**
+ * The timeout of one request. It is longer than the session timeout, so that a request survives a
+ * leader failure.
+ */
 const PATIENCE_MS = 20_000
-/** For a question that this registry can also answer from what it has. */
+/** How long to wait for new records when the registry could also respond from its current state. */
 const CATCH_UP_MS = 1000
 const RETRY_MS = 250
-/** Confluent's registry sets it too. */
+/** The header that marks a forwarded request. Confluent's registry sets it too. */
 const FORWARDED = 'x-forward'
 const NEVER_SENT = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN']
 const TOO_LARGE: readonly unknown[] = [errors.MESSAGE_TOO_LARGE, errors.RECORD_LIST_TOO_LARGE]
@@ -49,10 +53,13 @@ export class KafkaStore implements Store {
   readonly #turns = new Turns('changes wait')
   readonly #conditions: Conditions
   #state: 'loading' | 'serving' | 'closed' = 'loading'
-  /** Why the last attempt to load has failed. */
+  /** The error of the last failed attempt to load the topic. */
   #failure: { readonly error: RestError; readonly isRetriable: boolean } | undefined
   #clusterId = ''
-  /** In this term the catalog has every record that may ever be committed before the next write. */
+  /**
+   * The term in which the catalog is known to contain every record that can be committed before the
+   * next write.
+   */
   #certainIn: Term | undefined
   #isCorrectionDue = false
 
@@ -65,7 +72,7 @@ export class KafkaStore implements Store {
     const target = { apply: this.#apply.bind(this), forget: () => this.#forget() }
     this.#topic = new SchemasTopic(target, options.client, options)
     this.#election = new Election(options.client, options)
-    // Ends when it has loaded or is closed, and never rejects.
+    // The loop runs until the topic is loaded or the store is closed, and never rejects.
     void this.#load()
   }
 
@@ -78,7 +85,7 @@ export class KafkaStore implements Store {
     return this.#state === 'serving' ? undefined : this.#awaitLoad(this.#after(PATIENCE_MS), true)
   }
 
-  /** As `loaded`, for as long as the first attempt takes. */
+  /** Like `loaded`, but waits for the first attempt only, without a timeout. */
   started(): Promise<void> {
     return this.#awaitLoad(Number.MAX_SAFE_INTEGER, false)
   }
@@ -97,7 +104,7 @@ export class KafkaStore implements Store {
     for (;;) {
       const term = await this.#election
         .awaited(deadline, ({ isOwn }) => isOwn || !isForwarded)
-        // Without Kafka there is no election either. Report the cause.
+        // The election also fails when Kafka is unavailable, so report the original error.
         .catch((error: RestError) => Promise.reject(outage ?? error))
       const outcome = term.isOwn
         ? await this.#writeInTurn(term, decide, deadline)
@@ -132,13 +139,16 @@ export class KafkaStore implements Store {
     const term = this.#election.term()
     if (term?.isOwn === true && !this.#lateWrites.isEmpty && !this.#isCorrectionDue) {
       this.#isCorrectionDue = true
-      // Never rejects.
+      // This promise never rejects.
       void this.#correct(term)
     }
     return false
   }
 
-  /** Each write begins with the corrections, so the next one makes up for a failure here. */
+  /**
+   * Writes the corrections for skipped records. Every write starts with the pending corrections, so
+   * the next write retries if this one fails.
+   */
   async #correct(term: Term): Promise<void> {
     const nothing = (): Decision => ({ changes: [], reply: () => ({ body: '' }) })
     try {
@@ -184,7 +194,10 @@ export class KafkaStore implements Store {
     )
   }
 
-  /** As `#write`. Returns an error instead of throwing it if the change can be tried again. */
+  /**
+   * Queues a call to `#write`. If the change can be retried, the error is returned instead of
+   * thrown.
+   */
   async #writeInTurn(
     term: Term,
     decide: () => Decision | Promise<Decision>,
@@ -206,7 +219,10 @@ export class KafkaStore implements Store {
     }
   }
 
-  /** undefined: the term has ended, and nothing was written. */
+  /**
+   * Decides on a change and writes it. Returns undefined, without writing the change, if the term
+   * has ended.
+   */
   async #write(
     term: Term,
     decide: () => Decision | Promise<Decision>,
@@ -217,7 +233,8 @@ export class KafkaStore implements Store {
     await this.#stored(async () => {
       const isNew = await this.#topic.ensure(deadline)
       await this.#topic.catchUp(deadline)
-      // A write of the last leader, or one that has failed here, may not be committed yet.
+      // A write by the previous leader, or a failed write of this registry, may still be
+      // uncommitted. Reading back a NOOP record ensures that the catalog has seen it.
       if (!isNew && this.#certainIn !== term)
         await this.#topic.append([this.catalog.noop()], deadline)
       this.#certainIn = term
@@ -226,7 +243,7 @@ export class KafkaStore implements Store {
     })
     const { changes, reply } = await decide()
     if (this.#election.term() !== term) return undefined
-    // A change that is being written is waited for, however long the decision has taken.
+    // The write gets a new deadline, regardless of how long the decision took.
     const readBy = this.#after(PATIENCE_MS)
     if (changes.length > 0) await this.#stored(() => this.#topic.append(changes, readBy))
     return reply()
@@ -241,7 +258,10 @@ export class KafkaStore implements Store {
     }
   }
 
-  /** undefined: the leader was not reached, and there is time for another attempt. */
+  /**
+   * Forwards a request to the leader. Returns undefined if the leader was unreachable and there is
+   * time to retry.
+   */
   async #forward(
     { leader }: Term,
     { method, target, headers, body }: RestRequest,
@@ -249,7 +269,8 @@ export class KafkaStore implements Store {
   ): Promise<RestReply | undefined> {
     const { network, client, tls, identity } = this.#options
     const { authorization } = headers
-    // Whoever may join the group can name itself the leader. Only a certificate proves more.
+    // Any client that may join the group can claim to be the leader. Only a TLS certificate proves
+    // its identity.
     if (authorization !== undefined && identity.scheme === 'https' && leader.scheme !== 'https') {
       const why = 'a login is not passed on without TLS'
       throw refusal('forwardingFailed', `The registry at ${urlOf(leader)} writes, and ${why}.`)
@@ -284,7 +305,10 @@ export class KafkaStore implements Store {
     }
   }
 
-  /** Without a cluster the registry goes on with what it has. */
+  /**
+   * Tries briefly to read up to the end of the topic. If the cluster is unavailable, returns false
+   * and the registry continues with its current state.
+   */
   async #catchUpBriefly(): Promise<boolean> {
     const deadline = this.#after(CATCH_UP_MS)
     let hasCaughtUp: boolean | undefined

@@ -1,6 +1,7 @@
-// Kafka does not fence a registry: the write of a former leader, or one that has timed out, can
-// reach the topic after later ones. Skipping such a record is not enough, because compaction keeps
-// the last record of a key. So the leader writes again what holds for that key.
+// Handles writes that reach the topic out of order. Kafka does not fence registries, so a write
+// from a former leader, or one that timed out, can arrive after later writes. Skipping that record
+// is not enough, because compaction keeps the last record of each key. The leader therefore
+// rewrites the correct value for the key.
 import { type Catalog, type Version, versionKey } from './catalog.ts'
 import type { Change, StoredSchema } from './changes.ts'
 import { isSameContent } from './content.ts'
@@ -21,14 +22,18 @@ export class LateWrites {
     return this.#places.size === 0
   }
 
-  /** As `Catalog.apply`. `isWriter`: this registry leads, and has read what was written before it.
-   * Only that one can tell a late record from an import, or from a tombstone that it has missed. */
+  /**
+   * Like `Catalog.apply`, but also skips late records. `isWriter` means that this registry is the
+   * leader and has read all earlier records. Only then can it distinguish a late record from an
+   * import, or from a record that follows a missed tombstone.
+   */
   apply(change: Change, ts: number, isWriter: boolean): boolean {
     if (change.kind !== 'SCHEMA') return this.#catalog.apply(change, ts)
     const { subject, version, stored } = change
     const isLate = isWriter && stored !== undefined && this.#contradicts(change, stored)
     if (isLate) {
-      // Other registries may have applied the record, and told its id to a client.
+      // Reserve the ID, because other registries may have applied the record and returned its ID to
+      // a client.
       this.#catalog.apply({ kind: 'NOOP', maxIds: { [contextOf(subject)]: stored.id } }, ts)
     } else if (this.#catalog.apply(change, ts)) {
       this.#places.delete(versionKey(change))
@@ -40,7 +45,10 @@ export class LateWrites {
     return false
   }
 
-  /** What undoes the skipped records. Reading it back ends their case. */
+  /**
+   * Returns the changes that overwrite the skipped records. A key stays pending until its
+   * correction is read back.
+   */
   corrections(): Change[] {
     const schemas = Array.from(this.#places.values(), (place) => {
       return { kind: 'SCHEMA', ...place, stored: this.#at(place) } as const

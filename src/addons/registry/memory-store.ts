@@ -1,5 +1,6 @@
-// The store of a registry in a test: changes go straight into the catalog. So faults, stopped
-// brokers and a moved clock do not reach it, and a test finds only its own topics and groups.
+// An in-memory store for tests, which applies changes directly to the catalog. Injected faults,
+// stopped brokers and clock changes do not affect it, and it adds no topic or group to the test's
+// cluster.
 import type { Clock } from '../../../base/clock.ts'
 import { Catalog } from './catalog.ts'
 import type { Store } from './registry.ts'

@@ -1,4 +1,4 @@
-// Error codes of Confluent's registry, by which its clients decide, and the refusals that several
+// The error codes of Confluent's registry, which its clients depend on, and the errors that several
 // routes share.
 import { isError } from '../../../base/built-in-types.ts'
 import { RestError } from '../../net/rest/exchange.ts'
@@ -35,7 +35,7 @@ export function refusal(code: keyof typeof CODES, message: string): RestError {
   return new RestError(CODES[code], message)
 }
 
-/** Programs look for the words of this message and of the next two. */
+/** Clients match the text of this message and the next two, so do not reword them. */
 export function noSubject(subject: string): RestError {
   return refusal('subjectNotFound', `Subject '${subject}' not found.`)
 }

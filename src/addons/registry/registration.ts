@@ -1,5 +1,5 @@
-// Registering a schema, finding it under a subject, and testing it against earlier versions. It
-// decides which records to write and writes none.
+// Registers schemas, looks them up in a subject, and checks their compatibility with earlier
+// versions. This file decides which records to write but does not write them.
 import type { JsonObject } from '../../net/rest/exchange.ts'
 import { type Catalog, LATEST, type Version } from './catalog.ts'
 import type { Change } from './changes.ts'
@@ -22,9 +22,12 @@ import { contextOf } from './subject-names.ts'
 export interface Offer {
   readonly subject: string
   readonly content: Content
-  /** Only an import names one. */
+  /** The requested schema ID, which only an import sets. */
   readonly id: number | undefined
-  /** 0: any that has this schema, else the next. LATEST: the latest if it has it, else the next. */
+  /**
+   * The requested version. With 0, any version that has this schema is reused. With LATEST, only
+   * the latest version is reused. If there is none to reuse, the next version is created.
+   */
   readonly version: number
   readonly normalize: boolean
 }
@@ -33,16 +36,16 @@ export interface Registered {
   readonly version: number
   readonly id: number
   readonly content: Content
-  /** Empty where the version is there already. */
+  /** The records to write. The list is empty if the version already exists. */
   readonly changes: readonly Change[]
 }
 
-/** Kafka's default limit of a batch is a little more. */
+/** Slightly less than Kafka's default batch size limit. */
 const MOST_SCHEMA_BYTES = 1024 * 1024
-/** Of ids and of versions. */
+/** The highest schema ID and version number. */
 const MOST_NUMBER = 2 ** 31 - 1
 
-/** Throws RestError. */
+/** Reads and validates the schema in a request body. Throws RestError. */
 export function readOffer(subject: string, body: JsonObject, normalize: boolean): Offer {
   checkContractSize(body['metadata'], body['ruleSet'])
   const content = readContent(body)
@@ -64,7 +67,7 @@ export class Registration {
     this.#texts = texts
   }
 
-  /** The version that has the schema. Rejects with RestError. */
+  /** Returns the version of the subject that has this schema, if any. Rejects with RestError. */
   async lookUp(offer: Offer, withDeleted: boolean): Promise<Version | undefined> {
     const versions = this.#catalog.versions(offer.subject, withDeleted)
     return this.#findBySpelling(
@@ -75,8 +78,10 @@ export class Registration {
     )
   }
 
-  /** The version that makes a registration needless, as most are: also a registry that does not
-   * lead, or is read-only, answers them. Rejects with RestError. */
+  /**
+   * Returns the existing version if the schema is already registered, which is true for most
+   * requests. A follower or a read-only registry can also respond to these. Rejects with RestError.
+   */
   async existing(offer: Offer): Promise<Version | undefined> {
     const { subject, id, version } = offer
     const all = this.#catalog.versions(subject)
@@ -99,7 +104,10 @@ export class Registration {
     )
   }
 
-  /** `isForced` skips the compatibility check. Rejects with RestError. */
+  /**
+   * Decides on the version, ID and records for a registration. `isForced` skips the compatibility
+   * check. Rejects with RestError.
+   */
   async register(offer: Offer, isForced: boolean): Promise<Registered> {
     const { subject } = offer
     const known = await this.existing(offer)
@@ -129,13 +137,19 @@ export class Registration {
     return { version, id, content, changes: this.#changes({ subject, version, id }, content) }
   }
 
-  /** Why the schema could not follow these versions. Rejects with RestError. */
+  /**
+   * Returns the reasons why the schema is incompatible with the given versions. Rejects with
+   * RestError.
+   */
   async test(offer: Offer, earlier: readonly Version[]): Promise<readonly string[]> {
     const content = this.#completed(offer.subject, await this.#spelled(offer, true))
     return this.#objections(offer.subject, content, earlier)
   }
 
-  /** Tries the current spelling of the schema, then the one that earlier releases stored. */
+  /**
+   * Searches with the schema's current canonical text, then with the text that earlier releases
+   * stored.
+   */
   async #findBySpelling(
     offer: Offer,
     find: (content: Content) => Promise<Version | undefined>,
@@ -147,7 +161,10 @@ export class Registration {
     return find(await this.#spelled({ ...offer, content: { ...content, schema } }, false))
   }
 
-  /** True: the subject imports. */
+  /**
+   * Throws if the subject's mode does not allow this registration. Returns whether the subject is
+   * in IMPORT mode.
+   */
   #checkMode({ subject, id }: Offer): boolean {
     refuseReadOnly(this.#catalog, subject)
     const isImport = this.#catalog.mode(subject) === 'IMPORT'
@@ -158,7 +175,10 @@ export class Registration {
     throw refusal('notPermitted', `The subject '${subject}' ${why}.`)
   }
 
-  /** Without a text it is the latest version with other metadata or rules. */
+  /**
+   * Builds the content of the next version. A request without schema text reuses the latest
+   * version's schema with new metadata or rules.
+   */
   async #asNext(offer: Offer, next: number): Promise<Content> {
     const latest = this.#catalog.version(offer.subject, LATEST)
     let given = offer.content
@@ -186,7 +206,10 @@ export class Registration {
     return { ...pinned, schema, references }
   }
 
-  /** With the config's metadata and rules, and the latest version's where it has none. */
+  /**
+   * Merges the config's default and override metadata and rules into `content`. If `content` has no
+   * metadata or rules, it inherits those of the latest version.
+   */
   #completed(subject: string, content: Content): Content {
     const latest = this.#catalog.version(subject, LATEST)
     const config = this.#catalog.config(subject)
@@ -198,7 +221,7 @@ export class Registration {
     }
   }
 
-  /** The newest of the versions that says the same as `content`. */
+  /** Returns the newest of `versions` that is equivalent to `content`. */
   async #among(versions: readonly Version[], content: Content): Promise<Version | undefined> {
     const exact = versions.findLast((one) => isSameContent(one, content))
     if (exact !== undefined) return exact
@@ -207,13 +230,13 @@ export class Registration {
     for (const one of versions.toReversed()) {
       if (numbered !== undefined && numbered !== (versionIn(one.metadata) ?? `${one.version}`))
         continue
-      // Classes generated from Avro have the types of their references inside.
+      // Classes generated from Avro schemas have their referenced types inlined.
       const isInlined =
         one.schemaType === 'AVRO' && one.references.length > 0 && content.references.length === 0
       const references = isInlined ? [] : one.references
       if (one.schemaType !== content.schemaType || references.length !== content.references.length)
         continue
-      // The text first: its spelling is remembered, and large metadata takes long to compare.
+      // Compare the text first, because it is cached and large metadata is slow to compare.
       const text = await this.#texts.spelledVersion(one, isInlined ? 'resolved' : 'canonical')
       if (text !== content.schema) continue
       if (besidesText(unnumbered({ ...one, references })) === wanted) return one
@@ -245,7 +268,7 @@ export class Registration {
     if (this.#catalog.withId(context, id).some((one) => !isSameContent(one, content))) {
       throw refusal('notPermitted', `The id ${id} is that of another schema.`)
     }
-    // Records may still name the id of a soft-deleted version.
+    // Existing records may still use the ID of a soft-deleted version.
     const taken = this.#catalog.version(subject, version, true)
     if (taken === undefined || taken.id === id) return id
     const what = `Version ${version} of '${subject}' has the id ${taken.id}`
@@ -256,7 +279,8 @@ export class Registration {
     const { subject, version, id } = place
     const context = contextOf(subject)
     const isNewContext = !this.#catalog.contexts().includes(context)
-    // A subject has an id once: a soft-deleted version with it goes, unless others refer to it.
+    // An ID appears only once per subject, so a soft-deleted version with the same ID is removed
+    // unless another schema references it.
     const replaced = this.#catalog
       .versions(subject, true)
       .filter((one) => one.deleted && one.id === id && one.version < version)
@@ -275,7 +299,9 @@ function unchanged(one: Version): Registered {
   return { version: one.version, id: one.id, content: one, changes: [] }
 }
 
-/** Missing metadata and empty metadata are the same after this. */
+/**
+ * Removes the version property from the metadata. Missing and empty metadata are equal afterwards.
+ */
 function unnumbered(content: Content): Content {
   return { ...content, metadata: withVersion(content.metadata, undefined) }
 }

@@ -1,5 +1,5 @@
-// A registry: its catalog, the routes over it, and the way of a change into the store. It knows
-// neither the port nor where the store keeps its records.
+// The schema registry, which connects the catalog, the REST routes and the store. It does not
+// depend on the HTTP server or on where the store keeps its records.
 import { RestError, type RestReply, type RestRequest } from '../../net/rest/exchange.ts'
 import type { Catalog } from './catalog.ts'
 import type { Examiner } from './examination.ts'
@@ -8,26 +8,32 @@ import { Registration } from './registration.ts'
 import { answer, type Decision, type Served } from './routes.ts'
 import { SchemaTexts } from './schema-texts.ts'
 
-/** Keeps the changes, and applies them to its catalog. Its promises reject with RestError. */
+/** Persists changes and applies them to its catalog. Its promises reject with RestError. */
 export interface Store {
   readonly catalog: Catalog
-  /** Whoever may write to this topic may change everything. */
+  /**
+   * The name of the schemas topic. A user with write permission on this topic may make any change.
+   */
   readonly topic: string
   readonly about: () => { clusterId: string; groupId: string }
-  /** Settles when the catalog has what was stored before the start. */
+  /** Settles when the catalog contains everything that was stored before startup. */
   loaded(): Promise<void> | undefined
-  /** True: another registry writes, and the catalog has now read what it had written. */
+  /**
+   * Resolves with true if this registry is not the writer and has now read the leader's changes.
+   */
   caughtUp(): Promise<boolean>
-  /** Has `decide` run, alone and on all that is stored, and stores its changes; or has the registry
-   * that writes answer the request. */
+  /**
+   * Runs `decide` exclusively, on an up-to-date catalog, and stores its changes. If another
+   * registry is the leader, forwards the request to it instead.
+   */
   change(request: RestRequest, decide: () => Decision | Promise<Decision>): Promise<RestReply>
-  /** The records are gone, or are to go. */
+  /** Clears the catalog. Call this when the stored records have been deleted or are about to be. */
   reset(): void
   close(): Promise<void>
 }
 
 export const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
-/** The largest schema, with each of its characters escaped once. */
+/** Large enough for the largest schema with each character escaped once. */
 export const MOST_BODY_BYTES = 4 * 1024 * 1024
 
 export class Registry {
@@ -35,7 +41,7 @@ export class Registry {
   readonly #examiner: Examiner
   readonly #served: Served
 
-  /** `version` is that of the program. */
+  /** `version` is the Samsa version that the registry reports. */
   constructor(store: Store, examiner: Examiner, version: string) {
     this.#store = store
     this.#examiner = examiner
@@ -57,13 +63,14 @@ export class Registry {
     }
   }
 
-  /** Rejects with RestError. */
+  /** Handles one REST request. Rejects with RestError. */
   async serve(request: RestRequest): Promise<RestReply> {
     await this.#store.loaded()
     try {
       return await answer(this.#served, request)
     } catch (error) {
-      // A consumer may ask here for a schema that its producer has just registered elsewhere.
+      // A consumer may request a schema that its producer has just registered through another
+      // registry, so catch up and try again.
       const isMissing =
         error instanceof RestError && error.errorCode > 40400 && error.status === 404
       const isQuestion = request.method === 'GET' || request.method === 'POST'

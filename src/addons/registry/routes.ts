@@ -1,5 +1,5 @@
-// Confluent's REST interface: which request means what, and the JSON of the answers. Routes that
-// change something hand their decision to `write`, which runs it where and when it may.
+// The routes and JSON responses of Confluent's Schema Registry REST API. A route that changes state
+// passes a decision function to `write`, which runs it on the leader, one change at a time.
 import {
   flagOf,
   json,
@@ -36,18 +36,21 @@ import {
 
 export interface Decision {
   readonly changes: readonly Change[]
-  /** Called when the catalog has the changes. */
+  /** Builds the response after the changes have been applied to the catalog. */
   readonly reply: () => RestReply | Promise<RestReply>
 }
 
-/** The registry, as its routes see it. */
+/** The parts of the registry that routes use. */
 export interface Served {
   readonly catalog: Catalog
   readonly texts: SchemaTexts
   readonly registration: Registration
   readonly about: () => { version: string; clusterId: string; groupId: string }
   readonly mayChangeEverything: (request: RestRequest) => boolean | Promise<boolean>
-  /** Whoever may write to `topic` may make this change, besides those who may make all. */
+  /**
+   * Authorizes and runs a change. It is allowed for users who may write to `topic` or to the
+   * schemas topic.
+   */
   readonly write: (
     request: RestRequest,
     decide: () => Decision | Promise<Decision>,
@@ -57,14 +60,17 @@ export interface Served {
 
 interface Call extends Served {
   readonly request: RestRequest
-  /** Of /contexts/{context}/ before the path. */
+  /** The context from a /contexts/{context}/ path prefix, if any. */
   readonly context: string | undefined
   readonly values: readonly string[]
 }
 
 type Route = (call: Call) => RestReply | Promise<RestReply>
 
-/** Characters of the schemas in one answer, which is made in one piece. */
+/**
+ * The maximum total length of the schemas in one response, which is built in memory as a single
+ * string.
+ */
 const MOST_LISTED_LENGTH = 64 * 1024 * 1024
 
 const find = router<Route>({
@@ -115,7 +121,7 @@ const find = router<Route>({
   'GET /v1/metadata/version': ({ about }) => json({ version: about().version, commitId: '' }),
 })
 
-/** Throws or rejects with RestError. */
+/** Routes a request and returns its response. Throws or rejects with RestError. */
 export function answer(served: Served, request: RestRequest): RestReply | Promise<RestReply> {
   const { method, path } = request
   const isInContext = path[0] === 'contexts' && path.length > 2
@@ -149,8 +155,11 @@ async function schemaOfId(call: Call): Promise<RestReply> {
   return json({ ...(await entityOf(call, one)), id: undefined, maxId })
 }
 
-/** The versions with the id of the path, the one that the request means first. `subject=` chooses
- * the context: its own, else one in which that subject has the id. */
+/**
+ * Returns the versions that have the ID in the path, best match first. `subject=` selects the
+ * context. For a subject in the default context, any context in which that subject has the ID is
+ * accepted.
+ */
 function withId(call: Call): Version[] {
   const { catalog, request, values } = call
   const id = /^-?\d{1,10}$/.test(values[0]!) ? Number(values[0]) : Number.NaN
@@ -178,7 +187,7 @@ async function schemaOfGuid(call: Call): Promise<RestReply> {
   const guid = asUuid(call.values[0]!)
   const one = call.catalog.withGuid(guid)[0] ?? call.catalog.forgotten(guid)
   if (one === undefined) throw noSchema(guid)
-  // A GUID is of no context, so its references have to name theirs.
+  // A GUID does not belong to a context, so its references must be qualified.
   const references = unlessEmpty(one.references.map((each) => targetOf(one.subject, each)))
   const placeless = { subject: undefined, version: undefined, id: undefined }
   return json({ ...(await entityOf(call, one)), ...placeless, references })
@@ -277,7 +286,10 @@ async function register(call: Call): Promise<RestReply> {
   return call.write(isForced ? request : withoutForce(request), decide, topic)
 }
 
-/** The leader cannot check this permission: a client certificate is not forwarded to it. */
+/**
+ * Removes `force` from a request. The leader cannot check that permission itself, because client
+ * certificates are not forwarded.
+ */
 function withoutForce(request: RestRequest): RestRequest {
   if (!request.query.has('force')) return request
   const query = new URLSearchParams(request.query)
@@ -422,7 +434,9 @@ function scopeOf({ values, context }: Call): string {
   return qualified(values[0] ?? '', context)
 }
 
-/** Such a scope always has a config and a mode. */
+/**
+ * Whether the scope is the default or the global context, which always have a config and a mode.
+ */
 function isTop(scope: string): boolean {
   return scope === '' || scope === joined(GLOBAL_CONTEXT, '')
 }
@@ -437,7 +451,10 @@ function aliased({ catalog, context }: Call, text: string): string {
   return alias === undefined ? subject : qualified(alias, contextOf(subject))
 }
 
-/** A subject that names no context is also looked for in the others. */
+/**
+ * Returns the existing subjects that the name can refer to. A subject without a context is looked
+ * up in all contexts.
+ */
 function namesakes({ catalog }: Call, subject: string, withDeleted: boolean): string[] {
   const { context, name } = split(subject)
   return (context === DEFAULT_CONTEXT ? catalog.contexts() : [context])

@@ -1,5 +1,5 @@
-// Between the catalog and the examiner: resolves references, and remembers how texts are spelled,
-// so that a schema which clients ask for again and again is parsed once.
+// Prepares schemas from the catalog for parsing. It resolves references and caches formatted text,
+// so that a schema that clients request repeatedly is parsed only once.
 import { createHash } from 'node:crypto'
 import { RestError } from '../../net/rest/exchange.ts'
 import { type Catalog, LATEST, targetOf, type Version, versionKey } from './catalog.ts'
@@ -10,13 +10,13 @@ import type { ResolvedReference, SchemaSource, SchemaType } from './formats/form
 import { CODES, refusal } from './refusals.ts'
 
 export const TYPES: readonly SchemaType[] = ['JSON', 'PROTOBUF', 'AVRO']
-/** Direct and indirect ones of one schema. */
+/** The maximum number of direct and transitive references of one schema. */
 const MOST_REFERENCES = 1000
 const MOST_TOTAL_LENGTH = 4 * 1024 * 1024
-/** Characters of all remembered spellings; an entry counts as at least ENTRY_LENGTH. */
+/** The capacity of the text cache, in characters. Each entry counts as at least ENTRY_LENGTH. */
 const MOST_REMEMBERED = 8 * 1024 * 1024
 const ENTRY_LENGTH = 1024
-/** Earlier versions in one job: other jobs have their turn between two. */
+/** The number of earlier versions compared in one job. Other jobs can run between two such jobs. */
 const COMPARED_AT_ONCE = 16
 
 type Spelling = readonly [text: string, notAsNew?: string]
@@ -24,7 +24,7 @@ type Spelling = readonly [text: string, notAsNew?: string]
 export class SchemaTexts {
   readonly #catalog: Catalog
   readonly #examiner: Examiner
-  /** By a digest of the job, the oldest first. */
+  /** The cached texts by job digest, oldest first. */
   readonly #spellings = new Map<string, Spelling>()
   #remembered = 0
   readonly #ofVersions = new WeakMap<Version, Map<string, string>>()
@@ -34,7 +34,7 @@ export class SchemaTexts {
     this.#examiner = examiner
   }
 
-  /** With the latest version's number where a reference has -1. Throws RestError. */
+  /** Replaces version -1 in references with the latest version number. Throws RestError. */
   pinned(subject: string, content: Content): Content {
     const references = content.references.map((reference) => {
       if (reference.version !== LATEST) return reference
@@ -43,7 +43,10 @@ export class SchemaTexts {
     return { ...content, references }
   }
 
-  /** The text in a form of `Job`. Rejects with RestError. */
+  /**
+   * Returns the schema text in the given form: 'canonical', 'normalized', or a value of `format=`.
+   * Rejects with RestError.
+   */
   async spelled(subject: string, content: Content, form: string, isNew = false): Promise<string> {
     const source = this.#sourceOf(subject, content, isNew)
     const key = keyOf(source, form)
@@ -60,8 +63,10 @@ export class SchemaTexts {
     return text
   }
 
-  /** Another registry may have stored a text in its own spelling. One that cannot be parsed stays
-   * as it is. */
+  /**
+   * Formats a stored version, which another registry may have formatted differently. A text that
+   * cannot be parsed is returned unchanged.
+   */
   async spelledVersion(one: Version, form: 'canonical' | 'resolved'): Promise<string> {
     const forms = this.#ofVersions.get(one) ?? new Map<string, string>()
     this.#ofVersions.set(one, forms)
@@ -70,13 +75,16 @@ export class SchemaTexts {
         if (isInvalidSchema(error)) return one.schema
         throw error
       })
-      // Keeps one copy of equal texts.
+      // Reuse the stored string if the text is equal, to save memory.
       forms.set(form, text === one.schema ? one.schema : text)
     }
     return forms.get(form)!
   }
 
-  /** Why `content` may not follow `earlier`, the oldest first; empty if it may. */
+  /**
+   * Returns the reasons why `content` is incompatible with `earlier`, or an empty list if it is
+   * compatible. `earlier` is ordered oldest first.
+   */
   async objections(
     subject: string,
     content: Content,
@@ -114,7 +122,10 @@ export class SchemaTexts {
     throw unparsed(job.source.type, outcome.invalid + typeAdvice(job.source))
   }
 
-  /** A new schema may not refer to a soft-deleted version. */
+  /**
+   * Resolves a schema's references for the parser. A new schema may not reference a soft-deleted
+   * version.
+   */
   #sourceOf(subject: string, content: Content, isNew: boolean): SchemaSource {
     const type = TYPES.find((one) => one === content.schemaType)
     if (type === undefined) {
@@ -173,7 +184,10 @@ function keyOf({ type, text, references = [] }: SchemaSource, form: string): str
   return hash.digest('base64')
 }
 
-/** A request without schemaType means Avro. */
+/**
+ * Suggests a schemaType if the text does not look like Avro, which is the default for requests
+ * without one.
+ */
 function typeAdvice({ type, text }: SchemaSource): string {
   if (type !== 'AVRO') return ''
   if (/\bsyntax ?= ?["']proto|\bmessage \w{1,200} ?\{/.test(text))

@@ -1,6 +1,6 @@
-// The topic `_schemas`: follows it into the catalog for as long as the registry runs, and appends
-// to it. It is created by the first write, when the cluster has all its brokers. Who may write is
-// not decided here.
+// Reads the `_schemas` topic into the catalog continuously and appends to it. The topic is created
+// on the first write, by which time all brokers should have started. The caller decides which
+// registry may write.
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
@@ -19,32 +19,35 @@ import { messageOf, refusal } from './refusals.ts'
 
 export interface TopicOptions {
   readonly topic: string
-  /** Of a new topic; fewer where there are fewer brokers. */
+  /** The replication factor of a new topic, capped at the number of brokers. */
   readonly replicationFactor: number
   readonly log: Logger
 }
 
-/** What the records are read into. */
+/** The catalog operations that the reader applies records to. */
 type Target = Pick<Catalog, 'apply' | 'forget'>
 
 const RETRY_MS = 100
-/** While the topic is missing or the cluster is away. A request ends the wait. */
+/**
+ * The maximum retry delay while the topic is missing or the cluster is unavailable. A request
+ * interrupts the delay.
+ */
 const LONGEST_RETRY_MS = 2000
 const MIB = 1024 * 1024
 const LIMITS = { maxWaitMs: 5000, maxBytes: MIB, partitionMaxBytes: MIB, committed: false }
-/** Records between two turns of the others in this process. */
+/** The number of records to apply before yielding to the event loop. */
 const SLICE = 200
 const TOPIC_RESOURCE = 2
 
 export class SchemasTopic {
   readonly #options: TopicOptions
   readonly #catalog: Target
-  /** A Fetch that waits holds up what is behind it, so it has a connection of its own. */
+  /** A waiting Fetch blocks later requests on its connection, so the reader has its own client. */
   readonly #reader: Client
   readonly #client: Client
   readonly #conditions: Conditions
   readonly #codecs = new Codecs()
-  /** How far the catalog has read. Replaced when reading begins anew. */
+  /** The read position. The object is replaced when reading restarts from the beginning. */
   #place: { readonly topicId: string | undefined; offset: number } = {
     topicId: undefined,
     offset: 0,
@@ -60,7 +63,7 @@ export class SchemasTopic {
     this.#reader = new Client(client)
     this.#client = new Client(client)
     this.#conditions = new Conditions(client.clock)
-    // Ends with close(), and never rejects.
+    // The loop runs until close() and never rejects.
     void this.#follow()
   }
 
@@ -72,13 +75,14 @@ export class SchemasTopic {
     await this.#reached(found.topicId, ends.get(0)!, deadline)
   }
 
-  /** Creates the topic where it is missing. True: it did. */
+  /** Creates the topic if it does not exist, and returns whether it was missing. */
   async ensure(deadline: number): Promise<boolean> {
     if ((await this.#found(this.#client)) !== undefined) return false
     const { topic: name, log } = this.#options
     const { brokers } = await this.#client.metadata([])
     const replicationFactor = Math.min(this.#options.replicationFactor, brokers.length)
-    // A record has the schema as a string of JSON, with each quote escaped.
+    // The size limit is raised because a record holds the schema as a JSON string, with each quote
+    // escaped.
     const configs = [
       { name: 'cleanup.policy', value: 'compact' },
       { name: 'max.message.bytes', value: `${4 * MIB}` },
@@ -97,7 +101,7 @@ export class SchemasTopic {
     return true
   }
 
-  /** Resolves when all replicas in sync have the changes, and the catalog. */
+  /** Resolves when all in-sync replicas have the changes and the catalog has read them. */
   async append(changes: readonly Change[], deadline: number): Promise<void> {
     const { topic } = this.#options
     const { topicId } = await this.#client.topic(topic)
@@ -131,7 +135,10 @@ export class SchemasTopic {
     throw refusal('timedOut', `${this.#options.topic} was not read in time: ${this.#problem}.`)
   }
 
-  /** undefined: there is no such topic. Rejects for one that would lose schemas. */
+  /**
+   * Returns the topic's metadata, or undefined if it does not exist. Rejects if its partition count
+   * or cleanup policy could lose schemas.
+   */
   async #found(client: Client): Promise<TopicMetadata | undefined> {
     const { topic } = this.#options
     client.forget(topic)
@@ -154,7 +161,7 @@ export class SchemasTopic {
       configurationKeys: ['cleanup.policy'],
     }
     const { results } = await client.send(DescribeConfigs, { resources: [resource] })
-    // Without the right to see it there is no value.
+    // No value is returned without the DescribeConfigs permission.
     const policy = results[0]?.configs[0]?.value ?? 'compact'
     if (policy !== 'compact') {
       const why = `${topic} has cleanup.policy=${policy}, by which schemas would expire`
@@ -167,7 +174,8 @@ export class SchemasTopic {
   async #follow(): Promise<void> {
     const { clock } = this.#reader
     const { log, topic } = this.#options
-    // Used for its report only: a request can end the pauses below.
+    // The backoff is used only for logging. The loop has its own delays, which a request can
+    // interrupt.
     const backoff = new Backoff(this.#reader, (error) => {
       log.warn('The registry cannot read new schemas, retrying', { topic, why: messageOf(error) })
     })
@@ -195,7 +203,9 @@ export class SchemasTopic {
     }
   }
 
-  /** One Fetch. False: the topic has to be looked up again. */
+  /**
+   * Sends one Fetch and applies its records. Returns false if the topic must be looked up again.
+   */
   async #read(topic: TopicMetadata): Promise<boolean> {
     if (this.#place.topicId !== topic.topicId) this.#beginAnew(topic)
     const place = this.#place

@@ -1,11 +1,11 @@
-// Changes of the config of a subject or a context, and the mode that forbids changes.
+// Applies config updates to a subject or context, and enforces the read-only modes.
 import type { JsonObject } from '../../net/rest/exchange.ts'
 import type { Catalog } from './catalog.ts'
 import { type Config, readConfig } from './config.ts'
 import { checkContractSize, checkRuleSet } from './contracts.ts'
 import { refusal } from './refusals.ts'
 
-/** Throws RestError. */
+/** Throws RestError if the scope is in a read-only mode. */
 export function refuseReadOnly(catalog: Catalog, scope: string): void {
   const mode = catalog.mode(scope)
   if (mode !== 'READONLY' && mode !== 'READONLY_OVERRIDE') return
@@ -13,7 +13,10 @@ export function refuseReadOnly(catalog: Catalog, scope: string): void {
   throw refusal('notPermitted', `${what} is in the mode ${mode}.`)
 }
 
-/** Fields that the request lacks stay; null removes one. Throws RestError. */
+/**
+ * Returns the updated config. Fields missing from the request are kept, and null removes a field.
+ * Throws RestError.
+ */
 export function changedConfig(catalog: Catalog, scope: string, body: JsonObject): Config {
   const { compatibility, ...others } = body
   checkContractSize(body['defaultMetadata'], body['defaultRuleSet'])

@@ -5,7 +5,7 @@ import type { Socket, SocketEvents } from '../../net/network.ts'
 export interface StartedRegistry {
   readonly url: string
   readonly port: number
-  /** Takes a connection that came to the port of another registry. */
+  /** Takes over a connection that arrived on another registry's port. */
   accept(socket: Socket): SocketEvents
   /** Called when the topics have been deleted. */
   reset(): void

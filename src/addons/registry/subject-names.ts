@@ -1,17 +1,17 @@
-// Names of subjects. `:.eu:orders` is the subject `orders` of the context `.eu`, and `:.eu:` that
-// context itself; the default context `.` is not written.
+// Parses and builds subject names. `:.eu:orders` is the subject `orders` in the context `.eu`, and
+// `:.eu:` is the context itself. The default context `.` is omitted from names.
 import { refusal } from './refusals.ts'
 
 export const DEFAULT_CONTEXT = '.'
-/** Has no subjects; its config and mode hold for all contexts. */
+/** The global context has no subjects. Its config and mode apply to all contexts. */
 export const GLOBAL_CONTEXT = '.__GLOBAL'
-/** In a prefix: any context. */
+/** Matches any context at the start of a subject prefix. */
 export const ANY_CONTEXT = ':*:'
 const MOST_LENGTH = 2048
 
 export interface SubjectName {
   readonly context: string
-  /** '' for the context itself. */
+  /** The name within the context, or '' for the context itself. */
   readonly name: string
 }
 
@@ -30,14 +30,14 @@ export function contextOf(subject: string): string {
   return split(subject).context
 }
 
-/** The subject as it is stored. One that names no context is in `context`. */
+/** Returns the subject name as it is stored. A subject without a context is placed in `context`. */
 export function qualified(subject: string, context = DEFAULT_CONTEXT): string {
   if (subject.startsWith(ANY_CONTEXT)) return subject
   const own = split(subject)
   return joined(subject.startsWith(':.') ? own.context : context, own.name)
 }
 
-/** Of `eu`, `.eu` or `:.eu:`, as a path may have it. */
+/** Returns the context name for a path segment such as `eu`, `.eu` or `:.eu:`. */
 export function contextNamed(text: string): string {
   const name = text.replace(/^:/, '').replace(/:$/, '')
   return name.startsWith('.') ? name : `.${name}`
@@ -57,7 +57,10 @@ export function isInScope(subject: string, scope: string): boolean {
   return context === GLOBAL_CONTEXT || context === contextOf(subject)
 }
 
-/** Settings may also be those of a context. Throws RestError. */
+/**
+ * Throws RestError if the subject name is invalid. For 'settings', the name of a context is also
+ * valid.
+ */
 export function checkSubject(subject: string, use: 'schemas' | 'settings'): void {
   const { context, name } = split(subject)
   const refuse = (why: string): never => {

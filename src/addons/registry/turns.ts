@@ -1,7 +1,7 @@
-// Asynchronous work of which one piece runs at a time, in the order of arrival.
+// A bounded queue that runs asynchronous tasks one at a time, in order of arrival.
 import { RestError } from '../../net/rest/exchange.ts'
 
-/** As many as the port has connections. */
+/** The same as the HTTP port's connection limit. */
 const MOST_WAITING = 1024
 
 export class Turns {
@@ -9,12 +9,12 @@ export class Turns {
   #last: Promise<unknown> = Promise.resolve()
   #waiting = 0
 
-  /** `what` follows a number in the refusal: 'changes wait'. */
+  /** `what` describes the queued tasks in the error message, such as 'pending changes'. */
   constructor(what: string) {
     this.#what = what
   }
 
-  /** Rejects as `run` does, or with RestError where too many wait. */
+  /** Queues `run` and returns its result. Rejects with RestError if the queue is full. */
   async take<Result>(run: () => Promise<Result>): Promise<Result> {
     if (this.#waiting >= MOST_WAITING) {
       throw new RestError(503, `${MOST_WAITING} ${this.#what} already: try again.`)

@@ -1,4 +1,4 @@
-// What a route of the proxy is given, and what both versions of the interface look up in Kafka.
+// The context that each proxy route receives, and the Kafka lookups shared by API v2 and v3.
 import { errors } from '../../../protocol/errors.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../client/consume.ts'
@@ -8,21 +8,24 @@ import type { Instances } from './instances.ts'
 import type { Session } from './sessions.ts'
 
 export const V2_TYPE = 'application/vnd.kafka.v2+json'
-/** Also of one record in a stream. */
+/** The size limit of a request body, and of one record in a streaming request. */
 export const MOST_BODY_BYTES = 8 * 1024 * 1024
 export const NO_CONTENT: ServedReply = { status: 204, body: '' }
 
 export interface Call {
   readonly request: RestRequest<unknown>
   readonly session: Session
-  /** Has the rights of the caller. */
+  /** A Kafka client with the caller's permissions. */
   readonly client: Client
   readonly instances: Instances
   /** The proxy's URL as the caller knows it. */
   readonly base: string
 }
 
-/** `values` stand for the names in braces. Rejects with RestError or what a client rejects with. */
+/**
+ * A route handler. `values` are the path parameters. It rejects with RestError or a Kafka client
+ * error.
+ */
 export type Route<Context = Call> = (
   call: Context,
   ...values: string[]
@@ -32,7 +35,10 @@ export type Routes<Context = Call> = Readonly<Record<string, Route<Context>>>
 
 export type PartitionMetadata = TopicMetadata['partitions'][number]
 
-/** As it is now, with its partitions in order; undefined where there is none. */
+/**
+ * Returns a topic's current metadata with sorted partitions, or undefined if the topic does not
+ * exist.
+ */
 export async function findTopic(client: Client, name: string): Promise<TopicMetadata | undefined> {
   if (!isTopicName(name)) return undefined
   const topic = (await client.metadata([name])).topics[0]
@@ -46,7 +52,7 @@ export function isTopicName(name: string): boolean {
   return /^[\w.-]{1,249}$/.test(name) && name !== '.' && name !== '..'
 }
 
-/** `code` refuses a topic that is not there. */
+/** Like `findTopic`, but rejects with the error code `code` if the topic does not exist. */
 export async function needTopic(
   client: Client,
   name: string,
@@ -60,7 +66,7 @@ export function needPartition(topic: TopicMetadata, id: string, code: number): P
   return found ?? refuse(code, `The topic ${topic.name} has no partition ${id}.`)
 }
 
-/** The first offset of a partition, and the one behind its last. */
+/** Returns the start offset and end offset of a partition. */
 export async function offsetRange(
   client: Client,
   topic: string,
@@ -75,7 +81,7 @@ export function refuse(code: number, message: string): never {
   throw new RestError(code, message)
 }
 
-/** Orders texts by their characters, whatever the language of the machine. */
+/** Returns a comparator that orders by UTF-16 code units, regardless of the locale. */
 export function byText<Item>(textOf: (item: Item) => string): (a: Item, b: Item) => number {
   return (a, b) => Number(textOf(a) > textOf(b)) - Number(textOf(a) < textOf(b))
 }

@@ -1,4 +1,4 @@
-// The settings of topics and brokers, read and changed for both versions of the interface.
+// Reads and changes topic and broker configurations for API v2 and v3.
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
@@ -6,7 +6,7 @@ import type { Client } from '../../client/client.ts'
 import { byText } from './call.ts'
 import { check } from './refusals.ts'
 
-/** The broker '' stands for the defaults of all brokers. */
+/** A topic or a broker. The broker name '' stands for the cluster-wide broker defaults. */
 export interface ConfigOwner {
   readonly kind: 'topic' | 'broker'
   readonly name: string
@@ -22,7 +22,10 @@ export interface ConfigChange {
 
 const RESOURCE_TYPES = { topic: 2, broker: 4 } as const
 
-/** For each owner its settings, by name. The owners are topics, or one broker. */
+/**
+ * Returns the configuration of each owner, sorted by key. `owners` must be either topics or a
+ * single broker.
+ */
 export async function configsOf(
   client: Client,
   owners: readonly ConfigOwner[],

@@ -1,18 +1,22 @@
-// An object in the body of a request, read field by field. Numbers keep their digits, and a refusal
-// names the field. As in Confluent's proxy, 1 and "1" are the same, and null is as good as nothing.
+// Reads the fields of a JSON object in a request body. Numbers keep all their digits, and errors
+// name the field. As in Confluent's proxy, 1 and "1" are equivalent, and null is the same as a
+// missing field.
 import { describeJson, type Json, JsonNumber, type JsonObject } from '../registry/formats/json.ts'
 import { parseJson } from '../registry/formats/json.ts'
 import { refuse } from './call.ts'
 
 const MOST_INT32 = 2 ** 31 - 1
-/** Kafka's older requests give a text two bytes for its length. */
+/** Older versions of Kafka's requests encode the length of a string in two bytes. */
 const MOST_NAME_BYTES = 32_767
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
-/** All methods throw RestError: 400 for a wrong value, 422 for a missing one. */
+/**
+ * A JSON object from a request. Its methods throw RestError with status 400 for an invalid value
+ * and 422 for a missing one.
+ */
 export class Fields {
   readonly #members: JsonObject
-  /** Before the names of the fields, in messages. */
+  /** The prefix for field names in error messages. */
   readonly #path: string
 
   private constructor(json: Json | undefined, path: string) {
@@ -26,7 +30,7 @@ export class Fields {
     return Fields.ofAny(body) ?? refuse(422, 'The request needs a JSON object as its body.')
   }
 
-  /** undefined for an empty body. */
+  /** Parses an optional body. Returns undefined if it is empty or null. */
   static ofAny(body: Uint8Array): Fields | undefined {
     let json: Json
     try {
@@ -41,7 +45,10 @@ export class Fields {
     return [...this.#members.keys()]
   }
 
-  /** Refuses other fields: a record with a misspelt one would be written without it. */
+  /**
+   * Rejects unknown fields. Otherwise a record with a misspelled field would be written without
+   * that field.
+   */
   only(...known: string[]): this {
     const other = this.names().find((name) => !known.includes(name))
     if (other === undefined) return this
@@ -75,7 +82,7 @@ export class Fields {
     return typeof value === 'object' ? this.wrong(name, 'expected is text') : String(value)
   }
 
-  /** Short enough for any request to Kafka. */
+  /** Reads a string that is short enough for any Kafka request. */
   text(name: string): string | undefined {
     const text = this.longText(name)
     if (text === undefined || Buffer.byteLength(text) <= MOST_NAME_BYTES) return text
@@ -86,7 +93,7 @@ export class Fields {
     return this.text(name) ?? this.missing(name)
   }
 
-  /** In any case. */
+  /** Reads one of `words`, ignoring case. */
   word<Word extends string>(name: string, words: readonly Word[]): Word | undefined {
     const text = this.text(name)?.toLowerCase()
     if (text === undefined) return undefined
@@ -115,7 +122,9 @@ export class Fields {
     return this.has(name) ? new Fields(this.json(name), this.pathOf(name)) : undefined
   }
 
-  /** `read` is given the items as fields whose names are their indexes. */
+  /**
+   * Reads an array. `read` receives the items as an object whose field names are the array indexes.
+   */
   list<Item>(name: string, read: (items: Fields, index: string) => Item): Item[] | undefined {
     const value = this.json(name)
     if (value === null) return undefined

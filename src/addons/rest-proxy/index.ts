@@ -1,4 +1,4 @@
-// Built as dist/rest-proxy.cjs, which only a program with a REST proxy loads.
+// The entry point of dist/rest-proxy.cjs, which is loaded only when a REST proxy runs.
 import { type RestGuard, RestPort, type RestPortOptions } from '../../net/rest/port.ts'
 import { MOST_BODY_BYTES, V2_TYPE } from './call.ts'
 import type { ProxyUser } from './sessions.ts'
@@ -12,7 +12,9 @@ export type ProxyPortOptions = Omit<RestPortOptions<ProxyUser>, 'mediaType' | 'm
   readonly guard: ProxyGuard
 }
 
-/** Rejects with Node's own `code` (EADDRINUSE, ...). */
+/**
+ * Opens the proxy's HTTP port. Rejects with an error that has Node's `code`, such as EADDRINUSE.
+ */
 export function openProxyPort(options: ProxyPortOptions): Promise<RestPort<ProxyUser>> {
   const own = { mediaType: V2_TYPE, maxBodyBytes: MOST_BODY_BYTES, isStream: isRecordStream }
   return RestPort.open({ ...options, ...own })

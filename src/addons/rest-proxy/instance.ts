@@ -1,5 +1,6 @@
-// One consumer instance: a consumer whose calls come over HTTP and are served one after the other.
-// Its positions move only past records that are in a reply, so that no commit skips any.
+// A consumer instance: a Kafka consumer that is controlled through HTTP requests, which it handles
+// one at a time. Its positions advance only past records that were included in a response, so a
+// commit never skips records.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
 import type { Client } from '../../client/client.ts'
@@ -21,28 +22,31 @@ export interface InstanceSettings {
   readonly reset: 'earliest' | 'latest' | 'none'
   readonly commitsItself: boolean
   readonly fetchMinBytes: number
-  /** consumer.request.timeout.ms */
+  /** The value of consumer.request.timeout.ms. */
   readonly waitMs: number | undefined
 }
 
 export interface Reading {
   readonly timeoutMs: number
   readonly maxBytes: number | undefined
-  /** The caller has gone. */
+  /** Aborted when the HTTP client disconnects. */
   readonly gone: AbortSignal | undefined
 }
 
 export const MOST_WAITING_CALLS = 16
-/** Of each broker, in the memory of one instance. */
+/** The maximum number of bytes that one instance buffers per broker. */
 const FETCH_BYTES = 1024 * 1024
 const MOST_POLLED_BYTES = 4 * 1024 * 1024
 const MOST_POLLED_RECORDS = 10_000
-/** Decoded records can be much longer than their bytes. */
+/**
+ * The response length is limited separately, because decoded records can be much longer than their
+ * bytes.
+ */
 const MOST_REPLY_LENGTH = 8 * 1024 * 1024
 const RECORDS_PER_TURN = 500
 const AUTO_COMMIT_MS = 5000
 const METADATA_MS = 10_000
-/** For the last commit and for leaving the group. */
+/** The time allowed for the final commit and for leaving the group. */
 const CLOSE_MS = 5000
 const WRONG_STATE = 40903
 
@@ -51,7 +55,9 @@ type Subscription =
   | { readonly kind: 'names'; readonly topics: readonly string[] }
   | { readonly kind: 'pattern'; readonly fits: (name: string) => boolean; isTooCostly: boolean }
 
-/** Methods throw or reject with RestError and with what a consumer does. */
+/**
+ * A consumer instance. Its methods throw or reject with RestError or with the consumer's errors.
+ */
 export class Instance {
   readonly name: string
   readonly settings: InstanceSettings
@@ -62,7 +68,7 @@ export class Instance {
   #calls: Promise<unknown> = Promise.resolve()
   #waiting = 0
   #usedAt: number
-  /** Of the poll under way. */
+  /** Aborts the poll in progress. */
   #interruption: AbortController | undefined
   #isClosed = false
 
@@ -99,7 +105,10 @@ export class Instance {
     })
   }
 
-  /** Every use of the instance goes through here. */
+  /**
+   * Runs `call` after all earlier calls have finished. Every use of the instance must go through
+   * this method.
+   */
   inTurn<Result>(call: () => Result | Promise<Result>): Promise<Result> {
     if (this.#waiting >= MOST_WAITING_CALLS) {
       refuse(429, `${MOST_WAITING_CALLS} requests wait for the instance ${this.name}.`)
@@ -116,7 +125,7 @@ export class Instance {
     return result
   }
 
-  /** Infinity during a call. */
+  /** Returns the monotonic time of the last use, or Infinity during a call. */
   idleSince(): number {
     return this.#waiting > 0 ? Infinity : this.#usedAt
   }
@@ -167,7 +176,7 @@ export class Instance {
     this.#subscription = { kind: 'assigned' }
   }
 
-  /** Moves all positions or none. A time behind the last record means the end. */
+  /** Moves either all positions or none. A timestamp after the last record seeks to the end. */
   async seek(
     wishes: readonly (TopicPartition & { readonly to: Parameters<Consumer['seek']>[1] })[],
   ): Promise<void> {
@@ -178,7 +187,7 @@ export class Instance {
       refuse(WRONG_STATE, `${other} is not assigned to this instance. ${hint}`)
     }
     const offsets: (number | undefined)[] = []
-    // The end is looked up now: records that are sent after this request are to be read.
+    // Look up the end offsets now, so that records produced after this request are consumed.
     for (const { topic, partition, to } of wishes) {
       const ends =
         to === 'latest' ? await listOffsets(this.#client, topic, [partition], LATEST) : null
@@ -187,7 +196,7 @@ export class Instance {
     wishes.forEach((wish, i) => this.consumer.seek(wish, offsets[i] ?? wish.to))
   }
 
-  /** A JSON array. */
+  /** Polls for records and returns them as the text of a JSON array. */
   async read({ timeoutMs, maxBytes = Infinity, gone }: Reading): Promise<string> {
     const subscription = this.#subscription
     if (subscription.kind === 'none') {
@@ -215,7 +224,7 @@ export class Instance {
     }
   }
 
-  /** Never rejects. */
+  /** Closes the consumer and its connections. Never rejects. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#interruption?.abort()
@@ -226,14 +235,17 @@ export class Instance {
         alarm.cancel()
         resolve()
       }
-      // A call under way may still have to take back records, before the last commit.
+      // A call in progress may still need to seek back to undelivered records before the final
+      // commit.
       this.#calls.then(() => this.consumer.close()).then(done, done)
     })
     await this.#client.close()
   }
 
-  /** Puts back what is not in the result. A record that cannot be decoded stops its partition, and
-   * is refused when there is nothing else to return. */
+  /**
+   * Decodes polled records and seeks back to those that are not returned. A record that cannot be
+   * decoded blocks its partition. Its error is thrown only if there is nothing else to return.
+   */
   async #deliver(polled: readonly Polled[], signal: AbortSignal): Promise<string[]> {
     const texts: string[] = []
     let length = 0

@@ -1,4 +1,4 @@
-// The consumer instances of a proxy, each known only to the user who has made it.
+// Manages the proxy's consumer instances. Each instance is visible only to the user who created it.
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
@@ -21,14 +21,14 @@ export class Instances {
   readonly #around: Surroundings
   readonly #codecs = new Codecs()
   readonly #byKey = new Map<string, Instance>()
-  /** They still have their connections, and count. */
+  /** Instances that are closing. They still hold connections, so they count toward the limit. */
   readonly #closing = new Set<Promise<void>>()
 
   constructor(around: Surroundings) {
     this.#around = around
   }
 
-  /** Returns its name. Throws RestError. */
+  /** Creates an instance and returns its name. Throws RestError. */
   create(session: Session, wanted: string | undefined, settings: InstanceSettings): string {
     const name = wanted ?? `rest-consumer-${this.#uuid()}`
     const key = keyOf(session, settings.group, name)
@@ -47,7 +47,7 @@ export class Instances {
     return name
   }
 
-  /** Throws RestError. */
+  /** Returns one of the user's instances, or throws RestError if it does not exist. */
   find(session: Session, group: string, name: string): Instance {
     const seconds = this.#timeoutMs() / 1000
     return (
@@ -56,7 +56,7 @@ export class Instances {
     )
   }
 
-  /** Throws RestError. */
+  /** Closes and removes an instance. Throws RestError if it does not exist. */
   delete(session: Session, group: string, name: string): Promise<void> {
     return this.#end(keyOf(session, group, name), this.find(session, group, name))
   }
@@ -67,7 +67,7 @@ export class Instances {
       if (instance.idleSince() > clock.monotonic() - this.#timeoutMs()) continue
       const facts = { group: instance.settings.group, instance: instance.name }
       log.info('The REST proxy ends a consumer instance that is not used any more', facts)
-      // It never rejects, and `close` waits for it.
+      // The promise never rejects, and `close` waits for it.
       void this.#end(key, instance)
     }
   }

@@ -1,5 +1,5 @@
-// Keys and values between the JSON of a request and the bytes of a record, where no schema is
-// needed.
+// Converts keys and values between request JSON and record bytes, for the formats that have no
+// schema.
 import { parseInstant } from '../registry/formats/calendar.ts'
 import { jsonText, parseJson } from '../registry/formats/json.ts'
 import type { Fields } from './fields.ts'
@@ -17,7 +17,7 @@ export function hasSchema(format: Format): format is SchemaFormat {
   return (SCHEMA_FORMATS as readonly Format[]).includes(format)
 }
 
-/** Throws RestError. */
+/** Encodes a field as record bytes. Throws RestError if its value is invalid for the format. */
 export function plainBytes(format: PlainFormat, fields: Fields, name: string): Buffer | null {
   const json = fields.json(name)
   if (json === null) return null
@@ -25,7 +25,7 @@ export function plainBytes(format: PlainFormat, fields: Fields, name: string): B
   if (format === 'STRING') {
     return typeof json === 'string' ? Buffer.from(json) : fields.wrong(name, 'expected is text')
   }
-  // Node skips what is not of the alphabet.
+  // Validate first, because Node silently skips characters outside the base64 alphabet.
   const isBase64 =
     typeof json === 'string' &&
     /^[A-Za-z\d+/]*={0,2}$/.test(json) &&
@@ -33,13 +33,15 @@ export function plainBytes(format: PlainFormat, fields: Fields, name: string): B
   return isBase64 ? Buffer.from(json, 'base64') : fields.wrong(name, 'expected is base64')
 }
 
-/** JSON text. Throws with a part of a sentence for bytes that are no JSON. */
+/**
+ * Returns record bytes as JSON text. For the JSON format, throws if the bytes are not valid JSON.
+ */
 export function plainJson(format: 'BINARY' | 'JSON', bytes: Uint8Array): string {
   if (format === 'JSON') return jsonText(parseJson(UTF8.decode(bytes)))
   return `"${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64')}"`
 }
 
-/** Milliseconds of a time such as 2030-01-31T12:00:00Z. Throws RestError. */
+/** Reads a timestamp such as 2030-01-31T12:00:00Z as milliseconds since 1970. Throws RestError. */
 export function timeIn(fields: Fields, name: string): number | undefined {
   const text = fields.text(name)
   if (text === undefined) return undefined

@@ -1,6 +1,6 @@
-// A REST proxy for Kafka with the interface of Confluent's, versions 2 and 3. It finds the route of
-// a request and the session of its user, and ends what users have left behind. Knows nothing of
-// ports and logins.
+// A Kafka REST proxy that implements Confluent's API v2 and v3. It routes each request, finds the
+// user's session, and closes idle sessions and consumer instances. The HTTP server and
+// authentication are handled elsewhere.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import type { RestRequest, ServedReply } from '../../net/rest/exchange.ts'
@@ -25,15 +25,15 @@ export interface ProxyOptions {
   readonly clock: Clock
   readonly random: Random
   readonly log: Logger
-  /** consumer.instance.timeout.ms. Default 300,000. */
+  /** The value of consumer.instance.timeout.ms (default: 300,000). */
   readonly instanceTimeoutMs?: number | undefined
-  /** Stands before the paths in links. Default: the host that the request names. */
+  /** The base URL for links in responses (default: derived from the request's Host header). */
   readonly advertised?: string | undefined
   /** How consumers receive Protobuf records. Default: `declared`. */
   readonly protobufJson?: ProtobufJson | undefined
 }
 
-/** Between two looks for idle sessions and consumer instances. */
+/** How often to check for idle sessions and consumer instances. */
 const SWEEP_MS = 5000
 
 export class RestProxy {
@@ -63,7 +63,7 @@ export class RestProxy {
     this.#sweep = this.#sweepLater()
   }
 
-  /** Rejects with RestError. */
+  /** Handles one REST request. Rejects with RestError. */
   async serve(request: RestRequest<ProxyUser>, scheme: 'http' | 'https'): Promise<ServedReply> {
     if (this.#isClosed) refuse(503, 'The proxy is stopping.')
     const { target, values } = this.#route(request)
@@ -85,7 +85,10 @@ export class RestProxy {
     }
   }
 
-  /** Consumer instances commit and leave their groups. */
+  /**
+   * Stops the proxy. Consumer instances commit their offsets, if auto-commit is enabled, and leave
+   * their groups.
+   */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#sweep.cancel()

@@ -1,5 +1,4 @@
-// What Kafka, the way to it and the schema registry can answer, under the codes of Confluent's
-// proxy.
+// Maps Kafka errors and connection errors to the error codes of Confluent's REST Proxy.
 import { errors } from '../../../protocol/errors.ts'
 import { ClientError, KafkaError, NoOffset } from '../../client/errors.ts'
 import { PeerError } from '../../net/peer.ts'
@@ -9,7 +8,7 @@ export const NOT_AUTHORIZED = 40301
 export const KAFKA_FAILED = 50002
 export const TRY_AGAIN = 50003
 
-/** Of the request itself. Confluent's proxy answers some of these with 500. */
+/** Errors that the request itself caused. Confluent's proxy responds to some of these with 500. */
 const BAD_REQUESTS: readonly number[] = [
   errors.INVALID_CONFIG,
   errors.INVALID_GROUP_ID,
@@ -24,7 +23,10 @@ const BAD_REQUESTS: readonly number[] = [
   errors.UNSUPPORTED_VERSION,
 ]
 
-/** undefined: the error is a fault of the proxy. */
+/**
+ * Converts an error to a RestError. Returns undefined for an unexpected error, which indicates a
+ * bug in the proxy.
+ */
 export function refusalOf(error: unknown): RestError | undefined {
   if (error instanceof RestError) return error
   if (error instanceof KafkaError) return new RestError(codeOf(error), error.message)
@@ -38,7 +40,9 @@ export function refusalOf(error: unknown): RestError | undefined {
   return new RestError(50302, `Kafka is not reached: ${error.message}.`)
 }
 
-/** Throws RestError, in the broker's words where it has some. */
+/**
+ * Throws RestError if a result has an error code, using the broker's error message if there is one.
+ */
 export function check(
   { errorCode, errorMessage }: { errorCode: number; errorMessage?: string | null },
   what: string,
@@ -48,7 +52,7 @@ export function check(
   throw new RestError(codeOf(error), errorMessage || error.message)
 }
 
-/** Version 3 has no digits behind 422. */
+/** Adapts an error to API v3, which uses plain 422 instead of five-digit 422xx codes. */
 export function inV3({ status, errorCode, message }: RestError): RestError {
   return new RestError(status === 422 ? status : errorCode, message)
 }

@@ -1,5 +1,5 @@
-// Keys and values with a schema: finds the one that a request names in the registry, or registers
-// it, and decodes records by the one that they name. The formats are loaded at the first use.
+// Handles keys and values that have a schema. It looks up or registers the schema that a request
+// specifies, and decodes records by their schema ID. The schema formats are loaded on first use.
 import { createHash } from 'node:crypto'
 import type { Clock } from '../../../base/clock.ts'
 import type * as Formats from '../registry/bundled-formats.ts'
@@ -14,10 +14,16 @@ import { NOT_AUTHORIZED } from './refusals.ts'
 
 export const STRATEGIES = ['TOPIC_NAME', 'RECORD_NAME', 'TOPIC_RECORD_NAME'] as const
 
-/** `declared`: `{"first_name":"t","n":5}`. `standard`, as Confluent's proxy: `{"firstName":"t","n":"5"}`. */
+/**
+ * The JSON style of Protobuf records. `declared` gives `{"first_name":"t","n":5}`. `standard` gives
+ * `{"firstName":"t","n":"5"}`, as Confluent's proxy does.
+ */
 export type ProtobufJson = 'declared' | 'standard'
 
-/** Without `id`, `version` and `given` it means the latest version of its subject. */
+/**
+ * Selects the schema for a key or value. Without `id`, `version` or `given`, it selects the latest
+ * version of the subject.
+ */
 export interface SchemaWish {
   readonly topic: string
   readonly of: 'key' | 'value'
@@ -33,18 +39,21 @@ export interface ChosenSchema {
   readonly subject: string
   readonly id: number
   readonly version: number
-  /** Throws RestError. */
+  /** Encodes a field with this schema. Throws RestError if the value does not match. */
   bytes(fields: Fields, name: string): Buffer | null
 }
 
-/** So long the registry is not asked again what a wish means. */
+/** How long the schema that a selector resolved to is cached. */
 const CHOICE_KEPT_MS = 5000
 const MOST_CHOICES = 100
 const NOT_SERIALIZED = 42207
 
 let loading: Promise<typeof Formats> | undefined
 
-/** Tests on virtual time call it first: loading takes real time. */
+/**
+ * Loads the schema formats. Tests that use virtual time call this first, because loading takes real
+ * time.
+ */
 export function loadFormats(): Promise<typeof Formats> {
   return (loading ??= import('../registry/bundled-formats.ts'))
 }
@@ -52,7 +61,7 @@ export function loadFormats(): Promise<typeof Formats> {
 export class Schemas {
   readonly #clock: Clock
   readonly #options: Omit<RegistryOptions, 'clock'> | undefined
-  /** The oldest first. */
+  /** The cached schemas by selector digest, oldest first. */
   readonly #choices = new Map<string, { until: number; chosen: ChosenSchema }>()
   readonly #protobufJson: ProtobufJson
   #records: SchemaRecords | undefined
@@ -67,13 +76,13 @@ export class Schemas {
     this.#options = options
   }
 
-  /** Throws RestError where the proxy has no registry. */
+  /** Returns the registry options, or throws RestError if the proxy has no registry. */
   needRegistry(): Omit<RegistryOptions, 'clock'> {
     const how = 'samsa start with --schema-registry-port, samsa rest-proxy with --schema-registry'
     return this.#options ?? refuse(NOT_SERIALIZED, `Schemas need a registry: run ${how}.`)
   }
 
-  /** Rejects with RestError. */
+  /** Looks up or registers the selected schema. Rejects with RestError. */
   async choose(wish: SchemaWish): Promise<ChosenSchema> {
     const key = createHash('sha256').update(JSON.stringify(wish)).digest('base64')
     const now = this.#clock.monotonic()
@@ -90,7 +99,10 @@ export class Schemas {
     return chosen
   }
 
-  /** JSON text. Rejects with a sentence. */
+  /**
+   * Decodes a key or value to JSON text. On failure, the caller embeds the error's message in its
+   * own.
+   */
   async decode(format: SchemaFormat, bytes: Uint8Array, header?: Uint8Array): Promise<string> {
     const decoded = await (await this.#loaded()).decode(bytes, header)
     if (decoded === undefined) throw new Error('its first bytes name no schema')
@@ -146,7 +158,7 @@ async function find(
   const { format, text } = wish.given
   const source = { type: format === 'JSONSCHEMA' ? ('JSON' as const) : format, text }
   const subject = subjectOf(wish, (await loadFormats()).parseSchema(source).name)
-  // A known schema needs no right to register one.
+  // Look the schema up first, because that does not require permission to register it.
   const registered = await registry
     .register(subject, source, { isLookUp: true })
     .catch(() => registry.register(subject, source))
@@ -167,7 +179,10 @@ function formatOf(type: RegisteredSchema['schema']['type']): SchemaFormat {
   return type === 'JSON' ? 'JSONSCHEMA' : type
 }
 
-/** By name: the formats are another built file, with classes of its own. */
+/**
+ * Converts schema and registry errors to RestError. They are recognized by name, because the
+ * formats are a separate bundle with its own classes.
+ */
 function asRefusal(error: unknown): unknown {
   const { name, message, status } = error as Error & { readonly status?: number }
   if (name === 'InvalidSchema') return new RestError(42205, `The schema is invalid. ${message}`)

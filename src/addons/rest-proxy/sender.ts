@@ -1,5 +1,5 @@
-// Records of one user on their way to Kafka. A producer tries again for ever; here each record gets
-// its answer in time, and what waits of all users together is limited.
+// Produces the records of one user. The underlying producer retries forever, so this file adds a
+// delivery timeout and limits the total size of all users' pending records.
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { hasCode } from '../../client/errors.ts'
@@ -10,20 +10,23 @@ import { refusalOf, TRY_AGAIN } from './refusals.ts'
 
 export type Sent = { readonly partition: number; readonly offset: number } | RestError
 
-/** Of records that Kafka does not have yet, and of those that streams have sent in part. */
+/**
+ * The limit on the total size of unacknowledged records and of partially received records in
+ * streaming requests.
+ */
 export const MOST_WAITING_BYTES = 64 * 1024 * 1024
 export const DELIVERY_MS = 30_000
-/** What a waiting record costs besides its bytes. */
+/** The overhead counted for each pending record, in addition to its size. */
 const RECORD_BYTES = 256
-/** A producer remembers each topic: after so many, a new one begins. */
+/** A producer keeps state for each topic, so it is replaced after this many topics. */
 const MOST_TOPICS = 1000
 const METADATA_MS = 10_000
 
-/** One for the whole proxy. */
+/** Limits the memory used by pending records. The whole proxy shares one budget. */
 export class Budget {
   #bytes = 0
 
-  /** Throws RestError. */
+  /** Reserves bytes, or throws RestError if that would exceed the limit. */
   take(bytes: number): void {
     if (bytes > 0 && this.#bytes + bytes > MOST_WAITING_BYTES) {
       refuse(429, 'Too many records wait for Kafka: try again.')
@@ -38,10 +41,13 @@ export class Budget {
 
 interface Producing {
   readonly producer: Producer
-  /** Its own: a Produce waits for replicas, and holds up what is behind it. */
+  /**
+   * A dedicated client, because a Produce request waits for replicas and blocks later requests on
+   * its connection.
+   */
   readonly client: Client
   readonly topics: Set<string>
-  /** Calls of `send` that have no answer yet. */
+  /** The number of `send` calls that have not completed. */
   calls: number
   trouble: Error | null
 }
@@ -50,7 +56,7 @@ export class Sender {
   readonly #client: Client
   readonly #budget: Budget
   readonly #all = new Set<Producing>()
-  /** The others end with their last call. */
+  /** The producer for new records. Older producers are closed when their last call completes. */
   #current: Producing | undefined
 
   constructor(client: Client, budget: Budget) {
@@ -58,7 +64,10 @@ export class Sender {
     this.#budget = budget
   }
 
-  /** Has the topic created where the broker does that. `code` refuses one that is not there. */
+  /**
+   * Waits for the topic, creating it if the broker allows auto-creation. Rejects with the error
+   * code `code` if it does not exist.
+   */
   async prepare(topic: string, code: number): Promise<void> {
     if (!isTopicName(topic)) refuse(code, `No topic can have the name ${topic}.`)
     try {
@@ -71,7 +80,10 @@ export class Sender {
     }
   }
 
-  /** Takes the records at once, so that calls keep their order. Throws RestError; never rejects. */
+  /**
+   * Queues the records synchronously, so that calls keep their order. Throws RestError if the
+   * budget is exhausted. The returned promise never rejects.
+   */
   send(topic: string, records: readonly ProducerRecord[]): Promise<Sent[]> {
     const sizes = records.map(sizeOf)
     this.#budget.take(sizes.reduce((sum, size) => sum + size, 0))
@@ -89,7 +101,7 @@ export class Sender {
         if (--producing.calls === 0 && producing !== this.#current) this.#end(producing)
       }
       const alarm = clock.at(clock.monotonic() + DELIVERY_MS, () => {
-        // Only its end makes a producer give up the records.
+        // Retire the producer, because it stops retrying the records only when it is closed.
         if (this.#current === producing) this.#current = undefined
         finish()
       })
@@ -119,7 +131,7 @@ export class Sender {
   #end(producing: Producing): void {
     if (!this.#all.delete(producing)) return
     producing.producer.close()
-    // It never rejects, and nothing waits for the connections to close.
+    // The promise never rejects, and nothing needs to wait for the connections to close.
     void producing.client.close()
   }
 }

@@ -1,5 +1,5 @@
-// The connections that the proxy has to Kafka for each of its users. The proxy decides nothing
-// about rights: it asks as that user, and the brokers decide.
+// Manages the proxy's Kafka connections for each user. The proxy does no authorization itself. It
+// connects as the user, and the brokers enforce permissions.
 import type { Clock } from '../../../base/clock.ts'
 import { Client, type ClientOptions } from '../../client/client.ts'
 import type { RegistryOptions } from '../registry/serde/registry-client.ts'
@@ -7,22 +7,22 @@ import { refuse } from './call.ts'
 import { type ProtobufJson, Schemas } from './schemas.ts'
 import { Budget, Sender } from './sender.ts'
 
-/** The ways to the cluster and to the registry, with the rights of one user. */
+/** The connection settings for the cluster and the registry, with one user's credentials. */
 export interface Access {
   readonly kafka: Pick<ClientOptions, 'network' | 'bootstrap' | 'prefersBootstrap'>
   readonly registry: Omit<RegistryOptions, 'clock'> | undefined
 }
 
 export interface ProxyUser {
-  /** Owns consumer instances. */
+  /** The user name, which identifies the owner of consumer instances. */
   readonly name: string
-  /** Callers with the same key share a session: it differs wherever `access` does. */
+  /** Callers with the same key share a session, so the key must differ whenever `access` does. */
   readonly key: string
   access(): Access
 }
 
 export const MOST_SESSIONS = 256
-/** A session without requests is closed after so long. */
+/** A session is closed after this long without requests. */
 const SESSION_IDLE_MS = 300_000
 const CLIENT_ID = 'samsa-rest-proxy'
 
@@ -47,7 +47,7 @@ export class Session {
     this.schemas = new Schemas(clock, registry, protobufJson)
   }
 
-  /** Outlives the session; the caller closes it. */
+  /** Creates a client that outlives the session. The caller must close it. */
   newClient(clientId: string): Client {
     return new Client({ ...this.#kafka, clock: this.client.clock, clientId })
   }
@@ -66,7 +66,7 @@ export class Session {
     }
   }
 
-  /** Infinity while it is held. */
+  /** Returns the monotonic time of the last use, or Infinity while the session is held. */
   idleSince(): number {
     return this.#holds > 0 ? Infinity : this.#usedAt
   }
@@ -81,7 +81,7 @@ export class Sessions {
   readonly #clock: Clock
   readonly #protobufJson: ProtobufJson
   readonly #budget = new Budget()
-  /** The least recently used first. */
+  /** The sessions by user key, least recently used first. */
   readonly #byKey = new Map<string, Session>()
 
   constructor(clock: Clock, protobufJson: ProtobufJson = 'declared') {
@@ -89,7 +89,10 @@ export class Sessions {
     this.#clock = clock
   }
 
-  /** The caller holds it at once. Throws RestError. */
+  /**
+   * Returns the user's session, creating it if needed. The caller must call `hold` on it
+   * immediately. Throws RestError if there are too many active sessions.
+   */
   of(user: ProxyUser): Session {
     let session = this.#byKey.get(user.key)
     this.#byKey.delete(user.key)
@@ -113,7 +116,7 @@ export class Sessions {
   }
 
   #end(key: string): void {
-    // It never rejects, and nothing waits for the connections to close.
+    // The promise never rejects, and nothing needs to wait for the connections to close.
     void this.#byKey.get(key)!.close()
     this.#byKey.delete(key)
   }

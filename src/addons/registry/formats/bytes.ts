@@ -1,17 +1,23 @@
-// What the binary encodings of Avro and Protobuf share: variable-length integers, numbers from and
-// to JSON with all their digits, and the error for a record that does not fit its schema.
+// Helpers shared by the Avro and Protobuf binary encodings: varints, lossless conversion of numbers
+// to and from JSON, and the error for a record that does not match its schema.
 import { describeJson, type Json, JsonNumber } from './json.ts'
 import { MAX_NESTING, shortened } from './refusal.ts'
 
-/** Values in one record. A few bytes can stand for billions of nulls or defaults. */
+/**
+ * The maximum number of values in one record. Without a limit, a few bytes could expand to billions
+ * of nulls or defaults.
+ */
 export const MAX_RECORD_VALUES = 2_000_000
 
-/** The message names the field. */
+/** Thrown for a record that does not match its schema. The message names the field. */
 export class InvalidRecord extends Error {
   override readonly name = 'InvalidRecord'
 }
 
-/** The place in a record that is being read or written, and the bounds of that work. */
+/**
+ * Tracks the current field path while a record is read or written, and limits the nesting depth and
+ * number of values.
+ */
 export class Walk {
   readonly #path: (string | number)[]
   #values = 0
@@ -30,7 +36,7 @@ export class Walk {
     this.#path.pop()
   }
 
-  /** Returns the error of a try that failed, and goes on from the same place. */
+  /** Runs `work`. If it throws InvalidRecord, restores the path and returns the error. */
   attempt(work: () => void): InvalidRecord | undefined {
     const depth = this.#path.length
     try {
@@ -39,7 +45,7 @@ export class Walk {
     } catch (error) {
       if (!(error instanceof InvalidRecord)) throw error
       this.#path.length = depth
-      // An error with its stack costs as much as a hundred values.
+      // Creating an error with its stack trace costs about as much as processing a hundred values.
       this.count(100)
       return error
     }
@@ -50,7 +56,7 @@ export class Walk {
     if (this.#values > MAX_RECORD_VALUES) this.#giveUp(`more than ${MAX_RECORD_VALUES} values`)
   }
 
-  /** `says` continues a sentence that begins with the path. */
+  /** Returns an error message that consists of the current path followed by the given text. */
   sentence(says: string): string {
     const [root, ...steps] = this.#path
     const step = (each: string | number) =>
@@ -85,7 +91,7 @@ export class ByteReader {
     return this.bytes.length - this.at
   }
 
-  /** Unsigned, of 64 bits. */
+  /** Reads an unsigned 64-bit varint. */
   varint(): bigint {
     let value = 0n
     for (let shift = 0n; shift < 70n; shift += 7n) {
@@ -102,7 +108,7 @@ export class ByteReader {
     return (value >> 1n) ^ -(value & 1n)
   }
 
-  /** A view, no copy. */
+  /** Reads `length` bytes and returns a view of them without copying. */
   take(length: number): Buffer {
     if (length < 0 || length > this.left) this.#walk.fail('is cut off')
     this.at += length
@@ -114,7 +120,7 @@ export class ByteWriter {
   #bytes = Buffer.allocUnsafe(64)
   #length = 0
 
-  /** A negative number takes ten bytes. */
+  /** Writes a varint. A negative number takes ten bytes. */
   varint(value: bigint | number): void {
     this.#reserve(10)
     if (value >= 0 && value < 0x80) {
@@ -136,7 +142,7 @@ export class ByteWriter {
     this.#length += bytes.length
   }
 
-  /** Little-endian. */
+  /** Writes a little-endian integer of `size` bytes. */
   fixed(value: bigint, size: 4 | 8): void {
     this.#reserve(8)
     this.#bytes.writeBigUInt64LE(BigInt.asUintN(64, value), this.#length)
@@ -178,11 +184,14 @@ export function integerJson(value: bigint | number): JsonNumber {
   return new JsonNumber(String(value))
 }
 
-/** With the fewest digits that give the same number of that size. JSON has no NaN: a string. */
+/**
+ * Returns the shortest decimal that round-trips as a float of `size` bytes. NaN and the infinities
+ * become strings, because JSON has no such numbers.
+ */
 export function floatJson(value: number, size: 4 | 8): Json {
   if (!Number.isFinite(value)) return String(value)
   if (Object.is(value, -0)) return new JsonNumber('-0.0')
-  // Written out, a large one would pass for an exact integer.
+  // Large values use exponent notation, so that they are not mistaken for exact integers.
   const spelled = (number: number) =>
     new JsonNumber(Math.abs(number) < 2 ** 53 ? String(number) : number.toExponential())
   if (size === 8) return spelled(value)
@@ -193,7 +202,10 @@ export function floatJson(value: number, size: 4 | 8): Json {
   return spelled(value)
 }
 
-/** Also of a string, in which other programs put what a double cannot hold. */
+/**
+ * Reads a float from a JSON number or a string. Other tools use strings for values such as NaN that
+ * JSON numbers cannot express.
+ */
 export function floatOf(json: Json | undefined, size: 4 | 8): number | undefined {
   const text = json instanceof JsonNumber ? json.text : json
   if (typeof text !== 'string') return undefined
@@ -204,7 +216,10 @@ export function floatOf(json: Json | undefined, size: 4 | 8): number | undefined
 
 const DECIMAL = /^(-?\d{1,1000})(?:\.(\d{1,1000}))?(?:[eE]([+-]?\d{1,3}))?$/
 
-/** The number times 10 to the power of `scale`, if that is whole. Also of a string. */
+/**
+ * Returns a JSON number or numeric string multiplied by 10 to the power of `scale`, or undefined if
+ * the result is not an integer.
+ */
 export function scaledInteger(json: Json | undefined, scale = 0): bigint | undefined {
   const text = json instanceof JsonNumber ? json.text : json
   const [, whole, fraction = '', exponent = '0'] =
@@ -218,14 +233,17 @@ export function scaledInteger(json: Json | undefined, scale = 0): bigint | undef
   return digits % power === 0n ? digits / power : undefined
 }
 
-/** The reverse: 1250 with the scale 2 is 12.50. */
+/** The inverse of `scaledInteger`: 1250 with scale 2 becomes 12.50. */
 export function scaledText(value: bigint, scale: number): string {
   if (scale === 0) return String(value)
   const digits = String(value < 0n ? -value : value).padStart(scale + 1, '0')
   return `${value < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`
 }
 
-/** Either alphabet, with or without padding. */
+/**
+ * Decodes standard or URL-safe base64, with or without padding. Returns undefined for anything
+ * else.
+ */
 export function fromBase64(json: Json | undefined): Buffer | undefined {
   if (typeof json !== 'string' || !/^[\w+/-]*={0,2}$/.test(json)) return undefined
   return json.replaceAll('=', '').length % 4 === 1 ? undefined : Buffer.from(json, 'base64')

@@ -1,12 +1,16 @@
-// Days and instants as ISO 8601 text and back, to the nanosecond, which JavaScript's own dates
-// cannot hold. An instant is a count since 1970 in units with `digits` places behind the second.
+// Converts dates and instants to and from ISO 8601 text with nanosecond precision, which
+// JavaScript's Date lacks. An instant counts units since 1970, where a unit is 10 to the power of
+// -`digits` seconds.
 
 const DAY_SECONDS = 86_400n
-/** From 0000-03-01, where a leap day is the last of its year, to 1970-01-01. */
+/**
+ * The number of days from 0000-03-01 to 1970-01-01. Starting years in March makes the leap day the
+ * last day of its year.
+ */
 const EPOCH_DAYS = 719_468
 const [FIRST_DAY, LAST_DAY] = [-719_162, 2_932_896]
 
-/** undefined outside the years 1 to 9999. */
+/** Formats a number of days since 1970 as a date. Returns undefined outside the years 1 to 9999. */
 export function dayText(days: number): string | undefined {
   if (days < FIRST_DAY || days > LAST_DAY) return undefined
   const count = days + EPOCH_DAYS
@@ -26,7 +30,7 @@ export function parseDay(text: string): number | undefined {
   return dayText(days) === text ? days : undefined
 }
 
-/** undefined outside a day. */
+/** Formats a time of day. Returns undefined if `count` is negative or at least 24 hours. */
 export function timeText(count: bigint, digits: number): string | undefined {
   const unit = 10n ** BigInt(digits)
   if (count < 0n || count >= DAY_SECONDS * unit) return undefined
@@ -35,7 +39,7 @@ export function timeText(count: bigint, digits: number): string | undefined {
   return `${clock.map((part) => padded(part)).join(':')}.${padded(count % unit, digits)}`
 }
 
-/** undefined also if the text is finer than the unit. */
+/** Parses a time of day. Returns undefined if the text is invalid or more precise than the unit. */
 export function parseTime(text: string, digits: number): bigint | undefined {
   const found = /^([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d)(?:\.(\d{1,9}))?)?$/.exec(text)
   if (found === null) return undefined
@@ -45,7 +49,7 @@ export function parseTime(text: string, digits: number): bigint | undefined {
   return BigInt(`${whole}${fraction.slice(0, digits).padEnd(digits, '0')}`)
 }
 
-/** Without a zone. */
+/** Formats an instant in UTC, without a time zone suffix. */
 export function instantText(count: bigint, digits: number): string | undefined {
   const day = DAY_SECONDS * 10n ** BigInt(digits)
   const inDay = ((count % day) + day) % day
@@ -53,7 +57,7 @@ export function instantText(count: bigint, digits: number): string | undefined {
   return date === undefined ? undefined : `${date}T${timeText(inDay, digits)}`
 }
 
-/** A text without a zone is in UTC. */
+/** Parses an instant. Text without a time zone is read as UTC. */
 export function parseInstant(text: string, digits: number): bigint | undefined {
   const found = /^(.{10})[Tt ]([\d:.]{5,18})(?:[Zz]|([+-])([01]\d|2[0-3]):?([0-5]\d))?$/.exec(text)
   if (found === null) return undefined

@@ -1,5 +1,6 @@
-// What the compatibility checks of all formats share: the reasons that they give, and the bounds
-// of their work. Named types can make the pairs to compare far more than the texts are long.
+// The result types and work limits shared by the compatibility checks of all formats. The limits
+// are needed because named types can produce far more pairs to compare than the schema length
+// suggests.
 
 export interface Incompatibility {
   /** Confluent's name for this kind of change, such as READER_FIELD_MISSING_DEFAULT_VALUE. */
@@ -10,15 +11,20 @@ export interface Incompatibility {
   readonly message: string
 }
 
-/** What the sentences call the two schemas: "the new schema", "version 3". */
+/** The names of the two schemas in messages, such as "the new schema" and "version 3". */
 export interface Sides {
   readonly reader: string
   readonly writer: string
-  /** Confluent's compatibilityPolicy LENIENT: optional JSON properties may come and go. */
+  /**
+   * Confluent's LENIENT compatibilityPolicy, which allows optional JSON properties to be added and
+   * removed.
+   */
   readonly isLenient?: boolean
 }
 
-/** Reasons that one check reports. Further ones would not change its verdict. */
+/**
+ * The maximum number of incompatibilities that one check reports. More would not change the result.
+ */
 export const MAX_REASONS = 100
 export const MAX_COMPARISON_STEPS = 500_000
 export const MAX_COMPARISON_DEPTH = 400
@@ -39,7 +45,7 @@ export class Effort {
     }
   }
 
-  /** One step, one level further down. */
+  /** Runs `work` one nesting level deeper, and counts that as one step. */
   descend<Result>(work: () => Result): Result {
     this.spend(1)
     if (++this.#depth > MAX_COMPARISON_DEPTH) {
@@ -51,15 +57,15 @@ export class Effort {
   }
 }
 
-/** A reason whose path is still relative to the two types that were compared. */
+/** An incompatibility whose path is still relative to the two types being compared. */
 export interface Finding {
   readonly code: string
   readonly path: string
-  /** Continues a sentence that begins with the path. */
+  /** The rest of the message, which follows the path. */
   readonly says: string
 }
 
-/** Adds the findings of a part, which is reached by `step`, to those of the whole. */
+/** Adds the findings of a nested type to those of its parent, prefixing their paths with `step`. */
 export function addBelow(whole: Finding[], step: string, part: readonly Finding[]): void {
   for (const finding of part) {
     if (whole.length >= MAX_REASONS) return

@@ -1,7 +1,7 @@
-// What a registry needs of Avro, JSON Schema and Protobuf: it parses a text or refuses it, spells
-// it as Confluent's registry does, and says why one schema cannot read what another wrote.
-// Everything is synchronous and bounded (refusal.ts, comparison.ts). No text becomes code, and
-// nothing is fetched.
+// The common interface to Avro, JSON Schema and Protobuf. It parses and validates a schema, formats
+// it as Confluent's registry does, and explains why two schemas are incompatible. All work is
+// synchronous and bounded (see errors.ts and comparison.ts). Schema text is never evaluated as
+// code, and nothing is fetched.
 import { avroIncompatibilities } from './avro/compatibility.ts'
 import { type AvroSchema, isNamed, parseAvro } from './avro/schema.ts'
 import { avroText } from './avro/text.ts'
@@ -25,31 +25,46 @@ export type SchemaType = (typeof SCHEMA_TYPES)[number]
 
 export interface SchemaSource {
   readonly type: SchemaType
-  /** For Protobuf also a FileDescriptorProto in base64. */
+  /** The schema text. For Protobuf, a base64 FileDescriptorProto is also accepted. */
   readonly text: string
-  /** Direct and indirect ones, each name once, each after those that it refers to itself. */
+  /**
+   * All direct and transitive references. Each name appears once, after the references that it
+   * depends on.
+   */
   readonly references?: readonly ResolvedReference[]
 }
 
 export interface ResolvedReference {
-  /** As the referring schema calls it: a type, an import or a `$ref`. */
+  /** The name that the referencing schema uses: a type name, an import path or a `$ref`. */
   readonly name: string
   readonly text: string
 }
 
 export interface ParseOptions {
-  /** The schema is being registered: also refuse what a stored one is forgiven (Avro's defaults). */
+  /**
+   * True if the schema is being registered. This enables checks that stored schemas are exempt
+   * from, such as validation of Avro defaults.
+   */
   readonly isNew?: boolean
 }
 
 export type Schema = {
-  /** The text to store and to compare: texts that differ only in spelling have the same. */
+  /**
+   * The text to store and compare. Schemas that differ only in formatting have the same canonical
+   * text.
+   */
   readonly canonical: string
   /** The text for `normalize=true`. Parsing it gives a schema with this text as `canonical`. */
   normalized(): string
-  /** For `format=`: `resolved` (Avro), `serialized` (Protobuf). Any other gives `canonical`. */
+  /**
+   * Returns the text for `format=resolved` (Avro) or `format=serialized` (Protobuf). Any other
+   * format returns `canonical`.
+   */
   formatted(format: string): string
-  /** Of the record, the first message, or the title: what RecordNameStrategy uses. */
+  /**
+   * The name that RecordNameStrategy uses: the Avro type's full name, the first Protobuf message,
+   * or the JSON Schema title.
+   */
   readonly name: string | undefined
 } & (
   | { readonly type: 'AVRO'; readonly model: AvroSchema }
@@ -57,7 +72,10 @@ export type Schema = {
   | { readonly type: 'PROTOBUF'; readonly model: ProtoSchema }
 )
 
-/** Throws InvalidSchema. So do `normalized` and `formatted`, if their text would be too large. */
+/**
+ * Parses a schema or throws InvalidSchema. The result's `normalized` and `formatted` methods also
+ * throw it if their text would be too large.
+ */
 export function parseSchema(source: SchemaSource, { isNew = false }: ParseOptions = {}): Schema {
   const { type, text, references = [] } = source
   checkSize(text, references)
@@ -68,8 +86,9 @@ export function parseSchema(source: SchemaSource, { isNew = false }: ParseOption
 }
 
 /**
- * Why `reader` cannot read everything that `writer` may write; empty if it can. BACKWARD asks this
- * with the new schema as the reader, FORWARD with the new schema as the writer.
+ * Returns the reasons why `reader` cannot read all data written with `writer`, or an empty list if
+ * it can. For BACKWARD compatibility the new schema is the reader, and for FORWARD it is the
+ * writer.
  */
 export function incompatibilities(
   reader: Schema,
@@ -136,7 +155,8 @@ function protobuf(text: string, references: readonly ResolvedReference[]): Schem
       ? new ProtoSchema(parseProto(text), files)
       : schemaOfDescriptor(bytes, files)
   const canonical = protoText(model, false)
-  // What is stored has to be read again, and a descriptor can hold what no text can say.
+  // The stored text must be parseable, and a descriptor can contain things that .proto syntax
+  // cannot express.
   if (bytes !== undefined) parseProto(canonical)
   const [first] = model.file.messages
   const serialized = () => {
@@ -157,7 +177,10 @@ function protobuf(text: string, references: readonly ResolvedReference[]): Schem
   }
 }
 
-/** No .proto file with a declaration consists of the letters of base64 alone. */
+/**
+ * Decodes the text if it is a base64 descriptor. A .proto file with any declaration contains
+ * characters outside the base64 alphabet.
+ */
 function descriptorIn(text: string): Buffer | undefined {
   return /^[A-Za-z\d+/]+={0,2}$/.test(text.trim()) ? Buffer.from(text, 'base64') : undefined
 }

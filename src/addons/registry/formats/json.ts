@@ -1,5 +1,5 @@
-// JSON that loses nothing: numbers keep their spelling, members keep their order (JavaScript's
-// objects move "1" to the front), and `__proto__` is a name like any other.
+// A lossless JSON parser and serializer. Numbers keep their original text, properties keep their
+// order (JavaScript objects move "1" to the front), and `__proto__` is an ordinary property name.
 import { MAX_NESTING, quoted } from './refusal.ts'
 
 export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject
@@ -17,7 +17,10 @@ export class JsonNumber {
   }
 }
 
-/** Throws SyntaxError, with line and column. Avro's schemas may have comments. */
+/**
+ * Parses JSON, or throws SyntaxError with the line and column. `hasComments` allows comments, which
+ * Avro schemas may contain.
+ */
 export function parseJson(text: string, { hasComments = false } = {}): Json {
   const parser = new Parser(text, hasComments)
   const value = parser.value(0)
@@ -30,7 +33,7 @@ export interface Spelling {
   readonly number?: (number: JsonNumber) => string
 }
 
-/** Without spaces. */
+/** Serializes a value without whitespace. */
 export function jsonText(value: Json, spelling: Spelling = {}): string {
   if (value instanceof JsonNumber) return spelling.number?.(value) ?? value.text
   if (Array.isArray(value)) return `[${value.map((each) => jsonText(each, spelling)).join(',')}]`
@@ -41,7 +44,7 @@ export function jsonText(value: Json, spelling: Spelling = {}): string {
   return `{${names.map(member).join(',')}}`
 }
 
-/** For a sentence about a value that is of the wrong kind. */
+/** Describes a value briefly, for an error message about a wrong type. */
 export function describeJson(value: Json | undefined): string {
   if (value === undefined) return 'nothing'
   if (value instanceof Map) return 'an object'
@@ -50,14 +53,14 @@ export function describeJson(value: Json | undefined): string {
   return typeof value === 'string' ? quoted(value) : String(value)
 }
 
-/** "line 2, column 7" */
+/** Describes a position in the text, such as "line 2, column 7". */
 export function placeIn(text: string, at: number): string {
   const before = text.slice(0, at)
   return `line ${before.split('\n').length}, column ${at - before.lastIndexOf('\n')}`
 }
 
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
-/** As in Jackson. Turning digits into a bigint takes quadratic time. */
+/** The same limit as in Jackson. Converting digits to a bigint takes quadratic time. */
 const MAX_NUMBER_LENGTH = 1000
 const WORDS = [null, true, false]
 
@@ -92,7 +95,7 @@ class Parser {
     return word
   }
 
-  /** Skips white space and returns the next character without taking it. */
+  /** Skips whitespace and returns the next character without consuming it. */
   next(): string | undefined {
     for (;;) {
       const char = this.#text[this.#at]

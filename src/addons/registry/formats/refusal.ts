@@ -1,22 +1,22 @@
-// The error for a schema that cannot be used, and the limits that bound the work on any schema.
+// The error for an invalid schema, and the size limits that apply to all schema formats.
 
-/** Characters of one schema. */
+/** The maximum length of one schema, in characters. */
 export const MAX_SCHEMA_LENGTH = 2 * 1024 * 1024
-/** Characters of a schema and of everything that it refers to. */
+/** The maximum combined length of a schema and all its references, in characters. */
 export const MAX_TOTAL_LENGTH = 4 * 1024 * 1024
-/** Schemas that one schema refers to, directly or through others. */
+/** The maximum number of direct and transitive references of one schema. */
 export const MAX_REFERENCES = 1000
-/** Levels of brackets, in a schema or in a record. */
+/** The maximum nesting depth of a schema or a record. */
 export const MAX_NESTING = 200
 
-/** The message is a sentence for the author of the schema. */
+/** Thrown for an invalid schema. The message is written for the schema's author. */
 export class InvalidSchema extends Error {
   override readonly name = 'InvalidSchema'
 }
 
 const MAX_QUOTED_LENGTH = 120
 
-/** A user's text inside a sentence: on one line, and of bounded length. */
+/** Quotes user input for an error message, on one line and truncated if it is long. */
 export function quoted(text: string): string {
   return JSON.stringify(shortened(text))
 }

@@ -1,6 +1,6 @@
-// Records with schemas, to and from JSON text: through any registry (SchemaRecords on a
-// RegistryClient) or by a file alone (codecOfFile). Text keeps every digit of a 64-bit number.
-// Whether bytes name a schema is asked of wire.ts, which loads none of this.
+// Converts records with schemas to and from JSON text, using either a registry (SchemaRecords with
+// a RegistryClient) or a schema file (codecOfFile). Text preserves every digit of 64-bit numbers.
+// To check only whether bytes carry a schema ID, import wire.ts, which does not load the formats.
 export { InvalidRecord } from '../formats/bytes.ts'
 export { InvalidSchema, type SchemaType } from '../formats/format.ts'
 export { codecOfFile, messagesOfFile, type RecordCodec, type SchemaFile } from './record-codec.ts'

@@ -1,5 +1,5 @@
-// The data of a record, without Confluent's prefix, to and from JSON by one schema: of a registry,
-// or of a file that a user has.
+// Converts a record's payload, without Confluent's wire format prefix, to and from JSON. The schema
+// comes from a registry or from a user's file.
 import { decodeAvro } from '../formats/avro/decoder.ts'
 import { type AvroSpelling, encodeAvro } from '../formats/avro/encoder.ts'
 import { asBuffer, InvalidRecord } from '../formats/bytes.ts'
@@ -12,14 +12,17 @@ import { type MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container } from '../formats/protobuf/syntax.ts'
 import { quoted, shortened } from '../formats/refusal.ts'
 
-/** Both throw InvalidRecord, with a sentence that names the field. */
+/**
+ * Converts between payload bytes and JSON text. Both methods throw InvalidRecord with a message
+ * that names the field.
+ */
 export interface RecordCodec {
   decode(bytes: Uint8Array): string
   encode(json: string): Buffer
 }
 
 export interface ValueCodec {
-  /** Of the record, the message, or the title. */
+  /** The name of the Avro type or Protobuf message, or the JSON Schema title. */
   readonly name: string | undefined
   decode(bytes: Uint8Array): Json
   encode(json: Json): Buffer
@@ -27,13 +30,19 @@ export interface ValueCodec {
 
 export interface SchemaFile {
   readonly type: Schema['type']
-  /** A schema as text. For Protobuf also what `protoc --include_imports -o FILE` writes. */
+  /**
+   * The schema text. For Protobuf, the output of `protoc --include_imports -o FILE` is also
+   * accepted.
+   */
   readonly bytes: Uint8Array
-  /** Protobuf's message, by its full name or the end of it. Default: the first of the last file. */
+  /**
+   * The Protobuf message, as its full name or a suffix of it (default: the first message of the
+   * last file).
+   */
   readonly message?: string | undefined
 }
 
-/** For records without a prefix. Throws InvalidSchema. */
+/** Returns a codec for records that have no schema ID prefix. Throws InvalidSchema. */
 export function codecOfFile(file: SchemaFile): RecordCodec {
   if (file.type !== 'PROTOBUF') {
     return textCodec(
@@ -44,13 +53,13 @@ export function codecOfFile(file: SchemaFile): RecordCodec {
   return textCodec(messageCodec(schema, chooseMessage(messages, file.message).type))
 }
 
-/** The full names of the messages of a Protobuf file, to choose from. Throws InvalidSchema. */
+/** Returns the full names of the messages in a Protobuf file. Throws InvalidSchema. */
 export function messagesOfFile(bytes: Uint8Array): string[] {
   return protobufOf(bytes).messages.map(({ type }) => type.fullName)
 }
 
 export interface CodecOptions extends AvroSpelling {
-  /** Avro's records get the fields of this schema. */
+  /** The Avro reader schema. Decoded records have the fields of this schema. */
   readonly reader?: Schema | undefined
 }
 
@@ -99,11 +108,14 @@ export function readJson(text: string): Json {
 
 export interface PlacedMessage {
   readonly type: MessageType
-  /** Its position among the messages of the file, and among those of each message around it. */
+  /**
+   * The message indexes of Confluent's wire format: the message's position at each nesting level,
+   * starting from the file.
+   */
   readonly indexes: readonly number[]
 }
 
-/** In the order of their declaration. */
+/** Returns the messages in declaration order, including nested messages but not map entries. */
 export function messagesOf(
   schema: ProtoSchema,
   container: Container = schema.file,
@@ -148,7 +160,7 @@ function protobufOf(bytes: Uint8Array): { schema: ProtoSchema; messages: PlacedM
     return { schema, messages: messagesOf(schema) }
   }
   const byPath = readDescriptorSet(bytes)
-  // protoc writes a file behind those that it imports.
+  // protoc writes each file after the files that it imports.
   const files = [...byPath.values()].reverse()
   if (files.length === 0) throw new InvalidSchema('The descriptor has no file.')
   const schema = new ProtoSchema(files[0]!, byPath)

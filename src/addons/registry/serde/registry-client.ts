@@ -1,5 +1,5 @@
-// A client of any registry with Confluent's REST interface. It fetches a schema with everything
-// that it refers to, and keeps what it has parsed.
+// A client for any registry with Confluent's REST API. It fetches schemas with all their references
+// and caches the parsed results.
 import type { Clock } from '../../../../base/clock.ts'
 import type { Network } from '../../../net/network.ts'
 import type { ClientTls } from '../../../net/tls-network.ts'
@@ -18,13 +18,16 @@ import { shortened } from '../formats/refusal.ts'
 import type { SchemaKey } from './wire.ts'
 
 export interface RegistryOptions {
-  /** `https://user:password@host:8081/path`. Several, with commas between, are tried in turn. */
+  /**
+   * The registry URL, such as `https://user:password@host:8081/path`. Comma-separated URLs are
+   * tried in order.
+   */
   readonly url: string
   readonly network: Network
   readonly clock: Clock
-  /** For Basic, in place of the one in the URL. */
+  /** The credentials for HTTP Basic authentication. They override any credentials in the URL. */
   readonly login?: { readonly username: string; readonly password: string } | undefined
-  /** For https. Default: the authorities that Node trusts. */
+  /** The TLS settings for https URLs (default: the CA certificates that Node trusts). */
   readonly tls?: ClientTls | undefined
   readonly timeoutMs?: number
 }
@@ -38,21 +41,26 @@ export interface SchemaReference {
 export interface SchemaToRegister {
   readonly type: SchemaType
   readonly text: string
-  /** Default for Protobuf: for each import the latest version of the subject with its path. */
+  /**
+   * The schemas that this schema references. For Protobuf, each import defaults to the latest
+   * version of the subject named after its path.
+   */
   readonly references?: readonly SchemaReference[] | undefined
 }
 
 export interface RegisteredSchema {
-  /** 0 where a registry answers a GUID without its id. */
+  /**
+   * The schema ID, or 0 if the schema was fetched by GUID and the registry did not return an ID.
+   */
   readonly id: number
   readonly schema: Schema
 }
 
 export class RegistryError extends Error {
   override readonly name = 'RegistryError'
-  /** Of HTTP; 0 if there was no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number
-  /** Confluent's, such as 40403. */
+  /** Confluent's error code, such as 40403. */
   readonly code: number | undefined
 
   constructor(message: string, status: number, code?: number) {
@@ -63,9 +71,12 @@ export class RegistryError extends Error {
 }
 
 export const MAX_CACHED_SCHEMAS = 1000
-/** Characters of the cached schemas with their references. */
+/** The maximum total length of the cached schemas and their references, in characters. */
 export const MAX_CACHED_LENGTH = 16 * 1024 * 1024
-/** So long a failure is given again without asking: a topic has many records with the same id. */
+/**
+ * How long a failed lookup is cached. Without this, every record with the same ID would cause a
+ * request.
+ */
 export const FAILURE_KEPT_MS = 5000
 const TIMEOUT_MS = 10_000
 /** A registry waits up to 20 s for Kafka before it responds to a registration. */
@@ -89,19 +100,22 @@ interface Answer {
 
 export class RegistryClient {
   readonly #options: RegistryOptions
-  /** The one that answered last comes first. */
+  /** The registry URLs. The most recently successful URL comes first. */
   readonly #urls: URL[]
-  /** The least recently used comes first. */
+  /** The schema cache, with the least recently used entry first. */
   readonly #cache = new Map<SchemaKey, Entry>()
   #cachedLength = 0
 
-  /** Throws RegistryError for what is no URL. Nothing is asked yet. */
+  /** Throws RegistryError if a URL is invalid. No request is sent yet. */
   constructor(options: RegistryOptions) {
     this.#options = options
     this.#urls = options.url.split(/,\s*(?=https?:)/).map(parseUrl)
   }
 
-  /** Rejects with RegistryError or InvalidSchema, as all methods do. */
+  /**
+   * Fetches a schema by ID or GUID. Like all async methods of this class, it rejects with
+   * RegistryError or InvalidSchema.
+   */
   schema(key: SchemaKey): Promise<RegisteredSchema> {
     const known = this.#entry(key)
     if (known !== undefined) return known.pending
@@ -128,7 +142,10 @@ export class RegistryClient {
     return entry.pending
   }
 
-  /** Without asking. Throws what the last question threw, while that is kept. */
+  /**
+   * Returns a cached schema without sending a request. If a failed lookup is cached, throws its
+   * error.
+   */
   known(key: SchemaKey): RegisteredSchema | undefined {
     const entry = this.#entry(key)
     if (entry?.failure !== undefined) throw entry.failure.error
@@ -154,13 +171,18 @@ export class RegistryClient {
     return (await this.#list(`${pathOf(subject)}/versions`)).map(Number)
   }
 
-  /** The version that a schema has in a subject; undefined where it is not in it. */
+  /**
+   * Returns the version that a schema has in a subject, or undefined if it is not registered there.
+   */
   async versionIn(subject: string, id: number): Promise<number | undefined> {
     const places = (await this.#list(`/schemas/ids/${id}/versions`)) as (SchemaReference | null)[]
     return places.findLast((place) => place?.subject === subject)?.version
   }
 
-  /** A known schema keeps its id. With `isLookUp` an unknown one is not registered: status 404. */
+  /**
+   * Registers a schema. An already registered schema keeps its ID. With `isLookUp`, an unknown
+   * schema is not registered, and the call rejects with status 404.
+   */
   async register(
     subject: string,
     given: SchemaToRegister,
@@ -174,7 +196,10 @@ export class RegistryClient {
     return this.schema(id)
   }
 
-  /** Returns `known`, and a reference for each other Protobuf import that has a subject of its path. */
+  /**
+   * Returns `known`, plus a reference for each other Protobuf import whose path is the name of a
+   * subject.
+   */
   async importsOf(
     { type, text }: SchemaToRegister,
     known: readonly SchemaReference[] = [],
@@ -185,7 +210,7 @@ export class RegistryClient {
       try {
         references.push({ name: path, subject: path, version: await this.latestVersion(path) })
       } catch (error) {
-        // The registry says what is missing, if the schema needs it.
+        // If the schema needs this import, the registry reports it as missing.
         if (!(error instanceof RegistryError) || error.status !== 404) throw error
       }
     }
@@ -223,7 +248,7 @@ export class RegistryClient {
         if (seen.add(name).size > MAX_REFERENCES || length > MAX_TOTAL_LENGTH) {
           throw new InvalidSchema('The schema refers to too much.')
         }
-        // A schema may refer to a version that was deleted softly since.
+        // The referenced version may have been soft-deleted since.
         const path = `${pathOf(subject)}/versions/${encodeURIComponent(version)}?deleted=true`
         const referred = await this.#answer('GET', path)
         length += referred.schema.length
@@ -333,7 +358,7 @@ export class RegistryClient {
 function parseUrl(text: string): URL {
   const whole = text.includes('://') ? text.trim() : `http://${text.trim()}`
   if (/^https?:/i.test(whole) && URL.canParse(whole)) return new URL(whole)
-  // The text is not shown: it may hold a password.
+  // The error omits the text because it may contain a password.
   throw new RegistryError(
     'The address of a schema registry is a URL such as http://localhost:8081.',
     400,

@@ -1,5 +1,5 @@
-// Records in Confluent's wire format to and from JSON, by the schemas of a registry. A Protobuf
-// record also says, behind the id, which message of its schema it is.
+// Converts records in Confluent's wire format to and from JSON, using schemas from a registry. In a
+// Protobuf record, the schema ID is followed by indexes that identify the message type.
 import type { AvroSpelling } from '../formats/avro/encoder.ts'
 import { ByteReader, ByteWriter, InvalidRecord, Walk } from '../formats/bytes.ts'
 import type { Schema, SchemaType } from '../formats/format.ts'
@@ -15,13 +15,16 @@ import { idPrefix, prefixLength, schemaKeyOf } from './wire.ts'
 export interface DecodedRecord {
   readonly id: number
   readonly type: SchemaType
-  /** Of the record, the message, or the title. */
+  /** The name of the Avro type or Protobuf message, or the JSON Schema title. */
   readonly name: string | undefined
   readonly json: string
 }
 
 export interface RecordWriter {
-  /** With the prefix. Throws InvalidRecord, with a sentence that names the field. */
+  /**
+   * Encodes JSON text, including the schema ID prefix. Throws InvalidRecord with a message that
+   * names the field.
+   */
   encode(json: string): Buffer
 }
 
@@ -44,8 +47,9 @@ export class SchemaRecords {
   }
 
   /**
-   * undefined for bytes that name no schema. `header` is the record's `__value_schema_id` or
-   * `__key_schema_id`. Rejects with RegistryError, InvalidSchema or InvalidRecord.
+   * Decodes a key or value, or returns undefined if it has no schema ID. `header` is the record's
+   * `__value_schema_id` or `__key_schema_id` header. Rejects with RegistryError, InvalidSchema or
+   * InvalidRecord.
    */
   async decode(bytes: Uint8Array, header?: Uint8Array | null): Promise<DecodedRecord | undefined> {
     const key = schemaKeyOf(bytes, header)
@@ -54,14 +58,20 @@ export class SchemaRecords {
       : this.#decode(await this.registry.schema(key), bytes, header)
   }
 
-  /** The same without waiting; undefined too if `registry.schema` has not fetched its schema. */
+  /**
+   * The synchronous form of `decode`. It also returns undefined if `registry.schema` has not
+   * fetched the schema yet.
+   */
   decodeKnown(bytes: Uint8Array, header?: Uint8Array | null): DecodedRecord | undefined {
     const key = schemaKeyOf(bytes, header)
     const known = key === undefined ? undefined : this.registry.known(key)
     return known === undefined ? undefined : this.#decode(known, bytes, header)
   }
 
-  /** `message` chooses among Protobuf's; the default is the first. Throws InvalidSchema. */
+  /**
+   * Returns an encoder for a schema. `message` selects the Protobuf message (default: the first).
+   * Throws InvalidSchema.
+   */
   writer(registered: RegisteredSchema, message?: string): RecordWriter {
     const encode = framedEncoder(registered, message, this.#options)
     return { encode: (json) => encode(readJson(json)) }
@@ -131,7 +141,10 @@ function payloadCodec(schema: Schema, options: CodecOptions & RecordOptions): Va
   }
 }
 
-/** A count and as many indexes. The count 0 stands for the first message. */
+/**
+ * Reads the message indexes (a count followed by that many indexes) and returns the codec for that
+ * message. A count of 0 means the first message.
+ */
 function indexedCodec(
   schema: ProtoSchema,
   prefix: ByteReader,

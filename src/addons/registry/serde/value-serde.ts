@@ -1,6 +1,6 @@
-// JavaScript's values to and from Confluent's wire format, without waiting: `prepare` fetches the
-// schema of a record beforehand. A value is what its JSON would be, but an integer beyond 2^53 is
-// a bigint, and a decimal with more digits than a number holds is a string.
+// Synchronously converts JavaScript values to and from Confluent's wire format. `prepare` fetches a
+// record's schema in advance. Values are the same as parsed JSON, except that an integer beyond
+// 2^53 is a bigint and a decimal too precise for a number is a string.
 import { isMap } from '../../../../base/built-in-types.ts'
 import { InvalidRecord } from '../formats/bytes.ts'
 import { type Json, JsonNumber } from '../formats/json.ts'
@@ -14,7 +14,10 @@ import { type SchemaKey, schemaKeyOf } from './wire.ts'
 export interface ValueSerde {
   serialize(value: unknown): Uint8Array
   deserialize(bytes: Uint8Array): unknown
-  /** Rejects while the registry may yet answer. If it has no such schema, `deserialize` throws. */
+  /**
+   * Fetches the record's schema if needed. Rejects on any registry error except 404. If the schema
+   * does not exist, `deserialize` throws instead.
+   */
   prepare(bytes: Uint8Array): Promise<unknown> | undefined
 }
 
@@ -36,7 +39,8 @@ export async function openValueSerde(
     : registry.register(subject, schema, options))
   const encode = framedEncoder(own, message, { avroLengthPrefix })
   const reader = schema === undefined ? undefined : own.schema
-  // Unlike the client's cache this forgets nothing: a store may hold a record of any of them.
+  // Unlike the client's cache, this map never evicts, because a state store may hold records with
+  // any of these schemas.
   const fetched = new Map<SchemaKey, RegisteredSchema>([[own.id, own]])
   const fetch = async (key: SchemaKey): Promise<void> => {
     try {
@@ -58,7 +62,7 @@ export async function openValueSerde(
       const writer = fetched.get(key)
       if (writer !== undefined)
         return valueOf(decodeFramed(writer, bytes, { reader, avroLengthPrefix }).value)
-      // Throws the registry's answer, if there was one lately.
+      // This throws the registry's error if a recent lookup failed.
       registry.known(key)
       throw new InvalidRecord(
         fetched.size < MAX_CACHED_SCHEMAS
@@ -71,7 +75,7 @@ export async function openValueSerde(
 
 function valueOf(json: Json): unknown {
   if (Array.isArray(json)) return json.map(valueOf)
-  // Defines its members, so `__proto__` is one like any other.
+  // Object.fromEntries defines own properties, so `__proto__` is an ordinary key.
   if (json instanceof Map)
     return Object.fromEntries([...json].map(([key, each]) => [key, valueOf(each)]))
   if (!(json instanceof JsonNumber)) return json

@@ -1,12 +1,16 @@
-// How a record names its schema in Confluent's wire format: a zero byte and an id of four bytes
-// before the data. Newer serializers can put that, or a one and a GUID of sixteen, in a header.
+// Reads and writes the schema ID in Confluent's wire format: a zero byte and a 4-byte ID before the
+// payload. Newer serializers can instead use a record header, which holds either that prefix or the
+// byte 1 and a 16-byte GUID.
 
-/** An id, or a GUID. */
+/** A numeric schema ID, or a GUID. */
 export type SchemaKey = number | string
 
 export const SCHEMA_HEADERS = { key: '__key_schema_id', value: '__value_schema_id' } as const
 
-/** undefined if the record names none. Other binary data can begin in the same way. */
+/**
+ * Returns the record's schema ID or GUID, or undefined if it has none. Unrelated binary data can
+ * start with the same bytes.
+ */
 export function schemaKeyOf(bytes: Uint8Array, header?: Uint8Array | null): SchemaKey | undefined {
   const prefix = header ?? bytes
   if (prefix[0] === 0 && prefix.length >= 5) {
@@ -18,7 +22,7 @@ export function schemaKeyOf(bytes: Uint8Array, header?: Uint8Array | null): Sche
   return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 }
 
-/** The last header that names the schema of the key or of the value. */
+/** Returns the value of the last schema ID header for the record's key or value. */
 export function schemaHeader(
   headers: readonly { readonly key: string; readonly value: Uint8Array | null }[],
   of: 'key' | 'value',

@@ -1,4 +1,4 @@
-// Version 2: the requests to consumer instances.
+// The API v2 routes for consumer instances.
 import type { TopicPartition } from '../../../client/topic-partition.ts'
 import { HALF_CLOSED } from '../../../net/http-messages.ts'
 import { json, RestError, type RestRequest, type ServedReply } from '../../../net/rest/exchange.ts'
@@ -13,7 +13,7 @@ type Asked = RestRequest<unknown>
 const WAIT_MS = 1000
 export const MOST_WAIT_MS = 60_000
 const MOST_NAME_LENGTH = 1000
-/** Topics or partitions in one request. */
+/** The maximum number of topics or partitions in one request. */
 const MOST_LISTED = 10_000
 const MOST_FETCH_MIN_BYTES = 10_000_000
 const MOST_OFFSET = Number.MAX_SAFE_INTEGER - 1
@@ -59,7 +59,10 @@ function changing(change: (instance: Instance, body: Fields) => Promise<void>): 
   return asking((instance, { body }) => change(instance, Fields.of(body)).then(() => NO_CONTENT))
 }
 
-/** Without partitions: all that the instance has. */
+/**
+ * Returns a route that seeks to the start or end. An empty partition list means all assigned
+ * partitions.
+ */
 function seeking(to: 'earliest' | 'latest'): Route {
   return changing((instance, body) => {
     const named = partitionsIn(body)
@@ -75,7 +78,7 @@ function create({ request, instances, session, base }: Call, group: string): Ser
   if (wanted === '' || Math.max(group.length, wanted?.length ?? 0) > MOST_NAME_LENGTH) {
     refuse(42204, `The names of group and instance have 1 to ${MOST_NAME_LENGTH} characters.`)
   }
-  // Half of a surrogate pair has no escape in a URL.
+  // Replace lone surrogates, which cannot be encoded in a URL.
   const named = wanted && Buffer.from(wanted).toString()
   if (hasSchema(settings.format)) session.schemas.needRegistry()
   const name = instances.create(session, named, settings)
@@ -123,8 +126,10 @@ function seek(instance: Instance, body: Fields): Promise<void> {
   return instance.seek(few([...offsets, ...times]))
 }
 
-/** The request names the last record that is done; Kafka stores the offset behind it. Without
- * offsets the positions are committed. */
+/**
+ * Commits offsets. The request gives the offset of the last processed record, and Kafka stores that
+ * offset plus one. Without offsets, the current positions are committed.
+ */
 async function commit({ consumer }: Instance, request: Asked): Promise<ServedReply> {
   const given = Fields.ofAny(request.body)?.only('offsets').objects('offsets')
   const offsets = given?.map((one) => ({
@@ -154,7 +159,7 @@ async function read(instance: Instance, request: Asked): Promise<ServedReply> {
   if (accepted.length > 0 && !accepted.includes(format)) {
     refuse(40601, `The instance was made for another format: ask with Accept: ${type}.`)
   }
-  // Its reply has no body, so the records would be lost.
+  // A HEAD response has no body, so polled records would be lost.
   if (request.method === 'HEAD') return { type, body: '' }
   const asked = positiveIn(request, 'timeout') ?? waitMs ?? WAIT_MS
   const timeoutMs = Math.min(asked, waitMs ?? Infinity, MOST_WAIT_MS)

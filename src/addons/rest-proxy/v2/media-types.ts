@@ -1,4 +1,5 @@
-// Version 2 names the format of keys and values in Content-Type and Accept.
+// The media types of API v2, which specifies the format of keys and values in Content-Type and
+// Accept.
 export const V2_FORMATS = ['BINARY', 'JSON', 'AVRO', 'JSONSCHEMA', 'PROTOBUF'] as const
 
 export type V2Format = (typeof V2_FORMATS)[number]

@@ -1,4 +1,4 @@
-// Version 2: brokers, topics and partitions, and records that are sent to them.
+// The API v2 routes for brokers, topics, partitions and producing records.
 import type { ProducerRecord } from '../../../client/producer.ts'
 import { json, RestError, type ServedReply } from '../../../net/rest/exchange.ts'
 import type { Call, PartitionMetadata, Routes } from '../call.ts'
@@ -55,7 +55,7 @@ function shown({ partitionIndex, leaderId, replicaNodes, isrNodes }: PartitionMe
   return { partition: partitionIndex, leader: leaderId, replicas }
 }
 
-/** A request with one record that cannot be encoded writes none. */
+/** Produces the records of a request. If any record cannot be encoded, none is written. */
 async function produce(call: Call, topic: string, id?: string): Promise<ServedReply> {
   const { request, session, client } = call
   const format = formatOf(request.headers['content-type'])
@@ -98,7 +98,7 @@ function formatOf(type: string | undefined): V2Format {
 }
 
 interface Encoder {
-  /** Of the schema. */
+  /** The schema ID, or null if no schema is used. */
   readonly id: number | null
   bytes(record: Fields, name: string): Buffer | null
 }
@@ -131,7 +131,10 @@ interface Offset {
   readonly error: string | null
 }
 
-/** A record has one of three codes. */
+/**
+ * Converts a produce result to a response entry. A failed record gets one of three error codes: not
+ * authorized, retriable or non-retriable.
+ */
 function offsetOf(sent: Sent): Offset {
   if (!(sent instanceof RestError)) return { ...sent, error_code: null, error: null }
   const { errorCode, message } = sent

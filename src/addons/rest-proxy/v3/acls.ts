@@ -1,4 +1,5 @@
-// Version 3: ACLs. A filter is a query, and so is the URL of one ACL.
+// The API v3 routes for ACLs. Both filters and the URL of a single ACL are expressed as query
+// parameters.
 import { DescribeAcls } from '../../../../protocol/api/29-describe-acls.ts'
 import { CreateAcls } from '../../../../protocol/api/30-create-acls.ts'
 import { DeleteAcls } from '../../../../protocol/api/31-delete-acls.ts'
@@ -14,7 +15,7 @@ import { Fields } from '../fields.ts'
 import { check } from '../refusals.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
 
-/** As Kafka's requests have it. */
+/** An ACL as Kafka's requests represent it. */
 interface Acl {
   readonly resourceType: number
   readonly resourceName: string
@@ -25,7 +26,7 @@ interface Acl {
   readonly permissionType: number
 }
 
-/** The index of ANY in each list of words; UNKNOWN stands before it. */
+/** The index of ANY in each list of names. UNKNOWN comes before it. */
 const ANY = 1
 
 export const ACL_ROUTES: ClusterRoutes = {
@@ -76,7 +77,10 @@ function aclIn(fields: Fields): Acl {
   }
 }
 
-/** Without `usual` the query has to name all four words: a deletion is never wider by a slip. */
+/**
+ * Builds an ACL filter from the query. Without a default in `usual`, all four enum parameters are
+ * required, so that a forgotten parameter cannot widen a deletion.
+ */
 function filterIn({ request: { query } }: ClusterCall, usual?: number) {
   const code = (name: string, words: readonly string[]): number => {
     const word = query.get(name)?.toUpperCase()

@@ -1,4 +1,4 @@
-// Version 3: the cluster and its brokers.
+// The API v3 routes for the cluster and its brokers.
 import type { ClusterMetadata } from '../../../client/client.ts'
 import { json, type ServedReply } from '../../../net/rest/exchange.ts'
 import { byText, type Call, refuse } from '../call.ts'

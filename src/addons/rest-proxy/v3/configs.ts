@@ -1,4 +1,5 @@
-// Version 3: the settings of a topic, of a broker, and the defaults of all brokers.
+// The API v3 routes for topic configurations, broker configurations and cluster-wide broker
+// defaults.
 import { json, type ServedReply } from '../../../net/rest/exchange.ts'
 import { isTopicName, NO_CONTENT, refuse, type Route } from '../call.ts'
 import type { Config, ConfigChange, ConfigOwner } from '../configs.ts'
@@ -7,7 +8,7 @@ import { Fields } from '../fields.ts'
 import { brokersOf, needBroker } from './clusters.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
 
-/** By their numbers in DescribeConfigs. */
+/** The configuration sources, indexed by their number in DescribeConfigs. */
 const SOURCES = [
   'UNKNOWN',
   'DYNAMIC_TOPIC_CONFIG',
@@ -84,7 +85,7 @@ async function change(
   changes: readonly ConfigChange[],
   validateOnly?: boolean,
 ): Promise<ServedReply> {
-  // Of the defaults for all brokers Kafka lists only those that are set.
+  // For cluster-wide defaults, Kafka lists only the keys that are set, so names cannot be checked.
   if (owner !== ALL_BROKERS) {
     const [configs] = await configsOf(client, [owner])
     for (const { name } of changes) needConfig(configs!, name)

@@ -1,4 +1,4 @@
-// Version 3: consumer groups, their members and assignments, and how far they are behind.
+// The API v3 routes for consumer groups, their members, assignments and lag.
 import { errors } from '../../../../protocol/errors.ts'
 import { listGroups } from '../../../client/admin.ts'
 import { LAST_STABLE } from '../../../client/consume.ts'
@@ -64,7 +64,10 @@ export const GROUP_ROUTES: ClusterRoutes = {
   [`GET ${GROUP}/lag-summary`]: lagSummary,
 }
 
-/** Without share groups, streams groups and those of other programs, such as Connect's. */
+/**
+ * Returns all consumer groups, excluding share groups, streams groups and groups of other protocols
+ * such as Connect.
+ */
 async function allGroups({ client }: ClusterCall): Promise<Group[]> {
   const listed = (await listGroups(client)).filter(isOfConsumers)
   const groups: Group[] = []
@@ -112,7 +115,10 @@ function among<Item extends TopicPartition>(
   return items.find((item) => item.topic === topic && `${item.partition}` === id)
 }
 
-/** The largest first. The end is that for readers of committed records. Never empty. */
+/**
+ * Returns the lag per partition, largest first, measured against the last stable offset. Rejects
+ * with 404 instead of returning an empty list.
+ */
 async function lagsOf(call: ClusterCall, id: string): Promise<Lag[]> {
   const { client } = call
   const { members } = await needGroup(call, id)

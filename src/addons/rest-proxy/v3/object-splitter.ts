@@ -1,11 +1,11 @@
-// Cuts a stream of JSON objects, one behind the other, into the bytes of each. It counts brackets
-// and does not parse.
+// Splits a stream of concatenated JSON objects into the bytes of each object. It counts braces and
+// does not parse the JSON.
 
 const [QUOTE, BACKSLASH, OPEN, CLOSE] = Buffer.from('"\\{}')
 const SPACES = Buffer.from(' \t\r\n')
 
 export class ObjectSplitter {
-  /** Of the object that has begun. */
+  /** The bytes received so far of the incomplete object. */
   #parts: Buffer[] = []
   #heldBytes = 0
   #depth = 0
@@ -15,12 +15,15 @@ export class ObjectSplitter {
     return this.#heldBytes
   }
 
-  /** Something else than an object has begun: nothing more is found. */
+  /**
+   * True if the stream contained something other than an object. No further objects are returned
+   * after that.
+   */
   get isLost(): boolean {
     return this.#place === 'lost'
   }
 
-  /** The objects that end in this chunk. */
+  /** Consumes a chunk and returns the objects that it completes. */
   take(chunk: Buffer): Buffer[] {
     const objects: Buffer[] = []
     let from = 0

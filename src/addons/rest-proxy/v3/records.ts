@@ -1,5 +1,6 @@
-// Version 3: records, as a batch or as a stream of objects on one request. Each record has an
-// answer of its own, in their order, so the status of the request says nothing about them.
+// The API v3 routes for producing records, as a batch or as a stream of objects in one request.
+// Each record gets its own result, in order, so the HTTP status does not indicate whether the
+// records were written.
 import type { IncomingMessage } from 'node:http'
 import { isoTime } from '../../../../base/clock.ts'
 import { json, RestError, type ServedReply } from '../../../net/rest/exchange.ts'
@@ -17,7 +18,7 @@ const RECORDS_PER_TURN = 500
 const RECORD_FIELDS = ['partition_id', 'headers', 'key', 'value', 'timestamp']
 const SCHEMA_FIELDS = ['subject', 'subject_name_strategy', 'schema_id', 'schema_version', 'schema']
 
-/** The place of a record and what became of its key and value, or why it has none. */
+/** The result for one record: its partition, offset and serialization details, or an error. */
 type Answer = object | RestError
 
 export function isRecordStream({ method, url = '' }: IncomingMessage): boolean {
@@ -40,8 +41,11 @@ export function recordRoutes(): ClusterRoutes {
   }
 }
 
-/** The next chunk is read when the records of the one before are answered: a fast client waits for
- * Kafka, and its records gather meanwhile. */
+/**
+ * Produces a stream of records and yields their results. The next chunk is read only after the
+ * records of the previous chunk have completed. This applies backpressure to a fast client, whose
+ * records accumulate in the meantime.
+ */
 async function* answersTo(
   call: ClusterCall,
   topic: string,
@@ -101,7 +105,7 @@ async function batch(call: ClusterCall, topic: string): Promise<ServedReply> {
   return { status: 207, ...json({ successes, failures }) }
 }
 
-/** Hands the records over one after the other, and waits for them together. */
+/** Passes the records to the producer in order, then waits for all results. */
 async function produceAll(
   call: ClusterCall,
   topic: string,
@@ -157,7 +161,10 @@ async function handOver(
   return { answer }
 }
 
-/** Without a type it has a schema: the latest of its subject, unless it names another. */
+/**
+ * Encodes a record's key or value. Without a `type`, it uses a schema: the one that the request
+ * specifies, or else the latest version of the subject.
+ */
 async function encoded(
   { session }: ClusterCall,
   topic: string,

@@ -1,4 +1,4 @@
-// The form that version 3 gives everything in a cluster: a kind, its own URL and name, and links.
+// Builds the common parts of API v3 resources: the kind, URL, resource name and links.
 import { json, type ServedReply } from '../../../net/rest/exchange.ts'
 import { type Call, refuse, type Route, type Routes } from '../call.ts'
 
@@ -8,7 +8,7 @@ export interface ClusterCall extends Call {
 
 export type ClusterRoutes = Routes<ClusterCall>
 
-/** Segments below the URL of the cluster. */
+/** Path segments relative to the cluster's URL. */
 export type Path = readonly (string | number)[]
 
 export class Cluster {
@@ -28,20 +28,25 @@ export class Cluster {
     return { related: this.url(...path) }
   }
 
-  /** `name` continues the resource name of the cluster: `/topic=orders`. */
+  /**
+   * Returns the common fields of a resource. `name` is appended to the cluster's resource name,
+   * such as `/topic=orders`.
+   */
   resource(kind: string, path: Path, name: string): object {
     const metadata = { self: this.url(...path), resource_name: `crn:///kafka=${this.id}${name}` }
     return { kind: `Kafka${kind}`, metadata, cluster_id: this.id }
   }
 }
 
-/** A list of resources of that kind, at the URL of the request. */
+/**
+ * Returns a list response for resources of the given kind, with the request's URL as its self link.
+ */
 export function listOf({ base, request }: Call, kind: string, items: object[]): ServedReply {
   const metadata = { self: base + request.target, next: null }
   return json({ kind: `Kafka${kind}List`, metadata, data: items })
 }
 
-/** Puts the routes below /v3/clusters/ID. */
+/** Mounts the routes under /v3/clusters/ID. */
 export function inCluster(routes: ClusterRoutes): Routes {
   const placed = Object.entries(routes).map(([route, serve]): [string, Route] => [
     route.replace(' ', ' /v3/clusters/{cluster}'),

@@ -1,4 +1,4 @@
-// Version 3: topics, their partitions, replicas and reassignments.
+// The API v3 routes for topics, partitions, replicas and reassignments.
 import { Metadata } from '../../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../../protocol/api/19-create-topics.ts'
 import { ListPartitionReassignments } from '../../../../protocol/api/46-list-partition-reassignments.ts'
@@ -13,7 +13,7 @@ import { check } from '../refusals.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
 
 const NO_TOPIC = 40403
-/** So long a change of a topic is waited for to reach the broker that is asked. */
+/** How long to wait for a topic change to appear in the broker's metadata. */
 const SPREAD_MS = 2000
 const LOOK_AGAIN_MS = 10
 const PARTITION = '/topics/{topic}/partitions/{id}'
@@ -137,14 +137,16 @@ function assignmentsIn(
   })
 }
 
-/** The next request of the caller is to see what this one has done. */
+/**
+ * Waits until a topic change is visible in the metadata, so that the caller's next request sees it.
+ */
 async function spread(
   client: Client,
   name: string,
   isSeen: (topic: TopicMetadata | undefined) => boolean,
 ): Promise<void> {
   const deadline = client.clock.monotonic() + SPREAD_MS
-  // The change is made, also where the user may not look at it.
+  // The change has succeeded even if the user may not describe the topic.
   const look = (): Promise<boolean> => findTopic(client, name).then(isSeen, () => true)
   while (!(await look()) && client.clock.monotonic() < deadline) await client.sleep(LOOK_AGAIN_MS)
 }
@@ -196,7 +198,10 @@ function topicOf(
   }
 }
 
-/** `path` and `name` continue those of the partition. */
+/**
+ * Returns the common fields of a resource under a partition. `path` and `name` are appended to
+ * those of the partition.
+ */
 function ofPartition(
   cluster: Cluster,
   kind: string,

@@ -1,5 +1,6 @@
-// Whether one Avro schema reads what another wrote: the specification's "Schema Resolution", with
-// the verdicts of Apache Avro's SchemaCompatibility.
+// Checks whether an Avro reader schema can read data written with a writer schema. It follows
+// "Schema Resolution" in the specification and gives the same results as Apache Avro's
+// SchemaCompatibility.
 import { ownValue } from '../../../../../base/own-value.ts'
 import type { Finding, Incompatibility, Sides } from '../comparison.ts'
 import { addBelow, asIncompatibilities, Effort } from '../comparison.ts'
@@ -20,7 +21,7 @@ export function promotes(written: AvroType['kind'], read: AvroType['kind']): boo
   return ownValue(PROMOTIONS, read)?.includes(written) === true
 }
 
-/** For each type of a reader, the other types that it reads. */
+/** For each reader type, the writer types that can be promoted to it. */
 const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
   long: ['int'],
   float: ['int', 'long'],
@@ -67,14 +68,18 @@ class Comparison {
       if (found.length === 0) return NONE
       if (branch.kind === writer.kind) nearest ??= found
     }
-    // A branch of the same kind and name says best what is wrong: which of its fields.
+    // A branch with the same kind and name gives the most precise error, because it names the
+    // incompatible field.
     if (nearest !== undefined) return nearest
     const { reader: reading, writer: writing } = this.#sides
     const says = `can be ${label(writer)} in ${writing}, and its union in ${reading} has no such branch`
     return [{ code: 'MISSING_UNION_BRANCH', path: '', says }]
   }
 
-  /** Named branches by the names that they read; the others under the empty name. */
+  /**
+   * Indexes the branches of a union: named types by name and aliases, and all others under the
+   * empty string.
+   */
   #indexOf(union: AvroUnion): ReadonlyMap<string, readonly AvroType[]> {
     let index = this.#unions.get(union)
     if (index !== undefined) return index
@@ -89,7 +94,10 @@ class Comparison {
     return index
   }
 
-  /** A pair that is met again while it is being compared counts as compatible. */
+  /**
+   * Compares each pair of named types only once. A recursive reference to a pair that is still
+   * being compared counts as compatible.
+   */
   #once(reader: AvroNamed, writer: AvroNamed): readonly Finding[] {
     const ofReader = this.#known.get(reader) ?? new Map<AvroNamed, readonly Finding[]>()
     this.#known.set(reader, ofReader)

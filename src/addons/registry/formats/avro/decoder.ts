@@ -1,5 +1,5 @@
-// Avro's binary encoding to JSON, which the encoder turns into the same bytes again. With a
-// reader's schema the value gets that schema's fields: renamed, left out, or with their defaults.
+// Decodes Avro's binary encoding to JSON that the encoder converts back to the same bytes. If a
+// reader schema is given, fields are renamed, dropped or filled with defaults to match it.
 import { ByteReader, floatJson, integerJson, type Walk } from '../bytes.ts'
 import type { Json, JsonObject } from '../json.ts'
 import { promotes } from './compatibility.ts'
@@ -9,7 +9,10 @@ import type { AvroEnum, AvroField, AvroRecord, AvroType } from './schema.ts'
 import { branchName, isNamed } from './schema.ts'
 import { standsBare } from './unions.ts'
 
-/** Throws InvalidRecord, also if bytes are left over: then they are of another schema. */
+/**
+ * Decodes one value. Throws InvalidRecord if the bytes are invalid or if any are left over, which
+ * indicates a different schema.
+ */
 export function decodeAvro(
   writer: AvroType,
   bytes: Uint8Array,

@@ -1,5 +1,5 @@
-// Whether the default of a field is a value of its type. As in Apache Avro 1.12, the default of a
-// union may be a value of any branch.
+// Checks that the default value of each Avro field matches the field's type. As in Apache Avro
+// 1.12, the default of a union may match any branch.
 import { ComparisonTooLarge, Effort } from '../comparison.ts'
 import { describeJson, type Json, JsonNumber } from '../json.ts'
 import { InvalidSchema } from '../refusal.ts'

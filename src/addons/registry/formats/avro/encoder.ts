@@ -1,4 +1,5 @@
-// JSON to Avro's binary encoding. A field that is left out gets its default, or null if it may be.
+// Encodes JSON in Avro's binary encoding. An omitted field gets its default value, or null if it is
+// nullable.
 import { ByteWriter, floatOf, fromBase64, scaledInteger, Walk } from '../bytes.ts'
 import type { Json } from '../json.ts'
 import { quoted, shortened } from '../refusal.ts'
@@ -8,13 +9,13 @@ import { exactFirst, readings } from './unions.ts'
 
 export interface AvroSpelling {
   /**
-   * Avro's own JSON encoding, in which defaults are written too: bytes as one character each, and
-   * no logical types. Otherwise bytes are base64.
+   * Use Avro's standard JSON encoding, which is also used for default values: one character per
+   * byte, and no logical types. Otherwise, bytes are base64 (default: false).
    */
   readonly isStandard?: boolean
 }
 
-/** Throws InvalidRecord. */
+/** Encodes one value. Throws InvalidRecord if it does not match the type. */
 export function encodeAvro(
   type: AvroType,
   json: Json,
@@ -127,7 +128,7 @@ class Encoder {
   }
 
   #sized(bytes: Buffer): void {
-    // Defaults are written again and again, whatever the size of the JSON.
+    // Count the bytes, because a small JSON input can expand to a large default value many times.
     this.#walk.count(bytes.length / 64)
     this.#writer.zigzag(bytes.length)
     this.#writer.put(bytes)
@@ -164,7 +165,7 @@ class Encoder {
   #union(type: AvroUnion, json: Json): void {
     const start = this.#writer.length
     const all = readings(type, json)
-    // A default belongs to the first branch that fits.
+    // A default value belongs to the first branch that it matches.
     const candidates = this.#isStandard ? all : exactFirst(type, json, all)
     let first: Error | undefined
     for (const [index, value] of candidates) {

@@ -1,5 +1,6 @@
-// Avro's logical types as people write them: a decimal as a number with its digits, days and times
-// in ISO 8601, a UUID with its dashes. A value that has no such form stays what its type stores.
+// Converts Avro's logical types to and from readable JSON: decimals as exact numbers, dates and
+// times as ISO 8601, and UUIDs with dashes. A value that has no such form is represented by its
+// underlying type.
 import { scaledInteger, scaledText, type Walk } from '../bytes.ts'
 import { dayText, instantText, parseDay, parseInstant, parseTime, timeText } from '../calendar.ts'
 import { type Json, JsonNumber } from '../json.ts'
@@ -52,11 +53,14 @@ export interface Decimal {
   readonly scale: number
 }
 
-/** Digits of a decimal. Those of PostgreSQL end there too. */
+/** The maximum number of digits in a decimal. PostgreSQL has the same limit. */
 const MAX_PRECISION = 1000
 const MAX_DECIMAL_BYTES = 416
 
-/** As the specification says, a logical type with wrong attributes is ignored. */
+/**
+ * Returns the precision and scale of a decimal type, or undefined. As the specification requires, a
+ * logical type with invalid attributes is ignored.
+ */
 export function decimalOf(type: AvroType): Decimal | undefined {
   const { kind, properties } = type
   if (properties.get('logicalType') !== 'decimal' || (kind !== 'bytes' && kind !== 'fixed'))
@@ -77,7 +81,10 @@ export function decimalJson(bytes: Buffer, { scale }: Decimal, walk: Walk): Json
   return new JsonNumber(scaledText(value, scale))
 }
 
-/** Two's complement, big-endian, in `size` bytes or in the fewest. */
+/**
+ * Encodes a decimal as big-endian two's complement, in `size` bytes or else in as few bytes as
+ * possible.
+ */
 export function decimalBytes(
   json: Json,
   { precision, scale }: Decimal,

@@ -1,5 +1,5 @@
-// Reads an Avro schema into types, by the specification and as strictly as Apache Avro's Java
-// parser, which Confluent's registry uses. Named types are shared objects, so types can be cyclic.
+// Parses an Avro schema according to the specification, as strictly as Apache Avro's Java parser,
+// which Confluent's registry uses. Named types are shared objects, so types can be cyclic.
 import { describeJson, type Json, JsonNumber, type JsonObject, parseJson } from '../json.ts'
 import { InvalidSchema, quoted } from '../refusal.ts'
 import { checkDefaults } from './defaults.ts'
@@ -13,11 +13,11 @@ interface Annotated {
 }
 interface Named extends Annotated {
   readonly name: string
-  /** Empty for none. */
+  /** The namespace, or an empty string if there is none. */
   readonly namespace: string
   readonly fullName: string
   readonly doc: string | undefined
-  /** Full names. */
+  /** The aliases, as full names. */
   readonly aliases: readonly string[]
 }
 export interface AvroField extends Annotated {
@@ -61,7 +61,10 @@ export interface AvroSchema {
   readonly imported: ReadonlySet<string>
 }
 
-/** A reference comes after those that it uses. `isNew` also checks defaults and namespaces. */
+/**
+ * Parses a schema. Each entry of `references` must come after the entries that it uses. With
+ * `isNew`, default values and namespaces are also validated.
+ */
 export function parseAvro(text: string, references: readonly string[], isNew: boolean): AvroSchema {
   const names = new Map<string, AvroNamed>()
   for (const reference of new Set(references)) {
@@ -77,7 +80,7 @@ export function isNamed(type: AvroType): type is AvroNamed {
   return type.kind === 'record' || type.kind === 'enum' || type.kind === 'fixed'
 }
 
-/** What tells the branches of a union apart. */
+/** Returns the name that identifies a type among the branches of a union. */
 export function branchName(type: AvroType): string {
   return isNamed(type) ? type.fullName : type.kind
 }
@@ -105,15 +108,15 @@ const PLAIN = new Map<string, AvroType>(
   PRIMITIVES.map((kind) => [kind, { kind, properties: NO_PROPERTIES }]),
 )
 const NAME = /^[A-Za-z_]\w*$/
-/** Java's parser took all letters for years, and such schemas are stored. */
+/** Java's parser accepted any Unicode letter for years, so stored schemas can have such names. */
 const STORED_NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u
-/** Every type below a namespace repeats it in its full name. */
+/** Names are limited because every type in a namespace repeats the namespace in its full name. */
 const MAX_NAME_LENGTH = 1000
 
 class Parser {
   readonly #names: Map<string, AvroNamed>
   readonly #isNew: boolean
-  /** The field that is being read, for messages. */
+  /** The field being parsed, for error messages. */
   #place = ''
 
   constructor(names: Map<string, AvroNamed>, isNew: boolean) {

@@ -1,11 +1,14 @@
-// An Avro schema as text, with its attributes in the order in which Apache Avro's Java library
-// writes them. Confluent's registry stores that text and finds a known schema by it.
+// Formats an Avro schema as text, with attributes in the order that Apache Avro's Java library
+// uses. Confluent's registry stores this text and uses it to look up known schemas.
 import { type Json, JsonNumber, type JsonObject, jsonText } from '../json.ts'
 import { InvalidSchema, MAX_NESTING } from '../refusal.ts'
 import type { AvroField, AvroNamed, AvroSchema, AvroType } from './schema.ts'
 import { isNamed, isPrimitive } from './schema.ts'
 
-/** `resolved` spells out the types of the references, so that the text stands alone. */
+/**
+ * Returns the schema text. The `resolved` form inlines referenced types, so that the text is
+ * self-contained.
+ */
 export function avroText(
   schema: AvroSchema,
   form: 'canonical' | 'normalized' | 'resolved',
@@ -93,7 +96,10 @@ class Writer {
   }
 }
 
-/** `outside` marks a name without a namespace, where it would be read as part of `namespace`. */
+/**
+ * Shortens a full name relative to `namespace`. `outside` is prefixed to a name without a namespace
+ * that would otherwise be read as part of `namespace`.
+ */
 function relative(fullName: string, namespace: string, outside = ''): string {
   const dot = fullName.lastIndexOf('.')
   if (dot === -1) return namespace === '' ? fullName : outside + fullName
@@ -101,7 +107,10 @@ function relative(fullName: string, namespace: string, outside = ''): string {
   return fullName.slice(0, dot) === namespace && !isPrimitive(name) ? name : fullName
 }
 
-/** Java reads a fraction as a double and writes that: 1.50 becomes 1.5, and 1e7 becomes 1.0E7. */
+/**
+ * Formats a number as Java does after reading it as a double: 1.50 becomes 1.5, and 1e7 becomes
+ * 1.0E7. Integers are unchanged.
+ */
 function asInJava(number: JsonNumber): string {
   const value = Number(number.text)
   if (number.isWrittenAsInteger || !Number.isFinite(value)) return number.text

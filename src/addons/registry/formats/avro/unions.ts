@@ -1,5 +1,6 @@
-// Which branch of an Avro union a JSON value belongs to. A value stands bare where that is clear,
-// and else in an object that names its branch, as Avro's own JSON encoding has all of them.
+// Finds the branch of an Avro union that a JSON value belongs to. A value is written unwrapped if
+// that is unambiguous. Otherwise it is wrapped in an object that names its branch, as in Avro's
+// standard JSON encoding.
 import { type Json, JsonNumber } from '../json.ts'
 import { decimalOf, timeFormOf } from './logical.ts'
 import { type AvroType, type AvroUnion, branchName, isNamed } from './schema.ts'
@@ -7,24 +8,24 @@ import { type AvroType, type AvroUnion, branchName, isNamed } from './schema.ts'
 type Look = 'null' | 'boolean' | 'number' | 'string' | 'array' | 'object'
 
 interface Branches {
-  /** Indexes by the look of their values. */
+  /** The branch indexes, by the JSON type of their values. */
   readonly looks: Map<Look, number[]>
   readonly names: Map<string, number>
 }
 
 const indexed = new WeakMap<AvroUnion, Branches>()
 
-/** Whether the bare value would be read back as this branch and no other. */
+/** Whether the unwrapped value would be read back as this branch and no other. */
 export function standsBare(union: AvroUnion, index: number, value: Json): boolean {
   const alike = branchesOf(union).looks.get(lookOfValue(value))
   return alike?.length === 1 && alike[0] === index && namedBranch(union, value) === undefined
 }
 
-/** The branches to try, the likeliest first, each with the value that it would get. */
+/** Returns the branches to try, most likely first, each with the value to encode for it. */
 export function readings(union: AvroUnion, value: Json): (readonly [number, Json])[] {
   const { looks } = branchesOf(union)
   const look = lookOfValue(value)
-  // A long may come in a string, and a time as a number.
+  // A long may be given as a string, and a timestamp as a number.
   const other = look === 'string' ? 'number' : look === 'number' ? 'string' : undefined
   const indexes = [
     ...(looks.get(look) ?? []),
@@ -37,7 +38,9 @@ export function readings(union: AvroUnion, value: Json): (readonly [number, Json
   ]
 }
 
-/** Puts the branches that would round a number, or make 5.0 a whole one, behind the others. */
+/**
+ * Sorts branches last if they would round the number or turn a value such as 5.0 into an integer.
+ */
 export function exactFirst(
   union: AvroUnion,
   value: Json,

@@ -1,6 +1,6 @@
-// Whether one JSON Schema accepts everything that another does, by the rules of Confluent's
-// registry. They compare like with like and so refuse some harmless changes, and they do not look
-// at `format`, `if`, `contains` or `propertyNames`.
+// Checks whether one JSON Schema accepts every value that another accepts, using the rules of
+// Confluent's registry. These rules compare subschemas structurally, so they reject some harmless
+// changes. They ignore `format`, `if`, `contains` and `propertyNames`.
 import { MatchTooCostly } from '../../../../../base/java-pattern.ts'
 import type { Finding, Incompatibility, Sides } from '../comparison.ts'
 import { addBelow, asIncompatibilities, ComparisonTooLarge, Effort } from '../comparison.ts'
@@ -25,7 +25,8 @@ export function jsonIncompatibilities(
   for (;;) {
     const found = comparison.compare(reader.root, writer.root)
     if (found.length > 0 || !shared.isWrong) return asIncompatibilities('$', found)
-    // A recursive pair was taken as compatible and is not: what was built on that is done again.
+    // A recursive pair was assumed to be compatible but is not, so the results that may depend on
+    // it are recomputed.
     shared.isWrong = false
     for (const pairs of shared.known.values()) {
       shared.effort.spend(pairs.size)
@@ -37,13 +38,16 @@ export function jsonIncompatibilities(
 interface Shared {
   readonly effort: Effort
   readonly known: Map<Shape, Map<Shape, readonly Finding[]>>
-  /** The results of pairs that were asked for while they were still empty and being made. */
+  /** The placeholder results that were used for pairs whose comparison was still in progress. */
   readonly assumed: Set<readonly Finding[]>
   isWrong: boolean
 }
 
 type Part = Shape | Subschema
-/** What a schema says about the members or items that it does not list. */
+/**
+ * How a schema treats properties or items that it does not list: allowed, forbidden, or restricted
+ * by a subschema.
+ */
 type Rest = 'open' | 'closed' | JsonObject
 
 const NONE: readonly Finding[] = []
@@ -77,7 +81,7 @@ class Comparison {
     const found = effort.descend(() => this.#shapes(reader, writer))
     if (found.length > 0 && assumed.has(meanwhile)) this.#shared.isWrong = true
     pairs.set(writer, found)
-    // A new pair costs several times what a known one does.
+    // Comparing a new pair costs several times as much as a cached one.
     effort.spend(3 + found.length)
     return found
   }
@@ -163,10 +167,13 @@ class Comparison {
       : [...new Map(parts.map((part) => [keyOf(part), part])).values()]
   }
 
-  /** As many pairs as possible, each part in one at most: the written index for each read one. */
+  /**
+   * Computes a maximum one-to-one matching of compatible subschemas. The result maps reader indexes
+   * to writer indexes.
+   */
   #match(read: readonly Part[], written: readonly Part[]): Map<number, number> {
     const partners = new Map<number, number>()
-    // Parts mostly keep their order, so the search goes on behind the last partner.
+    // Subschemas usually keep their order, so the search continues after the last match.
     let next = 0
     const place = (index: number, seen: Set<number>): boolean =>
       this.#shared.effort.descend(() => {
@@ -347,7 +354,10 @@ function restOf(schema: JsonObject, of: 'Properties' | 'Items'): Rest {
   return rest === true ? 'open' : rest === false ? 'closed' : rest
 }
 
-/** The keywords of all drafts as one: `prefixItems`, then `additionalItems`; `items` is for all. */
+/**
+ * Normalizes the array keywords of all drafts. In the result, `prefixItems` lists the tuple items,
+ * `additionalItems` covers the remaining items, and `items` applies to every item.
+ */
 function asTuple(schema: JsonObject): JsonObject {
   const [items, prefix] = [schema.get('items'), schema.get('prefixItems')]
   const tuple: JsonObject = new Map([

@@ -1,5 +1,5 @@
-// A JSON Schema (drafts 4 to 2020-12) with its references: checks the kind of each keyword and
-// finds the target of each `$ref`, among these texts and nowhere else.
+// Parses a JSON Schema (drafts 4 to 2020-12) with its references. It checks the value type of each
+// keyword and resolves each `$ref`, using only the given texts.
 import { PatternError } from '../../../../../base/java-pattern.ts'
 import { describeJson, type Json, JsonNumber, type JsonObject, parseJson } from '../json.ts'
 import { InvalidSchema, quoted, shortened } from '../refusal.ts'
@@ -20,13 +20,13 @@ const COUNTS = words(`minLength maxLength minItems maxItems minProperties maxPro
   maxContains`)
 const NUMBERS = words('minimum maximum multipleOf exclusiveMinimum exclusiveMaximum')
 
-/** The address of a text without `$id`. */
+/** The base URI of a schema without `$id`. */
 const HOME = 'registry://schemas/'
 const MAX_ADDRESS_LENGTH = 500
 const MAX_PATTERN_LENGTH = 10_000
 const MAX_PATTERNS = 5000
 
-/** A schema with an address of its own. */
+/** A schema resource: a schema with its own base URI. */
 interface Resource {
   readonly address: string
   readonly schema: Json
@@ -38,7 +38,7 @@ interface Resource {
 }
 
 export class JsonSchema {
-  /** Without the keywords that its draft ignores. */
+  /** The root schema, without the keywords that its draft ignores. */
   readonly root: Subschema
   readonly #text: string
   /** The keywords that were removed from each schema. A `$ref` may still point into them. */
@@ -52,7 +52,10 @@ export class JsonSchema {
   readonly #referring: { from: JsonObject; to: string; resource: Resource }[] = []
   readonly #patterns = new Map<string, Pattern | undefined>()
 
-  /** A schema that Confluent's registry stored may refer to the web. Any value fits there. */
+  /**
+   * Stored schemas from Confluent's registry may contain a `$ref` to a web address. Unless `isNew`
+   * is set, an unresolved `$ref` accepts any value.
+   */
   constructor(text: string, references: readonly { name: string; text: string }[], isNew: boolean) {
     const root = read(text)
     const home = this.#add(root, HOME, undefined)
@@ -82,7 +85,10 @@ export class JsonSchema {
     return this.#ignored.size === 0 ? this.root : read(this.#text)
   }
 
-  /** Whether this part is of draft 2019-09 or later, in which the keywords beside a `$ref` apply. */
+  /**
+   * Whether this subschema uses draft 2019-09 or later, in which the sibling keywords of a `$ref`
+   * apply.
+   */
   isModern(schema: JsonObject): boolean {
     return this.#modern.has(schema)
   }
@@ -233,7 +239,8 @@ export class JsonSchema {
       if (target instanceof Map) this.#readMember(target)
     }
     if (target === undefined) return undefined
-    // The target may stand below a keyword that means nothing to JSON Schema.
+    // The target may be nested under a keyword that JSON Schema does not define, so it may not have
+    // been visited yet.
     this.#visit(target, resource, reference)
     return target as Subschema
   }
@@ -273,7 +280,7 @@ function compiled(source: string): Pattern | undefined {
   } catch (error) {
     if (!(error instanceof PatternError)) throw error
     try {
-      // Only its syntax is read here. It is never matched.
+      // This only checks the syntax. The pattern is never run.
       RegExp(source)
       return undefined
     } catch {

@@ -1,7 +1,10 @@
 // The drafts of JSON Schema, and the keywords that only some of them have.
 import type { Json } from '../json.ts'
 
-/** undefined: the schema names no known draft. The keywords of all drafts apply then. */
+/**
+ * A JSON Schema draft. It is undefined if the schema declares no known draft, and then the keywords
+ * of all drafts apply.
+ */
 export type Draft = 4 | 6 | 7 | 2019 | 2020 | undefined
 
 const DRAFTS: readonly (readonly [Draft, RegExp])[] = [
@@ -27,7 +30,7 @@ export function declaredDraft(schema: Json): Draft {
   return typeof uri === 'string' ? DRAFTS.find(([, pattern]) => pattern.test(uri))?.[0] : undefined
 }
 
-/** From 2019-09 on, the keywords beside a `$ref` apply. */
+/** Whether the draft is 2019-09 or later, in which the sibling keywords of a `$ref` apply. */
 export function isModern(draft: Draft): boolean {
   return draft !== undefined && draft >= 2019
 }

@@ -1,5 +1,6 @@
-// Compares the keywords of two JSON Schemas of one kind that hold no further schema: bounds,
-// patterns, lists of values. The reader may only allow more.
+// Compares the validation keywords that contain no subschema, such as bounds, patterns and enums,
+// between two JSON Schemas of the same kind. The reader must accept at least what the writer
+// accepts.
 import type { Effort, Finding, Sides } from '../comparison.ts'
 import { type Json, JsonNumber, type JsonObject, jsonText } from '../json.ts'
 import { shortened } from '../refusal.ts'

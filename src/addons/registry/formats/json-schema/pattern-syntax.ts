@@ -20,7 +20,9 @@ export type Term =
 export interface Character {
   readonly kind: 'character'
   readonly set: CharacterSet
-  /** The steps that one test counts for. A class with many members is slower. */
+  /**
+   * The number of steps charged for testing one character. A class with many members costs more.
+   */
   readonly cost: number
 }
 

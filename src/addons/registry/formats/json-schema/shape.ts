@@ -1,5 +1,5 @@
-// Sorts a JSON Schema into the kinds that Confluent's compatibility rules speak of. A schema that
-// says several things is the `allOf` of them, and a list of types is an `anyOf`.
+// Classifies a JSON Schema into the kinds that Confluent's compatibility rules use. A schema with
+// several kinds of constraint becomes an `allOf` of them, and a list of types becomes an `anyOf`.
 import type { Json, JsonObject } from '../json.ts'
 import { type JsonSchema, type Subschema } from './document.ts'
 
@@ -10,14 +10,17 @@ export interface Shape {
     | ('allOf' | 'anyOf' | 'oneOf')
   readonly keywords: JsonObject
   readonly isInteger?: boolean
-  /** Of a combination. Shapes were made here, the others are written in the schema. */
+  /**
+   * The subschemas of an allOf, anyOf or oneOf. A `Shape` is synthesized by this file, whereas a
+   * `Subschema` is written in the schema.
+   */
   readonly parts?: readonly (Shape | Subschema)[]
 }
 
 const ANYTHING: Shape = { kind: 'anything', keywords: new Map() }
 const NOTHING: Shape = { kind: 'nothing', keywords: new Map() }
 
-/** The keywords that give a schema without `type` a kind. */
+/** The keywords from which a kind is inferred if the schema's `type` does not name it. */
 const TELLING = Object.entries({
   array:
     'items prefixItems additionalItems unevaluatedItems minItems maxItems uniqueItems contains',
@@ -36,7 +39,10 @@ export class Shapes {
     this.schema = schema
   }
 
-  /** One step of a `$ref` is followed. The result is the same object each time. */
+  /**
+   * Returns the shape of a subschema, following at most one `$ref`. Repeated calls return the same
+   * object.
+   */
   of(part: Shape | Subschema): Shape {
     const shape = this.#own(part)
     return shape.kind === 'reference' ? this.#own(this.schema.targetOf(shape.keywords)!) : shape

@@ -1,5 +1,5 @@
-// Checks a value against a JSON Schema, drafts 4 to 2020-12, by walking both. `format` is an
-// annotation, as the newer drafts say, and a `$dynamicRef` is followed like a `$ref`.
+// Validates a value against a JSON Schema (drafts 4 to 2020-12). `format` is treated as an
+// annotation, as in the newer drafts, and `$dynamicRef` is followed like `$ref`.
 import { MatchTooCostly } from '../../../../../base/java-pattern.ts'
 import { InvalidRecord, Walk } from '../bytes.ts'
 import { describeJson, type Json, JsonNumber, type JsonObject, jsonText } from '../json.ts'
@@ -7,18 +7,24 @@ import { quoted, shortened } from '../refusal.ts'
 import type { JsonSchema, Subschema } from './document.ts'
 import { compareNumbers, identityOf, isMultiple, isWhole } from './values.ts'
 
-/** Throws InvalidRecord, with the first thing that is wrong. */
+/** Throws InvalidRecord for the first violation of the schema. */
 export function validateJson(schema: JsonSchema, value: Json): void {
   const problem = new Validation(schema).check(schema.root, value, new Set())
   if (problem !== undefined) throw new InvalidRecord(problem)
 }
 
-/** Schemas within schemas for one value and its parts. A `$ref` can lead to itself. */
+/**
+ * The maximum nesting of subschemas during validation. The limit is needed because a `$ref` can be
+ * circular.
+ */
 const MAX_SCHEMA_DEPTH = 500
 
-/** The names or indexes of a value that a schema has looked at, for `unevaluated...`. */
+/**
+ * The property names or item indexes that a schema has evaluated, for `unevaluatedProperties` and
+ * `unevaluatedItems`.
+ */
 type Seen = Set<string | number>
-/** A sentence, or undefined if all is well. */
+/** An error message, or undefined if the value is valid. */
 type Problem = string | undefined
 
 class Validation {
@@ -80,7 +86,7 @@ class Validation {
     if (!(value instanceof JsonNumber)) return undefined
     for (const [key, sign, strictly, loosely] of NUMBER_BOUNDS) {
       const [bound, strict] = [schema.get(key.toLowerCase()), schema.get(`exclusive${key}`)]
-      // Draft 4 has true or false there.
+      // In draft 4, exclusiveMinimum and exclusiveMaximum are booleans.
       const limit = strict === true ? bound : strict
       if (limit instanceof JsonNumber && compareNumbers(value, limit) !== sign)
         return wrong(`${strictly} ${limit.text}`)

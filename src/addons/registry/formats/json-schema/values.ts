@@ -1,8 +1,8 @@
-// JSON values as JSON Schema compares them: 1.0 is 1, the order of members does not count, and
-// numbers are exact however many digits they have.
+// Compares JSON values as JSON Schema requires: 1.0 equals 1, property order is ignored, and
+// numbers are compared exactly at any precision.
 import { type Json, type JsonNumber, jsonText } from '../json.ts'
 
-/** Equal values have the same. */
+/** Returns a string that is the same for equal values. */
 export function identityOf(value: Json): string {
   return jsonText(value, { isSorted: true, number: (number) => exact(number).join('e') })
 }
@@ -23,7 +23,7 @@ export function isWhole(number: JsonNumber): boolean {
   return number.isWrittenAsInteger || exact(number)[1] >= 0
 }
 
-/** Exponents further apart than this count as this far apart. */
+/** Differences between exponents are capped at this value. */
 const MAX_SHIFT = 2000
 
 function aligned(a: JsonNumber, b: JsonNumber): [bigint, bigint] {
@@ -32,7 +32,7 @@ function aligned(a: JsonNumber, b: JsonNumber): [bigint, bigint] {
   return first > second ? [x * power, y] : [x, y * power]
 }
 
-/** Digits without zeros at their end, and the power of ten. */
+/** Splits a number into its digits, without trailing zeros, and a power of ten. */
 function exact({ text }: JsonNumber): [digits: bigint, exponent: number] {
   const [mantissa = '', exponent = '0'] = text.split(/[eE]/)
   const [whole = '', fraction = ''] = mantissa.split('.')

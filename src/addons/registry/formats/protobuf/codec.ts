@@ -1,6 +1,6 @@
-// Protobuf's binary encoding to and from its JSON mapping. By default two things differ from what
-// Google's printers do, and every parser accepts both: fields have their declared names, and
-// 64-bit integers are numbers. Fields without presence are shown with their default.
+// Converts between Protobuf's binary encoding and its JSON mapping. By default, the output differs
+// from Google's printers in two ways that every parser accepts: fields use their declared names,
+// and 64-bit integers are numbers. Fields without presence are printed with their default value.
 import { ByteReader, ByteWriter, floatJson, floatOf, fromBase64 } from '../bytes.ts'
 import { integerJson, scaledInteger, Walk } from '../bytes.ts'
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
@@ -12,7 +12,10 @@ import { literalOfBytes } from './string-literals.ts'
 import { hasOwnForm, ownForm, plainForm } from './well-known-json.ts'
 import { FIXED32, FIXED64, GROUP, GROUP_END, LENGTH, readField, VARINT } from './wire.ts'
 
-/** What the codec needs of a schema besides the message: extensions, and the types in an Any. */
+/**
+ * Looks up extensions and the types inside an Any, which the codec needs in addition to the message
+ * type.
+ */
 export type Surroundings = Pick<ProtoSchema, 'extensions' | 'find'>
 
 export interface ProtobufSpelling {
@@ -20,7 +23,7 @@ export interface ProtobufSpelling {
   readonly isStandard?: boolean | undefined
 }
 
-/** Throws InvalidRecord. Fields that the schema does not have are left out. */
+/** Decodes a message to JSON, omitting unknown fields. Throws InvalidRecord. */
 export function decodeProtobuf(
   schema: Surroundings,
   type: MessageType,
@@ -35,9 +38,9 @@ export function decodeProtobuf(
 }
 
 /**
- * As the text format has a message, for descriptors: only the fields that are set, no forms of
- * well-known types, a map as its entries, bytes as a string literal, and a symbol as a bare word,
- * which a JsonNumber holds.
+ * Decodes a message for descriptors, following the conventions of the text format. Only fields that
+ * are set are included, well-known types get no special form, a map is a list of entries, and bytes
+ * are a string literal. An enum value is an unquoted word, stored in a JsonNumber.
  */
 export function decodeLiterally(
   schema: Surroundings,
@@ -50,7 +53,7 @@ export function decodeLiterally(
   ) as JsonObject
 }
 
-/** Throws InvalidRecord. */
+/** Encodes JSON as a message. Throws InvalidRecord if it does not match the type. */
 export function encodeProtobuf(
   schema: Surroundings,
   type: MessageType,
@@ -96,7 +99,10 @@ class Decoder {
     return type.fullName === ANY ? this.#any(json) : ownForm(type.fullName, json)
   }
 
-  /** The bytes of each occurrence of each known field. Of a oneof, only the last field counts. */
+  /**
+   * Collects the bytes of each occurrence of each known field. Within a oneof, only the last field
+   * is kept.
+   */
   #scan(type: MessageType, reader: ByteReader): Map<LinkedField, Buffer[]> {
     const found = new Map<LinkedField, Buffer[]>()
     const chosen = new Map<unknown, LinkedField>()
@@ -122,7 +128,8 @@ class Decoder {
   #field(field: LinkedField, parts: readonly Buffer[]): Json {
     const { type } = field
     if (typeof type !== 'string' && type.kind === 'message') {
-      // Occurrences of a single message are merged, which is what reading them in a row does.
+      // Multiple occurrences of a singular message field are merged, which is the same as parsing
+      // their concatenation.
       if (!field.isRepeated)
         return this.message(type, parts.length === 1 ? parts[0]! : Buffer.concat(parts))
       const items = parts.map((bytes, index) => {
@@ -160,7 +167,10 @@ class Decoder {
     return isQuoted && value instanceof JsonNumber ? value.text : value
   }
 
-  /** With the fields of its content if the type is known, or else with base64. */
+  /**
+   * Converts an Any to JSON, with the fields of its content if the type is known and with base64
+   * otherwise.
+   */
   #any(plain: JsonObject): Json {
     const [url, value] = [plain.get('type_url'), plain.get('value')]
     if (typeof url !== 'string' || typeof value !== 'string') return plain
@@ -177,7 +187,8 @@ class Decoder {
           ? new Map([['value', content]])
           : (content as JsonObject)
       })
-      // Content that the schema says nothing about does not make the record unreadable.
+      // Invalid content of a type that the schema neither defines nor imports does not make the
+      // record unreadable.
       if (error !== undefined && own !== undefined) throw error
     }
     return new Map([['@type', url], ...members])
@@ -292,7 +303,7 @@ class Encoder {
   }
 
   #entries(entry: MessageType, json: Json): Json[] {
-    // Options in a .proto file spell a map as its entries.
+    // Options in a .proto file write a map as a list of entries.
     if (Array.isArray(json)) return json
     if (!(json instanceof Map)) this.#walk.expected('an object', json)
     const [key, value] = [entry.fields.get(1)!, entry.fields.get(2)!]

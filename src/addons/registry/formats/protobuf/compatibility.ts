@@ -1,5 +1,5 @@
-// Whether one Protobuf schema reads what another wrote, by the rules of Confluent's registry.
-// Fields are matched by number and messages by name; enums may change freely.
+// Checks whether one Protobuf schema can read data written with another, using the rules of
+// Confluent's registry. Fields are matched by number and messages by name. Enums may change freely.
 import type { Finding, Incompatibility, Sides } from '../comparison.ts'
 import { addBelow, asIncompatibilities, Effort } from '../comparison.ts'
 import { type LinkedField, mapEntryOf, type MessageType, type ProtoSchema } from './link.ts'
@@ -21,7 +21,10 @@ export function protobufIncompatibilities(
   return asIncompatibilities('', found)
 }
 
-/** Types with the same encoding. Any other scalar type stands alone. */
+/**
+ * Maps scalar types with the same wire encoding to a common key. Any other scalar type is
+ * compatible only with itself.
+ */
 const ENCODINGS = new Map([
   ...['int32', 'int64', 'uint32', 'uint64', 'bool'].map((type) => [type, 'varint'] as const),
   ['sint64', 'sint32'],
@@ -58,7 +61,7 @@ class Comparison {
     return found
   }
 
-  /** Each pair is reported once, where it is first met. */
+  /** Compares two messages. Each pair is reported only once, at its first occurrence. */
   #message(reader: MessageType, writer: MessageType): Finding[] {
     const seen = this.#seen.get(reader) ?? new Set()
     if (seen.has(writer)) return []

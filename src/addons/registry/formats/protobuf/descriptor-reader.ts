@@ -1,5 +1,5 @@
-// Turns a decoded FileDescriptorProto into the declarations that its .proto file would give. Every
-// name is checked, because it is written into that file's text.
+// Converts a decoded FileDescriptorProto to the declarations of the equivalent .proto file. Every
+// name is validated, because it is later written into .proto text.
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
 import { InvalidSchema, quoted } from '../refusal.ts'
 import { camelCase } from './link.ts'
@@ -134,7 +134,8 @@ class Reader {
       const text = kind === 'bytes' ? unescaped(given) : given
       options.push({ name: ['default'], value: { kind: isText ? 'string' : 'word', text } })
     }
-    // Some compilers fill in every JSON name, which makes no other schema.
+    // Some compilers fill in every JSON name. Default names are dropped, so that they do not
+    // produce a different schema.
     if (jsonName !== undefined && jsonName !== camelCase(name)) {
       options.push({ name: ['json_name'], value: { kind: 'string', text: jsonName } })
     }
@@ -180,7 +181,9 @@ function rangeOf(json: JsonObject, beyond: number): Range {
   return [numberOf(json, 'start'), numberOf(json, 'end') - beyond]
 }
 
-/** The decoder has spelled them as the text format does. */
+/**
+ * Converts the options of a declaration, which the decoder has represented as in the text format.
+ */
 function optionsOf(json: JsonObject): Option[] {
   const options = (json.get('options') ?? new Map()) as JsonObject
   return [...options].flatMap(([key, value]) => {

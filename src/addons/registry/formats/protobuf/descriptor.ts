@@ -1,5 +1,5 @@
-// A .proto file to and from its FileDescriptorProto: the form in which Python's, Go's and
-// JavaScript's serializers send and ask for a schema, and in which protoc writes descriptor files.
+// Converts between a .proto file and its FileDescriptorProto. The Python, Go and JavaScript
+// serializers send and request schemas in this form, and protoc uses it in descriptor files.
 import { floatOf, integerJson, InvalidRecord, Walk } from '../bytes.ts'
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
 import { InvalidSchema, quoted } from '../refusal.ts'
@@ -12,7 +12,10 @@ import { integerOf, optionText, type Range, type Reserved, type RpcGroup } from 
 import { grouped, merged, nestedValue } from './text.ts'
 import { wellKnownFile } from './well-known.ts'
 
-/** The options of the schema's own are found with the schema, so it may be read twice. */
+/**
+ * Parses a descriptor. If the schema defines or imports custom options, the descriptor is read a
+ * second time to decode them.
+ */
 export function schemaOfDescriptor(
   bytes: Uint8Array,
   references: ReadonlyMap<string, ProtoFile>,
@@ -37,7 +40,10 @@ export function readDescriptorSet(bytes: Uint8Array): Map<string, ProtoFile> {
   )
 }
 
-/** Options that no import declares are left out, as in Confluent's registry. */
+/**
+ * Serializes a schema as a FileDescriptorProto. As in Confluent's registry, undeclared options are
+ * omitted.
+ */
 export function descriptorOf(schema: ProtoSchema): Buffer {
   return encodeProtobuf(schema, descriptorType('FileDescriptorProto'), new Writer(schema).file())
 }
@@ -61,13 +67,15 @@ function decode(around: Surroundings, name: string, bytes: Uint8Array): JsonObje
   }
 }
 
-/** Messages, fields, symbols, ranges, options and the like; a map is five. Writing a descriptor of
- * that size takes about half a second. */
+/**
+ * The maximum number of messages, fields, enum values, ranges, options and similar elements in a
+ * descriptor. A map counts as five. Writing a descriptor of this size takes about half a second.
+ */
 const MOST_PARTS = 60_000
 
 class Writer {
   readonly #schema: ProtoSchema
-  /** One for all options, so that their work is bounded together. */
+  /** Shared by all options, so that the work limit applies to their total. */
   readonly #walk = new Walk('options')
   #parts = 0
 
@@ -81,7 +89,7 @@ class Writer {
     const isKnown = /^EDITION_202[34]$/.test(edition)
     const imports = file.imports.filter(({ modifier }) => modifier !== 'option')
     return this.#part({
-      // Confluent's name for it. Clients replace it.
+      // Confluent's registry uses this file name. Clients replace it.
       name: 'default',
       package: file.package === '' ? undefined : file.package,
       dependency: imports.map(({ path }) => path),
@@ -101,7 +109,7 @@ class Writer {
     })
   }
 
-  /** `scope` differs for the entry of a map, which has none of its own. */
+  /** `scope` is the message itself, except for a map entry, which has no scope of its own. */
   #message(message: Message, scope: Container): JsonObject {
     const isProto3 = this.#schema.file.syntax === 'proto3'
     const oneofs = [...new Set(message.fields.flatMap(({ oneof }) => oneof ?? []))]
@@ -203,7 +211,7 @@ class Writer {
       if (field === undefined) continue
       const value = this.#value(merged(same.map(nestedValue), field), field)
       const alone = new Map([[field.name, value]])
-      // A value that does not fit its option is left out like an unknown option.
+      // An option with an invalid value is omitted, like an unknown option.
       const misfit = this.#walk.attempt(() => encodeProtobuf(this.#schema, type, alone, this.#walk))
       if (misfit === undefined) json.set(field.name, value)
     }
@@ -229,7 +237,7 @@ class Writer {
     return number === undefined ? text : new JsonNumber(String(number))
   }
 
-  /** `beyond` is 1 where the end of a range is the first number behind it. */
+  /** `beyond` is 1 if the descriptor stores an exclusive end for this range, and 0 otherwise. */
   #range([start, to]: Range, beyond: number): JsonObject {
     return this.#part({ start, end: Math.min(to + beyond, 2 ** 31 - 1) })
   }

@@ -1,6 +1,6 @@
-// Gives the declarations of a .proto file and of its imports their meaning: each name of a type is
-// resolved, and each field knows how it is encoded. Refuses what protoc would not compile, as far
-// as records depend on it.
+// Links a .proto file with its imports by resolving type names and determining each field's
+// encoding. It rejects what protoc would reject, as far as the error affects the encoding of
+// records.
 import { InvalidSchema, quoted } from '../refusal.ts'
 import { bytesOfLiteral } from './string-literals.ts'
 import type { Container, Enum, Field, Message, ProtoFile } from './syntax.ts'
@@ -12,7 +12,7 @@ const SCALARS = new Set(
     ' ',
   ),
 )
-/** As in protoc. Every type repeats the names around it in its full name. */
+/** The same limit as in protoc. A full name repeats the names of all enclosing scopes. */
 const MAX_NAME_LENGTH = 512
 const MAX_PACKAGE_PARTS = 32
 
@@ -22,9 +22,9 @@ export interface MessageType {
   readonly file: ProtoFile
   readonly declaration: Message
   readonly isMapEntry: boolean
-  /** In the order of their declaration. */
+  /** The fields by number, in declaration order. */
   readonly fields: Map<number, LinkedField>
-  /** By the declared name and by the JSON name. */
+  /** The fields by declared name and by JSON name. */
   readonly names: Map<string, LinkedField>
 }
 export interface EnumType {
@@ -36,17 +36,19 @@ export interface EnumType {
 }
 export interface LinkedField {
   readonly declaration: Field
-  /** Of an extension `[full.name]`. */
+  /** The field name. For an extension, it is `[full.name]`. */
   readonly name: string
   readonly jsonName: string
   readonly number: number
-  /** A string is the name of a scalar type. */
+  /** The name of a scalar type, or the resolved message or enum. */
   readonly type: string | MessageType | EnumType
   readonly isRepeated: boolean
   readonly isRequired: boolean
   readonly isPacked: boolean
   readonly isGroup: boolean
-  /** A record tells the default value from an absent one. */
+  /**
+   * Whether the encoding distinguishes an unset field from one that is set to its default value.
+   */
   readonly hasPresence: boolean
 }
 
@@ -59,10 +61,16 @@ export interface Scope {
   extension?: LinkedField
 }
 
-/** `references` are by import path. Well-known files need none. */
+/**
+ * A linked .proto file. The constructor takes the imported files by import path. Well-known files
+ * can be imported without a reference.
+ */
 export class ProtoSchema {
   readonly file: ProtoFile
-  /** By the full name of the extended message; there by number and by `[full.name]`. */
+  /**
+   * The extension fields, keyed first by the full name of the extended message and then by both
+   * number and `[full.name]`.
+   */
   readonly extensions = new Map<string, Map<number | string, LinkedField>>()
   readonly #root: Scope = { fullName: '', parent: undefined }
   readonly #scopes = new Map<Container, Scope>()
@@ -104,12 +112,12 @@ export class ProtoSchema {
     return this.#fields.get(field)!
   }
 
-  /** By its full name, without a leading dot. */
+  /** Finds a type by its full name, without a leading dot. */
   find(fullName: string): MessageType | EnumType | undefined {
     return below(this.#root, fullName.split('.'))?.type
   }
 
-  /** The type that `name` means within `container`. */
+  /** Resolves a type name as seen from `container`. Throws InvalidSchema if it is not defined. */
   resolve(name: string, container: Container): MessageType | EnumType {
     const found = this.#lookUp(name, container, 'type')
     if (found !== undefined) return found
@@ -266,14 +274,14 @@ export class ProtoSchema {
   }
 }
 
-/** Those of groups too. */
+/** Returns the messages declared directly in a container, including the messages of groups. */
 export function messagesIn(container: Container): readonly Message[] {
   const own = 'fields' in container ? (container as Message).fields : []
   const fields = [...own, ...container.extends.flatMap((extend) => extend.fields)]
   return [...container.messages, ...fields.flatMap(({ group }) => group ?? [])]
 }
 
-/** The message of the entries, if the field is a map. */
+/** Returns the entry message type if the field is a map. */
 export function mapEntryOf({ type, isRepeated }: LinkedField): MessageType | undefined {
   return isRepeated && typeof type !== 'string' && type.kind === 'message' && type.isMapEntry
     ? type

@@ -1,14 +1,16 @@
-// Reads a .proto file (proto2, proto3, editions) into its declarations, with names as they are
-// written. What the names mean is the business of link.ts.
+// Parses a .proto file (proto2, proto3 or editions) into its declarations. Names are kept as
+// written, and link.ts resolves them.
 import { Tokens } from './tokens.ts'
 
 export const MAX_FIELD_NUMBER = 536_870_911
 export const MAX_ENUM_NUMBER = 2_147_483_647
-/** Messages within messages, as in protoc; also brackets within the value of an option. */
+/**
+ * The maximum nesting of messages, as in protoc. It also limits the brackets in an option's value.
+ */
 export const MAX_DECLARATION_DEPTH = 32
 
 export type OptionValue =
-  /** A word is a number, a boolean or a symbol of an enum. */
+  /** A 'word' is an unquoted value: a number, a boolean or an enum value name. */
   | { readonly kind: 'string' | 'word'; readonly text: string }
   | { readonly kind: 'list'; readonly items: readonly OptionValue[] }
   | { readonly kind: 'message'; readonly entries: ReadonlyMap<string, OptionValue> }
@@ -19,7 +21,7 @@ export interface Option {
 }
 export interface Field {
   readonly label: string | undefined
-  /** Of a map, the type of its values. */
+  /** The type name. For a map, this is the type of its values. */
   readonly type: string
   readonly mapKey: string | undefined
   readonly name: string
@@ -32,7 +34,7 @@ export interface Oneof {
   readonly name: string
   readonly options: Option[]
 }
-/** Both ends belong to it. */
+/** A range of numbers, inclusive at both ends. */
 export type Range = readonly [from: number, to: number]
 export type Reserved = readonly (Range | string)[]
 export interface Extend {
@@ -50,7 +52,7 @@ export type Visibility = 'local' | 'export'
 export interface Message extends Container {
   readonly name: string
   readonly visibility?: Visibility | undefined
-  /** Those of the oneofs too. */
+  /** All fields, including those inside oneofs. */
   readonly fields: Field[]
   readonly reserved: Reserved[]
   readonly extensions: { readonly ranges: readonly Range[]; readonly options: readonly Option[] }[]
@@ -105,7 +107,7 @@ export function featureText(options: readonly Option[], name: string): string | 
   return optionText(options, `features.${name}`) ?? optionText(aggregated, name)
 }
 
-/** Decimal, hexadecimal or octal. undefined for any other word. */
+/** Parses a decimal, hexadecimal or octal integer. Returns undefined for anything else. */
 export function integerOf(word: string): bigint | undefined {
   const [, sign, digits] =
     /^(-?)(0[xX][\da-fA-F]{1,32}|0[0-7]{0,32}|[1-9]\d{0,32})$/.exec(word) ?? []
@@ -358,7 +360,7 @@ class Parser {
     }
   }
 
-  /** A message in Protobuf's text format. The values of a name that is repeated become a list. */
+  /** Parses a message in Protobuf's text format. The values of a repeated key become a list. */
   #entries(closing: string): OptionValue {
     const tokens = this.#tokens
     const found = new Map<string, OptionValue[]>()

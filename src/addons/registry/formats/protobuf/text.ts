@@ -1,5 +1,5 @@
-// A .proto file in the layout in which Confluent's registry stores it, and finds a known schema by
-// it. The normalized form also sorts, and spells out the name of each type.
+// Formats a .proto file in the layout that Confluent's registry stores and uses to look up known
+// schemas. The normalized form also sorts declarations and fully qualifies type names.
 import { InvalidSchema, MAX_TOTAL_LENGTH } from '../refusal.ts'
 import { mapEntryOf, type LinkedField, type ProtoSchema } from './link.ts'
 import { escaped } from './string-literals.ts'
@@ -11,7 +11,7 @@ export function protoText(schema: ProtoSchema, isNormalized: boolean): string {
   return new Writer(schema, isNormalized).file(schema.file)
 }
 
-/** `(a).b = 1` as `(a) = { b: 1 }`. */
+/** Returns an option's value in nested form, so that `(a).b = 1` becomes `(a) = { b: 1 }`. */
 export function nestedValue({ name, value }: Option): OptionValue {
   const wrap = (inner: OptionValue, part: string): OptionValue => {
     return { kind: 'message', entries: new Map([[part.replace(/^\(\.?(.*)\)$/, '[$1]'), inner]]) }
@@ -19,7 +19,7 @@ export function nestedValue({ name, value }: Option): OptionValue {
   return name.slice(1).reduceRight(wrap, value)
 }
 
-/** The values that several statements give to one option. */
+/** Merges the values that several statements assign to one option. */
 export function merged(
   values: readonly OptionValue[],
   field: LinkedField | undefined,
@@ -279,7 +279,10 @@ class Writer {
     return this.#isNormalized ? items.toSorted((a, b) => a.number - b.number) : items
   }
 
-  /** The line of the head ends with the empty line before the first section, if there is one. */
+  /**
+   * Writes a block. The opening line has no line break, because the first section adds it. An empty
+   * block is written as `{}`.
+   */
   #block(head: string, body: () => void): void {
     this.#line(`${head} {`, '')
     const opened = this.#lines.length
@@ -295,7 +298,7 @@ class Writer {
     for (const item of items) write(item)
   }
 
-  /** Confluent indents a nested declaration with its empty lines. */
+  /** Writes a blank line. Confluent also indents the blank lines within a nested declaration. */
   #blank(): void {
     const isOpen = this.#lines.at(-1)?.endsWith('\n') === false
     this.#lines.push(isOpen ? '\n' : `${this.#indent.slice(2)}\n`)

@@ -1,5 +1,5 @@
-// The words of a .proto file: names, numbers, strings and single signs. Comments are dropped, as
-// Confluent's registry drops them.
+// The tokenizer for .proto files. It produces names, numbers, strings and single punctuation
+// characters. Comments are dropped, as in Confluent's registry.
 import { placeIn } from '../json.ts'
 import { InvalidSchema, quoted } from '../refusal.ts'
 import { unescaped } from './string-literals.ts'
@@ -9,7 +9,7 @@ const NUMBER = /0[xX][\da-fA-F]+|(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?[fF]?/y
 
 export class Tokens {
   kind: 'name' | 'number' | 'string' | 'sign' | 'end' = 'end'
-  /** Of a string, its value. */
+  /** The text of the current token. For a string, this is its unescaped value. */
   text = ''
   readonly #source: string
   #start = 0
@@ -20,7 +20,7 @@ export class Tokens {
     this.advance()
   }
 
-  /** Returns the text of the current token. */
+  /** Moves to the next token and returns the text of the token that was consumed. */
   advance(): string {
     const taken = this.text
     this.#skipSpace()

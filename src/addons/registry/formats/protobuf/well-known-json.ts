@@ -1,14 +1,18 @@
-// The messages of google.protobuf that have a JSON form of their own: a Timestamp is a text, a
-// Struct is any object. The plain form is the object with their fields, as for any other message.
+// Converts the google.protobuf messages that have a special JSON form. For example, a Timestamp is
+// a string and a Struct is any object. The "plain" form is the object of fields that an ordinary
+// message would have.
 import { integerJson, scaledInteger, scaledText, type Walk } from '../bytes.ts'
 import { instantText, parseInstant } from '../calendar.ts'
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
 import { camelCase } from './link.ts'
 
 interface Form {
-  /** For messages about a wrong value. */
+  /** Describes the expected JSON, for error messages. */
   readonly looks: string
-  /** undefined if the value has no such form, as a time in the year 10,000. */
+  /**
+   * Converts the plain form to the special form. Returns undefined if the value has none, such as a
+   * timestamp in the year 10,000.
+   */
   own(plain: JsonObject): Json | undefined
   plain(own: Json): JsonObject | undefined
 }
@@ -113,7 +117,7 @@ function split(count: bigint, nanos: bigint): JsonObject {
   ])
 }
 
-/** To 0, 3, 6 or 9 places behind the second. */
+/** Removes trailing zeros, leaving 0, 3, 6 or 9 fractional digits. */
 function trimmed(text: string): string {
   return text.replace(/(\.0{9}|0{6}|0{3})$/, '')
 }

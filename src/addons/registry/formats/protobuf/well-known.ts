@@ -1,5 +1,5 @@
-// The files that a schema may import without a reference, as in Confluent's registry. Only the
-// names, numbers and types of their fields are here: that is all that records depend on.
+// The well-known files that a schema may import without a reference, as in Confluent's registry.
+// Only field names, numbers and types are included, because encoding depends on nothing else.
 import { ownValue } from '../../../../../base/own-value.ts'
 import { parseProto, type ProtoFile } from './syntax.ts'
 
@@ -24,7 +24,7 @@ export function wellKnownTypePaths(): string[] {
     .map((name) => `${name}.proto`)
 }
 
-/** An enum whose values count from 0. */
+/** Returns the source of an enum whose values are numbered from 0. */
 function counting(name: string, symbols: string): string {
   const values = symbols.split(/\s+/).map((symbol, number) => symbol + '=' + number + ';')
   return ['enum', name, '{', ...values, '}'].join(' ')
