@@ -35,7 +35,10 @@ export function batchesOf(bytes: Uint8Array): BatchView[] | BatchFault {
   return batches
 }
 
-const DISORDER: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'The offsets do not rise.' }
+const DISORDER: BatchFault = {
+  error: 'CORRUPT_MESSAGE',
+  reason: 'The offsets are not in increasing order.',
+}
 const HOLLOW: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'A compressed message is empty.' }
 
 function converted(message: Uint8Array, codecs: Codecs): BatchView | BatchFault {

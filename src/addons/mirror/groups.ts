@@ -53,12 +53,13 @@ export class MirroredGroups {
     const { source, selection, confirm, warnOnce } = this.#options
     const listed = await source.groups()
     for (const pattern of selection.unmatched(listed.map(({ groupId }) => groupId))) {
-      warnOnce(`No group of the source fits '${pattern}'`)
+      warnOnce(`No group in the source cluster matches '${pattern}'`)
     }
     const byNode = new Map<number, string[]>()
     for (const { groupId, node, protocolType } of listed) {
       if (!selection.has(groupId)) continue
-      if (protocolType === 'share') warnOnce(`The share group ${groupId} is not copied`)
+      if (protocolType === 'share')
+        warnOnce(`Skipping share group ${groupId}: share groups cannot be mirrored`)
       else if (byNode.has(node)) byNode.get(node)!.push(groupId)
       else byNode.set(node, [groupId])
     }
@@ -69,7 +70,7 @@ export class MirroredGroups {
         if (errorCode === errors.NONE) continue
         const refusal = new KafkaError(errorCode, `offsets of group ${groupId}`)
         if (refusal.isRetriable) throw refusal
-        warnOnce(`The group ${groupId} is not copied: the source answers ${errorName(errorCode)}`)
+        warnOnce(`Skipping group ${groupId}: the source cluster returned ${errorName(errorCode)}`)
       }
     }
     // If a different cluster had responded, the groups that it lacks would be deleted from the
@@ -109,7 +110,7 @@ export class MirroredGroups {
     if (offsets.length === 0) return undefined
     const present = await this.#present(groupId)
     if (!this.#overwrites && !this.#isOwnWork(groupId, present)) {
-      warnOnce(`The group ${groupId} is not copied: local consumers have committed in it`)
+      warnOnce(`Skipping group ${groupId}: local consumers have committed offsets in it`)
       return undefined
     }
     const changes = offsets.filter((one) => present.get(nameOf(one)) !== one.offset)
@@ -151,8 +152,10 @@ export class MirroredGroups {
       return true
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
-      const why = HAS_MEMBERS.includes(error.errorCode) ? 'it has local members' : error.message
-      warnOnce(`The group ${groupId} is not copied: ${why}`)
+      const why = HAS_MEMBERS.includes(error.errorCode)
+        ? 'it has active members on the local broker'
+        : error.message
+      warnOnce(`Skipping group ${groupId}: ${why}`)
       return false
     }
   }

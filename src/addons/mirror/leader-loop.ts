@@ -166,6 +166,6 @@ async function withLogs(
 
 function logOf(copy: PartitionCopy): MirroredLog | undefined {
   const log = copy.topic.log(copy.partition)
-  if (log === undefined) copy.failed({ text: 'its log cannot be written', isLasting: false })
+  if (log === undefined) copy.failed({ text: 'the local log cannot be written', isLasting: false })
   return log
 }

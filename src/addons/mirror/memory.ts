@@ -68,7 +68,8 @@ export class MirrorMemory {
   }
 
   #load({ version, clusterId, topics, groups }: Stored): void {
-    if (version !== VERSION) throw new Error('it is of another release of Samsa')
+    if (version !== VERSION)
+      throw new Error('the file was written by an incompatible version of Samsa')
     this.clusterId = clusterId
     for (const [name, topic] of topics) this.topics.set(name, topic)
     for (const [groupId, offsets] of groups) this.groups.set(groupId, new Map(offsets))

@@ -133,7 +133,7 @@ export class Mirror {
     await Promise.allSettled([...jobs, ...this.#loops.values()])
     const aborted = await this.#topics.abortOpenTransactions()
     if (aborted > 0)
-      log.info('Open transactions are aborted in the copy', { transactions: aborted })
+      log.info('Aborted open transactions in the mirrored topics', { transactions: aborted })
     if (this.#failure !== undefined) throw this.#failure.error
     memory.save()
     return { ...progress, ...this.#copied }
@@ -185,12 +185,18 @@ export class Mirror {
     const { clock } = this.#options
     let last = { step: '', at: 0 }
     while (!this.#isStopped) {
-      const { topics, bytes, lag, waitsFor = 'the source sends nothing' } = this.#progress()
+      const {
+        topics,
+        bytes,
+        lag,
+        waitsFor = 'the source cluster is not sending data',
+      } = this.#progress()
       const step = `${topics} ${bytes} ${lag}`
       if (step !== last.step) last = { step, at: clock.monotonic() }
       if (clock.monotonic() - last.at >= PATIENCE_MS) {
         throw new StartFailure(
-          `Nothing was copied for a minute: ${waitsFor}. The same command goes on from here.`,
+          `The mirror made no progress for a minute: ${waitsFor}. Run the same command ` +
+            'again to resume.',
         )
       }
       await this.#sleep(RETRY_MS)
@@ -236,13 +242,14 @@ export class Mirror {
     if (found === memory.clusterId) return
     if (found === (await local.metadata([])).clusterId) {
       throw new StartFailure(
-        'The source sends its clients to the address at which this mirror listens: choose ' +
-          'another --port, and check advertised.listeners of the source.',
+        'The source cluster advertises the address on which this mirror listens. Choose a ' +
+          'different --port, and check advertised.listeners on the source cluster.',
       )
     }
     throw new StartFailure(
-      `The cluster ${found} answers in the place of the source, ${memory.clusterId}. The copy ` +
-        'stays as it is; one of the new cluster needs another --data-dir.',
+      `The source address now belongs to cluster ${found}, but this is a mirror of cluster ` +
+        `${memory.clusterId}. The mirrored data is unchanged. To mirror the new cluster, use ` +
+        'a different --data-dir.',
     )
   }
 
@@ -329,7 +336,7 @@ export class Mirror {
     for (const { topic, problem } of copies) {
       if (problem?.isLasting === true) reasons.set(topic.name, problem.text)
     }
-    const leftOut = Array.from(reasons, ([name, why]) => `${name} is not copied: ${why}`)
+    const leftOut = Array.from(reasons, ([name, why]) => `Skipping topic ${name}: ${why}`)
     for (const line of leftOut) this.#warnOnce(line)
     const held = copies.find(({ problem }) => problem?.isLasting === false)
     const [awaited] = topics.awaited
@@ -345,7 +352,8 @@ export class Mirror {
       waitsFor:
         trouble ??
         (held && `${held.name}: ${held.problem!.text}`) ??
-        (awaited && `the source does not describe ${awaited}`),
+        (awaited &&
+          `the source cluster has not returned metadata or configuration for topic ${awaited}`),
       leftOut,
     }
   }

@@ -153,7 +153,7 @@ export class PartitionCopy {
   refused(errorCode: number): void {
     const isLasting = errorCode === errors.TOPIC_AUTHORIZATION_FAILED
     const text = errorFacts(errorCode) === undefined ? `error ${errorCode}` : errorName(errorCode)
-    this.failed({ text: `the source answers ${text}`, isLasting })
+    this.failed({ text: `the source cluster returned ${text}`, isLasting })
   }
 
   failed(problem: Problem): void {
@@ -197,7 +197,7 @@ export class PartitionCopy {
     }
     const batches = batchesOf(answer.records ?? NOTHING)
     if (!Array.isArray(batches)) {
-      const text = `a batch from offset ${this.fetchOffset(log)} on is damaged. ${batches.reason}`
+      const text = `a batch at or after offset ${this.fetchOffset(log)} is corrupt. ${batches.reason}`
       this.failed({ text: text.slice(0, -1), isLasting: false })
       return false
     }
@@ -282,7 +282,7 @@ export class PartitionCopy {
   async #cutBack(log: MirroredLog, offset: number): Promise<void> {
     if (this.#stepBack === 0) {
       this.#around.log.warn(
-        `${this.name}: the source has lost records, and the copy drops them too`,
+        `Truncating the mirror of ${this.name} because the source cluster has lost records`,
       )
     }
     const from = Math.max(0, Math.min(offset, log.batchFrom(offset)?.baseOffset ?? offset))
@@ -334,8 +334,8 @@ export class PartitionCopy {
 
   async #startAgain(log: MirroredLog): Promise<void> {
     this.#around.log.warn(
-      `${this.name}: the source may have removed tombstones that the copy has not seen ` +
-        '(delete.retention.ms), so the partition is copied again',
+      `Partition ${this.name} will be copied again because the source may have removed tombstones that the ` +
+        'mirror has not seen (delete.retention.ms)',
     )
     this.doubt()
     this.#caughtUpTo = 0
@@ -347,8 +347,9 @@ export class PartitionCopy {
     if (this.#firstPass === 'warned') return
     this.#firstPass = 'warned'
     this.#around.log.warn(
-      `${this.name}: the copy may keep deleted keys if the source compacts the partition while ` +
-        'it is copied, because delete.retention.ms is unknown or shorter than the time this takes',
+      `The mirror of ${this.name} may keep deleted keys if the source compacts the ` +
+        'partition during the copy, because delete.retention.ms is unknown or shorter than ' +
+        'the time that the copy takes',
     )
   }
 }

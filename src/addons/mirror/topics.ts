@@ -85,7 +85,7 @@ export class MirroredTopics {
       (one): one is Listed => one.name !== null && !one.isInternal,
     )
     for (const pattern of selection.unmatched(listed.map(({ name }) => name))) {
-      warnOnce(`No topic of the source fits '${pattern}'`)
+      warnOnce(`No topic in the source cluster matches '${pattern}'`)
     }
     const selected = listed.filter(({ name }) => selection.has(name))
     const described = await source.settings(selected.map(({ name }) => name))
@@ -97,7 +97,10 @@ export class MirroredTopics {
       const settings = described.get(name)
       const isDenied = settings?.errorCode === errors.TOPIC_AUTHORIZATION_FAILED
       if (isDenied)
-        warnOnce(`${name}: its settings are not copied without the right DescribeConfigs`)
+        warnOnce(
+          `Cannot copy the configuration of topic ${name}: the DescribeConfigs permission is ` +
+            'missing on the source cluster',
+        )
       const known = this.#followed.get(name)?.settings ?? (isDenied ? UNKNOWN_SETTINGS : undefined)
       await this.#followOne(topic, copiedSettings(settings) ?? known)
     }
@@ -123,7 +126,7 @@ export class MirroredTopics {
     } catch (error) {
       if (!(error instanceof TopicRefusal)) throw error
       if (!this.#followed.has(name)) this.leftOut.set(name, error.message)
-      this.#options.warnOnce(`${name} is not copied: ${error.message}`)
+      this.#options.warnOnce(`Skipping topic ${name}: ${error.message}`)
     }
   }
 
@@ -143,14 +146,15 @@ export class MirroredTopics {
     const here = target.topic(name)
     const isUsed = here !== undefined && this.#hasLocalRecords(name, here)
     if (isUsed && !overwrites) {
-      const advice = 'samsa mirror --overwrite drops their records'
+      const advice = 'use samsa mirror --overwrite to discard their records'
       throw new TopicRefusal(`local producers have written to it; ${advice}`)
     }
     target.guarded.add(name)
     const known = memory.topics.get(name)
     const isCopy = known !== undefined && known.localId === here?.id
     if (isCopy && !isUsed && isSameTopic(known, topic)) return this.#resume(name, known, settings)
-    if (isCopy && !isUsed) log.warn(`${name} was made anew at the source, and is copied anew`)
+    if (isCopy && !isUsed)
+      log.warn(`Copying topic ${name} again because it was recreated in the source cluster`)
     if (here !== undefined) check(await deleteTopics(local, [name]))
     const configs = Array.from(settings.values, ([key, value]) => ({ name: key, value }))
     const numPartitions = topic.partitions.length
@@ -167,7 +171,8 @@ export class MirroredTopics {
     const epochs = known?.localId === id ? known.epochs : []
     return Array.from({ length: partitions }).some((_, index) => {
       const log = this.#options.target.log(name, index, id)
-      if (log === undefined) throw new TopicRefusal(`its partition ${index} is offline here`)
+      if (log === undefined)
+        throw new TopicRefusal(`partition ${index} is offline on the local broker`)
       return (log.lastEpoch() ?? -1) > (epochs[index] ?? -1)
     })
   }
@@ -233,7 +238,8 @@ export class MirroredTopics {
     const { target, local, warnOnce } = this.#options
     const { name: resourceName } = followed
     followed.settings = settings
-    for (const key of settings.leftOut) warnOnce(`The setting ${key} of topics is not copied`)
+    for (const key of settings.leftOut)
+      warnOnce(`Skipping the topic configuration ${key}: it cannot be applied to mirrored topics`)
     const present = target.topic(resourceName)?.settings ?? settings.values
     const configs = [...new Set([...present.keys(), ...settings.values.keys()])]
       .filter((name) => present.get(name) !== settings.values.get(name))
@@ -245,7 +251,8 @@ export class MirroredTopics {
     const resources = [{ resourceType: TOPIC_RESOURCE, resourceName, configs }]
     const reply = await local.send(IncrementalAlterConfigs, { resources, validateOnly: false })
     const refusal = refusalIn(reply.responses)
-    if (refusal !== undefined) warnOnce(`${resourceName} keeps its settings: ${refusal}`)
+    if (refusal !== undefined)
+      warnOnce(`Cannot update the configuration of topic ${resourceName}: ${refusal}`)
   }
 
   async #grow(followed: Followed, count: number): Promise<void> {
@@ -271,7 +278,10 @@ export class MirroredTopics {
     for (const name of missed) {
       const errorCode = topics.find((topic) => topic.name === name)?.errorCode
       if (errorCode === errors.TOPIC_AUTHORIZATION_FAILED) {
-        warnOnce(`${name}: the source no longer shows it to this user, and its copy stays`)
+        warnOnce(
+          `Topic ${name} is no longer visible to this user in the source cluster. The local ` +
+            'copy is kept.',
+        )
       }
       if (errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) continue
       this.#followed.delete(name)
@@ -280,12 +290,15 @@ export class MirroredTopics {
         const isCopy = here !== undefined && here.id === memory.topics.get(name)!.localId
         if (isCopy && !this.#hasLocalRecords(name, here)) {
           check(await deleteTopics(local, [name]))
-          log.warn(`${name} was deleted at the source, and so is its copy`)
+          log.warn(`Deleted topic ${name} because it was deleted in the source cluster`)
         }
         memory.topics.delete(name)
       } catch (error) {
         if (!(error instanceof TopicRefusal)) throw error
-        warnOnce(`${name} was deleted at the source, and its copy stays: ${error.message}`)
+        warnOnce(
+          `Topic ${name} was deleted in the source cluster, but the local copy is kept: ` +
+            `${error.message}`,
+        )
       }
     }
   }

@@ -50,7 +50,10 @@ export function readLevel(value: unknown, name: string): Level {
   const word = text(value, name).toUpperCase()
   const found = LEVELS.find((level) => level === word)
   if (found !== undefined) return found
-  throw refusal('invalidCompatibility', `The compatibility has to be one of ${LEVELS.join(', ')}.`)
+  throw refusal(
+    'invalidCompatibility',
+    `Invalid compatibility level: expected one of ${LEVELS.join(', ')}.`,
+  )
 }
 
 /** Reads a mode, ignoring case. Throws RestError if it is invalid. */
@@ -58,5 +61,5 @@ export function readMode(value: unknown, name: string): Mode {
   const word = text(value, name).toUpperCase()
   const found = MODES.find((mode) => mode === word)
   if (found !== undefined) return found
-  throw refusal('invalidMode', `The mode has to be one of ${MODES.join(', ')}.`)
+  throw refusal('invalidMode', `Invalid mode: expected one of ${MODES.join(', ')}.`)
 }

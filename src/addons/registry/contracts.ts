@@ -42,7 +42,7 @@ export function checkContractSize(...parts: unknown[]): void {
     // The values are nested too deeply for the stack, which is reported as too large.
   }
   const limit = `${MOST_CONTRACT_LENGTH} characters of JSON`
-  throw refusal('schemaTooLarge', `Metadata and rules are over ${limit}.`)
+  throw refusal('schemaTooLarge', `The metadata and rules exceed the limit of ${limit}.`)
 }
 
 function textSet(value: unknown, name: string): string[] {
@@ -103,14 +103,18 @@ export function checkRuleSet(ruleSet: RuleSet | undefined): void {
     const modes: readonly string[] = list === 'migrationRules' ? MIGRATION_MODES : RECORD_MODES
     for (const { name = '', type, mode } of ruleSet?.[list] ?? []) {
       const refuse = (why: string): never => {
-        throw refusal('invalidRuleSet', `The rule '${name.slice(0, 100)}' of ${list} ${why}.`)
+        throw refusal('invalidRuleSet', `The rule '${name.slice(0, 100)}' in ${list} ${why}.`)
       }
       if (!/^[\p{L}_][\p{L}\p{Nd}_-]{0,63}$/u.test(name)) {
-        refuse('needs a name of up to 64 letters, digits, _ and -, with a letter or _ first')
+        refuse(
+          'has an invalid name: expected up to 64 letters, digits, _ and -, starting with a ' +
+            'letter or _',
+        )
       }
-      if (names.has(name)) refuse('has the name of another rule')
+      if (names.has(name)) refuse('has the same name as another rule')
       if (type === undefined) refuse('has no type')
-      if (!modes.includes(mode)) refuse(`has the mode ${mode}: allowed are ${modes.join(', ')}`)
+      if (!modes.includes(mode))
+        refuse(`has the invalid mode ${mode}: expected one of ${modes.join(', ')}`)
       names.add(name)
     }
   }

@@ -11,8 +11,8 @@ export interface Deleted {
   readonly changes: readonly Change[]
 }
 
-const THEN = 'permanent=true deletes it for good'
-const FIRST = 'has to be soft-deleted first, by the same request without permanent=true'
+const THEN = 'Use permanent=true to delete it permanently'
+const FIRST = 'must be soft-deleted first. Send the same request without permanent=true'
 
 /** Returns the changes that delete one version. Throws RestError if the deletion is not allowed. */
 export function deleteVersion(
@@ -29,7 +29,7 @@ export function deleteVersion(
   const { version } = one
   const what = `Version ${version} of '${subject}'`
   if (one.deleted && !isPermanent) {
-    throw refusal('versionSoftDeleted', `${what} is soft-deleted already: ${THEN}.`)
+    throw refusal('versionSoftDeleted', `${what} is already soft-deleted. ${THEN}.`)
   }
   refuseReadOnly(catalog, subject)
   refuseReferred(catalog, [one], isPermanent)
@@ -49,7 +49,7 @@ export function deleteSubject(catalog: Catalog, subject: string, isPermanent: bo
   if (all.length === 0) {
     throw refusal(
       'subjectSoftDeleted',
-      `The subject '${subject}' is soft-deleted already: ${THEN}.`,
+      `The subject '${subject}' is already soft-deleted. ${THEN}.`,
     )
   }
   refuseReadOnly(catalog, subject)
@@ -69,7 +69,11 @@ export function deleteSubject(catalog: Catalog, subject: string, isPermanent: bo
 /** Returns the changes that delete a context. Throws RestError if the context is not empty. */
 export function deleteContext(catalog: Catalog, context: string): Change[] {
   if (catalog.inScope(joined(context, '')).length > 0) {
-    throw refusal('contextNotEmpty', `The context ${context} has subjects, perhaps soft-deleted.`)
+    throw refusal(
+      'contextNotEmpty',
+      `Cannot delete the context ${context} because it still contains subjects, which may be ` +
+        'soft-deleted.',
+    )
   }
   return context === DEFAULT_CONTEXT ? [] : [{ kind: 'CONTEXT', context, exists: false }]
 }
@@ -81,7 +85,11 @@ export function deleteContext(catalog: Catalog, context: string): Change[] {
 export function clearForImport(catalog: Catalog, scope: string): Change[] {
   const all = catalog.inScope(scope)
   if (all.some(({ deleted }) => !deleted)) {
-    throw refusal('notPermitted', 'There are schemas already: force=true imports beside them.')
+    throw refusal(
+      'notPermitted',
+      'Cannot switch to IMPORT mode because schemas already exist. Use force=true to import ' +
+        'alongside them.',
+    )
   }
   refuseReferred(catalog, all, true)
   return all.length === 0 ? [] : removalOf(catalog, all)
@@ -114,7 +122,7 @@ function refuseReferred(catalog: Catalog, going: readonly Version[], isPermanent
     if (referrer === undefined) continue
     const named = ({ subject, version }: Version): string => `version ${version} of '${subject}'`
     const state = referrer.deleted ? ', which is only soft-deleted,' : ''
-    const why = `${named(referrer)}${state} has a reference to it`
-    throw refusal('referenceExists', `The schema in ${named(one)} stays: ${why}.`)
+    const why = `${named(referrer)}${state} references it`
+    throw refusal('referenceExists', `Cannot delete ${named(one)} because ${why}.`)
   }
 }

@@ -57,7 +57,7 @@ export class Election {
   #term: Term | undefined
   /** The earliest monotonic time at which the coordinator can expire this member's session. */
   #sessionEnd = 0
-  #problem = 'the election has not ended'
+  #problem = 'the leader election is still in progress'
 
   constructor(client: ClientOptions, options: ElectionOptions) {
     const { groupId, identity } = options
@@ -90,14 +90,20 @@ export class Election {
     await this.#conditions.until(() => found() !== undefined || this.#state !== 'running', deadline)
     const term = found()
     if (term !== undefined) return term
-    const why = this.term() === undefined ? this.#problem : 'the registries disagree about it'
-    throw refusal('unknownLeader', `No registry is known that writes: ${why}.`)
+    const why =
+      this.term() === undefined
+        ? this.#problem
+        : 'the registries disagree about which one is the leader'
+    throw refusal(
+      'unknownLeader',
+      `The schema registry has no known leader to handle writes: ${why}.`,
+    )
   }
 
   async close(): Promise<void> {
     const isMember = this.#state === 'running' && this.#member.memberId !== ''
     this.#state = 'closed'
-    this.#end('this registry stops')
+    this.#end('this registry is shutting down')
     await this.#client.close()
     if (!isMember || this.#coordinator === undefined) return
     // Use a new connection, because the first may have been blocked by a JoinGroup request.
@@ -127,10 +133,11 @@ export class Election {
         if (errorCode === errors.UNKNOWN_MEMBER_ID) this.#member.memberId = ''
         if (errorCode !== undefined && REJOINS.includes(errorCode)) {
           generationId = undefined
-          this.#end('the election has not ended')
+          this.#end('the leader election is still in progress')
           continue
         }
-        if (!isRetriable && why !== this.#problem) log.error('The registry cannot elect', { why })
+        if (!isRetriable && why !== this.#problem)
+          log.error('Schema registry leader election failed', { why })
         this.#problem = why
         this.#coordinator = undefined
         await this.#pause(isRetriable ? RETRY_MS : HEARTBEAT_MS)
@@ -165,15 +172,22 @@ export class Election {
     const { error, master_identity: fields } = objectIn(synced.assignment)
     const leader = error === DUPLICATE_URLS ? undefined : identityOf(fields)
     if (leader === undefined) {
-      this.#end(error === DUPLICATE_URLS ? 'two of them have the same URL' : 'none is eligible')
-      log.warn('The registries have no leader', { why: this.#problem })
+      this.#end(
+        error === DUPLICATE_URLS
+          ? 'two registries have the same URL'
+          : 'no registry is eligible to be the leader',
+      )
+      log.warn('No schema registry leader was elected', { why: this.#problem })
     } else {
       const isOwn = urlOf(leader) === urlOf(identity)
       // The term takes effect after the first successful heartbeat.
       this.#term = { leader, isOwn }
-      log[isOwn && joined.members.length === 1 ? 'debug' : 'info']('The registries have a leader', {
-        leader: urlOf(leader),
-      })
+      log[isOwn && joined.members.length === 1 ? 'debug' : 'info'](
+        'Elected a schema registry leader',
+        {
+          leader: urlOf(leader),
+        },
+      )
     }
     return generationId
   }
@@ -197,10 +211,10 @@ export class Election {
    * both would write in the meantime.
    */
   #fenced(): void {
-    const why = `another one has the same URL ${urlOf(this.#options.identity)}`
+    const why = `another registry has the same URL ${urlOf(this.#options.identity)}`
     this.#state = 'fenced'
-    this.#end(`${why}; give each its own host name and restart this one`)
-    this.#options.log.error('This registry only reads from now on', { why })
+    this.#end(`${why}. Give each registry its own host name and restart this one`)
+    this.#options.log.error('This schema registry is now read-only', { why })
   }
 
   #end(problem: string): void {

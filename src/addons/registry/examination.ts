@@ -81,7 +81,10 @@ function reasonsOf(job: Extract<Job, { kind: 'compare' }>): string[] {
       old = parseSchema(source)
     } catch (error) {
       if (!(error instanceof InvalidSchema)) throw error
-      return [`Version ${version} cannot be parsed, so nothing is compared: ${error.message}`]
+      return [
+        `Cannot check compatibility because version ${version} cannot be parsed: ` +
+          `${error.message}`,
+      ]
     }
     const found = [
       ...(job.isBackward
@@ -92,7 +95,8 @@ function reasonsOf(job: Extract<Job, { kind: 'compare' }>): string[] {
         : []),
     ]
     const reasons = found.slice(0, MOST_REASONS).map(({ code, message }) => `${code}: ${message}`)
-    if (found.length > MOST_REASONS) reasons.push(`And ${found.length - MOST_REASONS} more.`)
+    if (found.length > MOST_REASONS)
+      reasons.push(`${found.length - MOST_REASONS} more incompatibilities are not shown.`)
     if (reasons.length > 0) return reasons
   }
   return []

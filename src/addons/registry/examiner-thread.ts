@@ -24,7 +24,7 @@ parentPort.on('message', (job) => parentPort.postMessage(examine(job)))`
 export class ExaminerThread implements Examiner {
   readonly #program: string
   readonly #clock: Clock
-  readonly #turns = new Turns('schemas wait to be parsed')
+  readonly #turns = new Turns('schemas waiting to be parsed')
   #worker: Worker | undefined
   #alarm: Alarm | undefined
   #settle: ((result: Outcome | Error) => void) | undefined
@@ -44,14 +44,14 @@ export class ExaminerThread implements Examiner {
         // oxlint-disable-next-line unicorn/require-post-message-target-origin -- no window
         this.#worker.postMessage(job)
       })
-      this.#endAfter(IDLE_MS, 'its thread was idle')
+      this.#endAfter(IDLE_MS, 'the worker thread was idle')
       if (isError(result)) throw result
       return result
     })
   }
 
   close(): void {
-    this.#end('the registry stops')
+    this.#end('the registry is shutting down')
   }
 
   #started(): Worker {
@@ -81,6 +81,6 @@ export class ExaminerThread implements Examiner {
     // Nothing needs to wait for the thread to exit.
     void this.#worker?.terminate()
     this.#worker = undefined
-    this.#settle?.(refusal('storeFailed', `The schema could not be examined: ${why}.`))
+    this.#settle?.(refusal('storeFailed', `Cannot process the schema: ${why}.`))
   }
 }

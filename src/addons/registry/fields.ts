@@ -23,7 +23,7 @@ export function text(value: unknown, name: string): string {
 export function whole(value: unknown, name: string): number {
   const number = typeof value === 'string' && /^-?\d+$/.test(value) ? Number(value) : value
   if (typeof number === 'number' && number === (number | 0)) return number
-  throw wrong(name, 'a whole number of 32 bits')
+  throw wrong(name, 'a 32-bit integer')
 }
 
 export function truth(value: unknown, name: string): boolean {
@@ -47,7 +47,7 @@ export function oneOf<const Word extends string>(words: readonly Word[]): Reader
 
 export function listOf<Value>(read: Reader<Value>): Reader<Value[]> {
   return (value, name) => {
-    if (!Array.isArray(value)) throw wrong(name, 'a list')
+    if (!Array.isArray(value)) throw wrong(name, 'an array')
     return value.map((each, i) => read(each, `${name}[${i}]`))
   }
 }
@@ -69,5 +69,5 @@ export function unlessEmpty<Value extends object>(value: Value | undefined): Val
 }
 
 function wrong(name: string, expected: string): RestError {
-  return new RestError(400, `The field ${name.slice(0, 100)} has to be ${expected}.`)
+  return new RestError(400, `The field ${name.slice(0, 100)} must be ${expected}.`)
 }

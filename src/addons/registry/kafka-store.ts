@@ -50,7 +50,7 @@ export class KafkaStore implements Store {
   readonly #topic: SchemasTopic
   readonly #election: Election
   readonly #lateWrites: LateWrites
-  readonly #turns = new Turns('changes wait')
+  readonly #turns = new Turns('pending changes')
   readonly #conditions: Conditions
   #state: 'loading' | 'serving' | 'closed' = 'loading'
   /** The error of the last failed attempt to load the topic. */
@@ -159,7 +159,10 @@ export class KafkaStore implements Store {
     } catch (error) {
       this.#isCorrectionDue = false
       if (this.#state === 'closed') return
-      this.#options.log.warn('A skipped record is not undone yet', { why: messageOf(error) })
+      this.#options.log.warn(
+        'Could not overwrite a skipped record in the schemas topic, retrying with the next write',
+        { why: messageOf(error) },
+      )
     }
   }
 
@@ -173,7 +176,7 @@ export class KafkaStore implements Store {
         if (this.#state !== 'loading') return
         const failure = asRefusal(error)
         if (failure.message !== this.#failure?.error.message) {
-          this.#options.log.error('The registry cannot read its topic', { why: failure.message })
+          this.#options.log.error('Cannot read the schemas topic', { why: failure.message })
         }
         this.#failure = { error: failure, isRetriable: isPassing(error) }
         this.#conditions.changed()
@@ -190,7 +193,8 @@ export class KafkaStore implements Store {
     await this.#conditions.until(isDecided, deadline)
     if (this.#state === 'serving') return
     throw (
-      this.#failure?.error ?? refusal('timedOut', `The registry has not read ${this.topic} yet.`)
+      this.#failure?.error ??
+      refusal('timedOut', `The registry has not finished loading the topic ${this.topic}.`)
     )
   }
 
@@ -228,7 +232,8 @@ export class KafkaStore implements Store {
     decide: () => Decision | Promise<Decision>,
     deadline: number,
   ): Promise<RestReply | undefined> {
-    if (this.#after(0) >= deadline) throw refusal('timedOut', 'Earlier changes took too long.')
+    if (this.#after(0) >= deadline)
+      throw refusal('timedOut', 'Timed out waiting for earlier changes to be written.')
     if (this.#election.term() !== term) return undefined
     await this.#stored(async () => {
       const isNew = await this.#topic.ensure(deadline)
@@ -272,8 +277,11 @@ export class KafkaStore implements Store {
     // Any client that may join the group can claim to be the leader. Only a TLS certificate proves
     // its identity.
     if (authorization !== undefined && identity.scheme === 'https' && leader.scheme !== 'https') {
-      const why = 'a login is not passed on without TLS'
-      throw refusal('forwardingFailed', `The registry at ${urlOf(leader)} writes, and ${why}.`)
+      const why = 'credentials are not forwarded without TLS'
+      throw refusal(
+        'forwardingFailed',
+        `Cannot forward the request to the leader registry at ${urlOf(leader)}: ${why}.`,
+      )
     }
     try {
       const { status, body: text } = await callRest(
@@ -297,8 +305,8 @@ export class KafkaStore implements Store {
     } catch (error) {
       const isUnsent = NEVER_SENT.includes((error as { readonly code?: string }).code ?? '')
       if (!isUnsent || this.#after(RETRY_MS) >= deadline) {
-        const why = `${urlOf(leader)}, which writes, did not answer: ${messageOf(error)}`
-        throw refusal('forwardingFailed', `The registry at ${why}.`)
+        const why = `${urlOf(leader)} did not respond: ${messageOf(error)}`
+        throw refusal('forwardingFailed', `The leader registry at ${why}.`)
       }
       await this.#pause(RETRY_MS)
       return undefined
@@ -336,8 +344,11 @@ export class KafkaStore implements Store {
 function asRefusal(error: unknown): RestError {
   if (error instanceof RestError) return error
   if (TOO_LARGE.includes((error as Partial<KafkaError>).errorCode)) {
-    return refusal('schemaTooLarge', "The schema is over the topic's max.message.bytes.")
+    return refusal('schemaTooLarge', 'The schema exceeds max.message.bytes of the schemas topic.')
   }
-  const failure = refusal('storeFailed', `Kafka did not serve the registry: ${messageOf(error)}.`)
+  const failure = refusal(
+    'storeFailed',
+    `The registry's request to Kafka failed: ${messageOf(error)}.`,
+  )
   return Object.assign(failure, { cause: error })
 }

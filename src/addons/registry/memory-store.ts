@@ -8,7 +8,7 @@ import { Turns } from './turns.ts'
 
 export function memoryStore(clock: Clock, clusterId: string): Store {
   const catalog = new Catalog('BACKWARD')
-  const turns = new Turns('changes wait')
+  const turns = new Turns('pending changes')
   return {
     catalog,
     topic: '_schemas',

@@ -51,7 +51,7 @@ export function readOffer(subject: string, body: JsonObject, normalize: boolean)
   const content = readContent(body)
   checkRuleSet(content.ruleSet)
   if (Buffer.byteLength(content.schema) > MOST_SCHEMA_BYTES) {
-    throw refusal('schemaTooLarge', `The schema is over ${MOST_SCHEMA_BYTES} bytes.`)
+    throw refusal('schemaTooLarge', `The schema exceeds the limit of ${MOST_SCHEMA_BYTES} bytes.`)
   }
   const id = optional(body, 'id', whole) ?? -1
   const version = Math.max(optional(body, 'version', whole) ?? 0, LATEST)
@@ -116,7 +116,10 @@ export class Registration {
     const next = (this.#catalog.version(subject, LATEST, true)?.version ?? 0) + 1
     const version = offer.version > 0 ? offer.version : next
     if (version > MOST_NUMBER) {
-      throw refusal('notPermitted', `The subject '${subject}' has the highest version.`)
+      throw refusal(
+        'notPermitted',
+        `The subject '${subject}' has reached the maximum version number.`,
+      )
     }
     if (!isImport && version !== next) {
       throw refusal('invalidSchema', `The next version of '${subject}' is ${next}, not ${version}.`)
@@ -170,8 +173,8 @@ export class Registration {
     const isImport = this.#catalog.mode(subject) === 'IMPORT'
     if (isImport === (id !== undefined)) return isImport
     const why = isImport
-      ? 'is in the mode IMPORT: a schema needs its id'
-      : 'is not in the mode IMPORT: the registry chooses the id'
+      ? 'is in IMPORT mode, so the request must include a schema ID'
+      : 'is not in IMPORT mode, so the request must not include a schema ID'
     throw refusal('notPermitted', `The subject '${subject}' ${why}.`)
   }
 
@@ -263,16 +266,16 @@ export class Registration {
     if (id === undefined) {
       const found = this.#catalog.idOf(context, content) ?? this.#catalog.maxId(context) + 1
       if (found <= MOST_NUMBER) return found
-      throw refusal('notPermitted', `The context ${context} has given out the highest id.`)
+      throw refusal('notPermitted', `The context ${context} has reached the maximum schema ID.`)
     }
     if (this.#catalog.withId(context, id).some((one) => !isSameContent(one, content))) {
-      throw refusal('notPermitted', `The id ${id} is that of another schema.`)
+      throw refusal('notPermitted', `The ID ${id} already belongs to a different schema.`)
     }
     // Existing records may still use the ID of a soft-deleted version.
     const taken = this.#catalog.version(subject, version, true)
     if (taken === undefined || taken.id === id) return id
-    const what = `Version ${version} of '${subject}' has the id ${taken.id}`
-    throw refusal('notPermitted', `${what}${taken.deleted ? ', and is only soft-deleted' : ''}.`)
+    const what = `Version ${version} of '${subject}' already exists with the ID ${taken.id}`
+    throw refusal('notPermitted', `${what}${taken.deleted ? ' (it is soft-deleted)' : ''}.`)
   }
 
   #changes(place: Pick<Version, 'subject' | 'version' | 'id'>, content: Content): Change[] {

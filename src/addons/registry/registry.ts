@@ -91,5 +91,8 @@ export class Registry {
 
 async function refuseUnlessWriter({ user }: RestRequest, topics: readonly string[]): Promise<void> {
   for (const topic of topics) if (await user.mayWrite(topic)) return
-  throw refusal('forbidden', `This change needs the right to write to ${topics.join(' or ')}.`)
+  throw refusal(
+    'forbidden',
+    `This change requires write permission on the topic ${topics.join(' or ')}.`,
+  )
 }

@@ -143,7 +143,10 @@ function listSchemas(call: Call): RestReply {
     .filter(({ ruleSet }) => ruleType === '' || rulesOf(ruleSet).some((r) => r.type === ruleType))
   const listed = pageOf(call, found)
   if (listed.reduce((sum, { schema }) => sum + schema.length, 0) > MOST_LISTED_LENGTH) {
-    throw new RestError(422, 'These schemas are over 64 MB: ask for fewer, with offset and limit.')
+    throw new RestError(
+      422,
+      'The requested schemas exceed 64 MB. Use offset and limit to request fewer.',
+    )
   }
   return json(listed.map((one) => ({ ...fieldsOf(one), aliases: aliases?.get(one.subject) })))
 }
@@ -278,7 +281,10 @@ async function register(call: Call): Promise<RestReply> {
     const stored = (): Version => {
       const one = catalog.version(subject, version)
       if (one?.id === id && isSameContent(one, content)) return one
-      throw refusal('storeFailed', 'Another registry has written at the same time: try again.')
+      throw refusal(
+        'storeFailed',
+        'Another registry wrote a conflicting change at the same time. Try again.',
+      )
     }
     return { changes, reply: () => reply(stored()) }
   }
@@ -352,7 +358,7 @@ function getConfig(call: Call): RestReply {
   if (isTop(scope) || flagOf(request, 'defaultToGlobal')) return json(config)
   const own = catalog.ownConfig(scope)
   if (own !== undefined) return json({ ...own, compatibilityLevel: config.compatibilityLevel })
-  throw refusal('noSubjectConfig', `The subject '${scope}' has no config of its own.`)
+  throw refusal('noSubjectConfig', `The subject '${scope}' has no subject-level config.`)
 }
 
 function putConfig(call: Call): Promise<RestReply> {
@@ -386,7 +392,7 @@ function getMode(call: Call): RestReply {
   const inherits = isTop(scope) || flagOf(request, 'defaultToGlobal')
   const mode = inherits ? catalog.mode(scope) : catalog.ownMode(scope)
   if (mode !== undefined) return json({ mode })
-  throw refusal('noSubjectMode', `The subject '${scope}' has no mode of its own.`)
+  throw refusal('noSubjectMode', `The subject '${scope}' has no subject-level mode.`)
 }
 
 function putMode(call: Call): Promise<RestReply> {
@@ -481,8 +487,8 @@ function versionOf(call: Call, withDeleted = flagOf(call.request, 'deleted')): V
 function numberOf(text: string): number {
   if (text.toLowerCase() === 'latest' || text === '-1') return LATEST
   if (/^\d{1,10}$/.test(text) && Number(text) > 0 && Number(text) < 2 ** 31) return Number(text)
-  const allowed = 'a number from 1 to 2147483647, or latest'
-  throw refusal('invalidVersion', `The version is '${text}': allowed is ${allowed}.`)
+  const allowed = 'an integer from 1 to 2147483647, or latest'
+  throw refusal('invalidVersion', `Invalid version '${text}': expected ${allowed}.`)
 }
 
 async function shown(call: Call, one: Version): Promise<RestReply> {
@@ -528,7 +534,7 @@ function pageOf<Item>({ request }: Call, all: readonly Item[]): Item[] {
   const [offset = 0, limit = 0] = ['offset', 'limit'].map((name) => {
     const text = request.query.get(name) ?? '0'
     if (/^-?\d{1,10}$/.test(text)) return Math.max(Number(text), 0)
-    throw new RestError(400, `${name} has to be a whole number.`)
+    throw new RestError(400, `The query parameter ${name} must be an integer.`)
   })
   return all.slice(offset, limit === 0 ? undefined : offset + limit)
 }

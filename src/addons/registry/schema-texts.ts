@@ -96,7 +96,8 @@ export class SchemaTexts {
     const alien = compared.find(({ schemaType }) => schemaType !== content.schemaType)
     if (alien !== undefined) {
       return [
-        `The new schema is ${content.schemaType}, version ${alien.version} is ${alien.schemaType}.`,
+        `The new schema has the type ${content.schemaType}, but version ${alien.version} ` +
+          `has the type ${alien.schemaType}.`,
       ]
     }
     const job = {
@@ -129,7 +130,10 @@ export class SchemaTexts {
   #sourceOf(subject: string, content: Content, isNew: boolean): SchemaSource {
     const type = TYPES.find((one) => one === content.schemaType)
     if (type === undefined) {
-      throw invalid(`its type is ${content.schemaType.slice(0, 100)}, not ${TYPES.join(', ')}`)
+      throw invalid(
+        `the schemaType is ${content.schemaType.slice(0, 100)}, but must be one of ` +
+          `${TYPES.join(', ')}`,
+      )
     }
     const references: ResolvedReference[] = []
     const names = new Set<string>()
@@ -139,10 +143,14 @@ export class SchemaTexts {
       names.add(reference.name)
       const target = this.#target(parent, reference, withDeleted)
       length += target.schema.length
-      if (names.size > MOST_REFERENCES) throw invalid(`it has over ${MOST_REFERENCES} references`)
-      if (length > MOST_TOTAL_LENGTH) throw invalid('with its references it is over 4 MB')
+      if (names.size > MOST_REFERENCES)
+        throw invalid(`it has more than ${MOST_REFERENCES} references`)
+      if (length > MOST_TOTAL_LENGTH) throw invalid('the schema and its references exceed 4 MB')
       if (target.schemaType !== type) {
-        throw invalid(`it is ${type}, and its reference ${reference.name} is ${target.schemaType}`)
+        throw invalid(
+          `its type is ${type}, but the reference ${reference.name} has the type ` +
+            `${target.schemaType}`,
+        )
       }
       for (const inner of target.references) visit(target.subject, inner, true)
       references.push({ name: reference.name, text: target.schema })
@@ -158,7 +166,9 @@ export class SchemaTexts {
       this.#catalog.version(subject, version, withDeleted) ??
       (withDeleted ? this.#catalog.forgotten(versionKey(target)) : undefined)
     if (found !== undefined) return found
-    throw invalid(`its reference ${name} is version ${version} of '${subject}', which is not there`)
+    throw invalid(
+      `the reference ${name} points to version ${version} of '${subject}', which does not exist`,
+    )
   }
 
   #remember(key: string, spelling: Spelling): void {
@@ -191,9 +201,9 @@ function keyOf({ type, text, references = [] }: SchemaSource, form: string): str
 function typeAdvice({ type, text }: SchemaSource): string {
   if (type !== 'AVRO') return ''
   if (/\bsyntax ?= ?["']proto|\bmessage \w{1,200} ?\{/.test(text))
-    return ' It may need "schemaType": "PROTOBUF".'
+    return ' If this is a Protobuf schema, set "schemaType": "PROTOBUF".'
   const isJsonSchema = !text.includes('"record"') && /"(\$schema|properties|object)"/.test(text)
-  return isJsonSchema ? ' It may need "schemaType": "JSON".' : ''
+  return isJsonSchema ? ' If this is a JSON Schema, set "schemaType": "JSON".' : ''
 }
 
 function unparsed(type: SchemaType, why: string): RestError {

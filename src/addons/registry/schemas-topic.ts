@@ -90,12 +90,12 @@ export class SchemasTopic {
     const wanted = { name, numPartitions: 1, replicationFactor, configs }
     const { errorCode } = (await createTopics(this.#client, [wanted]))[0]!
     if (errorCode === errors.NONE)
-      log.info('Created the topic of schemas', { topic: name, replicationFactor })
+      log.info('Created the schemas topic', { topic: name, replicationFactor })
     else if (errorCode !== errors.TOPIC_ALREADY_EXISTS)
       throw new KafkaError(errorCode, `create ${name}`)
     while ((await this.#found(this.#client)) === undefined) {
       if (this.#client.clock.monotonic() > deadline)
-        throw refusal('timedOut', `${name} is not there yet.`)
+        throw refusal('timedOut', `Timed out waiting for the topic ${name} to be created.`)
       await this.#client.sleep(RETRY_MS)
     }
     return true
@@ -132,7 +132,10 @@ export class SchemasTopic {
     this.#conditions.changed()
     await this.#conditions.until(() => isThere() || this.#isClosed, deadline)
     if (isThere()) return
-    throw refusal('timedOut', `${this.#options.topic} was not read in time: ${this.#problem}.`)
+    throw refusal(
+      'timedOut',
+      `Timed out reading the topic ${this.#options.topic}: ${this.#problem}.`,
+    )
   }
 
   /**
@@ -152,7 +155,8 @@ export class SchemasTopic {
     if (found.partitions.length !== 1) {
       throw refusal(
         'storeFailed',
-        `${topic} has ${found.partitions.length} partitions, and needs one.`,
+        `The topic ${topic} has ${found.partitions.length} partitions, but the registry ` +
+          'requires exactly one.',
       )
     }
     const resource = {
@@ -164,8 +168,8 @@ export class SchemasTopic {
     // No value is returned without the DescribeConfigs permission.
     const policy = results[0]?.configs[0]?.value ?? 'compact'
     if (policy !== 'compact') {
-      const why = `${topic} has cleanup.policy=${policy}, by which schemas would expire`
-      throw refusal('storeFailed', `${why}: set it to compact.`)
+      const why = `The topic ${topic} has cleanup.policy=${policy}, so schemas would expire`
+      throw refusal('storeFailed', `${why}. Set cleanup.policy=compact.`)
     }
     this.#checkedId = found.topicId
     return found
@@ -239,9 +243,12 @@ export class SchemasTopic {
 
   #beginAnew({ name, topicId }: TopicMetadata): void {
     if (this.#place.offset > 0) {
-      this.#options.log.warn('The topic of schemas has lost records: reading it anew', {
-        topic: name,
-      })
+      this.#options.log.warn(
+        'The schemas topic has lost records, reloading it from the beginning',
+        {
+          topic: name,
+        },
+      )
     }
     this.rewind(topicId)
     this.#conditions.changed()
@@ -252,11 +259,11 @@ export class SchemasTopic {
     try {
       const change = changeOf(key, value)
       if (change === undefined || this.#catalog.apply(change, timestamp)) return
-      why = 'its id or its version is that of another schema'
+      why = 'its ID or version already belongs to a different schema'
     } catch (error) {
       why = messageOf(error)
     }
     const { log, topic } = this.#options
-    log.warn('Skipped a record of the topic of schemas', { topic, offset, why })
+    log.warn('Skipped a record in the schemas topic', { topic, offset, why })
   }
 }

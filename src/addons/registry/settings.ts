@@ -10,7 +10,7 @@ export function refuseReadOnly(catalog: Catalog, scope: string): void {
   const mode = catalog.mode(scope)
   if (mode !== 'READONLY' && mode !== 'READONLY_OVERRIDE') return
   const what = scope === '' ? 'The registry' : `The subject '${scope}'`
-  throw refusal('notPermitted', `${what} is in the mode ${mode}.`)
+  throw refusal('notPermitted', `${what} is in ${mode} mode and cannot be changed.`)
 }
 
 /**

@@ -67,8 +67,8 @@ export function checkSubject(subject: string, use: 'schemas' | 'settings'): void
     throw refusal('invalidSubject', `The subject ${JSON.stringify(subject.slice(0, 100))} ${why}.`)
   }
   if (subject.length > MOST_LENGTH) refuse(`is longer than ${MOST_LENGTH} characters`)
-  if (/\p{Cc}/u.test(subject)) refuse('has a control character')
+  if (/\p{Cc}/u.test(subject)) refuse('contains a control character')
   const isReserved = name === '__GLOBAL' || name === '__EMPTY' || subject.startsWith(ANY_CONTEXT)
   if (isReserved || (use === 'schemas' && context === GLOBAL_CONTEXT)) refuse('is reserved')
-  if (use === 'schemas' && name === '') refuse('names only a context')
+  if (use === 'schemas' && name === '') refuse('has a context but no subject name')
 }

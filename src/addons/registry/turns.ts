@@ -17,7 +17,10 @@ export class Turns {
   /** Queues `run` and returns its result. Rejects with RestError if the queue is full. */
   async take<Result>(run: () => Promise<Result>): Promise<Result> {
     if (this.#waiting >= MOST_WAITING) {
-      throw new RestError(503, `${MOST_WAITING} ${this.#what} already: try again.`)
+      throw new RestError(
+        503,
+        `The registry already has ${MOST_WAITING} ${this.#what}. Try again later.`,
+      )
     }
     this.#waiting++
     const result = this.#last.then(run).finally(() => this.#waiting--)

@@ -58,7 +58,7 @@ export async function needTopic(
   name: string,
   code: number,
 ): Promise<TopicMetadata> {
-  return (await findTopic(client, name)) ?? refuse(code, `There is no topic ${name}.`)
+  return (await findTopic(client, name)) ?? refuse(code, `The topic ${name} does not exist.`)
 }
 
 export function needPartition(topic: TopicMetadata, id: string, code: number): PartitionMetadata {

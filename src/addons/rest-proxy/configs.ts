@@ -37,7 +37,7 @@ export async function configsOf(
   const byName = new Map(results.map((result) => [result.resourceName, result]))
   return owners.map(({ kind, name }) => {
     const result = byName.get(name)!
-    check(result, `settings of ${kind} ${name}`)
+    check(result, `configuration of ${kind} ${name}`)
     return result.configs.toSorted(byText((config) => config.name))
   })
 }
@@ -53,7 +53,7 @@ export async function changeConfigs(
   })
   const draft = { resources: [{ ...resourceOf(owner), configs }], validateOnly }
   const { responses } = await client.send(IncrementalAlterConfigs, draft, { to: nodeOf(owner) })
-  check(responses[0]!, `settings of ${owner.kind} ${owner.name}`)
+  check(responses[0]!, `configuration of ${owner.kind} ${owner.name}`)
 }
 
 function resourceOf({ kind, name }: ConfigOwner): { resourceType: number; resourceName: string } {

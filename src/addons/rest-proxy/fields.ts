@@ -22,7 +22,9 @@ export class Fields {
   private constructor(json: Json | undefined, path: string) {
     const what = path === '' ? 'The body' : path
     this.#members =
-      json instanceof Map ? json : refuse(400, `${what} is ${describeJson(json)}, not an object.`)
+      json instanceof Map
+        ? json
+        : refuse(400, `${what} must be an object, but is ${describeJson(json)}.`)
     this.#path = path === '' ? '' : `${path}.`
   }
 
@@ -36,7 +38,7 @@ export class Fields {
     try {
       json = body.length === 0 ? null : parseJson(UTF8.decode(body))
     } catch (error) {
-      refuse(400, `The body is no JSON: ${(error as Error).message}.`)
+      refuse(400, `The body is not valid JSON: ${(error as Error).message}.`)
     }
     return json === null ? undefined : new Fields(json, '')
   }
@@ -52,7 +54,7 @@ export class Fields {
   only(...known: string[]): this {
     const other = this.names().find((name) => !known.includes(name))
     if (other === undefined) return this
-    return refuse(400, `There is no field ${this.pathOf(other)}: known are ${known.join(', ')}.`)
+    return refuse(400, `Unknown field ${this.pathOf(other)}: expected one of ${known.join(', ')}.`)
   }
 
   pathOf(name: string): string {
@@ -68,25 +70,28 @@ export class Fields {
   }
 
   missing(name: string): never {
-    return refuse(422, `The request needs ${this.pathOf(name)}.`)
+    return refuse(422, `The required field ${this.pathOf(name)} is missing.`)
   }
 
   wrong(name: string, expected: string): never {
-    return refuse(400, `${this.pathOf(name)} is ${describeJson(this.json(name))}: ${expected}.`)
+    return refuse(
+      400,
+      `Invalid value for ${this.pathOf(name)} (${describeJson(this.json(name))}): ${expected}.`,
+    )
   }
 
   longText(name: string): string | undefined {
     const value = this.json(name)
     if (value instanceof JsonNumber) return value.text
     if (value === null) return undefined
-    return typeof value === 'object' ? this.wrong(name, 'expected is text') : String(value)
+    return typeof value === 'object' ? this.wrong(name, 'expected a string') : String(value)
   }
 
   /** Reads a string that is short enough for any Kafka request. */
   text(name: string): string | undefined {
     const text = this.longText(name)
     if (text === undefined || Buffer.byteLength(text) <= MOST_NAME_BYTES) return text
-    return this.wrong(name, `allowed are ${MOST_NAME_BYTES} bytes`)
+    return this.wrong(name, `expected at most ${MOST_NAME_BYTES} bytes`)
   }
 
   needText(name: string): string {
@@ -98,7 +103,7 @@ export class Fields {
     const text = this.text(name)?.toLowerCase()
     if (text === undefined) return undefined
     const found = words.find((word) => word.toLowerCase() === text)
-    return found ?? this.wrong(name, `allowed are ${words.join(', ')}`)
+    return found ?? this.wrong(name, `expected one of ${words.join(', ')}`)
   }
 
   flag(name: string): boolean | undefined {
@@ -111,7 +116,7 @@ export class Fields {
     if (text === undefined) return undefined
     const value = /^-?\d+$/.test(text) ? Number(text) : NaN
     if (value >= least && value <= most) return value
-    return this.wrong(name, `allowed is a whole number from ${least} to ${most}`)
+    return this.wrong(name, `expected an integer from ${least} to ${most}`)
   }
 
   needInteger(name: string, least?: number, most?: number): number {
@@ -128,7 +133,7 @@ export class Fields {
   list<Item>(name: string, read: (items: Fields, index: string) => Item): Item[] | undefined {
     const value = this.json(name)
     if (value === null) return undefined
-    if (!Array.isArray(value)) return this.wrong(name, 'expected is an array')
+    if (!Array.isArray(value)) return this.wrong(name, 'expected an array')
     const items = new Fields(new Map(value.map((item, i) => [`${i}`, item])), this.pathOf(name))
     return value.map((_, i) => read(items, `${i}`))
   }

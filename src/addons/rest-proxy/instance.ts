@@ -111,11 +111,15 @@ export class Instance {
    */
   inTurn<Result>(call: () => Result | Promise<Result>): Promise<Result> {
     if (this.#waiting >= MOST_WAITING_CALLS) {
-      refuse(429, `${MOST_WAITING_CALLS} requests wait for the instance ${this.name}.`)
+      refuse(
+        429,
+        `The consumer instance ${this.name} already has ${MOST_WAITING_CALLS} pending ` +
+          'requests. Try again later.',
+      )
     }
     this.#waiting++
     const result = this.#calls.then(() =>
-      this.#isClosed ? refuse(40403, `The instance ${this.name} was deleted.`) : call(),
+      this.#isClosed ? refuse(40403, `The consumer instance ${this.name} was deleted.`) : call(),
     )
     const done = (): void => {
       this.#waiting--
@@ -183,8 +187,8 @@ export class Instance {
     const assigned = new Set(this.consumer.assignment().map(nameOf))
     const other = wishes.map(nameOf).find((name) => !assigned.has(name))
     if (other !== undefined) {
-      const hint = 'A subscription gets its partitions during a request for records.'
-      refuse(WRONG_STATE, `${other} is not assigned to this instance. ${hint}`)
+      const hint = 'After subscribing, request records first so that partitions are assigned.'
+      refuse(WRONG_STATE, `The partition ${other} is not assigned to this instance. ${hint}`)
     }
     const offsets: (number | undefined)[] = []
     // Look up the end offsets now, so that records produced after this request are consumed.
@@ -200,10 +204,17 @@ export class Instance {
   async read({ timeoutMs, maxBytes = Infinity, gone }: Reading): Promise<string> {
     const subscription = this.#subscription
     if (subscription.kind === 'none') {
-      refuse(WRONG_STATE, 'The instance has neither a subscription nor assignments.')
+      refuse(
+        WRONG_STATE,
+        'The consumer instance has no subscription or assignment. Subscribe to topics or ' +
+          'assign partitions first.',
+      )
     }
     if (subscription.kind === 'pattern' && subscription.isTooCostly) {
-      refuse(WRONG_STATE, 'The topic_pattern needs too many steps: subscribe with a simpler one.')
+      refuse(
+        WRONG_STATE,
+        'The topic_pattern is too expensive to match. Subscribe with a simpler pattern.',
+      )
     }
     const interruption = (this.#interruption = new AbortController())
     const { signal } = interruption
@@ -285,7 +296,10 @@ export class Instance {
       } catch (error) {
         const what = `The ${of} at offset ${offset} of ${nameOf(part)} cannot be read as ${format}`
         const why = asError(error).message.replace(/\.$/, '')
-        throw new RestError(40801, `${what}: ${why}. A position of ${offset + 1} skips it.`)
+        throw new RestError(
+          40801,
+          `${what}: ${why}. To skip the record, set the position to offset ${offset + 1}.`,
+        )
       }
     }
     const content = `"key":${await decoded('key')},"value":${await decoded('value')}`
@@ -295,8 +309,10 @@ export class Instance {
 
   #mayBecome(kind: Subscription['kind']): void {
     if (this.#subscription.kind === 'none' || this.#subscription.kind === kind) return
-    const rule = 'An instance has topics, a pattern or assignments, never two of them'
-    refuse(WRONG_STATE, `${rule}: delete its subscription first.`)
+    const rule =
+      'A consumer instance cannot combine a topic subscription, a pattern subscription and ' +
+      'manual assignments'
+    refuse(WRONG_STATE, `${rule}. Delete its current subscription first.`)
   }
 }
 
@@ -305,6 +321,6 @@ function compiled(source: string): JavaPattern {
     return new JavaPattern(source)
   } catch (error) {
     if (!(error instanceof PatternError)) throw error
-    return refuse(400, `topic_pattern is no regular expression: ${error.message}.`)
+    return refuse(400, `The topic_pattern is not a valid regular expression: ${error.message}.`)
   }
 }

@@ -33,10 +33,14 @@ export class Instances {
     const name = wanted ?? `rest-consumer-${this.#uuid()}`
     const key = keyOf(session, settings.group, name)
     if (this.#byKey.has(key)) {
-      refuse(40902, `The group ${settings.group} has an instance ${name} already.`)
+      refuse(40902, `The group ${settings.group} already has a consumer instance named ${name}.`)
     }
     if (this.#byKey.size + this.#closing.size >= MOST_INSTANCES) {
-      refuse(429, `The proxy has ${MOST_INSTANCES} consumer instances: delete those that are done.`)
+      refuse(
+        429,
+        `The proxy has reached its limit of ${MOST_INSTANCES} consumer instances. Delete ` +
+          'instances that are no longer needed.',
+      )
     }
     const parts = {
       client: session.newClient(name),
@@ -52,7 +56,11 @@ export class Instances {
     const seconds = this.#timeoutMs() / 1000
     return (
       this.#byKey.get(keyOf(session, group, name)) ??
-      refuse(40403, `The group ${group} has no instance ${name}. One ends after ${seconds} s idle.`)
+      refuse(
+        40403,
+        `The group ${group} has no consumer instance ${name}. Instances expire after ` +
+          `${seconds} s of inactivity.`,
+      )
     )
   }
 
@@ -66,7 +74,7 @@ export class Instances {
     for (const [key, instance] of this.#byKey) {
       if (instance.idleSince() > clock.monotonic() - this.#timeoutMs()) continue
       const facts = { group: instance.settings.group, instance: instance.name }
-      log.info('The REST proxy ends a consumer instance that is not used any more', facts)
+      log.info('Closing an idle REST proxy consumer instance', facts)
       // The promise never rejects, and `close` waits for it.
       void this.#end(key, instance)
     }

@@ -23,14 +23,14 @@ export function plainBytes(format: PlainFormat, fields: Fields, name: string): B
   if (json === null) return null
   if (format === 'JSON') return Buffer.from(jsonText(json))
   if (format === 'STRING') {
-    return typeof json === 'string' ? Buffer.from(json) : fields.wrong(name, 'expected is text')
+    return typeof json === 'string' ? Buffer.from(json) : fields.wrong(name, 'expected a string')
   }
   // Validate first, because Node silently skips characters outside the base64 alphabet.
   const isBase64 =
     typeof json === 'string' &&
     /^[A-Za-z\d+/]*={0,2}$/.test(json) &&
     (json.endsWith('=') ? json.length % 4 === 0 : json.length % 4 !== 1)
-  return isBase64 ? Buffer.from(json, 'base64') : fields.wrong(name, 'expected is base64')
+  return isBase64 ? Buffer.from(json, 'base64') : fields.wrong(name, 'expected a base64 string')
 }
 
 /**
@@ -47,5 +47,5 @@ export function timeIn(fields: Fields, name: string): number | undefined {
   if (text === undefined) return undefined
   const nanoseconds = parseInstant(text, 9)
   if (nanoseconds !== undefined && nanoseconds >= 0n) return Number(nanoseconds / 1_000_000n)
-  return fields.wrong(name, 'expected is a time since 1970, such as 2030-01-31T12:00:00Z')
+  return fields.wrong(name, 'expected a timestamp in 1970 or later, such as 2030-01-31T12:00:00Z')
 }

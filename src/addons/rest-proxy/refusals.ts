@@ -37,7 +37,7 @@ export function refusalOf(error: unknown): RestError | undefined {
   if (error.code === 'LOGIN_REFUSED') return new RestError(40101, `${error.message}.`)
   if (error.code === 'UNSUPPORTED_VERSION') return new RestError(40002, `${error.message}.`)
   if (error.code === 'BAD_BATCH') return new RestError(KAFKA_FAILED, `${error.message}.`)
-  return new RestError(50302, `Kafka is not reached: ${error.message}.`)
+  return new RestError(50302, `Cannot reach Kafka: ${error.message}.`)
 }
 
 /**

@@ -78,8 +78,15 @@ export class Schemas {
 
   /** Returns the registry options, or throws RestError if the proxy has no registry. */
   needRegistry(): Omit<RegistryOptions, 'clock'> {
-    const how = 'samsa start with --schema-registry-port, samsa rest-proxy with --schema-registry'
-    return this.#options ?? refuse(NOT_SERIALIZED, `Schemas need a registry: run ${how}.`)
+    const how =
+      'samsa start with --schema-registry-port, or samsa rest-proxy with --schema-registry'
+    return (
+      this.#options ??
+      refuse(
+        NOT_SERIALIZED,
+        `This format requires a schema registry, but the proxy has none. Run ${how}.`,
+      )
+    )
   }
 
   /** Looks up or registers the selected schema. Rejects with RestError. */
@@ -105,9 +112,9 @@ export class Schemas {
    */
   async decode(format: SchemaFormat, bytes: Uint8Array, header?: Uint8Array): Promise<string> {
     const decoded = await (await this.#loaded()).decode(bytes, header)
-    if (decoded === undefined) throw new Error('its first bytes name no schema')
+    if (decoded === undefined) throw new Error('it does not start with a schema ID')
     if (formatOf(decoded.type) === format) return decoded.json
-    throw new Error(`its schema ${decoded.id} is ${formatOf(decoded.type)}`)
+    throw new Error(`its schema (ID ${decoded.id}) has the format ${formatOf(decoded.type)}`)
   }
 
   async #loaded(): Promise<SchemaRecords> {
@@ -128,7 +135,10 @@ export class Schemas {
     const version =
       wish.version ??
       (await records.registry.versionIn(subject, id)) ??
-      refuse(NOT_SERIALIZED, `The schema ${id} is no version of the subject ${subject}.`)
+      refuse(
+        NOT_SERIALIZED,
+        `The schema with ID ${id} is not registered under the subject ${subject}.`,
+      )
     const writer = records.writer(registered)
     const bytes = (fields: Fields, name: string): Buffer | null => {
       try {
@@ -136,7 +146,10 @@ export class Schemas {
       } catch (error) {
         if ((error as Error).name !== 'InvalidRecord') throw error
         const why = (error as Error).message
-        return refuse(42203, `${fields.pathOf(name)} does not fit the schema ${id}. ${why}`)
+        return refuse(
+          42203,
+          `${fields.pathOf(name)} does not match the schema with ID ${id}. ${why}`,
+        )
       }
     }
     return { format: formatOf(schema.type), subject, id, version, bytes }
@@ -170,7 +183,7 @@ function subjectOf(wish: SchemaWish, recordName: string | undefined): string {
   if (subject !== undefined) return subject
   if (strategy === 'TOPIC_NAME') return `${topic}-${of}`
   if (recordName === undefined) {
-    refuse(400, `${strategy} needs a schema with a name, given as schema or schema_id.`)
+    refuse(400, `The ${strategy} strategy requires a named schema, given as schema or schema_id.`)
   }
   return strategy === 'RECORD_NAME' ? recordName : `${topic}-${recordName}`
 }

@@ -29,7 +29,7 @@ export class Budget {
   /** Reserves bytes, or throws RestError if that would exceed the limit. */
   take(bytes: number): void {
     if (bytes > 0 && this.#bytes + bytes > MOST_WAITING_BYTES) {
-      refuse(429, 'Too many records wait for Kafka: try again.')
+      refuse(429, 'Too many records are waiting to be sent to Kafka. Try again later.')
     }
     this.#bytes += bytes
   }
@@ -69,12 +69,12 @@ export class Sender {
    * code `code` if it does not exist.
    */
   async prepare(topic: string, code: number): Promise<void> {
-    if (!isTopicName(topic)) refuse(code, `No topic can have the name ${topic}.`)
+    if (!isTopicName(topic)) refuse(code, `Invalid topic name '${topic}'.`)
     try {
       await this.#client.topicInService(topic, true)
     } catch (error) {
       if (hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)) {
-        refuse(code, `There is no topic ${topic}.`)
+        refuse(code, `The topic ${topic} does not exist.`)
       }
       throw error
     }
@@ -147,6 +147,6 @@ function failure(error: Error): RestError {
 
 function lateness(trouble: Error | null): RestError {
   const why = trouble === null ? '' : ` (${trouble.message})`
-  const late = `Kafka has not confirmed the record within ${DELIVERY_MS / 1000} s${why}.`
-  return new RestError(TRY_AGAIN, `${late} It may have it nevertheless.`)
+  const late = `Kafka did not acknowledge the record within ${DELIVERY_MS / 1000} s${why}.`
+  return new RestError(TRY_AGAIN, `${late} The record may still have been written.`)
 }

@@ -98,7 +98,13 @@ export class Sessions {
     this.#byKey.delete(user.key)
     if (session === undefined && this.#byKey.size >= MOST_SESSIONS) {
       const idle = [...this.#byKey].find(([, one]) => one.idleSince() < Infinity)
-      this.#end(idle?.[0] ?? refuse(429, `${MOST_SESSIONS} users are being served: try again.`))
+      this.#end(
+        idle?.[0] ??
+          refuse(
+            429,
+            `The proxy has reached its limit of ${MOST_SESSIONS} concurrent users. Try again later.`,
+          ),
+      )
     }
     session ??= new Session(user, this.#clock, this.#budget, this.#protobufJson)
     this.#byKey.set(user.key, session)

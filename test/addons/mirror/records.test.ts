@@ -147,7 +147,7 @@ test.each(['Ctrl-C', 'kill -9'])('after %s it goes on, inside a transaction too'
   if (end === 'kill -9') await bench.kill(first)
   else {
     expect(await first.stop()).toBe(0)
-    expect(first.printed()).toContain('Open transactions are aborted in the copy transactions=1')
+    expect(first.printed()).toContain('Aborted open transactions in the mirrored topics transactions=1')
     expect(await bench.served((here) => readCommitted(here, 't'))).toEqual(['before', 'behind'])
   }
   producer.end(true)

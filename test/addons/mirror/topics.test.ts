@@ -60,7 +60,7 @@ test('it sends the source only requests that read, and leaves nothing there', as
   ])
   expect([...bodies]).toEqual(['creates: false', 'session: -1'])
   expect(source.parts!.metadata.image().offset).toBe(offset)
-  expect(run.printed()).toContain("No topic of the source fits 'absent'")
+  expect(run.printed()).toContain("No topic in the source cluster matches 'absent'")
 })
 
 test('topics that are made, grown, configured, made anew and deleted at the source', async () => {
@@ -101,9 +101,9 @@ test('topics that are made, grown, configured, made anew and deleted at the sour
   expect(readAll(here, 'shop.anew')).toEqual(['new', 'newer'])
   await run.stop()
   expect(run.printed().match(/(?<=WARN  ).*/g)).toEqual([
-    'The setting leader.replication.throttled.replicas of topics is not copied',
-    'shop.deleted was deleted at the source, and so is its copy',
-    'shop.anew was made anew at the source, and is copied anew',
+    'Skipping the topic configuration leader.replication.throttled.replicas: it cannot be applied to mirrored topics',
+    'Deleted topic shop.deleted because it was deleted in the source cluster',
+    'Copying topic shop.anew again because it was recreated in the source cluster',
   ])
 })
 
@@ -126,7 +126,7 @@ test('records that local producers wrote between two runs stay, unless --overwri
   expect((await bench.once()).outcome).toBe('2 topics were not copied.')
   const run = await bench.follow()
   expect(run.printed()).toContain(
-    'used is not copied: local producers have written to it; samsa mirror --overwrite drops their records',
+    'Skipping topic used: local producers have written to it; use samsa mirror --overwrite to discard their records',
   )
   append(bench.link(), 'used', ['still mine'])
   expect(contents(bench.link())).toEqual(['one,mine,still mine', 'one,mine', 'one,two', 'mine'])
@@ -155,7 +155,7 @@ test('committed offsets follow the source until local consumers commit in their 
   const { groups } = here.ask(ListGroups, 4, { statesFilter: [] })
   expect(groups.map(({ groupId }) => groupId).toSorted()).toEqual(['app-1', 'app-2'])
   expect([committed(here, 'app-1'), committed(here, 'app-2')]).toEqual([['t 4 at t'], ['t 2 at t']])
-  expect(second.printed()).toContain('app-2 is not copied: local consumers have committed in it')
+  expect(second.printed()).toContain('Skipping group app-2: local consumers have committed offsets in it')
   await second.stop()
   await bench.once(...words, '--overwrite')
   expect(await bench.served((link) => committed(link, 'app-2'))).toEqual(['t 3 at t'])
@@ -222,7 +222,7 @@ test('a topic that the user may not read is named, and one without settings is c
     },
   })
   const run = await bench.once()
-  expect(run.outcome).toBe('secret is not copied: the source answers TOPIC_AUTHORIZATION_FAILED.')
+  expect(run.outcome).toBe('Skipping topic secret: the source cluster returned TOPIC_AUTHORIZATION_FAILED.')
   expect(run.printed()).toContain('Copied: 1 topic, 1 record')
   expect(settingsOf(bench, 'open')).toEqual({ 'retention.ms': '-1' })
 })
@@ -252,7 +252,7 @@ test('it outlasts a source that is away, and says so; a single run gives up', as
     { message: 'Stopped', records: 1 },
   ])
   hooks.intervene = ({ api }) => (api.name === 'Fetch' ? { refuse: 'hang' } : null)
-  expect((await bench.once()).outcome).toMatch(/^Nothing was copied for a minute: t-0: /)
+  expect((await bench.once()).outcome).toMatch(/^The mirror made no progress for a minute: t-0: /)
 })
 
 test('a directory of another cluster or of a broker, and wrong options, are refused', async () => {
@@ -306,7 +306,7 @@ test.each([
     const kept = await bench.served((here) => [readAll(here, 't'), committed(here, 'g')])
     expect(kept).toEqual([['a', 'b'], ['t 1 at t']])
     expect(run.outcome).toMatch(
-      /^The cluster \S+ answers in the place of the source, \S+ The copy stays/,
+      /^The source address now belongs to cluster \S+, but this is a mirror of cluster \S+ The mirrored data is unchanged/,
     )
   },
 )

@@ -357,7 +357,7 @@ describe('several registries', () => {
   test('one that is not eligible does not write', async () => {
     const kafka = await onKafka()
     const follower = await kafka.start(8081, {}, { isEligible: false })
-    expect((await follower.whole('PUT /config', {})).body.message).toContain('none is eligible')
+    expect((await follower.whole('PUT /config', {})).body.message).toContain('The schema registry has no known leader to handle writes: no registry is eligible to be the leader.')
     await kafka.start(8082)
     expect(await follower.register('a', ONE)).toBe(1)
   })

@@ -10,7 +10,7 @@ test('logs once that the broker is too old for the election', async () => {
   await start()
   failRequests('Heartbeat', new ClientError('UNSUPPORTED_VERSION', 'the broker is too old'))
   await passed(clock, 5000)
-  expect(lines.filter((line) => line.includes('cannot elect'))).toEqual([
+  expect(lines.filter((line) => line.includes('leader election failed'))).toEqual([
     expect.stringContaining('the broker is too old'),
   ])
 })

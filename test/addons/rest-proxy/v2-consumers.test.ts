@@ -196,7 +196,7 @@ describe('no record is skipped', () => {
     const { whole, send, read, instance } = await start()
     const url = await instance({}, 't')
     const impatient = whole(`GET ${url}/records?timeout=30000`, undefined, {}, 2000)
-    await expect(impatient).rejects.toThrow('no answer')
+    await expect(impatient).rejects.toThrow('no response within 2000 ms')
     await send('t', 0, 'a')
     expect(await read(url)).toEqual(['a'])
   })

@@ -69,7 +69,7 @@ export class Walk {
   }
 
   expected(what: string, found: Json | undefined): never {
-    this.fail(`must be ${what} and is ${describeJson(found)}`)
+    this.fail(`must be ${what}, but is ${describeJson(found)}`)
   }
 
   #giveUp(what: string): never {
@@ -95,12 +95,12 @@ export class ByteReader {
   varint(): bigint {
     let value = 0n
     for (let shift = 0n; shift < 70n; shift += 7n) {
-      const byte = this.bytes[this.at++] ?? this.#walk.fail('is cut off')
+      const byte = this.bytes[this.at++] ?? this.#walk.fail('is truncated')
       if (byte < 0x80 && shift === 0n) return BigInt(byte)
       value |= BigInt(byte & 0x7f) << shift
       if (byte < 0x80) return BigInt.asUintN(64, value)
     }
-    this.#walk.fail('has a number of more than ten bytes')
+    this.#walk.fail('contains a varint longer than 10 bytes')
   }
 
   zigzag(): bigint {
@@ -110,7 +110,7 @@ export class ByteReader {
 
   /** Reads `length` bytes and returns a view of them without copying. */
   take(length: number): Buffer {
-    if (length < 0 || length > this.left) this.#walk.fail('is cut off')
+    if (length < 0 || length > this.left) this.#walk.fail('is truncated')
     this.at += length
     return this.bytes.subarray(this.at - length, this.at)
   }

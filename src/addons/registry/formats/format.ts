@@ -105,11 +105,15 @@ export function incompatibilities(
     if (reader.type === 'PROTOBUF' && writer.type === 'PROTOBUF') {
       return protobufIncompatibilities(reader.model, writer.model, sides)
     }
-    const message = `The format is ${reader.type} in ${sides.reader} and ${writer.type} in ${sides.writer}.`
+    const message =
+      `The schema type is ${reader.type} in ${sides.reader} and ${writer.type} in ` +
+      `${sides.writer}.`
     return [{ code: 'SCHEMA_TYPE_CHANGED', path: '', message }]
   } catch (error) {
     if (!(error instanceof ComparisonTooLarge)) throw error
-    const message = `Comparing ${sides.reader} with ${sides.writer} ${error.message}.`
+    const message =
+      `The schemas are too complex to check: comparing ${sides.reader} with ${sides.writer} ` +
+      `${error.message}.`
     return [{ code: 'COMPARISON_TOO_LARGE', path: '', message }]
   }
 }
@@ -164,7 +168,9 @@ function protobuf(text: string, references: readonly ResolvedReference[]): Schem
       return descriptorOf(model).toString('base64')
     } catch (error) {
       if (!(error instanceof InvalidRecord)) throw error
-      throw new InvalidSchema(`The schema has no descriptor. ${error.message}`)
+      throw new InvalidSchema(
+        `Cannot convert the schema to a Protobuf descriptor. ${error.message}`,
+      )
     }
   }
   return {
@@ -191,7 +197,7 @@ function checkSize(text: string, references: readonly ResolvedReference[]): void
     throw new InvalidSchema(`The schema has more than ${MAX_SCHEMA_LENGTH} characters.`)
   }
   if (references.length > MAX_REFERENCES) {
-    throw new InvalidSchema(`The schema refers to more than ${MAX_REFERENCES} others.`)
+    throw new InvalidSchema(`The schema has more than ${MAX_REFERENCES} references.`)
   }
   if (references.reduce((sum, each) => sum + each.text.length, text.length) > MAX_TOTAL_LENGTH) {
     throw new InvalidSchema(

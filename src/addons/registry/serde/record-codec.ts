@@ -102,7 +102,7 @@ export function readJson(text: string): Json {
   try {
     return parseJson(text)
   } catch (error) {
-    throw new InvalidRecord(`The text is not JSON: ${(error as Error).message}.`)
+    throw new InvalidRecord(`The text is not valid JSON: ${(error as Error).message}.`)
   }
 }
 
@@ -131,7 +131,7 @@ export function chooseMessage(
   all: readonly PlacedMessage[],
   name: string | undefined,
 ): PlacedMessage {
-  if (all.length === 0) throw new InvalidSchema('The schema has no message.')
+  if (all.length === 0) throw new InvalidSchema('The Protobuf schema defines no message.')
   if (name === undefined) return all[0]!
   const exact = all.find(({ type }) => type.fullName === name.replace(/^\./, ''))
   const ending = all.filter(({ type }) => type.fullName.endsWith(`.${name}`))
@@ -140,7 +140,9 @@ export function chooseMessage(
     (ending.length > 0 ? ending : all).map(({ type }) => type.fullName).join(', '),
   )
   const problem = ending.length > 0 ? 'several messages' : 'no message'
-  throw new InvalidSchema(`The schema has ${problem} ${quoted(name)}: there are ${names}.`)
+  throw new InvalidSchema(
+    `The schema has ${problem} named ${quoted(name)}. Choose one of: ${names}.`,
+  )
 }
 
 function textCodec(codec: ValueCodec): RecordCodec {
@@ -162,7 +164,7 @@ function protobufOf(bytes: Uint8Array): { schema: ProtoSchema; messages: PlacedM
   const byPath = readDescriptorSet(bytes)
   // protoc writes each file after the files that it imports.
   const files = [...byPath.values()].reverse()
-  if (files.length === 0) throw new InvalidSchema('The descriptor has no file.')
+  if (files.length === 0) throw new InvalidSchema('The Protobuf descriptor set contains no files.')
   const schema = new ProtoSchema(files[0]!, byPath)
   return { schema, messages: files.flatMap((file) => messagesOf(schema, file)) }
 }

@@ -238,7 +238,9 @@ export class RegistryClient {
   async #parsed(answer: Answer): Promise<RegisteredSchema & { length: number }> {
     const type = SCHEMA_TYPES.find((each) => each === (answer.schemaType ?? 'AVRO'))
     if (type === undefined)
-      throw new InvalidSchema('The schema is neither Avro, Protobuf nor JSON Schema.')
+      throw new InvalidSchema(
+        'The schema has an unsupported type: expected Avro, Protobuf or JSON Schema.',
+      )
     const references: ResolvedReference[] = []
     const seen = new Set<string>()
     let length = answer.schema.length
@@ -246,7 +248,10 @@ export class RegistryClient {
       for (const { name, subject, version } of from.references ?? []) {
         if (seen.has(name)) continue
         if (seen.add(name).size > MAX_REFERENCES || length > MAX_TOTAL_LENGTH) {
-          throw new InvalidSchema('The schema refers to too much.')
+          throw new InvalidSchema(
+            `The schema's references exceed the limit of ${MAX_REFERENCES} schemas or ` +
+              `${MAX_TOTAL_LENGTH} characters.`,
+          )
         }
         // The referenced version may have been soft-deleted since.
         const path = `${pathOf(subject)}/versions/${encodeURIComponent(version)}?deleted=true`
@@ -329,19 +334,20 @@ export class RegistryClient {
       body: body && JSON.stringify(body),
       timeoutMs,
     }).catch((error: Error) => {
-      const why = error.message.includes('wrong version number')
-        ? 'it does not speak TLS, so its URL may begin with http://.'
-        : error.message
-      throw new RegistryError(`The schema registry at ${url.origin} does not answer: ${why}`, 0)
+      const why = describeConnectionError(error)
+      throw new RegistryError(`Cannot reach the schema registry at ${url.origin}: ${why}`, 0)
     })
     const json = parsedOrNull(reply.body) as { message?: unknown; error_code?: unknown } | null
     if (reply.status >= 200 && reply.status < 300) return json
     const said =
       typeof json?.message === 'string' ? json.message.slice(0, 2000) : shortened(reply.body)
     const hint =
-      reply.status === 401 && user === undefined ? ' Put USER:PASSWORD@ into its URL.' : ''
+      reply.status === 401 && user === undefined
+        ? ' Add credentials to the URL as USER:PASSWORD@HOST.'
+        : ''
     throw new RegistryError(
-      `The schema registry at ${url.origin} answers ${reply.status}: ${said.replaceAll(/\p{Cc}+/gu, ' ')}${hint}`,
+      `The schema registry at ${url.origin} returned HTTP ${reply.status}: ` +
+        `${said.replaceAll(/\p{Cc}+/gu, ' ')}${hint}`,
       reply.status,
       typeof json?.error_code === 'number' ? json.error_code : undefined,
     )
@@ -349,10 +355,26 @@ export class RegistryClient {
 
   #strange(): RegistryError {
     return new RegistryError(
-      `${this.#urls[0]!.origin} does not answer as a schema registry does.`,
+      `Unexpected response from ${this.#urls[0]!.origin}. Check that the URL points to a ` +
+        'schema registry.',
       502,
     )
   }
+}
+
+/** Describes why a request got no response, with a next step for the common TLS errors. */
+function describeConnectionError({ message }: Error): string {
+  if (message.includes('wrong version number')) {
+    return 'it does not use TLS. Try http:// instead of https:// in its URL.'
+  }
+  if (/self.signed certificate|unable to (verify|get).* certificate/.test(message)) {
+    const how = 'for example by setting NODE_EXTRA_CA_CERTS to its path'
+    return `${message}. Trust the CA certificate that signed the registry's certificate, ${how}.`
+  }
+  if (message.includes("does not match certificate's altnames")) {
+    return `${message}. In the URL, use a host name that the certificate lists.`
+  }
+  return message
 }
 
 function parseUrl(text: string): URL {
@@ -360,7 +382,7 @@ function parseUrl(text: string): URL {
   if (/^https?:/i.test(whole) && URL.canParse(whole)) return new URL(whole)
   // The error omits the text because it may contain a password.
   throw new RegistryError(
-    'The address of a schema registry is a URL such as http://localhost:8081.',
+    'Invalid schema registry URL: expected a URL such as http://localhost:8081.',
     400,
   )
 }

@@ -92,7 +92,7 @@ export function decodeFramed(
   bytes: Uint8Array,
   options: CodecOptions & RecordOptions & { readonly header?: Uint8Array | null | undefined },
 ): { name: string | undefined; value: Json } {
-  const prefix = new ByteReader(options.header ?? bytes, new Walk('The prefix of the record'))
+  const prefix = new ByteReader(options.header ?? bytes, new Walk("The record's schema ID prefix"))
   prefix.take(prefixLength(schemaKeyOf(bytes, options.header)!))
   const codec =
     schema.type === 'PROTOBUF'
@@ -156,7 +156,9 @@ function indexedCodec(
     container = container.messages[Number(prefix.zigzag())]
   }
   if (container === undefined || count < 0) {
-    throw new InvalidRecord('The record names a message that its schema does not have.')
+    throw new InvalidRecord(
+      'The record refers to a Protobuf message that its schema does not define.',
+    )
   }
   return messageCodec(schema, schema.typeOf(container as Message), spelling)
 }

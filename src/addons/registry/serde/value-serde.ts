@@ -58,7 +58,9 @@ export async function openValueSerde(
     deserialize(bytes) {
       const key = schemaKeyOf(bytes)
       if (key === undefined)
-        throw new InvalidRecord('The record does not begin with the id of a schema.')
+        throw new InvalidRecord(
+          'The record does not start with a schema ID (Confluent wire format).',
+        )
       const writer = fetched.get(key)
       if (writer !== undefined)
         return valueOf(decodeFramed(writer, bytes, { reader, avroLengthPrefix }).value)
@@ -67,7 +69,8 @@ export async function openValueSerde(
       throw new InvalidRecord(
         fetched.size < MAX_CACHED_SCHEMAS
           ? `The schema ${key} is not in the registry, or prepare() has not fetched it.`
-          : `The records have more than ${MAX_CACHED_SCHEMAS} schemas.`,
+          : `The records use more than ${MAX_CACHED_SCHEMAS} different schemas, which is the ` +
+              'limit per serde.',
       )
     },
   }
@@ -89,13 +92,13 @@ function valueOf(json: Json): unknown {
 
 function jsonOf(value: unknown, depth: number): Json {
   if (depth > MAX_NESTING)
-    throw new InvalidRecord('The value holds itself, or is nested too deeply.')
+    throw new InvalidRecord('The value has a circular reference or is nested too deeply.')
   if (value === null || value === undefined) return null
   if (typeof value === 'string' || typeof value === 'boolean') return value
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
   if (typeof value === 'number' || typeof value === 'bigint') return new JsonNumber(String(value))
   if (typeof value !== 'object')
-    throw new InvalidRecord(`A ${typeof value} has no form in a record.`)
+    throw new InvalidRecord(`Cannot serialize a value of type ${typeof value}.`)
   if (ArrayBuffer.isView(value))
     return Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('base64')
   if (Array.isArray(value)) return Array.from(value, (each) => jsonOf(each, depth + 1))

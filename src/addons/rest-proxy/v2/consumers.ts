@@ -76,7 +76,10 @@ function create({ request, instances, session, base }: Call, group: string): Ser
   const settings = settingsIn(body, group)
   const wanted = body.text('id') ?? body.text('name')
   if (wanted === '' || Math.max(group.length, wanted?.length ?? 0) > MOST_NAME_LENGTH) {
-    refuse(42204, `The names of group and instance have 1 to ${MOST_NAME_LENGTH} characters.`)
+    refuse(
+      42204,
+      `The group name and the instance name must each have 1 to ${MOST_NAME_LENGTH} characters.`,
+    )
   }
   // Replace lone surrogates, which cannot be encoded in a URL.
   const named = wanted && Buffer.from(wanted).toString()
@@ -108,7 +111,7 @@ async function subscribe(instance: Instance, body: Fields): Promise<void> {
   const topics = body.list('topics', topicIn)
   const pattern = body.text('topic_pattern')
   if (topics !== undefined && pattern !== undefined) {
-    refuse(40903, 'A subscription has topics or a topic_pattern, not both.')
+    refuse(40903, 'A subscription must specify either topics or topic_pattern, not both.')
   }
   if (pattern !== undefined) instance.subscribeToPattern(pattern)
   else await instance.subscribe(few([...new Set(topics ?? body.missing('topics'))]))
@@ -157,7 +160,10 @@ async function read(instance: Instance, request: Asked): Promise<ServedReply> {
   const type = mediaTypeOf(format)
   const accepted = formatsIn(request.headers.accept)
   if (accepted.length > 0 && !accepted.includes(format)) {
-    refuse(40601, `The instance was made for another format: ask with Accept: ${type}.`)
+    refuse(
+      40601,
+      `The Accept header does not match the consumer instance's format. Use Accept: ${type}.`,
+    )
   }
   // A HEAD response has no body, so polled records would be lost.
   if (request.method === 'HEAD') return { type, body: '' }
@@ -174,7 +180,8 @@ async function read(instance: Instance, request: Asked): Promise<ServedReply> {
 
 function positiveIn({ query }: Asked, name: string): number | undefined {
   const text = query.get(name) ?? '0'
-  if (!/^-?\d+$/.test(text)) refuse(400, `${name} is '${text}': allowed is a whole number.`)
+  if (!/^-?\d+$/.test(text))
+    refuse(400, `Invalid value '${text}' for ${name}: expected an integer.`)
   return Number(text) > 0 ? Number(text) : undefined
 }
 
@@ -188,10 +195,10 @@ function partitionIn(fields: Fields): TopicPartition {
 
 function topicIn(fields: Fields, name: string): string {
   const topic = fields.needText(name)
-  return isTopicName(topic) ? topic : fields.wrong(name, 'no topic can have this name')
+  return isTopicName(topic) ? topic : fields.wrong(name, 'expected a valid topic name')
 }
 
 function few<Item>(items: Item[]): Item[] {
   if (items.length <= MOST_LISTED) return items
-  return refuse(413, `A request names at most ${MOST_LISTED} topics or partitions.`)
+  return refuse(413, `A request can list at most ${MOST_LISTED} topics or partitions.`)
 }

@@ -62,10 +62,12 @@ async function produce(call: Call, topic: string, id?: string): Promise<ServedRe
   const body = Fields.of(request.body)
   body.only('records', 'key_schema', 'key_schema_id', 'value_schema', 'value_schema_id')
   const given = body.needObjects('records')
-  if (given.length === 0) refuse(422, 'records is empty.')
-  if (given.length > MOST_RECORDS) refuse(413, `A request has at most ${MOST_RECORDS} records.`)
+  if (given.length === 0) refuse(422, 'The records array must not be empty.')
+  if (given.length > MOST_RECORDS)
+    refuse(413, `A request can contain at most ${MOST_RECORDS} records.`)
   await session.sender.prepare(topic, NO_TOPIC)
-  if (id !== undefined && !/^\d{1,9}$/.test(id)) refuse(NO_PARTITION, `${id} is no partition.`)
+  if (id !== undefined && !/^\d{1,9}$/.test(id))
+    refuse(NO_PARTITION, `Invalid partition '${id}': expected a partition number.`)
   if (
     id !== undefined &&
     Number(id) >= (await client.topicInService(topic, true)).partitions.length
@@ -94,7 +96,7 @@ async function produce(call: Call, topic: string, id?: string): Promise<ServedRe
 function formatOf(type: string | undefined): V2Format {
   if (type === undefined) return 'BINARY'
   const types = V2_FORMATS.map(mediaTypeOf).join(', ')
-  return formatsIn(type)[0] ?? refuse(415, `Content-Type has to be one of ${types}.`)
+  return formatsIn(type)[0] ?? refuse(415, `Content-Type must be one of ${types}.`)
 }
 
 interface Encoder {
@@ -114,14 +116,18 @@ async function encoderOf(
   const id = body.integer(`${of}_schema_id`)
   const text = body.longText(`${of}_schema`)
   if (id === undefined && text === undefined) {
-    const why = `A record has a ${of}, which needs ${of}_schema or ${of}_schema_id.`
+    const why = `The request must include ${of}_schema or ${of}_schema_id because a record has a ${of}.`
     const code = of === 'key' ? 42201 : 42202
     return { id: null, bytes: (record, name) => (record.has(name) ? refuse(code, why) : null) }
   }
   const wish = id === undefined ? { given: { format, text: text! } } : { id }
   const chosen = await session.schemas.choose({ topic, of, ...wish })
   if (chosen.format === format) return chosen
-  return refuse(42205, `The schema ${chosen.id} is ${chosen.format}, not ${format}.`)
+  return refuse(
+    42205,
+    `The schema with ID ${chosen.id} has the format ${chosen.format}, but the request uses ` +
+      `${format}.`,
+  )
 }
 
 interface Offset {

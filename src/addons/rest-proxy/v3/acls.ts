@@ -86,7 +86,7 @@ function filterIn({ request: { query } }: ClusterCall, usual?: number) {
     const word = query.get(name)?.toUpperCase()
     const index = word === undefined ? (usual ?? -1) : words.indexOf(word)
     if (index >= ANY) return index
-    return refuse(400, `${name} has to be one of ${words.slice(ANY).join(', ')}.`)
+    return refuse(400, `The query parameter ${name} must be one of ${words.slice(ANY).join(', ')}.`)
   }
   return {
     resourceTypeFilter: code('resource_type', RESOURCE_TYPES),

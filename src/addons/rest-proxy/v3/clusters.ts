@@ -39,7 +39,7 @@ export async function brokersOf({ client }: Call): Promise<Broker[]> {
 
 export async function needBroker(call: Call, id: string): Promise<Broker> {
   const found = (await brokersOf(call)).find(({ nodeId }) => `${nodeId}` === id)
-  return found ?? refuse(404, `There is no broker ${id}.`)
+  return found ?? refuse(404, `The broker ${id} does not exist.`)
 }
 
 function clusterOf(cluster: Cluster, { controllerId }: ClusterMetadata): object {

@@ -34,7 +34,9 @@ export const CONFIG_ROUTES: ClusterRoutes = {
     return listOf(call, 'BrokerConfig', (await Promise.all(asked)).flat())
   },
   ...routesAt('/topics/{topic}/configs', (_, name) =>
-    isTopicName(name) ? { kind: 'topic', name } : refuse(40403, `There is no topic ${name}.`),
+    isTopicName(name)
+      ? { kind: 'topic', name }
+      : refuse(40403, `The topic ${name} does not exist.`),
   ),
   ...routesAt('/brokers/{id}/configs', async (call, id) => {
     return { kind: 'broker', name: `${(await needBroker(call, id)).nodeId}` }
@@ -95,7 +97,10 @@ async function change(
 }
 
 function needConfig(configs: readonly Config[], name: string): Config {
-  return configs.find((one) => one.name === name) ?? refuse(404, `There is no setting ${name}.`)
+  return (
+    configs.find((one) => one.name === name) ??
+    refuse(404, `The configuration ${name} was not found.`)
+  )
 }
 
 async function shownConfigs(call: ClusterCall, owners: readonly ConfigOwner[]): Promise<object[]> {

@@ -49,7 +49,8 @@ export const GROUP_ROUTES: ClusterRoutes = {
   },
   [`GET ${MEMBER}/assignments/{topic}/partitions/{id}`]: async (call, id, memberId, ...place) => {
     const found = among(assignedTo(await needMember(call, id, memberId)), place)
-    if (found === undefined) refuse(404, `${place.join('-')} is not assigned to ${memberId}.`)
+    if (found === undefined)
+      refuse(404, `The partition ${place.join('-')} is not assigned to ${memberId}.`)
     return json(assignmentOf(call.cluster, id, memberId, found))
   },
   [`GET ${GROUP}/lags`]: async (call, id) => {
@@ -58,7 +59,8 @@ export const GROUP_ROUTES: ClusterRoutes = {
   },
   [`GET ${GROUP}/lags/{topic}/partitions/{id}`]: async (call, id, ...place) => {
     const found = among(await lagsOf(call, id), place)
-    if (found === undefined) refuse(404, `The group ${id} has no offset in ${place.join('-')}.`)
+    if (found === undefined)
+      refuse(404, `The group ${id} has no committed offset for ${place.join('-')}.`)
     return json(lagOf(call.cluster, id, found))
   },
   [`GET ${GROUP}/lag-summary`]: lagSummary,
@@ -94,7 +96,7 @@ async function needGroup({ client }: ClusterCall, id: string): Promise<Group> {
     if (!hasCode(error, errors.GROUP_ID_NOT_FOUND)) throw error
   })
   if (group && group.state !== 'Dead' && isOfConsumers(group)) return group
-  return refuse(404, `There is no consumer group ${id}.`)
+  return refuse(404, `The consumer group ${id} does not exist.`)
 }
 
 async function needMember(call: ClusterCall, id: string, member: string): Promise<DescribedMember> {
@@ -136,7 +138,7 @@ async function lagsOf(call: ClusterCall, id: string): Promise<Lag[]> {
       return [{ topic, partition, current, end, lag: Math.max(end - current, 0), owner }]
     }),
   )
-  if (lags.length === 0) refuse(404, `The group ${id} has committed no offsets.`)
+  if (lags.length === 0) refuse(404, `The group ${id} has no committed offsets.`)
   const byTopic = byText(({ topic }: Lag) => topic)
   return lags.toSorted((a, b) => b.lag - a.lag || byTopic(a, b) || a.partition - b.partition)
 }

@@ -31,7 +31,11 @@ export function recordRoutes(): ClusterRoutes {
   const streams = { count: 0 }
   return {
     'POST /topics/{topic}/records': async (call, topic) => {
-      if (streams.count >= MOST_STREAMS) refuse(429, `${MOST_STREAMS} streams are open: try again.`)
+      if (streams.count >= MOST_STREAMS)
+        refuse(
+          429,
+          `The proxy has reached its limit of ${MOST_STREAMS} streaming requests. Try again later.`,
+        )
       const more = answersTo(call, topic, streams)
       const first = await more.next()
       if (first.done === true) refuse(422, 'The request needs a record as its body.')
@@ -61,14 +65,15 @@ async function* answersTo(
       const objects = splitter.take(chunk)
       const reads = objects.map((bytes) => () => Fields.of(bytes).only(...RECORD_FIELDS))
       if (reads.length > 0) yield (await produceAll(call, topic, reads)).map(lineOf).join('')
-      if (splitter.isLost) refuse(400, 'Each record is a JSON object, with nothing between them.')
+      if (splitter.isLost)
+        refuse(400, 'The body must be a sequence of JSON objects separated only by whitespace.')
       if (splitter.heldBytes > MOST_BODY_BYTES) {
-        refuse(413, `A record is over ${MOST_BODY_BYTES} bytes.`)
+        refuse(413, `A record exceeds the limit of ${MOST_BODY_BYTES} bytes.`)
       }
       session.budget.take(splitter.heldBytes - takenBytes)
       takenBytes = splitter.heldBytes
     }
-    if (takenBytes > 0) refuse(400, 'The body ends within a record.')
+    if (takenBytes > 0) refuse(400, 'The body ends in the middle of a record.')
   } catch (error) {
     if (!(error instanceof RestError)) throw error
     yield lineOf(error)
@@ -92,7 +97,7 @@ async function batch(call: ClusterCall, topic: string): Promise<ServedReply> {
   const entries = Fields.of(call.request.body).needObjects('entries')
   const ids = entries.map((entry) => entry.needText('id'))
   if (ids.length === 0 || ids.length > MOST_BATCH_ENTRIES) {
-    refuse(422, `A batch has 1 to ${MOST_BATCH_ENTRIES} entries.`)
+    refuse(422, `A batch must have 1 to ${MOST_BATCH_ENTRIES} entries.`)
   }
   if (new Set(ids).size < ids.length) refuse(422, 'Two entries have the same id.')
   const reads = entries.map((entry) => () => entry.only('id', ...RECORD_FIELDS))
@@ -137,7 +142,8 @@ async function handOver(
   fields: Fields,
 ): Promise<{ answer: Promise<Answer> }> {
   const partition = fields.integer('partition_id', -(2 ** 31)) ?? null
-  if (partition !== null && partition < 0) refuse(40402, `There is no partition ${partition}.`)
+  if (partition !== null && partition < 0)
+    refuse(40402, `The partition ${partition} does not exist.`)
   const timestamp = timeIn(fields, 'timestamp') ?? call.client.clock.now()
   const headers = (fields.objects('headers') ?? []).map((header) => ({
     key: header.only('name', 'value').needText('name'),
@@ -177,15 +183,16 @@ async function encoded(
   const given = (...names: string[]): string[] => names.filter((name) => fields.has(name))
   if (type !== undefined && !hasSchema(type)) {
     const [needless] = given(...SCHEMA_FIELDS)
-    if (needless !== undefined) refuse(400, `A ${of} of the type ${type} has no ${needless}.`)
+    if (needless !== undefined) refuse(400, `A ${of} of type ${type} must not specify ${needless}.`)
     const bytes = plainBytes(type, fields, 'data')
     return { bytes, shown: { type, size: bytes?.length ?? 0 } }
   }
   for (const rivals of [given(...SCHEMA_FIELDS.slice(0, 2)), given(...SCHEMA_FIELDS.slice(2))]) {
-    if (rivals.length > 1) refuse(400, `A ${of} has only one of ${rivals.join(' and ')}.`)
+    if (rivals.length > 1) refuse(400, `A ${of} can specify only one of ${rivals.join(' and ')}.`)
   }
   const text = fields.longText('schema')
-  if (text !== undefined && type === undefined) refuse(400, `A ${of} with a schema needs its type.`)
+  if (text !== undefined && type === undefined)
+    refuse(400, `A ${of} that specifies a schema must also specify its type.`)
   const chosen = await session.schemas.choose({
     topic,
     of,
@@ -196,7 +203,8 @@ async function encoded(
     given: text === undefined ? undefined : { format: fields.word('type', SCHEMA_FORMATS)!, text },
   })
   const { format, subject, id, version } = chosen
-  if (format !== (type ?? format)) refuse(400, `The schema ${id} is ${format}, not ${type}.`)
+  if (format !== (type ?? format))
+    refuse(400, `The schema with ID ${id} has the format ${format}, but the request uses ${type}.`)
   const bytes = chosen.bytes(fields, 'data')
   const size = bytes?.length ?? 0
   return { bytes, shown: { type: format, subject, schema_id: id, schema_version: version, size } }

@@ -52,7 +52,7 @@ export function inCluster(routes: ClusterRoutes): Routes {
     route.replace(' ', ' /v3/clusters/{cluster}'),
     async (call, id, ...values) => {
       if (!(await call.session.isOfCluster(id))) {
-        refuse(404, `There is no cluster ${id}: /v3/clusters names the one that is here.`)
+        refuse(404, `The cluster ${id} was not found. Use GET /v3/clusters to find the cluster ID.`)
       }
       return serve({ ...call, cluster: new Cluster(call.base, id) }, ...values)
     },

@@ -32,7 +32,7 @@ export const TOPIC_ROUTES: ClusterRoutes = {
   },
   'POST /topics': create,
   'GET /topics/{topic}': async (call, name) => {
-    if (!isTopicName(name)) refuse(NO_TOPIC, `There is no topic ${name}.`)
+    if (!isTopicName(name)) refuse(NO_TOPIC, `The topic ${name} does not exist.`)
     const [topic] = await described(call, [{ name }], 'include_authorized_operations')
     check(topic!, `topic ${name}`)
     return json(topicOf(call.cluster, topic!))
@@ -45,7 +45,7 @@ export const TOPIC_ROUTES: ClusterRoutes = {
     return json(topicOf(cluster, await needTopic(client, name, NO_TOPIC)))
   },
   'DELETE /topics/{topic}': async ({ client }, name) => {
-    if (!isTopicName(name)) refuse(NO_TOPIC, `There is no topic ${name}.`)
+    if (!isTopicName(name)) refuse(NO_TOPIC, `The topic ${name} does not exist.`)
     check((await deleteTopics(client, [name]))[0]!, `topic ${name}`)
     await spread(client, name, (topic) => topic === undefined)
     return NO_CONTENT
@@ -56,7 +56,7 @@ export const TOPIC_ROUTES: ClusterRoutes = {
     listOf(call, 'Reassignment', await reassignments(call, (topic) => topic === name)),
   [`GET ${PARTITION}/reassignment`]: async (call, name, id) => {
     const [found] = await reassignments(call, (topic, index) => topic === name && `${index}` === id)
-    return json(found ?? refuse(404, `${name}-${id} is not being reassigned.`))
+    return json(found ?? refuse(404, `The partition ${name}-${id} is not being reassigned.`))
   },
   'GET /topics/{topic}/partitions': async (call, name) => {
     const { partitions } = await needTopic(call.client, name, NO_TOPIC)
@@ -67,7 +67,8 @@ export const TOPIC_ROUTES: ClusterRoutes = {
     json(partitionOf(call.cluster, name, await partitionNamed(call, name, id))),
   [`GET ${PARTITION}/offset`]: async (call, name, id) => {
     const type = call.request.query.get('offset_type') ?? 'earliest_and_latest'
-    if (type !== 'earliest_and_latest') refuse(400, 'The only offset_type is earliest_and_latest.')
+    if (type !== 'earliest_and_latest')
+      refuse(400, 'The only supported offset_type is earliest_and_latest.')
     const { partitionIndex } = await partitionNamed(call, name, id)
     const [first, end] = await offsetRange(call.client, name, partitionIndex)
     const at = { topic: name, partition: partitionIndex, path: ['offset'], name: '/offset' }
@@ -102,7 +103,8 @@ async function create({ request, client, cluster }: ClusterCall): Promise<Served
   const counts = ['partitions_count', 'replication_factor', 'replicas_assignments']
   body.only('topic_name', ...counts, 'configs', 'validate_only')
   const name = body.needText('topic_name')
-  if (!isTopicName(name)) refuse(422, 'topic_name has 1 to 249 letters, digits, ".", "_" and "-".')
+  if (!isTopicName(name))
+    refuse(422, 'Invalid topic_name: expected 1 to 249 letters, digits, ".", "_" and "-".')
   const assignments = assignmentsIn(body.object('replicas_assignments'))
   const isPlaced = assignments.length > 0
   const wanted = {
@@ -131,7 +133,8 @@ function assignmentsIn(
   fields: Fields | undefined,
 ): { partitionIndex: number; brokerIds: number[] }[] {
   return (fields?.names() ?? []).map((id) => {
-    if (!/^\d{1,9}$/.test(id)) refuse(400, `${fields!.pathOf(id)} names no partition.`)
+    if (!/^\d{1,9}$/.test(id))
+      refuse(400, `Invalid key ${fields!.pathOf(id)}: expected a partition number.`)
     const brokerIds = fields!.list(id, (items, i) => items.needInteger(i)) ?? []
     return { partitionIndex: Number(id), brokerIds }
   })

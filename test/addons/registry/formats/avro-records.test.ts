@@ -98,27 +98,27 @@ test.each([
 })
 
 test.each([
-  ['{"id":2147483648}', 'Order.id must be a whole number (int) and is 2147483648.'],
+  ['{"id":2147483648}', 'Order.id must be an integer (int), but is 2147483648.'],
   ['{}', 'Order.id is missing and has no default.'],
   ['{"id":1,"ib":1}', 'Order has no field "ib".'],
-  ['{"id":1,"lines":[1.005]}', 'Order.lines[0] must be a number of at most 22 digits, 2 of them'],
-  ['{"id":1,"lines":true}', 'Order.lines must be null or array and is true.'],
+  ['{"id":1,"lines":[1.005]}', 'Order.lines[0] must be a decimal with at most 22 digits, 2 of them after the decimal point, but is 1.005.'],
+  ['{"id":1,"lines":true}', 'Order.lines must be null or array, but is true.'],
 ])('a value that does not fit is refused: %s', (json, sentence) => {
   const schema = record('Order', { id: 'int', lines: ['null', { type: 'array', items: money }] })
   expect(() => encode(schema, json)).toThrow(sentence)
 })
 
 test.each([
-  [logical('string', 'uuid'), '"4711"', 'must be a UUID and is "4711"'],
-  [logical('long', 'timestamp-millis'), '"2030-01-31T12:00:00.123456Z"', 'at most 3 digits'],
+  [logical('string', 'uuid'), '"4711"', 'The value must be a UUID, but is "4711".'],
+  [logical('long', 'timestamp-millis'), '"2030-01-31T12:00:00.123456Z"', 'The value must be a timestamp such as "2030-01-31T12:00:00Z" (at most 3 fractional digits), but is "2030-01-31T12:00:00.123456Z".'],
 ])('a value that its logical type cannot hold is refused (%#)', (schema, json, sentence) => {
   expect(() => encode(schema, json)).toThrow(sentence)
 })
 
 test.each([
-  [record('R', { a: 'string' }), '0861', 'R.a is cut off.'],
-  ['int', '0000', 'ends 1 bytes before the record does'],
-  [['null'], '02', 'has no branch 1'],
+  [record('R', { a: 'string' }), '0861', 'R.a is truncated.'],
+  ['int', '0000', 'The value is followed by 1 unread bytes, so the record may have been written with a different schema.'],
+  [['null'], '02', 'The value has the union branch index 1, which is out of range.'],
   [{ type: 'array', items: 'null' }, 'feffffffff0f', 'more than 2000000 values'],
   [record('R', { a: 'R' }), '', 'more than 200 levels'],
 ])('bytes that do not fit are refused (%#)', (schema, hex, sentence) => {

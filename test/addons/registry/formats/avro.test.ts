@@ -56,13 +56,13 @@ describe('the text of an Avro schema', () => {
 })
 
 test.each([
-  ['{"type": ', 'The schema is not JSON: expected a value at line 1, column 10.'],
+  ['{"type": ', 'The schema is not valid JSON: expected a value at line 1, column 10.'],
   [order('nothing'), 'The type "nothing" is not defined (in Order.id).'],
-  [order(['int', 'int']), 'The union has "int" twice (in Order.id).'],
-  [order('int', { default: 2 ** 31 }), 'The default of Order.id, 2147483648, is not of its type.'],
-  [record('a-b'), '"a-b" is not a name'],
+  [order(['int', 'int']), 'The union contains "int" more than once (in Order.id).'],
+  [order('int', { default: 2 ** 31 }), "The default value of Order.id, 2147483648, does not match the field's type."],
+  [record('a-b'), 'Invalid name "a-b": expected letters, digits and "_", not starting with a digit.'],
   [order(record('Order')), 'The type "Order" is defined twice'],
-  [order('Order', { default: {} }), 'The default of Order.id is too involved'],
+  [order('Order', { default: {} }), 'The default value of Order.id is too complex: validating it goes more than 400 levels deep.'],
   [{ type: 'enum', name: 'E', symbols: ['A'], default: 'B' }, 'is not a symbol of E'],
   ['['.repeat(100_000), 'at most 200 levels of nesting'],
   [' ', 'The schema is empty.'],
@@ -99,12 +99,12 @@ describe('an Avro reader', () => {
     [
       order(['int']),
       order(['null', 'int']),
-      'Order.id can be null in v1, and its union in v2 has no such branch.',
+      'Order.id can be null in v1, but the union in v2 has no matching branch.',
     ],
     [
       order(suit(['A'])),
       order(suit(['A', 'B'])),
-      'Order.id can be B in v1, and its enum in v2 has neither that nor a default.',
+      'Order.id can be B in v1, but the enum in v2 lacks these symbols and has no default.',
     ],
   ])('names the field that it cannot read (%#)', (reader, writer, sentence) => {
     expect(reasons(reader, writer)).toEqual([sentence])

@@ -38,12 +38,12 @@ test('the text of a JSON Schema keeps order and digits, and is normalized by sor
 })
 
 test.each([
-  ['[]', '# must be a schema (an object or a boolean) and is an array.'],
+  ['[]', '# must be a schema (an object or a boolean), but is an array.'],
   [open({ a: { type: 'text' } }), '#/properties/a/type must be one of null, boolean,'],
-  [{ required: true }, '#/required must be an array of names and is true.'],
-  [{ pattern: '(' }, 'The pattern "(" is wrong'],
-  [{ $ref: '#/constructor' }, 'The $ref "#/constructor" leads to nothing'],
-  [{ $ref: 'https://example.invalid/a.json' }, 'leads to nothing in the schema or its references'],
+  [{ required: true }, '#/required must be an array of names, but is true.'],
+  [{ pattern: '(' }, 'The pattern "(" is not a valid regular expression: a group is not closed.'],
+  [{ $ref: '#/constructor' }, 'Cannot resolve the $ref "#/constructor" in the schema or its references.'],
+  [{ $ref: 'https://example.invalid/a.json' }, 'Cannot resolve the $ref "https://example.invalid/a.json" in the schema or its references.'],
 ])('a wrong JSON Schema is refused with a sentence (%#)', (schema, sentence) => {
   expect(() => parse(schema)).toThrow(sentence)
 })
@@ -56,7 +56,7 @@ test('a $ref finds a reference by its name or its $id, and a stored one may lead
     $id: 'https://example.invalid/order.json',
     ...open({ a: { $ref: 'money.json#/$defs/a~1b' }, c: { $ref: 'urn:money#c' } }),
   }
-  expect(problem(schema, '{"a":""}', others)).toBe('$.a must be integer and is "".')
+  expect(problem(schema, '{"a":""}', others)).toBe('$.a must be integer, but is "".')
   expect(problem(schema, '{"c":1}', others)).toBe('$.c must be string and is 1.')
   expect(parse(schema, {}, false).canonical).toBe(text(schema))
 })
@@ -93,7 +93,7 @@ describe('a JSON Schema as a reader', () => {
       open({}),
       '$.a is new in v2, and v1 allows any value there, since its additionalProperties is not false.',
     ],
-    [closed({}), closed({ a: string }), '$.a is in v1, and v2 neither has it nor allows others.'],
+    [closed({}), closed({ a: string }), '$.a is defined in v1, but v2 does not define it and allows no additional properties or items.'],
     [
       open({ a: string }, { required: ['a'] }),
       open({ a: string }),
@@ -102,17 +102,17 @@ describe('a JSON Schema as a reader', () => {
     [
       { items: { maxLength: 2 } },
       { items: { maxLength: 3 } },
-      '$[] has the maxLength 2 in v2 and 3 in v1.',
+      '$[] has a different maxLength: 2 in v2 and 3 in v1.',
     ],
     [
       { type: 'string', enum: ['a'] },
       { type: 'string', enum: ['a', 'b'] },
-      '$ can be "b" in v1 and not in v2.',
+      '$ can be "b" in v1 but not in v2.',
     ],
     [
       '{"maximum":9007199254740992}',
       '{"maximum":9007199254740993}',
-      '$ has the maximum 9007199254740992 in v2 and 9007199254740993 in v1.',
+      '$ has a different maximum: 9007199254740992 in v2 and 9007199254740993 in v1.',
     ],
     [tree(integer), tree(number), '$.leaf is integer in v2 and number in v1.'],
   ])('names the field that it cannot read (%#)', (reader, writer, sentence) => {
@@ -181,6 +181,6 @@ describe('a JSON value', () => {
 
   test('cannot be kept busy by its schema', () => {
     expect(problem({ pattern: '^(a+)+$' }, `"${'a'.repeat(50)}b"`)).toContain('cannot be checked')
-    expect(problem({ $ref: '#' }, '1')).toContain('refers to itself without end')
+    expect(problem({ $ref: '#' }, '1')).toContain('$ cannot be validated because its schema recurses too deeply (check for a circular $ref).')
   })
 })

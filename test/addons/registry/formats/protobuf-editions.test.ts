@@ -174,7 +174,7 @@ describe('Any', () => {
 
   test('rejects a wrong value of a well-known type', () => {
     expect(() => encode('{"a":{"@type":"t/google.protobuf.Duration","value":"soon"}}')).toThrow(
-      'A.a.value must be seconds',
+      'A.a.value must be a duration in seconds such as "1.5s", but is "soon".',
     )
   })
 })

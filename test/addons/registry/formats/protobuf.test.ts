@@ -35,7 +35,7 @@ describe('the text of a Protobuf schema', () => {
   test('has no descriptor if its parts are too many', () => {
     const numbers = Array.from({ length: 60_000 }, (_, i) => i + 2).join(',')
     const schema = proto3(`enum E { A = 0; reserved ${numbers}; }`)
-    expect(() => schema.formatted('serialized')).toThrow('more than 60000 parts')
+    expect(() => schema.formatted('serialized')).toThrow('Cannot convert the schema to a Protobuf descriptor: it has more than 60000 elements.')
   })
 
   test('is normalized with full names, in the order of the numbers', () => {
@@ -68,15 +68,15 @@ describe('the text of a Protobuf schema', () => {
 })
 
 test.each([
-  ['message M { int32 a = 1 }', 'Expected ";" and found "}" at line 1, column 44.'],
+  ['message M { int32 a = 1 }', 'Expected ";" but found "}" at line 1, column 44.'],
   ['message M { Other a = 1; }', 'The type "Other" is not defined.'],
   ['import "o.proto"; message M { O a = 1; }', 'the import "o.proto" is not among the references'],
-  ['message M { int32 a = 1; bool b = 1; }', 'M gives the number 1 to a and to b.'],
-  ['message M { int32 a = 0; }', 'The field "a" cannot have the number 0.'],
+  ['message M { int32 a = 1; bool b = 1; }', 'The message M uses the field number 1 for both a and b.'],
+  ['message M { int32 a = 0; }', 'The field "a" has the invalid number 0: expected 1 to 536870911, excluding 19000 to 19999.'],
   ['message M {} enum M { A = 0; }', '"M" is defined twice.'],
   ['message M { constructor a = 1; }', 'The type "constructor" is not defined.'],
   ['message M {'.repeat(1000), 'more than 32 levels of nesting'],
-  ['/* ', 'A comment without an end'],
+  ['/* ', 'Unterminated comment at line 1, column 20.'],
 ])('a wrong Protobuf schema is refused with a sentence (%#)', (text, sentence) => {
   expect(() => proto3(text)).toThrow(sentence)
 })
@@ -84,7 +84,7 @@ test.each([
 test('a descriptor cannot bring its own text into the stored schema', () => {
   const name = Buffer.from('A {} message B')
   const bytes = Buffer.from([0x22, name.length + 2, 0x0a, name.length, ...name])
-  expect(() => parse(bytes.toString('base64'))).toThrow('has "A {} message B" as a name')
+  expect(() => parse(bytes.toString('base64'))).toThrow('The Protobuf descriptor contains the invalid name "A {} message B".')
   expect(() => parse('hello')).toThrow('not a Protobuf descriptor')
 })
 
@@ -130,7 +130,7 @@ describe('a Protobuf reader', () => {
     [
       m('oneof o { bool a = 1; bool b = 2; }'),
       m('optional bool a = 1; optional bool b = 2;'),
-      'M.b shares a oneof with a in v2, and v1 can set both.',
+      'M.b is in the same oneof as a in v2, but v1 can set both fields.',
     ],
     [
       m('oneof o { bool a = 1; }'),
@@ -176,18 +176,18 @@ describe('a Protobuf record', () => {
   })
 
   test.each([
-    ['{"id":-1}', 'Order.id must be a whole number (uint64) and is -1.'],
-    ['{"marks":[1,0.5]}', 'Order.marks[1] must be a whole number (sint32) and is 0.5.'],
-    ['{"card":"","voucher":""}', 'Order can have only one of card and voucher.'],
+    ['{"id":-1}', 'Order.id must be an integer (uint64), but is -1.'],
+    ['{"marks":[1,0.5]}', 'Order.marks[1] must be an integer (sint32), but is 0.5.'],
+    ['{"card":"","voucher":""}', 'Order can set only one of the fields card and voucher.'],
     ['{"sum":{}}', 'Order.sum lacks the required field cents.'],
-    ['{"placed_at":"2023-02-29T00:00:00Z"}', 'Order.placed_at must be a time such as'],
+    ['{"placed_at":"2023-02-29T00:00:00Z"}', 'Order.placed_at must be a timestamp such as "2030-01-31T12:00:00Z", but is "2023-02-29T00:00:00Z".'],
     ['{"idd":1}', 'Order has no field "idd".'],
   ])('that does not fit is refused: %s', (text, sentence) => {
     expect(() => encode(text)).toThrow(sentence)
   })
 
   test('that is cut off or endless is refused', () => {
-    expect(() => decode(hex.slice(0, 40))).toThrow('Order is cut off.')
-    expect(() => decode('7b'.repeat(10_000))).toThrow('Order is not Protobuf.')
+    expect(() => decode(hex.slice(0, 40))).toThrow('Order is truncated.')
+    expect(() => decode('7b'.repeat(10_000))).toThrow('Order is not valid Protobuf.')
   })
 })

@@ -46,5 +46,5 @@ test('avroLengthPrefix keeps the format of earlier releases, and rejects other r
   })
   expect(serde.serialize(bytes(HELLO))).toEqual(bytes(`${ID}0a${HELLO}`))
   expect(serde.deserialize(bytes(`${ID}0a${HELLO}`))).toBe('aGVsbG8=')
-  expect(() => serde.deserialize(bytes(ID + HELLO))).toThrow('is cut off')
+  expect(() => serde.deserialize(bytes(ID + HELLO))).toThrow('The value is truncated.')
 })

@@ -92,7 +92,7 @@ describe("a record in Confluent's wire format", () => {
     expect(await encode(2, '{"id":1}')).toBe('0000000002000801')
     expect((await decode('0000000002000801'))!.name).toBe('shop.Order')
     await expect(decode('00000000020202')).rejects.toThrow(
-      'a message that its schema does not have',
+      'The record refers to a Protobuf message that its schema does not define.',
     )
     await expect(encode(2, '{}', 'Lime')).rejects.toThrow('there are shop.Order, shop.Order.Line.')
   })
@@ -106,7 +106,7 @@ describe("a record in Confluent's wire format", () => {
   test('is checked against its JSON Schema', async () => {
     const { encode } = await opened()
     await expect(encode(3, '{}')).rejects.toThrow('$ lacks the required property "id".')
-    await expect(encode(3, '{')).rejects.toThrow('The text is not JSON')
+    await expect(encode(3, '{')).rejects.toThrow('The text is not valid JSON: expected a name in double quotes at line 1, column 2.')
   })
 
   test('is told from other bytes without a question', async () => {
@@ -160,10 +160,10 @@ describe('the client of a registry', () => {
   test('says what is wrong, without the password', async () => {
     const away = await opened('http://ann:secret@localhost:1')
     await expect(away.decode('000000000102')).rejects.toThrow(
-      /^The schema registry at http:\/\/localhost:1 does not answer/,
+      /^Cannot reach the schema registry at http:\/\/localhost:1: /,
     )
     await expect((await opened()).decode('000000000400')).rejects.toThrow(
-      'does not answer as a schema registry does',
+      'Check that the URL points to a schema registry',
     )
     await expect(opened('ftp://ann:secret@host')).rejects.toThrow(
       /is a URL such as http:\/\/localhost:8081\.$/,

@@ -72,7 +72,7 @@ class Comparison {
     // incompatible field.
     if (nearest !== undefined) return nearest
     const { reader: reading, writer: writing } = this.#sides
-    const says = `can be ${label(writer)} in ${writing}, and its union in ${reading} has no such branch`
+    const says = `can be ${label(writer)} in ${writing}, but the union in ${reading} has no matching branch`
     return [{ code: 'MISSING_UNION_BRANCH', path: '', says }]
   }
 
@@ -131,8 +131,8 @@ class Comparison {
     const missing = writer.symbols.filter((symbol) => !reader.indexes.has(symbol))
     if (missing.length === 0 || reader.default !== undefined) return
     const says =
-      `can be ${shortened(missing.join(', '))} in ${this.#sides.writer}, ` +
-      `and its enum in ${this.#sides.reader} has neither that nor a default`
+      `can be ${shortened(missing.join(', '))} in ${this.#sides.writer}, but the enum in ` +
+      `${this.#sides.reader} lacks these symbols and has no default`
     found.push({ code: 'MISSING_ENUM_SYMBOLS', path: '', says })
   }
 
@@ -149,7 +149,9 @@ class Comparison {
         const says = `has no default in ${reading} and is missing from ${writing}`
         addBelow(found, step, [{ code: 'READER_FIELD_MISSING_DEFAULT_VALUE', path: '', says }])
       } else if (second !== undefined) {
-        const says = `stands for both ${written.name} and ${second.name} of ${writing}, by its aliases`
+        const says =
+          `matches two fields in ${writing} through its aliases: ${written.name} and ` +
+          `${second.name}`
         addBelow(found, step, [{ code: 'NAME_MISMATCH', path: '', says }])
       } else addBelow(found, step, this.compare(field.type, written.type))
     }

@@ -24,7 +24,11 @@ export function decodeAvro(
   const walk = walkOf(reader)
   const input = new ByteReader(bytes, walk)
   const json = new Decoder(input, walk, isStandard).value(writer, reader)
-  if (input.left > 0) walk.fail(`ends ${input.left} bytes before the record does`)
+  if (input.left > 0)
+    walk.fail(
+      `is followed by ${input.left} unread bytes, so the record may have been written with a ` +
+        'different schema',
+    )
   return json
 }
 
@@ -44,7 +48,9 @@ class Decoder {
     let written = writer
     if (writer.kind === 'union') {
       index = Number(this.#input.zigzag())
-      written = writer.branches[index] ?? this.#walk.fail(`has no branch ${index} in its union`)
+      written =
+        writer.branches[index] ??
+        this.#walk.fail(`has the union branch index ${index}, which is out of range`)
     }
     if (reader.kind !== 'union') return this.#single(written, reader)
     if (reader !== writer) {
@@ -116,10 +122,14 @@ class Decoder {
 
   #symbol(writer: AvroEnum, reader: AvroEnum): string {
     const index = Number(this.#input.zigzag())
-    const symbol = writer.symbols[index] ?? this.#walk.fail(`has no symbol ${index} in its enum`)
+    const symbol =
+      writer.symbols[index] ?? this.#walk.fail(`has the enum index ${index}, which is out of range`)
     this.#walk.count(symbol.length / 64)
     if (reader.indexes.has(symbol)) return symbol
-    return reader.default ?? this.#walk.fail(`is ${symbol}, which the reader's enum does not have`)
+    return (
+      reader.default ??
+      this.#walk.fail(`is ${symbol}, which is not a symbol of the enum in the reader's schema`)
+    )
   }
 
   #blocks(item: () => void): void {
@@ -163,7 +173,7 @@ class Decoder {
   }
 
   #unreadable(written: AvroType): never {
-    this.#walk.fail(`is ${branchName(written)}, which the reader's schema does not take there`)
+    this.#walk.fail(`has the type ${branchName(written)}, which does not match the reader's schema`)
   }
 }
 

@@ -9,14 +9,16 @@ export function checkDefaults(types: readonly AvroNamed[]): void {
   const effort = new Effort()
   for (const type of types) {
     for (const field of type.kind === 'record' ? type.fields.values() : []) {
-      const subject = `The default of ${type.name}.${field.name}`
+      const subject = `The default value of ${type.name}.${field.name}`
       try {
         if (field.default === undefined || isDefaultOf(field.type, field.default, effort)) continue
       } catch (error) {
         if (!(error instanceof ComparisonTooLarge)) throw error
-        throw new InvalidSchema(`${subject} is too involved: its check ${error.message}.`)
+        throw new InvalidSchema(`${subject} is too complex: validating it ${error.message}.`)
       }
-      throw new InvalidSchema(`${subject}, ${describeJson(field.default)}, is not of its type.`)
+      throw new InvalidSchema(
+        `${subject}, ${describeJson(field.default)}, does not match the field's type.`,
+      )
     }
   }
 }

@@ -108,7 +108,7 @@ class Encoder {
     const value = number ?? (typeof json === 'string' ? form?.parse(json) : undefined)
     if (value !== undefined && BigInt.asIntN(type.kind === 'int' ? 32 : 64, value) === value)
       return value
-    this.#walk.expected(form?.looks ?? `a whole number (${type.kind})`, json)
+    this.#walk.expected(form?.looks ?? `an integer (${type.kind})`, json)
   }
 
   #bytes(type: AvroType, json: Json, size: number | undefined): Buffer {
@@ -123,7 +123,7 @@ class Encoder {
         ? Buffer.from(json, 'latin1')
         : undefined
     if (bytes !== undefined && bytes.length === (size ?? bytes.length)) return bytes
-    const how = this.#isStandard ? 'as one character each' : 'in base64'
+    const how = this.#isStandard ? 'as a string with one character per byte' : 'in base64'
     this.#walk.expected(`${size === undefined ? '' : `${size} `}bytes ${how}`, json)
   }
 

@@ -15,7 +15,7 @@ export interface TimeForm {
 }
 
 const instant = (digits: number, zone: string): TimeForm => ({
-  looks: `a time such as "2030-01-31T12:00:00${zone}", with at most ${digits} digits behind the second,`,
+  looks: `a timestamp such as "2030-01-31T12:00:00${zone}" (at most ${digits} fractional digits)`,
   ambiguous: /^(19|2[01])\d\d((0[1-9]|1[0-2])([0-3]\d(\d\d|\d{4}|\d{6}|\d{9})?)?)?$|\./,
   text: (count) => instantText(count, digits)?.concat(zone),
   parse: (text) => parseInstant(text, digits),
@@ -27,7 +27,7 @@ const timeOfDay = (digits: number): TimeForm => ({
   parse: (text) => parseTime(text, digits),
 })
 const DAY: TimeForm = {
-  looks: 'a day such as "2030-01-31"',
+  looks: 'a date such as "2030-01-31"',
   ambiguous: /^((19|2[01])\d\d|\d{6}|\d{8,})$|\./,
   text: (count) => dayText(Number(count)),
   parse: (text) => scaledInteger(String(parseDay(text))),
@@ -100,7 +100,7 @@ export function decimalBytes(
     fewest > (size ?? fewest)
   ) {
     walk.expected(
-      `a number of at most ${precision} digits, ${scale} of them behind the point,`,
+      `a decimal with at most ${precision} digits, ${scale} of them after the decimal point`,
       json,
     )
   }

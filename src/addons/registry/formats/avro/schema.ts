@@ -93,7 +93,7 @@ function readJson(text: string): Json {
   try {
     return parseJson(text, { hasComments: true })
   } catch (error) {
-    throw new InvalidSchema(`The schema is not JSON: ${(error as Error).message}.`)
+    throw new InvalidSchema(`The schema is not valid JSON: ${(error as Error).message}.`)
   }
 }
 
@@ -127,15 +127,16 @@ class Parser {
   type(json: Json | undefined, namespace: string): AvroType {
     if (typeof json === 'string') return this.#find(json, namespace)
     if (Array.isArray(json)) return this.#union(json, namespace)
-    if (!(json instanceof Map)) this.#fail(`Expected a type and found ${describeJson(json)}`)
+    if (!(json instanceof Map)) this.#fail(`Expected a type but found ${describeJson(json)}`)
     const kind = json.get('type')
-    if (typeof kind !== 'string') this.#fail(`"type" must be a name and is ${describeJson(kind)}`)
+    if (typeof kind !== 'string')
+      this.#fail(`Expected a type name as the value of "type" but found ${describeJson(kind)}`)
     const properties = others(json, kind === 'enum' ? ENUM_KEYS : TYPE_KEYS)
     if (isPrimitive(kind)) return { kind, properties }
     const part = (key: string) =>
       json.has(key)
         ? this.type(json.get(key), namespace)
-        : this.#fail(`The ${kind} has no "${key}"`)
+        : this.#fail(`The ${kind} type has no "${key}" attribute`)
     switch (kind) {
       case 'array':
         return { kind, properties, items: part('items') }
@@ -161,14 +162,16 @@ class Parser {
 
   #union(json: readonly Json[], namespace: string): AvroUnion {
     const branches = json.map((each) => this.type(each, namespace))
-    if (branches.some(({ kind }) => kind === 'union')) this.#fail('A union cannot hold a union')
+    if (branches.some(({ kind }) => kind === 'union'))
+      this.#fail('A union cannot directly contain another union')
     const twice = repeated(branches.map(branchName))
-    if (twice !== undefined) this.#fail(`The union has ${quoted(twice)} twice`)
+    if (twice !== undefined) this.#fail(`The union contains ${quoted(twice)} more than once`)
     return { kind: 'union', branches, properties: NO_PROPERTIES }
   }
 
   #named(json: JsonObject, enclosing: string, properties: JsonObject): Named {
-    const given = textOf(json, 'name') ?? this.#fail(`The ${textOf(json, 'type')} has no "name"`)
+    const given =
+      textOf(json, 'name') ?? this.#fail(`The ${textOf(json, 'type')} type has no "name" attribute`)
     const fullName = qualified(given, textOf(json, 'namespace') ?? enclosing)
     if (fullName.length > MAX_NAME_LENGTH) {
       this.#fail(`The name ${quoted(fullName)} has more than ${MAX_NAME_LENGTH} characters`)
@@ -178,7 +181,8 @@ class Parser {
     this.#checkName(name)
     if (this.#isNew && namespace !== '')
       for (const each of namespace.split('.')) this.#checkName(each)
-    if (isPrimitive(fullName)) this.#fail(`${quoted(fullName)} is the name of a primitive type`)
+    if (isPrimitive(fullName))
+      this.#fail(`The name ${quoted(fullName)} is reserved for a primitive type`)
     if (this.#names.has(fullName)) this.#fail(`The type ${quoted(fullName)} is defined twice`)
     const aliases = [...new Set(this.#aliases(json).map((alias) => qualified(alias, namespace)))]
     return { name, namespace, fullName, doc: textOf(json, 'doc'), aliases, properties }
@@ -189,13 +193,14 @@ class Parser {
     const record: AvroRecord = { kind: 'record', ...named, isError, fields: new Map() }
     this.#names.set(record.fullName, record)
     const fields = json.get('fields')
-    if (!Array.isArray(fields)) this.#fail(`The record ${record.name} has no array "fields"`)
+    if (!Array.isArray(fields)) this.#fail(`The record ${record.name} must have a "fields" array`)
     const outer = this.#place
     for (const each of fields) {
       const name = each instanceof Map ? textOf(each, 'name') : undefined
       if (name === undefined) this.#fail(`A field of ${record.name} has no "name"`)
       this.#checkName(name)
-      if (record.fields.has(name)) this.#fail(`${record.name} has the field ${quoted(name)} twice`)
+      if (record.fields.has(name))
+        this.#fail(`The record ${record.name} has a duplicate field ${quoted(name)}`)
       this.#place = `${record.name}.${name}`
       record.fields.set(name, this.#field(each as JsonObject, name, record.namespace))
       this.#place = outer
@@ -219,10 +224,12 @@ class Parser {
 
   #enum(json: JsonObject, named: Named): AvroEnum {
     const symbols = json.get('symbols')
-    if (!isTexts(symbols)) this.#fail(`The enum ${named.name} has no array of names "symbols"`)
+    if (!isTexts(symbols))
+      this.#fail(`The enum ${named.name} must have a "symbols" array of strings`)
     for (const symbol of symbols) this.#checkName(symbol)
     const twice = repeated(symbols)
-    if (twice !== undefined) this.#fail(`${named.name} has the symbol ${quoted(twice)} twice`)
+    if (twice !== undefined)
+      this.#fail(`The enum ${named.name} has a duplicate symbol ${quoted(twice)}`)
     const indexes = new Map(symbols.map((symbol, index) => [symbol, index]))
     const fallback = textOf(json, 'default')
     if (fallback !== undefined && !indexes.has(fallback)) {
@@ -250,7 +257,9 @@ class Parser {
 
   #checkName(name: string): void {
     if (name.length <= MAX_NAME_LENGTH && (this.#isNew ? NAME : STORED_NAME).test(name)) return
-    this.#fail(`${quoted(name)} is not a name: use letters, digits and "_", and no digit first`)
+    this.#fail(
+      `Invalid name ${quoted(name)}: expected letters, digits and "_", not starting with a digit`,
+    )
   }
 
   #fail(problem: string): never {

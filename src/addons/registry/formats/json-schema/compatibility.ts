@@ -119,7 +119,11 @@ class Comparison {
       const reversed = new Comparison(this.#writer, this.#reader, this.#sides, this.#shared)
       if (reversed.compare(sub(writer.keywords, 'not')!, sub(reader.keywords, 'not')!).length > 0) {
         found.push(
-          this.#finding('NOT_TYPE_EXTENDED', '', 'excludes more with "not" in %r than in %w'),
+          this.#finding(
+            'NOT_TYPE_EXTENDED',
+            '',
+            'excludes more values with "not" in %r than in %w',
+          ),
         )
       }
     }
@@ -152,7 +156,9 @@ class Comparison {
       (part, index) => !partners.has(index) && this.#reader.of(part).kind === kind,
     )
     const found = alike.length === 1 ? this.compare(alike[0]!, alone) : NONE
-    const says = `has a part (${kind}) in %w that no part of its ${reader.kind} in %r accepts`
+    const says =
+      `has a subschema (${kind}) in %w that is not compatible with any subschema of the ` +
+      `${reader.kind} in %r`
     return found.length > 0 ? found : [this.#finding('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', says)]
   }
 
@@ -246,7 +252,7 @@ class Comparison {
     const [dependent, before] = [dependentSchemas(reader), dependentSchemas(writer)]
     this.#shared.effort.spend(dependent.size + before.size)
     for (const [name, now] of dependent) {
-      const says = 'brings further conditions in %r that %w does not have'
+      const says = 'has a dependent schema in %r but not in %w'
       if (before.has(name)) addBelow(found, '', this.compare(now, before.get(name)!))
       else found.push(this.#finding('DEPENDENCY_SCHEMA_ADDED', `.${shortened(name)}`, says))
     }
@@ -302,7 +308,8 @@ class Comparison {
   #removed(what: string, written: Subschema, rest: Rest | Subschema): readonly Finding[] {
     if (rest === 'open' || written === false) return NONE
     if (rest !== 'closed') return this.compare(rest, written)
-    const says = 'is in %w, and %r neither has it nor allows others'
+    const says =
+      'is defined in %w, but %r does not define it and allows no additional properties or items'
     return [this.#finding(`${what}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, '', says)]
   }
 
@@ -314,7 +321,7 @@ class Comparison {
       this.#finding(
         `${what}_${change}`,
         '',
-        `(what is not listed) is allowed in %w and ${how} in %r`,
+        `(additional properties or items) is allowed in %w but ${how} in %r`,
       ),
     ]
   }

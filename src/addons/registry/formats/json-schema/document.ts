@@ -74,7 +74,7 @@ export class JsonSchema {
         target = this.#resolve(to, resource)
       }
       if (target === undefined && isNew && !isMetaSchema) {
-        fail(`The $ref ${quoted(to)} leads to nothing in the schema or its references`)
+        fail(`Cannot resolve the $ref ${quoted(to)} in the schema or its references`)
       }
       this.#targets.set(from, target ?? true)
     }
@@ -100,7 +100,8 @@ export class JsonSchema {
   /** Returns undefined for a pattern that cannot be matched here, such as `\p{InGreek}`. */
   pattern(source: string): Pattern | undefined {
     if (!this.#patterns.has(source)) this.#patterns.set(source, compiled(source))
-    if (this.#patterns.size > MAX_PATTERNS) fail(`There are more than ${MAX_PATTERNS} patterns`)
+    if (this.#patterns.size > MAX_PATTERNS)
+      fail(`The schema has more than ${MAX_PATTERNS} patterns`)
     return this.#patterns.get(source)
   }
 
@@ -117,7 +118,8 @@ export class JsonSchema {
     if (typeof schema === 'boolean') return enclosing
     if (!(schema instanceof Map)) {
       fail(
-        `${shortened(place)} must be a schema (an object or a boolean) and is ${describeJson(schema)}`,
+        `${shortened(place)} must be a schema (an object or a boolean), but is ` +
+          `${describeJson(schema)}`,
       )
     }
     if (this.#visited.has(schema)) return enclosing
@@ -180,7 +182,7 @@ export class JsonSchema {
 
   #keyword(key: string, value: Json, resource: Resource, place: string): void {
     const must = (what: string) =>
-      fail(`${shortened(place)} must be ${what} and is ${describeJson(value)}`)
+      fail(`${shortened(place)} must be ${what}, but is ${describeJson(value)}`)
     if (HOLDS_LIST.has(key) || (key === 'items' && Array.isArray(value))) {
       if (!Array.isArray(value)) return must('an array')
       for (const [i, each] of value.entries()) this.#visit(each, resource, `${place}/${i}`)
@@ -250,14 +252,14 @@ function read(text: string): Json {
   try {
     return parseJson(text)
   } catch (error) {
-    return fail(`The schema is not JSON: ${(error as Error).message}`)
+    return fail(`The schema is not valid JSON: ${(error as Error).message}`)
   }
 }
 
 function absolute(path: string, base: string): string {
   const address = URL.canParse(path, base) ? new URL(path, base).href : path
   if (address.length > MAX_ADDRESS_LENGTH) {
-    fail(`The address ${quoted(address)} has more than ${MAX_ADDRESS_LENGTH} characters`)
+    fail(`The URI ${quoted(address)} has more than ${MAX_ADDRESS_LENGTH} characters`)
   }
   return address.replace(/#$/, '')
 }
@@ -284,7 +286,9 @@ function compiled(source: string): Pattern | undefined {
       RegExp(source)
       return undefined
     } catch {
-      return fail(`The pattern ${quoted(source)} is wrong: ${error.message}`)
+      return fail(
+        `The pattern ${quoted(source)} is not a valid regular expression: ${error.message}`,
+      )
     }
   }
 }

@@ -31,7 +31,7 @@ export function compareKeywords(
     const [now, before] = [read, written].map((each) =>
       each.has(key) ? textOf(each.get(key)!, effort) : 'none',
     )
-    const says = `has the ${key} ${now} in ${sides.reader} and ${before} in ${sides.writer}`
+    const says = `has a different ${key}: ${now} in ${sides.reader} and ${before} in ${sides.writer}`
     report(`${code}_${written.has(key) ? change : 'ADDED'}`, says)
   }
   for (const key of BOUNDS[kind] ?? []) {
@@ -72,7 +72,7 @@ function compareValues(reader: Shape, writer: Shape, sides: Sides, effort: Effor
   const lost = [...before].find(([identity]) => !now.has(identity))
   if (lost === undefined) return []
   const change = [...now.keys()].every((each) => before.has(each)) ? 'NARROWED' : 'CHANGED'
-  const says = `can be ${textOf(lost[1], effort)} in ${sides.writer} and not in ${sides.reader}`
+  const says = `can be ${textOf(lost[1], effort)} in ${sides.writer} but not in ${sides.reader}`
   return [{ code: `ENUM_ARRAY_${change}`, path: '', says }]
 }
 
@@ -89,7 +89,7 @@ function compareNeeds(
     return {
       code: `DEPENDENCY_ARRAY_${before.has(name) ? 'EXTENDED' : 'ADDED'}`,
       path: `.${shortened(name)}`,
-      says: `needs ${shortened(more)} beside it in ${sides.reader} and not in ${sides.writer}`,
+      says: `requires the property ${shortened(more)} in ${sides.reader} but not in ${sides.writer}`,
     }
   })
 }

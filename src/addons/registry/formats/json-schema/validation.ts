@@ -40,7 +40,9 @@ class Validation {
     if (!(schema instanceof Map))
       return schema === false ? this.#walk.sentence('is not allowed') : undefined
     if (++this.#depth > MAX_SCHEMA_DEPTH)
-      this.#walk.fail('has a schema that refers to itself without end')
+      this.#walk.fail(
+        'cannot be validated because its schema recurses too deeply (check for a circular $ref)',
+      )
     this.#walk.count()
     const seen: Seen = new Set()
     const target = this.#schema.targetOf(schema)
@@ -57,7 +59,7 @@ class Validation {
 
   #plain(schema: JsonObject, value: Json): Problem {
     const wrong = (what: string) =>
-      this.#walk.sentence(`must be ${what} and is ${describeJson(value)}`)
+      this.#walk.sentence(`must be ${what}, but is ${describeJson(value)}`)
     const types = [schema.get('type') ?? []].flat() as string[]
     if (types.length > 0 && !types.some((type) => isOfType(value, type)))
       return wrong(types.join(' or '))
@@ -77,7 +79,7 @@ class Validation {
     if (typeof value === 'string') {
       const pattern = schema.get('pattern')
       if (typeof pattern === 'string' && !this.#matches(pattern, value))
-        return wrong(`like ${quoted(pattern)}`)
+        return wrong(`a string that matches the pattern ${quoted(pattern)}`)
       const isBounded = schema.has('minLength') || schema.has('maxLength')
       return isBounded
         ? this.#counted(schema, 'Length', Array.from(value).length, 'characters')
@@ -108,13 +110,13 @@ class Validation {
       const problems = all(key)
       const fitting = problems.filter((problem) => problem === undefined).length
       if (fitting > 1 && key === 'oneOf')
-        return this.#walk.sentence(`fits ${fitting} schemas of a oneOf`)
+        return this.#walk.sentence(`must match exactly one schema in oneOf, but matches ${fitting}`)
       if (fitting > 0) continue
       const reasons = problems.slice(0, 3).map((problem) => shortened(problem!.slice(0, -1)))
-      return this.#walk.sentence(`fits no schema of its ${key} (${reasons.join('; ')})`)
+      return this.#walk.sentence(`does not match any schema in ${key} (${reasons.join('; ')})`)
     }
     if (schema.has('not') && this.check(schema.get('not')!, value, new Set()) === undefined) {
-      return this.#walk.sentence('is what "not" excludes')
+      return this.#walk.sentence('must not match the schema in "not"')
     }
     if (!schema.has('if')) return undefined
     const branch = this.check(schema.get('if')!, value, seen) === undefined ? 'then' : 'else'
@@ -174,9 +176,9 @@ class Validation {
       if (problem !== undefined) return problem
     }
     if (schema.get('uniqueItems') === true && new Set(value.map(identityOf)).size < value.length) {
-      return this.#walk.sentence('has an item twice')
+      return this.#walk.sentence('must not contain duplicate items')
     }
-    const wanted = 'items that fit "contains"'
+    const wanted = 'items that match "contains"'
     if (schema.has('contains') && !schema.has('minContains') && contained === 0)
       return this.#walk.sentence(`has no ${wanted}`)
     const problem = schema.has('contains')
@@ -196,7 +198,7 @@ class Validation {
   #counted(schema: JsonObject, key: string, count: number, unit: string): Problem {
     const [least, most] = [schema.get(`min${key}`), schema.get(`max${key}`)]
     const wrong = (bound: string) =>
-      this.#walk.sentence(`must have at ${bound} ${unit} and has ${count}`)
+      this.#walk.sentence(`must have at ${bound} ${unit}, but has ${count}`)
     if (least instanceof JsonNumber && count < Number(least.text))
       return wrong(`least ${least.text}`)
     return most instanceof JsonNumber && count > Number(most.text)

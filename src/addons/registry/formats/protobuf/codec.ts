@@ -112,7 +112,9 @@ class Decoder {
       const field = type.fields.get(number) ?? extensions?.get(number)
       if (field === undefined) continue
       if (!isReadable(field, wire)) {
-        this.#walk.fail(`has another type in the field ${field.name} than its schema`)
+        this.#walk.fail(
+          `has a wire type for the field ${field.name} that does not match the schema`,
+        )
       }
       const { oneof } = field.declaration
       if (oneof !== undefined) {
@@ -269,7 +271,8 @@ class Encoder {
       if (field === undefined) this.#walk.fail(`has no field ${quoted(name)}`)
       if (value === null && !holdsNull(field)) continue
       const place = field.declaration.oneof ?? field
-      if (taken.has(place)) this.#walk.fail(`can have only one of ${taken.get(place)} and ${name}`)
+      if (taken.has(place))
+        this.#walk.fail(`can set only one of the fields ${taken.get(place)} and ${name}`)
       taken.set(place, name)
       values.set(field, value)
     }
@@ -326,14 +329,14 @@ class Encoder {
       const named = typeof json === 'string' ? type.numbers.get(json) : undefined
       const number =
         json === null && type.fullName === NULL_VALUE ? 0 : (named ?? integerIn('int32', json))
-      writer.varint(number ?? walk.expected(`a value of ${type.fullName}`, json))
+      writer.varint(number ?? walk.expected(`a value of the enum ${type.fullName}`, json))
     } else if (type === 'bool') {
       writer.varint(typeof json === 'boolean' ? Number(json) : walk.expected('true or false', json))
     } else if (type === 'float' || type === 'double') {
       const size = type === 'float' ? 4 : 8
       writer.float(floatOf(json, size) ?? walk.expected(`a ${type}`, json), size)
     } else {
-      const value = integerIn(type, json) ?? walk.expected(`a whole number (${type})`, json)
+      const value = integerIn(type, json) ?? walk.expected(`an integer (${type})`, json)
       if (type.includes('fixed')) writer.fixed(value, type.endsWith('32') ? 4 : 8)
       else if (type.startsWith('sint')) writer.zigzag(value)
       else writer.varint(value)

@@ -101,8 +101,8 @@ class Comparison {
         code: moved > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF',
         path: `.${origins[1]![0]!.name}`,
         says:
-          `shares a oneof with ${origins[0]![0]!.name} in ${this.#sides.reader}, ` +
-          `and ${this.#sides.writer} can set both`,
+          `is in the same oneof as ${origins[0]![0]!.name} in ${this.#sides.reader}, but ` +
+          `${this.#sides.writer} can set both fields`,
       })
     }
     for (const [name, fields] of grouped(writer.fields.values(), oneofOf)) {

@@ -21,7 +21,8 @@ import { grouped } from './text.ts'
 export function fileOfDescriptor(json: JsonObject): ProtoFile {
   const syntax = textOf(json, 'syntax')
   const isEdition = syntax === 'editions'
-  if (!/^(proto[23]|editions|)$/.test(syntax ?? '')) fail(`has the syntax ${quoted(syntax!)}`)
+  if (!/^(proto[23]|editions|)$/.test(syntax ?? ''))
+    fail(`has the unknown syntax ${quoted(syntax!)}`)
   const reader = new Reader(isEdition ? 'editions' : syntax === 'proto3' ? syntax : 'proto2')
   const publics = new Set(
     listOf<JsonNumber>(json, 'public_dependency').map(({ text }) => Number(text)),
@@ -119,7 +120,7 @@ class Reader {
     const kind = textOf(json, 'type')?.replace('TYPE_', '').toLowerCase()
     const type = json.has('type_name')
       ? nameOf(json, 'type_name', DOTTED)
-      : (kind ?? fail(`gives ${name} no type`))
+      : (kind ?? fail(`has no type for the field ${name}`))
     const isOptional = json.get('proto3_optional') === true
     const oneof =
       json.has('oneof_index') && !isOptional ? oneofs[numberOf(json, 'oneof_index')] : undefined
@@ -231,9 +232,9 @@ function nameOf(json: JsonObject, key = 'name', pattern = NAME): string {
       .replace(/^\./, '')
       .split('.')
       .every((part) => NAME.test(part))
-  return pattern.test(name) && isWhole ? name : fail(`has ${quoted(name)} as a name`)
+  return pattern.test(name) && isWhole ? name : fail(`contains the invalid name ${quoted(name)}`)
 }
 
 function fail(says: string): never {
-  throw new InvalidSchema(`The descriptor ${says}.`)
+  throw new InvalidSchema(`The Protobuf descriptor ${says}.`)
 }

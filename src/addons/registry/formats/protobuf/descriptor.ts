@@ -265,7 +265,10 @@ class Writer {
   #count(parts: number): void {
     this.#parts += parts
     if (this.#parts <= MOST_PARTS) return
-    throw new InvalidSchema(`The schema has no descriptor: it has more than ${MOST_PARTS} parts.`)
+    throw new InvalidSchema(
+      `Cannot convert the schema to a Protobuf descriptor: it has more than ${MOST_PARTS} ` +
+        'elements.',
+    )
   }
 }
 

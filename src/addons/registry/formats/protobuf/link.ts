@@ -95,7 +95,7 @@ export class ProtoSchema {
     for (const each of ordered) {
       const parts = each.package === '' ? [] : each.package.split('.')
       if (parts.length > MAX_PACKAGE_PARTS)
-        fail(`The package has more than ${MAX_PACKAGE_PARTS} parts`)
+        fail(`The package name has more than ${MAX_PACKAGE_PARTS} parts`)
       this.#declare(each, parts.reduce(childOf, this.#root), each)
     }
     for (const each of ordered) this.#link(each, each)
@@ -195,12 +195,17 @@ export class ProtoSchema {
   #field(field: Field, container: Container, file: ProtoFile, isInMapEntry = false): LinkedField {
     const { name, number, label, mapKey } = field
     const refuse = (says: string) => fail(`The field ${quoted(name)} ${says}`)
-    if (name.length > MAX_NAME_LENGTH) refuse(`has more than ${MAX_NAME_LENGTH} characters`)
+    if (name.length > MAX_NAME_LENGTH)
+      refuse(`has a name longer than ${MAX_NAME_LENGTH} characters`)
     if (number < 1 || number > MAX_FIELD_NUMBER || (number >= 19_000 && number < 20_000)) {
-      refuse(`cannot have the number ${number}`)
+      refuse(
+        `has the invalid number ${number}: expected 1 to ${MAX_FIELD_NUMBER}, excluding 19000 ` +
+          'to 19999',
+      )
     }
     if (label === 'required' && file.syntax === 'proto3') refuse('cannot be required in proto3')
-    if (label !== undefined && (field.oneof ?? mapKey) !== undefined) refuse(`cannot be ${label}`)
+    if (label !== undefined && (field.oneof ?? mapKey) !== undefined)
+      refuse(`cannot be ${label} because it is a map or part of a oneof`)
     const type =
       mapKey !== undefined
         ? this.#mapEntry(field, container, file)
@@ -251,7 +256,10 @@ export class ProtoSchema {
   #mapEntry(field: Field, container: Container, file: ProtoFile): MessageType {
     const key = field.mapKey!
     if (!SCALARS.has(key) || /^(double|float|bytes)$/.test(key) || field.oneof !== undefined) {
-      fail(`The map ${quoted(field.name)} needs integers, bool or string as keys, and no oneof`)
+      fail(
+        `The map ${quoted(field.name)} must have an integer, bool or string key type and ` +
+          'cannot be part of a oneof',
+      )
     }
     const plain = { ...field, mapKey: undefined, options: [] }
     const declaration: Message = {
@@ -326,9 +334,13 @@ function messageType(fullName: string, declaration: Message, file: ProtoFile): M
 function addField(type: MessageType, field: LinkedField): void {
   const other = type.fields.get(field.number)
   if (other !== undefined) {
-    fail(`${type.fullName} gives the number ${field.number} to ${other.name} and to ${field.name}`)
+    fail(
+      `The message ${type.fullName} uses the field number ${field.number} for both ` +
+        `${other.name} and ${field.name}`,
+    )
   }
-  if (type.names.has(field.name)) fail(`${type.fullName} has the field ${field.name} twice`)
+  if (type.names.has(field.name))
+    fail(`The message ${type.fullName} has a duplicate field ${field.name}`)
   type.fields.set(field.number, field)
   type.names.set(field.name, field)
 }
@@ -336,7 +348,7 @@ function addField(type: MessageType, field: LinkedField): void {
 function enumType(fullName: string, { values }: Enum): EnumType {
   const first = values[0]?.number ?? fail(`The enum ${fullName} has no values`)
   const numbers = new Map(values.map(({ name, number }) => [name, number]))
-  if (numbers.size < values.length) fail(`The enum ${fullName} has a name twice`)
+  if (numbers.size < values.length) fail(`The enum ${fullName} has a duplicate value name`)
   const names = new Map(values.toReversed().map(({ name, number }) => [number, name]))
   return { kind: 'enum', fullName, first, names, numbers }
 }

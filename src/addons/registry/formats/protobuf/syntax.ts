@@ -304,7 +304,7 @@ class Parser {
     const sign = tokens.takes('-') ? '-' : ''
     const value = tokens.kind === 'number' ? integerOf(sign + tokens.text) : undefined
     if (value === undefined || BigInt.asIntN(32, value) !== value) {
-      tokens.expected('a whole number of 32 bits')
+      tokens.expected('a 32-bit integer')
     }
     tokens.advance()
     return Number(value)

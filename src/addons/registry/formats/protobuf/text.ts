@@ -308,9 +308,7 @@ class Writer {
     const line = this.#indent + text.replaceAll('\n', `\n${this.#indent}`) + end
     this.#length += line.length
     if (this.#length > MAX_TOTAL_LENGTH) {
-      throw new InvalidSchema(
-        `Written out, the schema has more than ${MAX_TOTAL_LENGTH} characters.`,
-      )
+      throw new InvalidSchema(`The formatted schema has more than ${MAX_TOTAL_LENGTH} characters.`)
     }
     this.#lines.push(line)
   }
@@ -334,7 +332,7 @@ function listText(opening: string, items: readonly string[], closing: string): s
 
 function indented(text: string): string {
   if (text.length > MAX_TOTAL_LENGTH) {
-    throw new InvalidSchema(`Written out, an option has more than ${MAX_TOTAL_LENGTH} characters.`)
+    throw new InvalidSchema(`A formatted option has more than ${MAX_TOTAL_LENGTH} characters.`)
   }
   return `  ${text.replaceAll('\n', '\n  ')}`
 }

@@ -66,7 +66,10 @@ export class Tokens {
   }
 
   expected(what: string): never {
-    this.fail(`Expected ${what} and found ${this.kind === 'end' ? 'the end' : quoted(this.text)}`)
+    this.fail(
+      `Expected ${what} but found ` +
+        `${this.kind === 'end' ? 'the end of the file' : quoted(this.text)}`,
+    )
   }
 
   fail(problem: string): never {
@@ -92,7 +95,7 @@ export class Tokens {
       } else if (source.startsWith('/*', this.#at)) {
         const end = source.indexOf('*/', this.#at + 2)
         this.#start = this.#at
-        this.#at = end === -1 ? this.fail('A comment without an end begins') : end + 2
+        this.#at = end === -1 ? this.fail('Unterminated comment') : end + 2
       } else return
     }
   }
@@ -101,7 +104,7 @@ export class Tokens {
     const source = this.#source
     let end = this.#at + 1
     for (; source[end] !== quote; end += source[end] === '\\' ? 2 : 1) {
-      if (end >= source.length || source[end] === '\n') this.fail('A string without an end begins')
+      if (end >= source.length || source[end] === '\n') this.fail('Unterminated string')
     }
     this.kind = 'string'
     this.text = unescaped(source.slice(this.#at + 1, end))

@@ -26,7 +26,7 @@ const single = (field: string): Form => ({
 })
 
 const TIMESTAMP: Form = {
-  looks: 'a time such as "2030-01-31T12:00:00Z"',
+  looks: 'a timestamp such as "2030-01-31T12:00:00Z"',
   own: (plain) => {
     const text = instantText(nanosOf(plain), 9)
     return text === undefined ? undefined : `${trimmed(text)}Z`
@@ -38,7 +38,7 @@ const TIMESTAMP: Form = {
 }
 
 const DURATION: Form = {
-  looks: 'seconds such as "1.5s"',
+  looks: 'a duration in seconds such as "1.5s"',
   own: (plain) => `${trimmed(scaledText(nanosOf(plain), 9))}s`,
   plain: (own) => {
     const count =
@@ -48,7 +48,7 @@ const DURATION: Form = {
 }
 
 const FIELD_MASK: Form = {
-  looks: 'paths with commas between them',
+  looks: 'a comma-separated string of field paths',
   own: (plain) => {
     const paths = plain.get('paths')
     if (!Array.isArray(paths) || !paths.every((path) => typeof path === 'string')) return undefined

@@ -11,7 +11,7 @@ export function readField(
 ): { number: number; wire: number; bytes: Buffer } {
   const tag = Number(reader.varint())
   const [number, wire] = [Math.floor(tag / 8), tag % 8]
-  if (number === 0) walk.fail('is not Protobuf: it has a field with the number 0')
+  if (number === 0) walk.fail('is not valid Protobuf: it has a field with the number 0')
   return { number, wire, bytes: readContent(reader, walk, wire, 0) }
 }
 
@@ -23,7 +23,7 @@ function readContent(reader: ByteReader, walk: Walk, wire: number, depth: number
     reader.varint()
     return reader.bytes.subarray(start, reader.at)
   }
-  if (wire !== GROUP || depth > MAX_NESTING) walk.fail('is not Protobuf')
+  if (wire !== GROUP || depth > MAX_NESTING) walk.fail('is not valid Protobuf')
   for (;;) {
     const end = reader.at
     const inner = Number(reader.varint() & 7n)
