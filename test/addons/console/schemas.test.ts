@@ -119,7 +119,7 @@ test('binary data that only looks as if it had schemas costs few questions', asy
 })
 
 test.each([
-  ['http://localhost:1', 'The schema registry at http://localhost:1 does not answer'],
+  ['http://localhost:1', 'Cannot reach the schema registry at http://localhost:1'],
   ['', 'schema 1 from a schema registry. To decode it, start samsa console with --schema-registry'],
 ])('with the registry %j records are shown as bytes, with the reason', async (url, reason) => {
   const { put, rows } = await start(url)

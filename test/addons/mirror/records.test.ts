@@ -219,7 +219,7 @@ test.each([
   source.parts!.partitions.get('t', 0)!.cut(kept, 'end')
   for (let n = 0; n < added; n++) append(there, 't', [`new ${n}`])
   const run = await bench.once()
-  expect(run.printed().match(/t-0: the source has lost records/g)).toHaveLength(1)
+  expect(run.printed().match(/mirror of t-0 because the source cluster has lost records/g)).toHaveLength(1)
   expect(await bench.served((here) => logOf(here, 't'))).toEqual(logOf(there, 't'))
 })
 
@@ -304,7 +304,7 @@ describe('a tombstone that the source has cleaned', () => {
     const run = await bench.once()
     await expectSameLog()
     expect(run.outcome).toBe(0)
-    expect(run.printed()).toMatch(/WARN.*table-0: .*delete.retention.ms.*copied again/)
+    expect(run.printed()).toMatch(/WARN.*table-0 will be copied again .*delete.retention.ms/)
     await bench.pass(2000)
     expect((await bench.once()).printed()).not.toContain('WARN')
   })
@@ -376,7 +376,7 @@ describe('a tombstone that the source has cleaned', () => {
     hooks.intervene = ({ api }) => (api.name === 'Fetch' ? { delayMs: 10 } : null)
     const run = await bench.once()
     expect(run.outcome).toBe(0)
-    expect(run.printed().match(/WARN.*table-0: .*may keep deleted keys/g)).toHaveLength(1)
+    expect(run.printed().match(/WARN.*table-0 may keep deleted keys/g)).toHaveLength(1)
   })
 })
 

@@ -84,15 +84,15 @@ test('an unknown schema makes a record unreadable, and is not registered if that
   const of = await serde(order())
   const bytes = Uint8Array.of(0, 0, 0, 0, 99, 0)
   await of.prepare(bytes)
-  expect(() => of.deserialize(bytes)).toThrow('answers 404')
+  expect(() => of.deserialize(bytes)).toThrow('returned HTTP 404')
 })
 
 test('the registry is reached over https with a login', async () => {
   const { kafka, serde } = await started({ tls: true, users: { alice: 'secret' } })
   const ca = kafka.clientSettings().kafkajs.ssl.ca[0]
   const url = kafka.schemaRegistryUrl.replace('//', '//alice:secret@')
-  await expect(serde(order(), { ca })).rejects.toThrow('Put USER:PASSWORD@ into its URL.')
-  await expect(serde(order(), { url })).rejects.toThrow('does not answer')
+  await expect(serde(order(), { ca })).rejects.toThrow('Add credentials to the URL as USER:PASSWORD@HOST.')
+  await expect(serde(order(), { url })).rejects.toThrow(/^Cannot reach .*NODE_EXTRA_CA_CERTS/)
   expect((await serde(order(), { url, ca })).serialize({ id: 1 })).toEqual(
     Buffer.of(0, 0, 0, 0, 1, 2),
   )
@@ -115,7 +115,7 @@ test.each([
   ['{"type": "object"}', 'JSON'],
 ])('a schema without its schemaType is told of it: %s', async (schema, type) => {
   const { serde } = await started()
-  await expect(serde(schema)).rejects.toThrow(`It may need "schemaType": "${type}".`)
+  await expect(serde(schema)).rejects.toThrow(`set "schemaType": "${type}".`)
 })
 
 test('avroLengthPrefix reads and writes "bytes" values with their length', async () => {

@@ -76,7 +76,7 @@ test('lines of JSON become Avro, and one that does not fit costs the others noth
   ).toMatchObject({
     code: 1,
     error:
-      'samsa: line 2 was not sent: Order.id must be a whole number (long) and is "x".\n1 record sent to orders\n',
+      'samsa: line 2 was not sent: Order.id must be an integer (long), but is "x".\n1 record sent to orders\n',
   })
   await run('produce orders @ -k : --key-schema /key.json', '7:{"id":2}\n7:null\n')
   expect(await run('consume orders @ -k =')).toEqual({
@@ -91,7 +91,7 @@ test('lines of JSON become Avro, and one that does not fit costs the others noth
     '--schema-registry URL to print them as JSON',
   )
   expect((await run('produce orders @ --value-schema /wrong.json')).error).toMatch(
-    /answers 409: .*Order\.note has no default/,
+    /returned HTTP 409: .*Order\.note has no default/,
   )
 })
 
@@ -113,12 +113,12 @@ test('text stays text, an unknown id is named, and a registry that is away ends 
   const read = await run('consume mixed @')
   expect(read).toMatchObject({ code: 1, out: 'plain\n\0\x7f\x7f\x7f\x7fx\n' })
   expect(read.error).toMatch(
-    /^samsa: Cannot decode the value at offset 1 of partition 0, so it is printed unchanged\. .* answers 404/,
+    /^samsa: Cannot decode the value at offset 1 of partition 0, so it is printed unchanged\. .* returned HTTP 404/,
   )
   const away = await startKafka({ schemaRegistry: true })
   const url = away.schemaRegistryUrl
   await away.stop()
-  expect((await run(`consume mixed --schema-registry ${url}`)).error).toContain('does not answer')
+  expect((await run(`consume mixed --schema-registry ${url}`)).error).toContain('Cannot reach the schema registry')
 })
 
 test('empty lines are no records, and the other lines keep their numbers', async () => {
@@ -132,7 +132,7 @@ test('empty lines are no records, and the other lines keep their numbers', async
 test.each([
   [
     'a:{"id":1}',
-    'The key does not match its schema. The text is not JSON: expected a value at column 1.',
+    'The key does not match its schema. The text is not valid JSON: expected a value at column 1.',
   ],
   [
     '{"a":1}:{"id":1}',
@@ -173,7 +173,7 @@ test.each([
 test('https to a registry without TLS is called that', async () => {
   const url = kafka.schemaRegistryUrl.replace('http:', 'https:')
   expect((await run(`produce advised --schema-registry ${url}`)).error).toMatch(
-    /does not answer: it does not speak TLS, so its URL may begin with http:\/\/\.$/,
+    /: it does not use TLS\. Try http:\/\/ instead of https:\/\/ in its URL\.$/,
   )
 })
 

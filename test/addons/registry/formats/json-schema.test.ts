@@ -57,7 +57,7 @@ test('a $ref finds a reference by its name or its $id, and a stored one may lead
     ...open({ a: { $ref: 'money.json#/$defs/a~1b' }, c: { $ref: 'urn:money#c' } }),
   }
   expect(problem(schema, '{"a":""}', others)).toBe('$.a must be integer, but is "".')
-  expect(problem(schema, '{"c":1}', others)).toBe('$.c must be string and is 1.')
+  expect(problem(schema, '{"c":1}', others)).toBe('$.c must be string, but is 1.')
   expect(parse(schema, {}, false).canonical).toBe(text(schema))
 })
 
