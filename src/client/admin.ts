@@ -140,7 +140,9 @@ export class Coordinator {
       return nodeId
     }
     const what =
-      this.#kind === 'group' ? `coordinator of group ${key}` : `the coordinator of ${key}`
+      this.#kind === 'group'
+        ? `Failed to find the coordinator of group ${key}`
+        : `Failed to find the coordinator of ${key}`
     throw new KafkaError(errorCode, what)
   }
 
@@ -205,7 +207,7 @@ export async function listGroups(
   client: Client,
   completeness: Completeness = 'whole',
 ): Promise<ListedGroup[]> {
-  const replies = await askAllNodes(client, completeness, 'the list of groups', (to) =>
+  const replies = await askAllNodes(client, completeness, 'Failed to list groups', (to) =>
     client.send(ListGroups, { statesFilter: [], typesFilter: [] }, { to }),
   )
   const listed = replies.flatMap(({ node, reply }) => reply.groups.map((one) => ({ ...one, node })))
@@ -303,8 +305,9 @@ export function createTopics(
     )
     if (lacking !== undefined && (link.version(CreateTopics) ?? Infinity) < FIRST_WITH_DEFAULTS) {
       const why =
-        `cannot create topic ${lacking.name} with the broker's default partition count or ` +
-        'replication factor before Apache Kafka 2.4; create it with explicit values'
+        `Cannot create topic ${lacking.name} with the broker's default partition count or ` +
+        'replication factor, because the broker is older than Apache Kafka 2.4. Create the ' +
+        'topic with explicit values'
       throw new ClientError('UNSUPPORTED_VERSION', why)
     }
     return (await link.call({ api: CreateTopics, draft })).topics
@@ -369,7 +372,7 @@ export async function listTransactions(
   completeness: Completeness = 'whole',
 ): Promise<DescribedTransaction[]> {
   const draft = { stateFilters: which === 'all' ? [] : OPEN, producerIdFilters: [] }
-  const what = 'the list of transactions'
+  const what = 'Failed to list transactions'
   const replies = await askAllNodes(client, completeness, what, async (to) => {
     const { errorCode, transactionStates } = await client.send(ListTransactions, draft, { to })
     const transactionalIds = transactionStates.map(({ transactionalId }) => transactionalId)

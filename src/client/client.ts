@@ -131,7 +131,7 @@ export class Client {
   }
 
   async bootstrap(): Promise<Link> {
-    if (this.#isClosed) throw new ClientError('CLOSED', 'the client is closed')
+    if (this.#isClosed) throw new ClientError('CLOSED', 'The client is closed')
     const failures: string[] = []
     let turnedAway: unknown
     let refusal: ClientError | undefined
@@ -152,7 +152,11 @@ export class Client {
       }
     }
     if (refusal !== undefined) throw refusal
-    throw new ClientError('NO_BROKER', `no broker answers (${failures.join('; ')})`, turnedAway)
+    throw new ClientError(
+      'NO_BROKER',
+      `No broker is reachable (${failures.join('; ')})`,
+      turnedAway,
+    )
   }
 
   /**
@@ -213,7 +217,9 @@ export class Client {
     if (address === undefined) {
       this.#forgetLeader(nodeId)
       const isLeaderless = to === -1
-      const why = isLeaderless ? 'the partition has no leader' : `no broker has node id ${nodeId}`
+      const why = isLeaderless
+        ? 'The partition has no leader'
+        : `The cluster has no available broker with node id ${nodeId}`
       throw new ClientError('NO_BROKER', why)
     }
     try {
@@ -277,8 +283,8 @@ export class Client {
     if (answered === undefined || !isConnecting || this.#known.reached.has(textOf(address)))
       return error
     const message =
-      `${textOf(answered)} answered, but sends clients to ${textOf(address)} ` +
-      `(advertised.listeners), where they find nobody`
+      `Connected to ${textOf(answered)}, but the cluster advertises ${textOf(address)}, ` +
+      'which is unreachable. Check advertised.listeners on the broker'
     return new ClientError('UNREACHABLE', message, error)
   }
 
@@ -368,7 +374,7 @@ export class Client {
   }
 
   #link(address: Address): Promise<Link> {
-    if (this.#isClosed) return Promise.reject(new ClientError('CLOSED', 'the client is closed'))
+    if (this.#isClosed) return Promise.reject(new ClientError('CLOSED', 'The client is closed'))
     const key = textOf(address)
     const known = this.#links.get(key)
     if (known !== undefined) return known

@@ -140,7 +140,7 @@ async function askLeaders(
       if (errorCode === errors.NONE) offsets.set(partitionIndex, offset)
       else {
         client.forget(topic)
-        throw new KafkaError(errorCode, `list offsets of ${topic}-${partitionIndex}`)
+        throw new KafkaError(errorCode, `Failed to list offsets of ${topic}-${partitionIndex}`)
       }
     }
   }
@@ -197,7 +197,7 @@ export function byLeader(
   for (const partition of partitions) {
     const leader = topic.partitions.find((each) => each.partitionIndex === partition)?.leaderId
     if (leader === undefined) {
-      const what = `${topic.name} has no partition ${partition}`
+      const what = `Topic ${topic.name} has no partition ${partition}`
       throw new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what)
     }
     const group = groups.get(leader)
@@ -296,7 +296,7 @@ class TopicReader {
       for (const partition of group) this.#busy.add(partition)
       const wanted = new Map(group.map((partition) => [partition, this.#positions.get(partition)!]))
       const asked = { leader, topicId: topic.topicId, wanted }
-      const what = `fetch ${this.#name}-${group[0]}`
+      const what = `Failed to fetch ${this.#name}-${group[0]}`
       const response =
         leader < 0
           ? Promise.reject(new KafkaError(errors.LEADER_NOT_AVAILABLE, what))
@@ -340,7 +340,7 @@ class TopicReader {
   /** Returns the error of one partition, unless a reset of its offset has resolved it. */
   async #check(answer: FetchedBatches): Promise<Error | undefined> {
     const { partition, errorCode, bytes, highWatermark } = answer
-    const what = `fetch ${this.#name}-${partition}`
+    const what = `Failed to fetch ${this.#name}-${partition}`
     if (errorCode === errors.NONE) {
       const end = this.#ends?.get(partition) ?? -1
       if (bytes.length > 0 || highWatermark >= end) return undefined
@@ -414,7 +414,7 @@ class TopicReader {
    */
   #restart(followsAll: boolean): void {
     if (this.#ends !== null || resetOf(this.#options) === undefined) {
-      const what = `topic ${this.#name} was deleted and recreated while it was being read`
+      const what = `Topic ${this.#name} was deleted and recreated while it was being read`
       throw new KafkaError(errors.UNKNOWN_TOPIC_ID, what)
     }
     this.#failingSince.clear()

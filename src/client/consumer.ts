@@ -200,7 +200,8 @@ export class Consumer {
    */
   async poll(options: PollOptions): Promise<Polled[]> {
     this.#needOpen()
-    if (this.#state === 'polling') throw new RangeError('the consumer is being polled already')
+    if (this.#state === 'polling')
+      throw new RangeError('Another poll is already in progress on this consumer')
     this.#state = 'polling'
     try {
       return await this.#poll(options)
@@ -275,7 +276,7 @@ export class Consumer {
    */
   seek(partition: TopicPartition, to: number | StartingPoint): void {
     if (typeof to === 'number' && !(Number.isSafeInteger(to) && to >= 0)) {
-      throw new RangeError(`${to} is not an offset`)
+      throw new RangeError(`Invalid offset ${to}: expected a non-negative integer`)
     }
     this.#fetcher.seek(partition, to)
     this.#bell.ring()
@@ -295,7 +296,10 @@ export class Consumer {
       if (place !== undefined) return place.offset
       this.#fetcher.check()
       if (clock.monotonic() >= deadline) {
-        throw new KafkaError(errors.REQUEST_TIMED_OUT, `position in ${nameOf(partition)}`)
+        throw new KafkaError(
+          errors.REQUEST_TIMED_OUT,
+          `Failed to look up the position of ${nameOf(partition)}`,
+        )
       }
       this.#fetcher.locate()
       await this.#bell.wait(deadline)
@@ -411,12 +415,13 @@ export class Consumer {
   }
 
   #needOpen(): void {
-    if (this.#state === 'closed') throw new ClientError('CLOSED', 'the consumer is closed')
+    if (this.#state === 'closed') throw new ClientError('CLOSED', 'The consumer is closed')
   }
 
   #needGroup(): KnownGroup {
     this.#needOpen()
-    if (this.#group === undefined) throw new RangeError('the consumer has no group id')
+    if (this.#group === undefined)
+      throw new RangeError('The consumer needs a groupId to subscribe or to use committed offsets')
     return this.#group
   }
 }
@@ -426,5 +431,7 @@ function listOf(assignment: Assignment): TopicPartition[] {
 }
 
 function exclusive(): RangeError {
-  return new RangeError('a consumer subscribes to topics or is assigned partitions, not both')
+  return new RangeError(
+    'A consumer cannot use both subscribe() and assign(). Call unsubscribe() first',
+  )
 }

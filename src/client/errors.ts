@@ -56,7 +56,10 @@ export class NoOffset extends Error {
   readonly partitions: readonly string[]
 
   constructor(partitions: readonly string[]) {
-    super(`no offset for ${partitions.join(', ')}`)
+    super(
+      `The group has no committed offset for ${partitions.join(', ')}, and auto.offset.reset ` +
+        'is none',
+    )
     this.partitions = partitions
   }
 }

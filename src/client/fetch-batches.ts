@@ -57,7 +57,7 @@ export async function fetchBatches(
     forgottenTopicsData: [],
   }
   const reply = await client.send(Fetch, draft, { to: leader })
-  if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'fetch')
+  if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'Failed to fetch')
   return (reply.responses[0]?.partitions ?? []).map((answer) => ({
     partition: answer.partitionIndex,
     errorCode: answer.errorCode,

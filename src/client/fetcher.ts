@@ -334,7 +334,7 @@ export class Fetcher {
       const leader = leaderOf(reading, byName.get(reading.topic))
       reading.isLed = typeof leader !== 'number'
       if (typeof leader !== 'number') this.#follow(reading, leader)
-      else problems.add(leader, `leader of ${nameOf(reading)}`)
+      else problems.add(leader, `Failed to find the leader of ${nameOf(reading)}`)
     }
     problems.check()
   }
@@ -412,7 +412,7 @@ export class Fetcher {
     }
     const missed = readings.find(({ place }) => place === undefined)
     if (missed === undefined) return
-    throw new KafkaError(errors.OFFSET_NOT_AVAILABLE, `list offsets of ${nameOf(missed)}`)
+    throw new KafkaError(errors.OFFSET_NOT_AVAILABLE, `Failed to list offsets of ${nameOf(missed)}`)
   }
 
   async #fetchFrom(to: number, readings: readonly Reading[]): Promise<void> {
@@ -450,7 +450,7 @@ export class Fetcher {
         for (const reading of readings) reading.isLed = false
         throw error
       })
-    if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'fetch')
+    if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'Failed to fetch')
     const problems = new Problems()
     for (const { topic: named, topicId, partitions } of reply.responses) {
       // The response identifies topics by name up to version 12, and by id from version 13.
@@ -480,7 +480,7 @@ export class Fetcher {
       reading.hasJumped = true
     } else {
       reading.isLed = false
-      const what = `fetch ${nameOf(reading)}`
+      const what = `Failed to fetch ${nameOf(reading)}`
       // Java's consumer also retries after UNKNOWN_SERVER_ERROR, although it is not marked as
       // retriable.
       if (errorCode !== errors.UNKNOWN_SERVER_ERROR) problems.add(errorCode, what)
@@ -496,7 +496,7 @@ export class Fetcher {
     const offset = Math.min(end.endOffset, reading.place!.offset)
     if (offset < reading.place!.offset) {
       if (this.#resetOf(reading) === undefined) {
-        const what = `fetch ${nameOf(reading)}, which was truncated to offset ${offset}`
+        const what = `Failed to fetch ${nameOf(reading)}, which was truncated to offset ${offset}`
         return problems.add(errors.OFFSET_OUT_OF_RANGE, what)
       }
       reading.hasJumped = true

@@ -227,7 +227,7 @@ export class Follower {
       { ...limits, topics, forgottenTopicsData: [] },
       { to: leader },
     )
-    if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'fetch')
+    if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'Failed to fetch')
     let failure: Error | undefined
     for (const { topic, topicId, partitions } of reply.responses) {
       // The response identifies topics by name up to version 12, and by id from version 13.
@@ -312,7 +312,7 @@ export class Follower {
       const start = await listOffsets(this.#options.asking, topic, [partition], EARLIEST)
       positions.set(partition, start.get(partition) ?? 0)
     } else if (OF_A_DELETED_TOPIC.includes(errorCode)) this.#lose(topic)
-    else throw new KafkaError(errorCode, `fetch ${topic}-${partition}`)
+    else throw new KafkaError(errorCode, `Failed to fetch ${topic}-${partition}`)
   }
 
   #lose(topic: string): void {

@@ -114,7 +114,7 @@ export class GroupMember {
       if (assignment !== undefined) return assignment
       deadline ??= clock.monotonic() + requestTimeoutMs
       if (clock.monotonic() >= deadline) {
-        const what = `join group ${this.#groupId} (last error: ${errorName(this.#lastErrorCode)})`
+        const what = `Failed to join group ${this.#groupId} (last error: ${errorName(this.#lastErrorCode)})`
         throw new KafkaError(errors.REQUEST_TIMED_OUT, what)
       }
       await this.#client.sleep(RETRY_MS)

@@ -58,7 +58,7 @@ export async function committedPlaces(
     errorOf: ({ errorCode }) => errorCode,
   })
   if (found.errorCode !== errors.NONE) {
-    throw new KafkaError(found.errorCode, `offsets of group ${groupId}`)
+    throw new KafkaError(found.errorCode, `Failed to fetch the offsets of group ${groupId}`)
   }
   return new Map(
     found.topics.map(({ name, partitions }) => [
@@ -89,7 +89,8 @@ export async function stablePlaces(
     errorOf: ({ errorCode }) => errorCode,
   })
   const check = (errorCode: number): void => {
-    if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `offsets of group ${groupId}`)
+    if (errorCode !== errors.NONE)
+      throw new KafkaError(errorCode, `Failed to fetch the offsets of group ${groupId}`)
   }
   check(group.errorCode)
   const found = new Map<string, Map<number, CommittedPlace>>()
@@ -196,7 +197,10 @@ export async function commitPlaces(
     const name = named || topics.find((topic) => topic.topicId === topicId)?.name
     for (const { partitionIndex, errorCode } of partitions) {
       if (errorCode === errors.NONE) continue
-      throw new KafkaError(errorCode, `commit of ${name}-${partitionIndex} by group ${groupId}`)
+      throw new KafkaError(
+        errorCode,
+        `Failed to commit the offset of ${name}-${partitionIndex} for group ${groupId}`,
+      )
     }
   }
 }

@@ -1,4 +1,4 @@
-// The public entry point of samsa/client.
+// The entry point of Samsa's internal Kafka client, which the commands and add-ons use.
 export { abortedAmong } from './aborted.ts'
 export { Coordinator, coordinatorOf } from './admin.ts'
 export type { Assignment, Assignor, Subscriber } from './assignor.ts'

@@ -61,7 +61,7 @@ export class Link {
     const { clock, address, setupTimeoutMs: ms } = options
     let late: PeerError | undefined
     const giveUp = (): void => {
-      const what = `${address.host}:${address.port}: no answer within ${ms} ms`
+      const what = `${address.host}:${address.port}: no response within ${ms} ms`
       late = new PeerError('REQUEST_TIMED_OUT', what)
       link.peer.close()
     }
@@ -149,7 +149,7 @@ export class Link {
     if (version !== undefined) return version
     throw new ClientError(
       'UNSUPPORTED_VERSION',
-      `${this.#name()} has no version of ${api.name} that this client speaks`,
+      `${this.#name()} does not support any version of ${api.name} that this client supports`,
     )
   }
 
@@ -184,7 +184,7 @@ export class Link {
           deadline = deadlines.set(postponed, expire)
           return
         }
-        const what = `no reply to ${call.api.name} v${call.version} within ${timeoutMs} ms`
+        const what = `no response to ${call.api.name} v${call.version} within ${timeoutMs} ms`
         this.#timeout ??= new PeerError('REQUEST_TIMED_OUT', `${this.#name()}: ${what}`)
         this.peer.close()
       }

@@ -322,7 +322,7 @@ async function recover<Row>(
       return
     }
   }
-  const error = new KafkaError(errorCode, `fetch ${topic}-${partition}`)
+  const error = new KafkaError(errorCode, `Failed to fetch ${topic}-${partition}`)
   const now = client.clock.monotonic()
   window.failingSince ??= now
   if (!error.isRetriable || now - window.failingSince >= client.requestTimeoutMs) throw error

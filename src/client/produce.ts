@@ -138,7 +138,7 @@ function byLeader(topic: TopicMetadata, batches: readonly Batch[]): Map<number, 
   for (const batch of batches) {
     const found = topic.partitions.find((each) => each.partitionIndex === batch.partition)
     if (found === undefined) {
-      const what = `${topic.name} has no partition ${batch.partition}`
+      const what = `Topic ${topic.name} has no partition ${batch.partition}`
       throw new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what)
     }
     const group = groups.get(found.leaderId)
@@ -190,7 +190,7 @@ async function sendTo(
       return { partition: batch.partition, baseOffset: answer!.baseOffset, count: batch.count }
     }
     const why = answer?.errorMessage ?? ''
-    const what = `produce to ${topic.name}-${batch.partition} ${why}`
+    const what = `Failed to produce to ${topic.name}-${batch.partition}${why === '' ? '' : ` (${why})`}`
     const error = new KafkaError(errorCode, what.trimEnd())
     if (!error.isRetriable) throw error
     return new Retry(batch, error)

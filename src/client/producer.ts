@@ -150,7 +150,7 @@ export class Producer {
    */
   send(topic: string, record: ProducerRecord, delivered: Delivered): void {
     if (this.#isClosed) {
-      delivered(new ClientError('CLOSED', 'the producer is closed'))
+      delivered(new ClientError('CLOSED', 'The producer is closed'))
       return
     }
     const known = this.#topics.get(topic) ?? this.#addTopic(topic)
@@ -167,7 +167,10 @@ export class Producer {
    */
   close(): void {
     this.#isClosed = true
-    const error = new ClientError('CLOSED', 'the producer was closed')
+    const error = new ClientError(
+      'CLOSED',
+      'The producer was closed before the record was acknowledged',
+    )
     for (const topic of this.#topics.values()) this.#giveUp(topic, error)
     this.#ready.clear()
   }
@@ -194,7 +197,7 @@ export class Producer {
     const count = found.partitions.length
     const { key, partition: wanted } = queued.record
     if ((wanted ?? 0) >= count) {
-      const what = `${topic.name} has no partition ${wanted}`
+      const what = `Topic ${topic.name} has no partition ${wanted}`
       queued.delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
       return
     }
@@ -294,7 +297,7 @@ export class Producer {
   async #waitForThrottle(link: Link): Promise<void> {
     const ms = Math.ceil(link.throttledMs())
     if (ms >= LONG_THROTTLE_MS) {
-      const what = `the broker throttles this client for ${Math.ceil(ms / 1000)} s`
+      const what = `The broker is throttling this client for ${Math.ceil(ms / 1000)} s`
       this.#troubled(new KafkaError(errors.THROTTLING_QUOTA_EXCEEDED, what))
     }
     // Sleeps in steps, because the throttle ends early if the connection is closed.
@@ -358,8 +361,9 @@ export class Producer {
     if (isClientUnusable(error)) return this.#giveUp(lane.topic, error)
     if (batch.drops <= SUSPECT_DROPS) return this.#again(lane, error)
     const what =
-      `the broker closed the connection ${batch.drops} times on a batch of ${batch.bytes.length} ` +
-      `bytes for ${lane.topic.name}-${lane.partition}; check its socket.request.max.bytes`
+      `The broker closed the connection ${batch.drops} times on a batch of ` +
+      `${batch.bytes.length} bytes for ${lane.topic.name}-${lane.partition}. Check ` +
+      'socket.request.max.bytes on the broker'
     // A batch of several records is not split: if it was appended once, that would duplicate them.
     if (batch.drops < MAX_DROPS || batch.records.length > 1 || batch.bytes.length <= BATCH_BYTES) {
       return this.#again(lane, new KafkaError(errors.NETWORK_EXCEPTION, what))
@@ -400,7 +404,7 @@ export class Producer {
       this.#finish(lane, null, baseOffset)
       return
     }
-    const what = `produce to ${lane.topic.name}-${lane.partition}`
+    const what = `Failed to produce to ${lane.topic.name}-${lane.partition}`
     const error = new KafkaError(errorCode, errorMessage ? `${what} (${errorMessage})` : what)
     // A transaction cannot change its producer id, so it must be aborted after such an error.
     if (OF_THE_IDENTITY.includes(errorCode) && this.#transactions === undefined) {
@@ -474,7 +478,10 @@ export class Producer {
           outdatedSince ??= clock.monotonic()
           if (clock.monotonic() - outdatedSince < requestTimeoutMs) {
             this.#forget(topic)
-            throw new KafkaError(errors.INCONSISTENT_TOPIC_ID, `metadata of topic ${topic.name}`)
+            throw new KafkaError(
+              errors.INCONSISTENT_TOPIC_ID,
+              `Received outdated metadata for topic ${topic.name}`,
+            )
           }
         }
         // Records are repartitioned only when none is in flight, which preserves the order for each
@@ -551,7 +558,7 @@ export class Producer {
       if (!isMissing(error)) throw error
     }
     if (await mayBeCreated(topic)) return this.#client.topicInService(name, true)
-    throw new KafkaError(errors.TOPIC_AUTHORIZATION_FAILED, `create ${name}`)
+    throw new KafkaError(errors.TOPIC_AUTHORIZATION_FAILED, `Not allowed to create topic ${name}`)
   }
 
   async #identify(): Promise<void> {
@@ -561,7 +568,8 @@ export class Producer {
     while (this.#identity === null && !this.#isClosed) {
       try {
         const reply = await this.#client.send(InitProducerId, draft)
-        if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'producer id')
+        if (reply.errorCode !== errors.NONE)
+          throw new KafkaError(reply.errorCode, 'Failed to get a producer id')
         this.#identity = reply
       } catch (error) {
         // If the client may not get a producer id, continue without idempotence. The Produce

@@ -77,5 +77,8 @@ export async function moveShareGroup(
     ({ errorCode }) => errorCode !== errors.NONE,
   )
   if (refused === undefined) return
-  throw new KafkaError(refused.errorCode, refused.errorMessage ?? `start of group ${groupId}`)
+  throw new KafkaError(
+    refused.errorCode,
+    refused.errorMessage ?? `Failed to set the start offsets of group ${groupId}`,
+  )
 }

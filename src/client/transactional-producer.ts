@@ -161,7 +161,7 @@ export class TransactionalProducer {
   async abort(): Promise<void> {
     if (this.#state === 'ready') return
     const isInDoubt = this.#failure !== undefined || this.#unanswered > 0
-    if (isInDoubt) this.#fail(new ClientError('CLOSED', 'the transaction was aborted'))
+    if (isInDoubt) this.#fail(new ClientError('CLOSED', 'The transaction was aborted'))
     await this.#enlisting
     await this.#end(false)
     // Writes may still be in flight and the sequence numbers are unknown. A new epoch fences those
@@ -176,12 +176,13 @@ export class TransactionalProducer {
    */
   close(): Promise<void> {
     this.#state = 'closed'
-    this.#fail(new ClientError('CLOSED', 'the producer was closed'))
+    this.#fail(new ClientError('CLOSED', 'The producer was closed'))
     return this.#client.close()
   }
 
   #begin(): void {
-    if (this.#state === 'ending') throw new RangeError('the transaction is being ended')
+    if (this.#state === 'ending')
+      throw new RangeError('Cannot add to the transaction while it is being committed or aborted')
     if (this.#state === 'ready') this.#state = 'open'
   }
 
@@ -335,7 +336,10 @@ export class TransactionalProducer {
         const reply = await coordinator.ask({ send, errorOf })
         const errorCode = errorOf(reply)
         if (errorCode === undefined) return reply
-        throw new KafkaError(errorCode, `${api.name} of ${transactionalId}`)
+        throw new KafkaError(
+          errorCode,
+          `${api.name} failed for transactional id ${transactionalId}`,
+        )
       } catch (error) {
         if (!isPassing(error) || client.clock.monotonic() >= deadline) throw error
         const isConcurrent = hasCode(error, errors.CONCURRENT_TRANSACTIONS)

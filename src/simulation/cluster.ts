@@ -123,7 +123,7 @@ export class Cluster {
       clock: this.clock,
       write: (line) => {
         this.lines.push(`${id} ${line.trimEnd()}`)
-        this.#options.said(`node ${id} says ${line.slice('00:00:00.000 '.length).trimEnd()}`)
+        this.#options.said(`node ${id} logs ${line.slice('00:00:00.000 '.length).trimEnd()}`)
       },
     })
     const node: SimulatedNode = {
@@ -293,7 +293,7 @@ export class Cluster {
     this.clock.fireNext()
     this.#eventsNow = this.clock.monotonic() > before ? 0 : this.#eventsNow + 1
     if (this.#eventsNow > MOST_EVENTS_AT_ONCE)
-      throw new Error('the time of the cluster stands still')
+      throw new Error('virtual time is not advancing: too many events at the same instant')
     await this.settle()
   }
 
@@ -309,7 +309,8 @@ export class Cluster {
   async settle(): Promise<void> {
     let idle = 0
     for (let turns = 0; idle < IDLE_MICROTASKS; turns++) {
-      if (turns >= MOST_TURNS) throw new Error('the turns of the cluster never come to rest')
+      if (turns >= MOST_TURNS)
+        throw new Error('the cluster keeps scheduling ticks and never becomes idle')
       idle = this.clock.runTurn() ? 0 : idle + 1
       await Promise.resolve()
     }

@@ -63,7 +63,7 @@ class ShortRun {
     let starts = 0
     const setOf = (id: number): readonly string[] => {
       const changed = scene.settingsOfStart?.(seed, ++starts) ?? []
-      if (changed.length > 0) this.#note(`node ${id} has ${changed.join(' ')}`)
+      if (changed.length > 0) this.#note(`node ${id} starts with ${changed.join(' ')}`)
       return changed
     }
     const cluster = new Cluster({ nodes: size, seed, set, setOf, said })

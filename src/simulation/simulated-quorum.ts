@@ -83,7 +83,7 @@ export class SimulatedQuorum {
   replaceDisk(id: number): boolean {
     if (!this.#mayMiss(id)) return false
     this.#options.voting.replaceDisk(this.#options.cluster, id)
-    this.#options.note(`node ${id} has another directory`)
+    this.#options.note(`node ${id} has a new directory id`)
     return true
   }
 
@@ -97,12 +97,12 @@ export class SimulatedQuorum {
     const order = shuffled(randomOf(seed, 'taken away'), voters)
     const staying = order.splice(0, Math.floor(voters.length / 2) + 1)
     const gone = nodes.filter((id) => !staying.includes(id))
-    note(`nodes ${staying.join(',')} are left of the voters ${voters.join(',')}`)
+    note(`only nodes ${staying.join(',')} of the voters ${voters.join(',')} keep running`)
     const before = this.#highWatermark(staying)
     for (const id of gone) cluster.killNow(id)
     if (gone.length > 0) await until(() => this.#highWatermark(staying) > before, MOST_DECIDING_MS)
     const [last, ...few] = staying
-    note(`node ${last} is gone as well`)
+    note(`node ${last} is killed too`)
     cluster.killNow(last!)
     const isLed = (): boolean => few.some((id) => cluster.node(id)!.parts!.quorum.raft.isLeader())
     await until(() => !isLed(), MOST_LEADING_MS)
@@ -111,7 +111,9 @@ export class SimulatedQuorum {
     const later = clock.monotonic() + MOST_LEADING_MS
     await until(() => clock.monotonic() >= later, Infinity)
     if (!isLed() && this.#highWatermark(few) === end) return
-    throw new Error(`the metadata: nodes ${few.join(',')} go on without a majority`)
+    throw new Error(
+      `metadata quorum: nodes ${few.join(',')} still lead or commit without a majority`,
+    )
   }
 
   #highWatermark(ids: readonly number[]): number {

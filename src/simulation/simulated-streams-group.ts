@@ -52,7 +52,7 @@ export class SimulatedStreamsGroup {
     const { cluster, partitions } = this.#options
     for (const name of [REPARTITION, CHANGELOG]) {
       const count = cluster.metadata?.topicsByName.get(name)?.partitions.length ?? 0
-      if (count !== partitions) return `${name} has ${count} partitions`
+      if (count !== partitions) return `${name} has ${count} partitions, expected ${partitions}`
     }
     const present = new Set(this.#crowd.members)
     const running = [...this.#threads].flatMap(([name, thread]) =>
@@ -62,7 +62,7 @@ export class SimulatedStreamsGroup {
       Array.from({ length: partitions }, (_, index) => `task ${subtopology}_${index}`),
     )
     const idle = tasks.find((task) => !running.includes(task))
-    return idle === undefined ? undefined : `nobody runs ${idle}`
+    return idle === undefined ? undefined : `no thread runs ${idle}`
   }
 
   #join(name: string, { client }: ClientProcess): StreamsMember {
@@ -93,7 +93,7 @@ export class SimulatedStreamsGroup {
       if (id === undefined) continue
       const known = this.#topicIds.get(name) ?? id
       this.#topicIds.set(name, known)
-      if (id !== known) broken(`the internal topic ${name} was made twice`)
+      if (id !== known) broken(`the internal topic ${name} was created twice`)
     }
   }
 }

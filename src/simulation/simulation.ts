@@ -174,8 +174,11 @@ class Simulation {
         .map((producer) => `${producer.open} (${[...producer.refusals.values()].join(', ')})`)
         .join(' and ')
       const read = committers.map(({ found }) => found ?? 'nothing').join(', ')
-      const txn = transactor.isDone ? '' : 'no transaction is committed, '
-      return `${txn}producers wait for ${open} batches, groups have read ${read}`
+      const txn = transactor.isDone ? '' : 'the final transaction is not committed, '
+      return (
+        `${txn}unacknowledged batches per producer: ${open}, committed offsets read back: ` +
+        `${read}`
+      )
     }
     const isWhole = (): boolean =>
       producers.every(({ open }) => open === 0) &&
@@ -397,7 +400,7 @@ class Simulation {
       await this.#playTo(clock.monotonic() + POLL_MS)
       if (isTrue()) return
       if (clock.monotonic() < end) continue
-      throw new Error(`the cluster does not recover within ${mostMs / 1000} s`)
+      throw new Error(`the cluster did not recover within ${mostMs / 1000} s`)
     }
   }
 

@@ -135,8 +135,8 @@ test('a broker that names an address where it is not is one sentence', async () 
   const [code, { printed }] = await run(['consume', 't', '--from-beginning'])
   expect([code, printed.error]).toEqual([
     1,
-    `127.0.0.1:${cluster.address().port} answered, but sends clients to kafka:9092 ` +
-      '(advertised.listeners), where they find nobody.\n',
+    `Connected to 127.0.0.1:${cluster.address().port}, but the cluster advertises kafka:9092, ` +
+      'which is unreachable. Check advertised.listeners on the broker.\n',
   ])
 })
 

@@ -117,7 +117,7 @@ test('a throttle of several minutes is waited for, and no line is written twice'
     yield `${'x'.repeat(15_000)}\n`
     yield 'second\n'
   })
-  expect(error).toMatch(/throttles this client for 1[3-5]\d s.*\n2 records sent to t\n$/)
+  expect(error).toMatch(/is throttling this client for 1[3-5]\d s.*\n2 records sent to t\n$/)
   expect(code).toBe(0)
   expect(await linesOf(bench, 't')).toHaveLength(2)
 })

@@ -84,7 +84,7 @@ test('a poll without records ends at its timeout, its signal, or the close', asy
   expect(bench.clock.monotonic() - before).toBeCloseTo(120, -1.5)
   const ended = new AbortController()
   const waiting = reader.poll({ timeoutMs: Infinity, signal: ended.signal })
-  await expect(reader.poll({ timeoutMs: 0 })).rejects.toThrow('is being polled already')
+  await expect(reader.poll({ timeoutMs: 0 })).rejects.toThrow('poll is already in progress')
   ended.abort()
   expect(await waiting).toEqual([])
   const last = reader.poll({ timeoutMs: Infinity })
@@ -126,8 +126,8 @@ test('a seek drops what was fetched, and what is on its way', async () => {
   await send(0, 'e')
   expect(await poll(reader)).toEqual(['e'])
   expect(() => reader.seek(T1, 0)).toThrow('t-1 is not assigned')
-  expect(() => reader.seek(T0, -1)).toThrow('-1 is not an offset')
-  expect(() => reader.subscribe(['t'])).toThrow('not both')
+  expect(() => reader.seek(T0, -1)).toThrow('Invalid offset -1')
+  expect(() => reader.subscribe(['t'])).toThrow('cannot use both subscribe() and assign()')
 })
 
 test('without a reset policy a poll names what has no offset, and a seek mends it', async () => {

@@ -38,7 +38,7 @@ test('a pending record fails if the recreated topic lacks its explicit partition
   await remove('t')
   await create('t', 1)
   const { error } = await pass(send(producer, 't', { value: 'new', partition: 5 }))
-  expect(error?.message).toBe('t has no partition 5: UNKNOWN_TOPIC_OR_PARTITION')
+  expect(error?.message).toBe('Topic t has no partition 5: UNKNOWN_TOPIC_OR_PARTITION')
 })
 
 test('3 MB for 8 partitions pass a broker that takes requests of 2 MB', async () => {

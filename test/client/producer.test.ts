@@ -174,9 +174,9 @@ test('after close every record is told that it may not have arrived', async () =
   const producer = new Producer({ client })
   const sent = sendAll(producer, 't', [['k', 'v']])
   producer.close()
-  expect(await passing(bench, sent)).toEqual(['the producer was closed'])
+  expect(await passing(bench, sent)).toEqual(['The producer was closed before the record was acknowledged'])
   expect(await passing(bench, sendAll(producer, 't', [['k', 'v']]))).toEqual([
-    'the producer is closed',
+    'The producer is closed',
   ])
 })
 

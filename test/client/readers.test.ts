@@ -142,7 +142,7 @@ test('Follower reports an outage, and does not reuse its offsets in a recreated 
   await cluster.until(() => seen.values.length === 2)
   await cluster.stop(1)
   await cluster.pass(5000)
-  expect(seen.troubles).toEqual([expect.stringContaining('no broker answers')])
+  expect(seen.troubles).toEqual([expect.stringContaining('No broker is reachable')])
   cluster.boot(1)
   await cluster.running(1)
   await remove('t')

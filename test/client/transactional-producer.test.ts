@@ -115,7 +115,7 @@ describe.each([
     await pass(producer.commit())
     const unanswered = send(producer, 'y')
     await pass(producer.abort())
-    expect(await unanswered).toMatchObject({ message: 'the transaction was aborted' })
+    expect(await unanswered).toMatchObject({ message: 'The transaction was aborted' })
     void send(producer, 'b')
     await pass(producer.commit())
     expect(await committed()).toEqual(['ab', undefined])

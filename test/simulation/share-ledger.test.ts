@@ -61,7 +61,7 @@ test('a record has one owner', () => {
   const [a, b] = [ledger.begin(1), ledger.begin(1)]
   give(a)
   give(b, 2)
-  expect(complaints).toEqual(['t-0: record 7 has two owners'])
+  expect(complaints).toEqual(['t-0: record 7 was delivered while its previous lock was still held'])
 })
 
 test.each(['accept', 'reject'])('after a confirmed %s a record never comes again', (said) => {
@@ -70,7 +70,7 @@ test.each(['accept', 'reject'])('after a confirmed %s a record never comes again
   say(a, said)
   partition.leaderEpoch = image.leaderEpoch = 2
   give(ledger.begin(1), 2)
-  expect(complaints).toEqual(['t-0: record 7 comes again, though it was accepted or rejected'])
+  expect(complaints).toEqual(['t-0: record 7 was redelivered after it had been accepted or rejected'])
 })
 
 test('a former leader may still give it out', () => {
@@ -94,8 +94,8 @@ test('each delivery counts, up to the limit; what a leader did not write down is
   say(a, 'release')
   give(a, 4)
   expect(complaints).toEqual([
-    't-0: record 7 is delivered twice as number 1',
-    't-0: record 7 is delivery 4 of 3',
+    't-0: record 7 was delivered twice with delivery count 1',
+    't-0: record 7 has delivery count 4, above the limit of 3',
   ])
 })
 
@@ -114,7 +114,7 @@ test('a record that nobody has accepted is missing, unless it came as often as i
   give(ledger.begin(1))
   loseAnswers(1)
   startsAt(8)
-  const complaint = 'v (t-0, offset 7) was delivered 1x, and accepted by nobody'
+  const complaint = 'v (t-0, offset 7) was never accepted or rejected, and was delivered only 1 times'
   expect(ledger.missing(storedAt(7))).toBe(complaint)
 })
 
@@ -125,9 +125,9 @@ test('answers that were lost may have held a record, but no earlier or later one
   give(ledger.begin(1))
   startsAt(9)
   expect([6, 7, 8].map((offset) => ledger.missing(storedAt(offset)))).toEqual([
-    'v (t-0, offset 6) was delivered 0x, and accepted by nobody',
+    'v (t-0, offset 6) was never accepted or rejected, and was delivered only 0 times',
     undefined,
-    'v (t-0, offset 8) was delivered 0x, and accepted by nobody',
+    'v (t-0, offset 8) was never accepted or rejected, and was delivered only 0 times',
   ])
 })
 
@@ -136,7 +136,7 @@ test('a record whose acknowledgement was refused is missing until it is written 
   give(a)
   ledger.speaks(a, [{ partition: 0, offset: 7, said: 'accept' }])
   startsAt(7)
-  expect(ledger.missing(storedAt(7))).toBe('v (t-0, offset 7) is not done, and nobody gets it')
+  expect(ledger.missing(storedAt(7))).toBe('v (t-0, offset 7) is not finished and is not being delivered')
   const batch = { firstOffset: 7, lastOffset: 7, deliveryState: 2, deliveryCount: 1 }
   ledger.written(0, { startOffset: 7, stateBatches: [batch] })
   expect(ledger.missing(storedAt(7))).toBeUndefined()

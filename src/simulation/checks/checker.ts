@@ -103,12 +103,12 @@ export class Checker {
     // Votes no longer matter once the epoch has a leader.
     if (votedId >= 0 && leaderId < 0) this.#lookAtVote(id, quorum)
     if (role.name === 'leader') {
-      this.#leads('the metadata', epoch, id)
+      this.#leads('the metadata log', epoch, id)
       this.#lookAtSnapshots(id, driver)
     }
     this.#compare(driver, {
       key: METADATA_PATH,
-      name: 'the metadata',
+      name: 'the metadata log',
       node: id,
       startOffset: copy.startOffset,
       highWatermark: Math.max(0, highWatermark),
@@ -120,8 +120,8 @@ export class Checker {
     const stored = readQuorumState(this.#cluster.node(id)!.files, METADATA_PATH)
     const isStored = typeof stored === 'object' && stored.leaderEpoch === epoch
     if (isStored && stored.votedId === votedId) return
-    const vote = `has voted for ${votedId} in epoch ${epoch}`
-    throw new Error(`the metadata: node ${id} ${vote}, and a crash would take that back`)
+    const vote = `voted for node ${votedId} in epoch ${epoch}`
+    throw new Error(`metadata quorum: node ${id} ${vote}, but has not stored the vote on disk`)
   }
 
   #lookAtSnapshots(id: number, driver: BrokerInternals['quorum']['raft']): void {
@@ -135,8 +135,10 @@ export class Checker {
     // More than one snapshot may have been written since the last check.
     const isGone = copy.startOffset === endOffset && copy.readSnapshot(seen.newest) === undefined
     if (!isGone && copy.startOffset < newest.endOffset) return
-    const what = `drops the snapshot of ${endOffset} as soon as it has that of ${newest.endOffset}`
-    throw new Error(`the metadata: node ${id} ${what}`)
+    const what =
+      `deleted the snapshot at offset ${endOffset}, or the log after it, as soon as it had ` +
+      `the snapshot at offset ${newest.endOffset}`
+    throw new Error(`metadata quorum: node ${id} ${what}`)
   }
 
   #lookAtMember(id: number, partition: Partition): void {
@@ -145,8 +147,8 @@ export class Checker {
     const image = this.#cluster.metadata?.topicsById.get(topicId)?.partitions[index]
     const isMember = image?.isr.includes(id) === true && this.#mayLead(id, image)
     if (!isMember || log.state !== 'open' || log.logEndOffset >= committed) return
-    const lacks = `its log ends at ${log.logEndOffset}, but ${committed} offsets are committed`
-    throw new Error(`${name}: node ${id} is in the ISR, and ${lacks}`)
+    const lacks = `its log ends at offset ${log.logEndOffset} and the committed log ends at ${committed}`
+    throw new Error(`${name}: node ${id} is in the ISR, although ${lacks}`)
   }
 
   /**
@@ -166,7 +168,8 @@ export class Checker {
     if (state === 'deleted') return
     const seen = this.#seenOf(partition)
     if (state === 'failed' || log.state !== 'open') return
-    if (seen.isDamaged) throw new Error(`${name}: node ${id} serves what it may have lost`)
+    if (seen.isDamaged)
+      throw new Error(`${name}: node ${id} still serves the partition after a failed write or sync`)
     if (state === 'leader') this.#leads(`${name} (${partition.topicId})`, leaderEpoch, id)
     this.#compare(partition, {
       isCompacted: partition.settings.compacted && !name.startsWith('__'),
@@ -178,7 +181,7 @@ export class Checker {
       read(offset) {
         const slice = log.read(offset, 1 << 20, { minOneMessage: true, upTo: highWatermark })
         if (slice !== 'OFFSET_OUT_OF_RANGE') return slice
-        throw new Error(`${name}: node ${id} lacks the committed offset ${offset}`)
+        throw new Error(`${name}: node ${id} is missing the committed offset ${offset}`)
       },
     })
   }
@@ -187,7 +190,7 @@ export class Checker {
     const seen = this.#seenOf(of)
     const { key, name, node, highWatermark } = copy
     if (highWatermark < seen.highWatermark) {
-      const goes = `goes back from ${seen.highWatermark} to ${highWatermark}`
+      const goes = `decreased from ${seen.highWatermark} to ${highWatermark}`
       throw new Error(`${name}: the high watermark of node ${node} ${goes}`)
     }
     if (highWatermark === seen.comparedUpTo) return
@@ -213,7 +216,7 @@ export class Checker {
     const key = `${what} in epoch ${epoch}`
     const before = this.#leaders.get(key)
     if (before === id) return
-    if (before !== undefined) throw new Error(`${key}: nodes ${before} and ${id} both lead`)
+    if (before !== undefined) throw new Error(`${key}: nodes ${before} and ${id} are both leaders`)
     this.#leaders.set(key, id)
     this.#note(`node ${id} leads ${key}`)
   }

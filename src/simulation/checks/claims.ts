@@ -37,7 +37,7 @@ export class Claims {
     for (const place of places.filter((each) => !before.includes(each))) {
       for (const [other, held] of this.#places) {
         if (other === name || !held.includes(place) || this.#ownsUntil(other) <= now) continue
-        return `${name} was given ${place}, which ${other} still has`
+        return `${name} was assigned ${place}, which ${other} still owns`
       }
     }
     return undefined

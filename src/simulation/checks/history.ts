@@ -48,7 +48,8 @@ export class History implements CommittedLog {
     let next = Math.max(from, copy.startOffset)
     while (next < copy.highWatermark) {
       const bytes = bytesOf(copy.read(next))
-      if (bytes.length === 0) throw new Error(`${this.name}: ${copy.node} has nothing at ${next}`)
+      if (bytes.length === 0)
+        throw new Error(`${this.name}: node ${copy.node} has no batch at offset ${next}`)
       let at = this.#indexOf(next)
       for (const { baseOffset, nextOffset, partitionLeaderEpoch: epoch, crc } of batchesIn(bytes)) {
         if (baseOffset >= copy.highWatermark) return next
@@ -69,8 +70,8 @@ export class History implements CommittedLog {
     }
     const { baseOffset, epoch, crc } = batch
     if (known.baseOffset === baseOffset && known.crc === crc && known.epoch === epoch) return
-    const here = `node ${node} has a batch of epoch ${epoch} at ${baseOffset}`
-    const there = `one of epoch ${known.epoch} at ${known.baseOffset} was committed`
+    const here = `node ${node} has a batch of epoch ${epoch} at offset ${baseOffset}`
+    const there = `but a different batch of epoch ${known.epoch} was committed at offset ${known.baseOffset}`
     throw new Error(`${this.name}: ${here}, ${there}`)
   }
 
@@ -126,8 +127,8 @@ export class CompactedHistory implements CommittedLog {
     const known = this.#records.get(offset) ?? record
     this.#records.set(offset, known)
     if (known === record) return
-    const there = `${known} was committed`
-    throw new Error(`${this.#name}: node ${node} has ${record} at ${offset}, ${there}`)
+    const there = `but ${known} was committed`
+    throw new Error(`${this.#name}: node ${node} has ${record} at offset ${offset}, ${there}`)
   }
 }
 

@@ -37,7 +37,7 @@ export function storedRecords(name: string, log: Uint8Array): readonly StoredRec
     if (!batch.isTransactional) continue
     open.set(producerId, [...(open.get(producerId) ?? []), ...records])
   }
-  if (open.size > 0) throw new Error(`${name}: a transaction is open for ever`)
+  if (open.size > 0) throw new Error(`${name}: a transaction was never committed or aborted`)
   return stored
 }
 
@@ -59,7 +59,7 @@ export function checkOrder(
   const at = wanted.findIndex((value, n) => own[n] !== value)
   if (at < 0 && own.length === wanted.length) return
   const there = own.slice(Math.max(0, at - 1), at + 3).join(' ')
-  throw new Error(`${name}: ${wanted[at]} is not in its place, there is ${there}`)
+  throw new Error(`${name}: ${wanted[at]} is missing or out of order (nearby values: ${there})`)
 }
 
 export function checkTransactions(
@@ -72,7 +72,8 @@ export function checkTransactions(
     const isWhole = new Set(counts).size === 1 && allowed.includes(counts[0]!)
     if (!isWhole)
       throw new Error(
-        `${value} is ${outcome}, and partitions hold it ${counts.join(' and ')} times`,
+        `the transaction that wrote ${value} has the outcome "${outcome}", but the ` +
+          `partitions contain the value ${counts.join(' and ')} times`,
       )
   }
 }

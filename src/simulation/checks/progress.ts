@@ -49,9 +49,9 @@ export class Progress {
         this.#lookAtLeader(name, partition)
         const { replicas, isr, leader } = partition
         const isWhole = leader >= 0 && isr.length === replicas.length
-        const state = `${leader} leads, in sync are ${isr.join(',')} of ${replicas.join(',')}`
+        const state = `leader ${leader}, ISR ${isr.join(',')}, replicas ${replicas.join(',')}`
         const key = `${partition.topicId}-${partition.index}`
-        this.#expect(isWhole || !isQuorate, key, MOST_MS, `${name} does not recover: ${state}`)
+        this.#expect(isWhole || !isQuorate, key, MOST_MS, `${name} did not recover: ${state}`)
       }
     }
   }
@@ -115,8 +115,8 @@ export class Progress {
       this.#nodes.some((b) => this.#troubledAt(a, b) >= before.since),
     )
     if (isTroubled) return
-    const why = `controller ${controller}, all processes and all links are well`
-    throw new Error(`broker ${id} is fenced, though ${why}`)
+    const why = `controller ${controller} stayed active and all processes and links were healthy`
+    throw new Error(`broker ${id} was fenced although ${why}`)
   }
 
   /**
@@ -136,8 +136,10 @@ export class Progress {
     const held = isAlone ? parts?.partitions.held(nameOf(name), index) : undefined
     const isLeader = held?.topicId === topicId && held.state === 'leader'
     const isLevel = !isLeader || held.highWatermark >= held.log.logEndOffset
-    const ends = isLeader ? `${held.highWatermark} of ${held.log.logEndOffset}` : ''
-    const what = `${name}: the high watermark of node ${leader}, alone in sync, stays at ${ends}`
+    const ends = isLeader ? `${held.highWatermark} (log end offset ${held.log.logEndOffset})` : ''
+    const what =
+      `${name}: node ${leader} is the only in-sync replica, but its high watermark is stuck ` +
+      `at ${ends}`
     this.#expect(isLevel, `high watermark of ${topicId}-${index}`, ALONE_MS, what)
   }
 
@@ -149,7 +151,7 @@ export class Progress {
     const now = this.#cluster.clock.monotonic()
     const since = this.#stuck.get(key) ?? now
     this.#stuck.set(key, since)
-    if (now - since > mostMs) throw new Error(`${complaint} (${mostMs / 1000} s)`)
+    if (now - since > mostMs) throw new Error(`${complaint} (after ${mostMs / 1000} s)`)
   }
 }
 

@@ -64,7 +64,8 @@ export function logOf(
   const parts: Buffer[] = []
   for (let offset = log.logStartOffset; offset < log.logEndOffset;) {
     const slice = log.read(offset, READ_BYTES, { minOneMessage: true })
-    if (slice === 'OFFSET_OUT_OF_RANGE') throw new Error(`${offset} cannot be read`)
+    if (slice === 'OFFSET_OUT_OF_RANGE')
+      throw new Error(`offset ${offset} of ${topic}-${index} is out of range`)
     const bytes = bytesOf(slice)
     parts.push(bytes)
     offset = batchesIn(bytes).at(-1)!.nextOffset
@@ -80,15 +81,16 @@ export function* describeNodes(cluster: Cluster, nodes: readonly number[]): Gene
     if (node?.broker === undefined) continue
     const { role, epoch, leaderId, highWatermark } = node.parts!.quorum.raft.quorum
     const isFenced = cluster.metadata?.brokers.get(id)?.fenced !== false
-    const own = `${isFenced ? 'fenced, ' : ''}${role.name} of epoch ${epoch} under ${leaderId}`
-    yield `  ${own}, metadata up to ${highWatermark}`
+    const fenced = isFenced ? 'fenced, ' : ''
+    const own = `${fenced}${role.name} in quorum epoch ${epoch} with leader ${leaderId}`
+    yield `  ${own}, metadata high watermark ${highWatermark}`
     for (const partition of node.parts!.partitions.opened()) {
       const { name, state, log } = partition
-      const ends = `high watermark ${partition.highWatermark}, end ${log.logEndOffset}`
+      const ends = `high watermark ${partition.highWatermark}, log end offset ${log.logEndOffset}`
       yield `  ${name}: ${state} in epoch ${partition.leaderEpoch}, ${ends}`
     }
   }
   for (const { topicId, index, leader, leaderEpoch, isr } of cluster.partitions()) {
-    yield `${topicId} ${index}: ${leader} leads epoch ${leaderEpoch}, in sync ${isr.join(',')}`
+    yield `${topicId} ${index}: leader ${leader}, leader epoch ${leaderEpoch}, ISR ${isr.join(',')}`
   }
 }

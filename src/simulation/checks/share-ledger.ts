@@ -223,10 +223,11 @@ export class ShareLedger {
       for (const { offset, value } of this.due(partition, records)) {
         const { isDecided, isWritten, deliveries } = this.#recordOf({ partition, offset })
         const name = `${value} (${topic}-${partition}, offset ${offset})`
-        if (offset >= start && !isWritten) return `${name} is not done, and nobody gets it`
+        if (offset >= start && !isWritten)
+          return `${name} is not finished and is not being delivered`
         if (isDecided || deliveries + this.#unseen(partition, offset) >= deliveryCountLimit)
           continue
-        return `${name} was delivered ${deliveries}x, and accepted by nobody`
+        return `${name} was never accepted or rejected, and was delivered only ${deliveries} times`
       }
     }
     return undefined
@@ -280,15 +281,16 @@ export class ShareLedger {
     seen.reign = reign
     seen.counts = [...counts, count]
     seen.hold = hold
-    if (count > deliveryCountLimit) return `is delivery ${count} of ${deliveryCountLimit}`
+    if (count > deliveryCountLimit)
+      return `has delivery count ${count}, above the limit of ${deliveryCountLimit}`
     if (reign === undefined) return undefined
     const sentAt = hold.until - lockMs
-    if (settledAt < sentAt) return 'comes again, though it was accepted or rejected'
+    if (settledAt < sentAt) return 'was redelivered after it had been accepted or rejected'
     if (isFirst) return undefined
     const now = this.#now()
     const isHeld = before !== undefined && before.stay.state !== 'over' && before.until > now
-    if (isHeld && hold.until > now) return 'has two owners'
-    return counts.includes(count) ? `is delivered twice as number ${count}` : undefined
+    if (isHeld && hold.until > now) return 'was delivered while its previous lock was still held'
+    return counts.includes(count) ? `was delivered twice with delivery count ${count}` : undefined
   }
 
   #recordOf({ partition, offset }: Pick<Delivery, 'partition' | 'offset'>): Seen {

@@ -161,7 +161,10 @@ export class VoterWatch {
       this.#committed = voters
     }
     const isVoter = voters.voters.some((voter) => isOf(voter, now))
-    if (!isVoter) throw new Error(`the metadata: node ${now.id} leads on without a vote`)
+    if (!isVoter)
+      throw new Error(
+        `metadata quorum: node ${now.id} is still the leader although it is not a voter`,
+      )
   }
 
   /**
@@ -178,8 +181,10 @@ export class VoterWatch {
     const sets = (wasUnclear ? since : since.slice(0, 1)).map(({ voters }) => voters)
     if (sets.some((voters) => voters === undefined || this.#isElected(now, voters))) return
     const voters = before.voters!.map(({ voterId }) => voterId).join()
-    const what = `leads epoch ${quorum.epoch} without the votes of a majority of ${voters}`
-    throw new Error(`the metadata: node ${id} ${what}`)
+    const what =
+      `became the leader of epoch ${quorum.epoch} without votes from a majority of the voters ` +
+      `${voters}`
+    throw new Error(`metadata quorum: node ${id} ${what}`)
   }
 
   #isElected({ id, quorum: { epoch } }: Seen, voters: readonly Voter[]): boolean {
@@ -200,7 +205,8 @@ export class VoterWatch {
       const last = history[i - 1]
       if (last === undefined || next.offset <= before.offset) continue
       const why = faultOf(last, next, quorum)
-      if (why !== undefined) throw new Error(`the metadata: node ${id} changes the voters ${why}`)
+      if (why !== undefined)
+        throw new Error(`metadata quorum: node ${id} changed the voter set ${why}`)
     }
   }
 
@@ -220,11 +226,13 @@ export class VoterWatch {
       return having.length > set.voters.length / 2
     })
     if (isHeld) return
-    const ends = this.#nodes.map((one) => `${one} has ${this.#seenOf(one)?.quorum.syncedOffset}`)
+    const ends = this.#nodes.map(
+      (one) => `node ${one} has synced up to ${this.#seenOf(one)?.quorum.syncedOffset}`,
+    )
     const sets = [before, voters].map((set) => set.voters?.map(({ voterId }) => voterId).join())
     const held = `${ends.join(', ')} (voters ${sets.join(' then ')})`
-    const what = `commits ${highWatermark} records that no majority has: ${held}`
-    throw new Error(`the metadata: node ${id} ${what}`)
+    const what = `advanced the high watermark to ${highWatermark} without a majority: ${held}`
+    throw new Error(`metadata quorum: node ${id} ${what}`)
   }
 
   /**
@@ -250,7 +258,10 @@ export class VoterWatch {
       voters.length / 2
     if (sets.length === 0 || !sets.every(isMajority)) this.#isServedAt = now
     if (now - this.#isServedAt <= MOST_MS) return
-    throw new Error(`the metadata: a majority of the voters elects nobody (${MOST_MS / 1000} s)`)
+    throw new Error(
+      'metadata quorum: a healthy majority of the voters elected no leader within ' +
+        `${MOST_MS / 1000} s`,
+    )
   }
 }
 
@@ -263,11 +274,11 @@ function faultOf(last: VotersAt, next: VotersAt, quorum: Quorum): string | undef
   // Endpoints may change at any time, and a static quorum may write its first voter set at any
   // time.
   if (former === undefined || isSameSet(former, voters)) return undefined
-  if (quorum.highWatermark <= startOf(quorum)) return 'before a record of its epoch is committed'
-  if (quorum.highWatermark <= last.offset) return 'before the last change is committed'
+  if (quorum.highWatermark <= startOf(quorum)) return 'before a record of its epoch was committed'
+  if (quorum.highWatermark <= last.offset) return 'before the previous change was committed'
   const [most, least] = former.length > voters.length ? [former, voters] : [voters, former]
   const isOneApart = most.length - least.length === 1 && least.every((one) => isAmong(most, one))
-  return isOneApart ? undefined : 'by more than one'
+  return isOneApart ? undefined : 'by more than one voter'
 }
 
 /**

@@ -80,7 +80,8 @@ export class SimulatedAdministrator {
   #move(topic: string, partitionIndex: number, replicas: readonly number[] | null): void {
     const { note, moves } = this.#options
     note(
-      `${topic}-${partitionIndex} moves ${replicas === null ? 'back' : `to ${replicas.join(',')}`}`,
+      `reassignment of ${topic}-${partitionIndex} ` +
+        `${replicas === null ? 'is canceled' : `to ${replicas.join(',')} is requested`}`,
     )
     moves()
     const topics = [{ name: topic, partitions: [{ partitionIndex, replicas }] }]
@@ -90,7 +91,7 @@ export class SimulatedAdministrator {
   }
 
   #elect(): void {
-    this.#options.note('preferred leaders are elected')
+    this.#options.note('a preferred leader election is requested')
     const draft = () => ({ topicPartitions: null, timeoutMs: TIMEOUT_MS })
     this.#client.call(this.#client.anyNode(), { api: ElectLeaders, draft }, () => undefined)
   }

@@ -40,7 +40,7 @@ export function recordsIn(bytes: Uint8Array | null): DecodedRecord[] {
   return batchesIn(bytes).flatMap((batch) => {
     const whole = batch.buffer.subarray(batch.start, batch.end)
     const records = decodeRecords(whole, codecs, MAX_DECOMPRESSED)
-    if (!Array.isArray(records)) throw new Error(`a batch cannot be read: ${records.error}`)
+    if (!Array.isArray(records)) throw new Error(`failed to decode a batch: ${records.error}`)
     return records
   })
 }

@@ -50,7 +50,10 @@ export class SimulatedCommitter {
   complaint(): string | undefined {
     const { found, acknowledged } = this
     if (found === acknowledged || this.#unknown.has(found ?? -1)) return undefined
-    return `${this.group} has the offset ${found}, ${acknowledged} was acknowledged`
+    return (
+      `${this.group} has the committed offset ${found}, but the last acknowledged offset is ` +
+      `${acknowledged}`
+    )
   }
 
   #find(then: () => void): void {

@@ -62,7 +62,7 @@ export class DirectoryMover {
         const { index, replicas } = partition
         const node = replicas[below(random, replicas.length)]!
         const path = LOG_DIRECTORIES[below(random, LOG_DIRECTORIES.length)]!
-        this.#note(`${topic.name}-${index} of node ${node} is to be in ${path}`)
+        this.#note(`a move of ${topic.name}-${index} to ${path} on node ${node} is requested`)
         const draft = () => ({
           dirs: [{ path, topics: [{ name: topic.name, partitions: [index] }] }],
         })
@@ -88,7 +88,11 @@ export function unsettledReplica(cluster: Cluster): string | undefined {
           own.futureOf(held) !== undefined || own.directories.of(held)?.id !== directories[place]
         )
       })
-      if (id !== undefined) return `${name}-${index} has not settled in a directory of node ${id}`
+      if (id !== undefined)
+        return (
+          `${name}-${index} on node ${id} is still moving or is not in the directory listed in ` +
+          'the metadata'
+        )
     }
   }
   return undefined

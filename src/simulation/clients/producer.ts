@@ -156,7 +156,7 @@ export class SimulatedProducer {
     const why = `sequence ${batch.sequence}: ${errorName(errorCode)}`
     this.refusals.set(lane.partition, why)
     if (!RETRIED.has(errorCode)) {
-      const what = `${this.#client.topic}-${lane.partition} refuses sequence ${batch.sequence}`
+      const what = `${this.#client.topic}-${lane.partition} rejected sequence ${batch.sequence}`
       this.#events.broken(`${what} of producer ${this.#client.id}: ${errorName(errorCode)}`)
     }
     batch.isRetried = true

@@ -48,7 +48,7 @@ export class SimulatedReaders {
     for (const [index, records] of partitions.entries()) {
       const seen = this.#seen.get(index)
       const found = records.find(({ value, isAborted }) => !isAborted && seen?.has(value) !== true)
-      if (found !== undefined) return `nobody has read ${found.value}`
+      if (found !== undefined) return `no member has read ${found.value}`
     }
     return undefined
   }

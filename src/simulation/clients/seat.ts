@@ -106,7 +106,7 @@ export class Seat {
 
   own(owned: readonly number[]): void {
     const { name, note, changed } = this.#options
-    if (owned.join() !== this.#owned.join()) note(`${name} reads [${owned.join()}]`)
+    if (owned.join() !== this.#owned.join()) note(`${name} owns partitions [${owned.join()}]`)
     this.#owned = owned
     changed()
   }
@@ -114,9 +114,10 @@ export class Seat {
   /** Records an error response that makes the member lose all its partitions. */
   refused(errorCode: number): void {
     const { name, client, note, broken } = this.#options
-    note(`${name} is told ${errorName(errorCode)}`)
+    note(`${name} receives ${errorName(errorCode)}`)
     const isAlive = this.#last.isBinding && client.clock.monotonic() < this.#ownsUntil
-    if (isAlive && EXPELLED.has(errorCode)) broken(`${name} was expelled within its session`)
+    if (isAlive && EXPELLED.has(errorCode))
+      broken(`${name} was removed from the group before its session expired`)
     this.#ownsUntil = 0
     this.own([])
   }
@@ -159,7 +160,7 @@ export class Seat {
   }
 
   #stopIfGone(): void {
-    if (this.#isGone) throw new Error('the member has gone')
+    if (this.#isGone) throw new Error('the member has left the group or crashed')
   }
 
   async #connect(): Promise<{ readonly node: number; readonly link: Link }> {

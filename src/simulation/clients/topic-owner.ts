@@ -134,11 +134,12 @@ export class TopicOwner {
     const values = valuesIn(log)
     const place = `${this.#name}-${index}`
     if (this.#options.kind.isCompacted === true) return checkNewest(place, wanted, values)
-    if (new Set(values).size < values.length) throw new Error(`${place} has a value twice`)
+    if (new Set(values).size < values.length) throw new Error(`${place} contains a duplicate value`)
     let at = -1
     for (const value of wanted) {
       const next = values.indexOf(value, at + 1)
-      if (next < 0) throw new Error(`${place}: ${value} was acknowledged and is not in its place`)
+      if (next < 0)
+        throw new Error(`${place}: ${value} was acknowledged but is missing or out of order`)
       at = next
     }
   }
@@ -164,7 +165,7 @@ export class TopicOwner {
     const create = (): void => this.#create(1 + below(random, MOST_PARTITIONS))
     if (before === 'absent') return create()
     const isWanted = below(random, 4) > 0
-    this.#options.note(`${this.#name} is deleted${isWanted ? ' and created again' : ''}`)
+    this.#options.note(`${this.#name} is deleted${isWanted ? ' and recreated' : ''}`)
     this.#delete(() => {
       this.#state = 'absent'
       if (!isWanted) return
@@ -260,7 +261,9 @@ function checkNewest(place: string, wanted: readonly string[], values: readonly 
   for (const value of wanted) {
     const found = newest.get(keyOf(value))
     if (found !== undefined && numberOf(found) >= numberOf(value)) continue
-    throw new Error(`${place}: ${value} was acknowledged, and of its key there is ${found}`)
+    throw new Error(
+      `${place}: ${value} was acknowledged, but the latest value for its key is ${found}`,
+    )
   }
 }
 

@@ -145,7 +145,7 @@ export class SimulatedTransactor {
     }
     for (const write of raisesEpochs ? writes : [() => this.#addPartitions(), ...writes]) {
       if (await write()) continue
-      note(`${this.id} gives up a write of epoch ${this.#producer!.producerEpoch}`)
+      note(`${this.id} abandons a write in epoch ${this.#producer!.producerEpoch}`)
       if (raisesEpochs) await this.#end(false)
       else this.#producer = undefined
       return false

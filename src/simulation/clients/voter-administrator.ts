@@ -105,7 +105,7 @@ export class VoterAdministrator {
     })
     const until = this.#options.now() + MOST_LATE_MS
     this.#asked.set(voter.voterDirectoryId, { voter: { ...voter, endpoints } as Voter, until })
-    this.#options.note(`node ${id} shall vote`)
+    this.#options.note(`adding node ${id} as a voter is requested`)
     this.#client.call(this.#client.anyNode(), { api: AddRaftVoter, draft }, () => undefined)
   }
 
@@ -130,7 +130,10 @@ export class VoterAdministrator {
     const able = staying.filter((one) => voting.isThere(one))
     if (able.length <= staying.length / 2 || (!isLost && !this.isIdle)) return
     if (!isLost) this.#isTakenUntil = now() + MOST_LATE_MS
-    note(`node ${voterId} shall ${isLost ? 'lose the vote of its former disk' : 'not vote'}`)
+    note(
+      `removing ${isLost ? 'the lost directory of ' : ''}node ${voterId} from the voters is ` +
+        'requested',
+    )
     const draft = () => ({ clusterId: null, voterId, voterDirectoryId })
     const call = { api: RemoveRaftVoter, draft }
     // Occasionally send the request twice.

@@ -231,7 +231,7 @@ export class Faults {
     const isReplaced = isCalm && below(random, 3) === 0
     if (isReplaced) this.#emptyDisk(node)
     const unsynced = isCalm ? 'unsynced records and metadata' : 'unsynced metadata'
-    const lost = isReplaced ? 'the disk of its partitions' : unsynced
+    const lost = isReplaced ? 'its data disk' : unsynced
     this.#outages.bootAfter(
       `node ${node} loses power and ${lost}`,
       node,
@@ -250,7 +250,8 @@ export class Faults {
     const { cluster, note, hold } = this.#options
     const { first, last, partition } = pair
     note(
-      `nodes ${first} and ${last} go down, the last one in sync with ${partition} for a new disk`,
+      `nodes ${first} and ${last} go down, and node ${last}, the last in-sync replica of ` +
+        `${partition}, gets a new disk`,
     )
     const replaceDisk = (node: number): void => {
       const { replaceDisk: ofVoter } = this.#options
@@ -263,7 +264,11 @@ export class Faults {
     }
     const boot = (node: number): void => this.#outages.start(node)
     const steps = loseDirectory(pair, { cluster, hold, boot, replaceDisk })
-    this.#playAll('a new directory', { steps, nodes: [first, last], mostMs: MOST_SAFE_STEP_MS })
+    this.#playAll('directory replacement', {
+      steps,
+      nodes: [first, last],
+      mostMs: MOST_SAFE_STEP_MS,
+    })
   }
 
   /**
@@ -309,12 +314,12 @@ export class Faults {
     const random = this.#random
     const { topic, index, leader, controller, replica } = place
     const partition = `${topic}-${index}`
-    const told = `node ${leader} tells node ${controller} that it is in sync with ${partition}`
+    const told = `node ${leader} asks controller ${controller} to add it to the ISR of ${partition}`
     note(`node ${replica} gets a new disk while ${told}`)
     const boot = (node: number): void => this.#outages.start(node)
     const emptyDisk = (node: number): void => this.#emptyDisk(node)
     const steps = replaceDisk(place, { cluster, random, boot, emptyDisk })
-    this.#playAll('a new disk', { steps, nodes: [replica], mostMs: MOST_STEP_MS })
+    this.#playAll('disk replacement', { steps, nodes: [replica], mostMs: MOST_STEP_MS })
   }
 
   #playAll(what: string, played: Played): void {
@@ -326,7 +331,7 @@ export class Faults {
       steps.return()
       for (const node of nodes) this.#hit.delete(node)
       this.#isPlaying = false
-      note(`over: ${what} of node ${nodes.at(-1)}`)
+      note(`fault ended: ${what} on node ${nodes.at(-1)}`)
     })
     this.#play(fault, played)
   }
@@ -398,7 +403,7 @@ export class Faults {
       this.#outages.start(node)
       breakIt()
     })
-    this.#outages.until(`${directory} of node ${node} fails`, ms, () => {
+    this.#outages.until(`directory ${directory} of node ${node} fails`, ms, () => {
       isOver = true
       this.#outages.boot(node)
     })

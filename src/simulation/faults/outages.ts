@@ -77,7 +77,7 @@ export class Outages {
     if (isCut) return
     for (const [from, to] of ways) wires.cut(from, to)
     const which = ways.map(([from, to]) => `${from}>${to}`).join(' ')
-    this.until(`nothing passes ${which}`, durationOf(random, 12_000), () => {
+    this.until(`traffic is blocked on ${which}`, durationOf(random, 12_000), () => {
       for (const [from, to] of ways) wires.mend(from, to)
     })
   }
@@ -107,9 +107,13 @@ export class Outages {
       return below(ofLink, mostMs)
     }
     wires.delayMs = (from, to) => (from === node || to === node ? late(from, to) : before(from, to))
-    this.until(`node ${node} is up to ${mostMs} ms away`, durationOf(random, 10_000), () => {
-      wires.delayMs = this.#usualDelay
-    })
+    this.until(
+      `node ${node} has a latency of up to ${mostMs} ms`,
+      durationOf(random, 10_000),
+      () => {
+        wires.delayMs = this.#usualDelay
+      },
+    )
   }
 
   /**
@@ -146,7 +150,7 @@ export class Outages {
     const { cluster, note } = this.#options
     note(`${what} for ${Math.round(ms)} ms`)
     const fault = this.begin(() => {
-      note(`over: ${what}`)
+      note(`fault ended: ${what}`)
       end()
     })
     cluster.clock.at(cluster.clock.monotonic() + ms, fault.end)

@@ -131,7 +131,7 @@ class MixedGroup implements Cast {
     const seats = this.#present.map(({ member }) => member.seat)
     const read = seats.flatMap(({ owned, ownsUntil }) => (ownsUntil > now ? owned : []))
     const unread = this.#topic().partitions.find(({ index }) => !read.includes(index))
-    return unread === undefined ? undefined : `nobody reads ${TOPIC}-${unread.index}`
+    return unread === undefined ? undefined : `no live member owns ${TOPIC}-${unread.index}`
   }
 
   #come(instanceId = this.#instanceId()): void {
@@ -146,7 +146,7 @@ class MixedGroup implements Cast {
     const revokeMs = durationOf(random, HEARTBEAT_MS)
     const common = { groupId: GROUP, topic: TOPIC, instanceId, revokeMs }
     const partitionCount = (): number => this.#topic().partitions.length
-    note(`${name} comes${instanceId === null ? '' : ` as ${instanceId}`}`)
+    note(`${name} joins${instanceId === null ? '' : ` as ${instanceId}`}`)
     const member =
       kind === 'consumer'
         ? new ConsumerMember(seat, {
@@ -221,7 +221,7 @@ class MixedGroup implements Cast {
   }
 
   #reconnect({ name, member }: Present): void {
-    this.#stage.note(`${name} changes its connection`)
+    this.#stage.note(`${name} reconnects`)
     member.seat.reconnect()
   }
 
@@ -240,7 +240,7 @@ class MixedGroup implements Cast {
     const topics = [{ name: TOPIC, count, assignments: null }]
     const draft = () => ({ topics, timeoutMs: 1000, validateOnly: false })
     const client = this.#administrator
-    this.#stage.note(`${TOPIC} is to have ${count} partitions`)
+    this.#stage.note(`growing ${TOPIC} to ${count} partitions is requested`)
     client.call(client.anyNode(), { api: CreatePartitions, draft }, () => undefined)
   }
 

@@ -104,7 +104,8 @@ class Moves implements Cast {
     const latest = new Map(records.map(({ key, value }) => [key, value]))
     for (const [key, value] of this.#expected) {
       const found = latest.get(key) ?? String(null)
-      if (found !== String(value)) this.#stage.broken(`${key} is ${found}, and should be ${value}`)
+      if (found !== String(value))
+        this.#stage.broken(`key ${key} has the value ${found}, expected ${value}`)
     }
     return undefined
   }
@@ -117,7 +118,7 @@ class Moves implements Cast {
     if (current === undefined) return
     const cancels = below(this.#random, 8) === 0
     const path = LOG_DIRECTORIES.find((each) => current.startsWith(each) === cancels)!
-    note(`${TOPIC}-0 is to be in ${path}`)
+    note(`a move of ${TOPIC}-0 to ${path} is requested`)
     const draft = () => ({ dirs: [{ path, topics: [{ name: TOPIC, partitions: [0] }] }] })
     this.#mover.call(node, { api: AlterReplicaLogDirs, draft }, () => undefined)
   }

@@ -81,7 +81,11 @@ class Sequences implements Cast {
     const { broken } = this.#stage
     const earlier = this.#acknowledged.get(offset) ?? value
     if (offset < 0) broken(`${value} was acknowledged without an offset`)
-    if (earlier !== value) broken(`${value} was acknowledged at offset ${offset} of ${earlier}`)
+    if (earlier !== value)
+      broken(
+        `${value} was acknowledged at offset ${offset}, which was already acknowledged for ` +
+          `${earlier}`,
+      )
     this.#acknowledged.set(offset, value)
   }
 

@@ -104,7 +104,7 @@ class Sharers implements Cast {
 
   missing(): string | undefined {
     const { cluster, nodes } = this.#stage
-    if (this.#isAway) return 'the coordinator is away'
+    if (this.#isAway) return 'the share coordinator is unavailable'
     if (this.#producer.open > 0 || !areInStep(cluster)) return 'records are not replicated'
     this.#stored ??= storedIn(cluster, TOPIC, nodes)
     return this.#group.missing(this.#stored)
@@ -121,7 +121,7 @@ class Sharers implements Cast {
     if (this.#isAway || id === undefined || node === undefined || !outages.hits(id)) return
     const isKilled = nodes.length > 1 && below(this.#random, 2) === 0
     const ms = LEAST_ABSENCE_MS + below(this.#random, SPREAD_MS)
-    note(`node ${id} ${isKilled ? 'is killed' : `has no room for ${STATES}`} for ${ms} ms`)
+    note(`node ${id} ${isKilled ? 'is killed' : `has no disk space for ${STATES}`} for ${ms} ms`)
     this.#isAway = true
     if (isKilled) cluster.killNow(id)
     else {
@@ -130,7 +130,7 @@ class Sharers implements Cast {
       )
     }
     cluster.clock.at(cluster.clock.monotonic() + ms, () => {
-      note(`over: the coordinator on node ${id} is away`)
+      note(`fault ended: the share coordinator on node ${id} is unavailable`)
       this.#isAway = false
       if (isKilled) return outages.boot(id)
       node.files.decide(() => undefined)

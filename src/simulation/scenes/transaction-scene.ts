@@ -64,8 +64,8 @@ class Transactions implements Cast {
     const { cluster, nodes } = this.#stage
     const { isDone, id, outcomes } = this.#transactor
     if (this.#isCut) return 'a link is cut'
-    if (!isDone) return `${id} commits no transaction`
-    if (!areInStep(cluster)) return 'a transaction is open, or a replica behind'
+    if (!isDone) return `${id} has not committed a transaction`
+    if (!areInStep(cluster)) return 'a transaction is open or a replica is behind'
     checkTransactions(storedIn(cluster, TOPIC, nodes).map(committedValues), outcomes)
     return undefined
   }
@@ -81,11 +81,11 @@ class Transactions implements Cast {
     const coordinator = this.needed()
     if (leader === undefined || coordinator === undefined || leader === coordinator) return
     const ms = below(random, MOST_CUT_MS)
-    note(`nothing passes ${leader}>${coordinator} for ${ms} ms`)
+    note(`traffic is blocked on ${leader}>${coordinator} for ${ms} ms`)
     this.#isCut = true
     cluster.wires.cut(leader, coordinator)
     cluster.clock.at(cluster.clock.monotonic() + ms, () => {
-      note(`over: nothing passes ${leader}>${coordinator}`)
+      note(`fault ended: traffic is blocked on ${leader}>${coordinator}`)
       this.#isCut = false
       cluster.wires.mend(leader, coordinator)
     })
