@@ -1,4 +1,5 @@
-// The oracle needs Apache Kafka and runs seldom: whether it can read docs/differences.md is seen here.
+// The oracle needs Apache Kafka and runs rarely, so this test checks that it can parse
+// docs/differences.md.
 import { expect, test } from 'vitest'
 import { handlers } from '../src/broker/handlers/index.ts'
 import { differencesIn, readDifferences } from './oracle/differences.ts'
@@ -6,7 +7,7 @@ import { differencesIn, readDifferences } from './oracle/differences.ts'
 const HEAD = '| API | Versions | Scenario | Path | Kind | Reason |\n|---|---|---|---|---|---|\n'
 const ROW = '| `Fetch` | `4+` | `*` | `sessionId` | id | drawn by chance |\n'
 
-test('the oracle reads its rows, and each names an API and versions', () => {
+test('parses the table, and every row names an API and versions', () => {
   const rows = readDifferences()
   expect(rows).not.toEqual([])
   for (const { api, versions } of rows) {
@@ -15,7 +16,7 @@ test('the oracle reads its rows, and each names an API and versions', () => {
   }
 })
 
-test('a row of another table may begin with a backtick', () => {
+test('ignores rows of other tables that start with a backtick', () => {
   const other = '| when | Apache Kafka | Samsa |\n|---|---|---|\n| `a.key` | ignored | counts |\n'
   expect(differencesIn([other, HEAD + ROW, other].join('\n'))).toMatchObject([{ api: 'Fetch' }])
 })
@@ -25,6 +26,6 @@ test.each([
   ['two tables', `${HEAD}\n${HEAD}`, 'one table'],
   ['a short row', `${HEAD}| Fetch | 4+ |`, 'six cells'],
   ['another kind of row', HEAD + ROW.replace('| id |', '| taste |'), 'is no reason'],
-])('a page with %s is refused', (_, page, sentence) => {
+])('rejects a page with %s', (_, page, sentence) => {
   expect(() => differencesIn(page)).toThrow(sentence)
 })

@@ -4,7 +4,7 @@ import { replaceFlagsWithOptions } from '../src/config/start-options.ts'
 import { isTestRunner } from '../base/test-runner.ts'
 import { listFiles, readSource } from './support/source-tree.ts'
 
-/** What keeps a process alive, but for what the test runner itself holds. */
+/** Returns the handles that keep the process alive, except those of the test runner. */
 function handles(): string[] {
   return process
     .getActiveResourcesInfo()
@@ -12,27 +12,27 @@ function handles(): string[] {
     .sort()
 }
 
-test('a broker in this process is started, found and stopped without a leaked handle', async () => {
+test('starts and stops an in-process broker without leaking a handle', async () => {
   const before = handles()
   const broker = await startBroker({ memory: true, port: 0, config: { 'node.id': '7' } })
   expect(broker.nodeId).toBe(7)
   expect(broker.dataDirectory).toBeNull()
   expect(broker.listeners[0]!.port).toBeGreaterThan(0)
-  // A test that forgets to stop it ends nevertheless.
+  // The process must be able to exit even if a test forgets to stop the broker.
   expect(handles()).toEqual(before)
   await broker.stop()
   await broker.stop()
   expect(handles()).toEqual(before)
 })
 
-test('a wrong setting rejects with a sentence', async () => {
+test('rejects an invalid setting with an error message', async () => {
   await expect(startBroker({ config: { 'num.partition': '1' } })).rejects.toThrow(StartFailure)
   await expect(startBroker({ config: { 'num.partition': '1' } })).rejects.toMatchObject({
     sentence: 'Unknown configuration key num.partition (from config). Did you mean num.partitions?',
   })
 })
 
-test('an option that JavaScript misspells or fills wrongly is named', async () => {
+test('reports a misspelled option or an invalid option value', async () => {
   const sentence = async (options: object): Promise<string> =>
     startBroker(options).then(
       () => 'started',
@@ -49,13 +49,13 @@ test('an option that JavaScript misspells or fills wrongly is named', async () =
   )
 })
 
-test('no sentence advises flags to a program', async () => {
+test('API error messages suggest options instead of command-line flags', async () => {
   const first = await startBroker({ memory: true, port: 0 })
   const { port } = first.listeners[0]!
   const failure = await startBroker({ memory: true, port }).catch((error: StartFailure) => error)
   expect((failure as StartFailure).sentence).toMatch(/or start with port: 0/)
   await first.stop()
-  // Every flag that is named outside the commands has its word.
+  // Every flag that is mentioned outside the CLI commands must have an equivalent option.
   const flags = listFiles()
     .filter(
       (name) =>
@@ -66,12 +66,12 @@ test('no sentence advises flags to a program', async () => {
       (name) => readSource(name).text.match(/^(?!\s*(\/?\*|\/\/)).*['`].*[ (]--[a-z].*$/gm) ?? [],
     )
   expect(flags.length).toBeGreaterThan(2)
-  // A whole command that a person may type is right whoever started the broker.
+  // A complete `samsa` command is valid advice no matter how the broker was started.
   const advice = flags.filter((line) => !/'samsa [a-z]+ /.test(line))
   expect(advice.map(replaceFlagsWithOptions).filter((line) => /[ (]--[a-z]/.test(line))).toEqual([])
 })
 
-test('a process ends with its tests, and stays where it is a server', () => {
+test('detects whether the process is a test runner', () => {
   expect(isTestRunner()).toBe(true)
   expect(isTestRunner({}, ['NativeModule net'])).toBe(false)
   expect(isTestRunner({}, ['NativeModule internal/test_runner/harness'])).toBe(true)

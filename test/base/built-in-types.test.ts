@@ -29,7 +29,7 @@ test('isError distinguishes the kinds of errors from another realm', () => {
   expect(isError(AbortSignal.abort().reason)).toBe(true)
 })
 
-test('a connection fails with an error from another realm', () => {
+test('reports a connection error that comes from another realm', () => {
   const refused = runInNewContext('new Error("connect ECONNREFUSED")')
   const clock = new VirtualClock()
   const peer = new Peer({

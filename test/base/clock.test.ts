@@ -9,7 +9,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-test('what one callback throws at the end of a turn does not cost the others their turn', () => {
+test('runs the other end-of-tick callbacks when one throws', () => {
   const immediates: (() => void)[] = []
   const said: string[] = []
   const clock = systemClock({ ...machine, setImmediate: (run) => void immediates.push(run) })
@@ -23,7 +23,7 @@ test('what one callback throws at the end of a turn does not cost the others the
   expect(said).toEqual(['same turn', 'next turn'])
 })
 
-test('wall time follows the clock of the machine, through its sleep and its corrections', () => {
+test('wall time follows the system clock across sleep and clock adjustments', () => {
   let wall = 1_800_000_000_000
   const clock = systemClock({ ...machine, now: () => wall })
   expect(clock.now()).toBe(1_800_000_000_000)
@@ -34,7 +34,7 @@ test('wall time follows the clock of the machine, through its sleep and its corr
   expect(clock.monotonic()).toBe(5000)
 })
 
-/** All that Vitest can replace in a worker thread. */
+/** The timer functions that Vitest can fake in a worker thread. */
 const FAKED = [
   'setTimeout',
   'clearTimeout',
@@ -58,7 +58,7 @@ async function runsOn({ systemClock, keepAliveAlarm, isoTime }) {
   expect(isoTime(clock.now())).not.toMatch(/^2035/)
 }
 
-test('fake timers of a test runner do not stop it, whether they come later or were there first', async () => {
+test('keeps running under fake timers, whether they are installed before or after it loads', async () => {
   vi.useFakeTimers({ toFake: [...FAKED], now: new Date('2035-01-01') })
   await runsOn(clockModule)
   const again = '../../base/clock.ts?faked'

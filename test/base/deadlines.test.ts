@@ -4,7 +4,7 @@ import type { Deadline } from '../../base/deadlines.ts'
 import { below, seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 
-test('a deadline fires once, not early, at most one slot late', () => {
+test('a deadline fires once, never early, and at most one slot late', () => {
   const clock = new VirtualClock()
   const deadlines = new Deadlines(clock)
   const fired: number[] = []
@@ -21,7 +21,7 @@ test('a deadline fires once, not early, at most one slot late', () => {
   expect(deadlines.size()).toBe(0)
 })
 
-test('the clock is left alone when nothing is due', () => {
+test('sets a clock alarm only while a deadline is pending', () => {
   const clock = new VirtualClock()
   const deadlines = new Deadlines(clock)
   expect(clock.nextAlarm()).toBeUndefined()
@@ -33,7 +33,7 @@ test('the clock is left alone when nothing is due', () => {
   expect(clock.nextAlarm()).toBeUndefined()
 })
 
-test('one deadline may cancel another of its slot, and set one that fires later', () => {
+test('a callback can cancel another deadline in its slot and set a later one', () => {
   const clock = new VirtualClock()
   const deadlines = new Deadlines(clock)
   const fired: string[] = []
@@ -52,7 +52,7 @@ test('one deadline may cancel another of its slot, and set one that fires later'
   expect(fired).toEqual(['first', 'third', 'set late'])
 })
 
-test('a callback that throws is told, and the others of its slot fire', () => {
+test('reports a callback that throws and still fires the rest of its slot', () => {
   const clock = new VirtualClock()
   const said: string[] = []
   const deadlines = new Deadlines(clock, (error) => said.push(String(error)))
@@ -65,7 +65,7 @@ test('a callback that throws is told, and the others of its slot fire', () => {
   expect(said).toEqual(['Error: broken', 'same slot', 'later'])
 })
 
-test('random deadlines behave as a sorted list of them does', () => {
+test('random deadlines fire as they would from a sorted list', () => {
   const random = seededRandom(20_260_711)
   const clock = new VirtualClock()
   const deadlines = new Deadlines(clock)
@@ -93,7 +93,7 @@ test('random deadlines behave as a sorted list of them does', () => {
   expect(live.size).toBe(0)
 })
 
-test('a wheel that began at a fraction of a millisecond fires with its first alarm', () => {
+test('a timer wheel created at a fractional millisecond fires on its first alarm', () => {
   // 1000.1 + 30 - 1000.1 is less than 30.
   const clock = new VirtualClock()
   clock.advance(1000.1)

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { JavaPattern, MatchTooCostly, PatternError } from '../../base/java-pattern.ts'
 
-// What Java 17 says: whether the whole text matches, and the text with each match as <groups>.
+// Expected results from Java 17: whether the whole text matches, and the text with each match
+// replaced by <groups>.
 test.each([
   ['(?i)é', 'É', false, 'É'],
   ['(?iu)é', 'É', true, '<É;>'],
@@ -36,7 +37,7 @@ test.each([
   ['(?<=a|bc)d(?<!cd)(?=(e))', 'ade bcde', false, 'a<d;e;>e bcde'],
   ['a|ab', 'ab', true, '<a;>b'],
   ['(?:ab){2}+', 'abab', true, '<abab;>'],
-])('%s on %j', (source, text, isMatch, replaced) => {
+])('matches and replaces %s in %j as Java does', (source, text, isMatch, replaced) => {
   const pattern = new JavaPattern(source)
   const shown = (groups) =>
     `<${Array.from({ length: pattern.groupCount + 1 }, (_, i) => `${groups[i] ?? ''};`).join('')}>`
@@ -69,11 +70,11 @@ const LEFT_OUT = [
   '[a&&]',
 ]
 
-test.each([...OF_JAVASCRIPT, ...BROKEN, ...LEFT_OUT])('%s is refused', (source) => {
+test.each([...OF_JAVASCRIPT, ...BROKEN, ...LEFT_OUT])('rejects the pattern %s', (source) => {
   expect(() => new JavaPattern(source)).toThrow(PatternError)
 })
 
-test('no pattern and no text exhausts the time or the stack', () => {
+test('limits the time and stack depth that a pattern or input can use', () => {
   const long = 'a'.repeat(30_000)
   expect(() => new JavaPattern('('.repeat(30_000))).toThrow(PatternError)
   expect(() => new JavaPattern('(a+)+b').matches('a'.repeat(100))).toThrow(MatchTooCostly)

@@ -19,7 +19,7 @@ function logged(options: Partial<LogOptions>, use: (log: ReturnType<typeof creat
   return text
 }
 
-test('a line has time, level, message and facts', () => {
+test('a log line has the time, level, message and fields', () => {
   expect(
     logged({}, (log) => log.warn('Disk is slow', { ms: 12, path: '/a b', none: undefined })),
   ).toBe('01:02:03.004 WARN  Disk is slow ms=12 path="/a b"\n')
@@ -33,7 +33,7 @@ test('a logger without options writes to standard error', () => {
   expect(written.mock.calls).toEqual([[expect.stringMatching(/^[\d:.]{12} WARN {2}Careful\n$/)]])
 })
 
-test('lines below the level are not written', () => {
+test('does not write lines below the log level', () => {
   const text = logged({ level: 'warn' }, (log) => {
     log.debug('a')
     log.info('b')
@@ -43,14 +43,14 @@ test('lines below the level are not written', () => {
   expect(text.split('\n')).toHaveLength(3)
 })
 
-test('what a client sends cannot forge a line or move the cursor', () => {
+test('escapes control characters so that client input cannot forge a line or move the cursor', () => {
   const text = logged({}, (log) => log.info('from a\nb', { client: '\u001b[2Jx\r\n01:02 ERROR' }))
   expect(text.match(/\n/g)).toHaveLength(1)
   expect(text).toContain('from a\\u000ab')
   expect(text).not.toContain('\u001b')
 })
 
-test('json lines parse back', () => {
+test('writes lines in the JSON format as valid JSON', () => {
   const text = logged({ format: 'json', level: 'debug' }, (log) => log.debug('a\nb', { n: 1 }))
   expect(JSON.parse(text)).toEqual({
     time: '1970-01-01T01:02:03.004Z',

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { parseUuid, randomUuid } from '../../base/uuid.ts'
 
-test('a seed replays the same numbers, another seed gives others', () => {
+test('the same seed produces the same numbers, and another seed produces different ones', () => {
   const draw = (seed: number) => {
     const random = seededRandom(seed)
     return Array.from({ length: 8 }, () => random.uint32())
@@ -11,7 +11,7 @@ test('a seed replays the same numbers, another seed gives others', () => {
   expect(draw(1)).not.toEqual(draw(2))
 })
 
-test('a random UUID is 22 characters, not reserved, and parses to itself', () => {
+test('a random UUID has 22 characters, is not reserved, and round-trips through parseUuid', () => {
   const random = seededRandom(7)
   for (let i = 0; i < 200; i++) {
     const id = randomUuid(random)

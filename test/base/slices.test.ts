@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.ts'
 import { inSlices, SLICE_MS, SliceQueue } from '../../base/slices.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 
-/** A clock on which every step of work takes a millisecond, and the turns it ended. */
+/** Returns a clock on which each step of work takes one millisecond. */
 function worked(): { clock: Clock; virtual: VirtualClock; step: () => void } {
   const virtual = new VirtualClock()
   let spent = 0
@@ -24,7 +24,7 @@ function* counted(count: number, step: () => void, said: string[] = []): Generat
   }
 }
 
-test('a slice ends when its time is over, and the work goes on in the next turn', () => {
+test('yields when the time slice is used up and resumes on the next tick', () => {
   const { clock, virtual, step } = worked()
   const said: string[] = []
   let outcome: unknown = 'not yet'
@@ -38,7 +38,7 @@ test('a slice ends when its time is over, and the work goes on in the next turn'
   expect(outcome).toBeUndefined()
 })
 
-test('what a step throws ends the work and is told', () => {
+test('stops the work and reports the error when a step throws', () => {
   const { clock, virtual } = worked()
   function* failing(): Generator<void> {
     yield
@@ -50,7 +50,7 @@ test('what a step throws ends the work and is told', () => {
   expect(String(outcome)).toBe('Error: step')
 })
 
-test('works of a queue do not mix, a failing one stops no other, and the idle hear of it', () => {
+test('a queue runs tasks in order, continues after a failure, and reports when it is idle', () => {
   const { clock, virtual, step } = worked()
   const said: string[] = []
   const queue = new SliceQueue(clock, (error) => said.push(String(error)))

@@ -30,7 +30,7 @@ test('docs/performance.md and its charts match their results file', () => {
   const published = (existsSync('bench/results') ? readdirSync('bench/results') : []).filter(
     (name) => name.endsWith('.json') && !/-(quick|part)\.json$/.test(name),
   )
-  // A published file without the page, or a page without its file, is a mistake.
+  // A results file must be published if and only if the page refers to one.
   if (file === undefined) expect(published).toEqual([])
   else {
     expect(published).toContain(path.basename(file))
@@ -53,7 +53,7 @@ test('the page shows the machine, medians, ranges and the winner, but no goals',
   expect(page).toContain('![Broker CPU time per GB of 1 KB records](performance/cpu-per-gb.svg)')
 })
 
-test('workloads that were measured later replace the older ones, and the page says when', () => {
+test('newer workload results replace older ones, and the page shows their date', () => {
   const old = madeUpResults([
     madeUpWorkload('produce-1k', cpu, { samsa: [1] }),
     madeUpWorkload('start', start, { samsa: [100] }),
@@ -69,7 +69,7 @@ test('workloads that were measured later replace the older ones, and the page sa
   expect(page).not.toContain('| 100')
 })
 
-test('the page has a place for every workload', () => {
+test('the page includes every workload', () => {
   for (const { name } of WORKLOADS) {
     const row = { ...cpu, what: `what ${name} costs` }
     const results = madeUpResults([madeUpWorkload(name, row, { samsa: [1] })])
@@ -85,7 +85,7 @@ test('the page lists the measurements in which Apache Kafka is ahead', () => {
   expect(ahead).not.toContain('| start')
 })
 
-test('the better side of a throughput measurement is the higher one', () => {
+test('higher throughput counts as better', () => {
   const row = { ...cpu, better: 'more' } as const
   const results = madeUpResults([madeUpWorkload('produce-1k', row, { samsa: [30], apache: [2] })])
   expect(pageOf(results, 'x.json', [])).toContain('| 30.0 | 2.00 | Samsa, 15× |')
@@ -118,7 +118,7 @@ test('each published row in which Apache Kafka is ahead links to a profile', () 
   for (const line of missed) expect(headings, line).toContain(/README\.md#([\w-]+)/.exec(line)?.[1])
 })
 
-test('a picture has its axes, its legend and its labels, and is well-formed', () => {
+test('a chart has axes, a legend and labels, and is well-formed SVG', () => {
   const values = { samsa: [100], apache: [2000] }
   const memory = madeUpWorkload('memory', { ...start, figure: 'after' }, values)
   const curve = [
@@ -143,7 +143,7 @@ test('a picture has its axes, its legend and its labels, and is well-formed', ()
   }
 })
 
-test('a goal is met by the ratio and the bound of the figure itself, both', () => {
+test('a goal is met only if both the ratio and the absolute bound hold', () => {
   const row = { ...cpu, goal: { ratioAtMost: 0.5, atMost: 10 } }
   const judge = (samsa: number, apache: number) =>
     isGoalMet(madeUpWorkload('w', row, { samsa: [samsa], apache: [apache] }), row)
@@ -153,7 +153,7 @@ test('a goal is met by the ratio and the bound of the figure itself, both', () =
   expect(goalText(start)).toBe('<= 1/25')
 })
 
-test('the printed table has every side that was measured', () => {
+test('the printed table includes every measured peer', () => {
   const work = madeUpWorkload('w', cpu, { samsa: [2], apache: [1], mock: [4] })
   const text = tableLines(work).join('\n')
   expect(text).toContain('2.00 x')
@@ -161,7 +161,7 @@ test('the printed table has every side that was measured', () => {
   expect(text).toContain('mock 4.00')
 })
 
-test('numbers have three digits that matter, ratios are read without dividing', () => {
+test('formats numbers with three significant digits, and ratios in a readable form', () => {
   expect([1234567, 123.4, 12.34, 1.234, 0.1234].map((value) => number(value))).toEqual([
     '1,234,567',
     '123',

@@ -36,7 +36,7 @@ function bench(done: string[], more: Partial<Workload> = {}): [Workload, RunOpti
   return [workload, options]
 }
 
-test('the order changes from round to round, and the others run less often', async () => {
+test('varies the order of peers between rounds and runs the reference peers less often', async () => {
   const done: string[] = []
   await runWorkload(...bench(done))
   const runs = done.filter((one) => !one.startsWith('start'))
@@ -45,7 +45,7 @@ test('the order changes from round to round, and the others run less often', asy
   )
 })
 
-test('a run that the hypervisor disturbed is repeated, but not for ever', async () => {
+test('repeats a run with high CPU steal time a limited number of times', async () => {
   let runs = 0
   const [workload, options] = bench([], {
     peers: ['samsa'],
@@ -76,7 +76,7 @@ test('a run that the hypervisor disturbed is repeated, but not for ever', async 
   expect(outcome.samsa!.runs).toHaveLength(form.rounds)
 })
 
-test('each side carries a minute and two gigabytes before its first counted run', async () => {
+test('warms up each peer for one minute and 2 GB before its first measured run', async () => {
   const carried: Partial<Record<PeerName, { seconds: number; bytes: number }>> = {}
   const [workload, options] = bench([], {
     peers: ['samsa', 'apache'],
@@ -93,7 +93,8 @@ test('each side carries a minute and two gigabytes before its first counted run'
     },
   })
   await runWorkload(workload, options)
-  // The next on the same path finds compiled code.
+  // The next workload on the same code path needs less warm-up, because the code is already
+  // compiled.
   const before = carried.samsa!.seconds
   await runWorkload(workload, options)
   expect(carried.samsa!.seconds - before).toBeLessThan(20)

@@ -4,7 +4,7 @@ import { dearer, perStep } from '../../bench/work/counts.ts'
 const counts = (work) => ({ commit: 'abc', node: 'Node 20 x64', work })
 const before = counts({ produce: { bytes: 1000, calls: { read: 1, write: 2 } } })
 
-test('calls that timers add now and then are no part of a step', () => {
+test('per-step counts exclude occasional system calls from timers', () => {
   const calls = { write: 2003, read: 1001, fsync: 4 }
   expect(perStep({ bytes: 7_100_400, calls }, 1000)).toEqual({
     bytes: 7100,
@@ -12,7 +12,7 @@ test('calls that timers add now and then are no part of a step', () => {
   })
 })
 
-test('a count that has grown is named, with the calls that did it', () => {
+test('reports a count that increased and the system calls that caused it', () => {
   const now = counts({ produce: { bytes: 1200, calls: { fsync: 1, read: 1, write: 2 } } })
   expect(dearer(before, now)).toEqual([
     'produce: 4 system calls, abc made 3 (fsync 0 to 1)',
@@ -20,7 +20,7 @@ test('a count that has grown is named, with the calls that did it', () => {
   ])
 })
 
-test('a little more, one call in place of another, and a new input are not dearer', () => {
+test('a small increase, a substituted system call and a new input are not regressions', () => {
   const produce = { bytes: 1100, calls: { read: 1, writev: 2.2 } }
   expect(dearer(before, counts({ produce, fetch: produce }))).toEqual([])
 })

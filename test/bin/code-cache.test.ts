@@ -1,4 +1,5 @@
-// The cache of compiled code of bin/samsa: it is used when it fits, and never in the way.
+// Tests the V8 code cache of bin/samsa, which must be used when it is valid and must never prevent
+// a start.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -30,26 +31,26 @@ function load(directory = cache, compiledBytes = () => 1000): Loaded {
   return loadWithCodeCache(file, directory, compiledBytes)
 }
 
-test('the second load takes what the first one kept', () => {
+test('the second load uses the cache that the first load saved', () => {
   const first = load()
   expect(first).toMatchObject({ exports: { answer: 42, name: 'program.cjs' }, isFromCache: false })
   first.keep()
   expect(load()).toMatchObject({ exports: { answer: 42 }, isFromCache: true })
 })
 
-test('what is not ASCII is read as UTF-8', () => {
+test('reads non-ASCII source as UTF-8', () => {
   writeFileSync(file, "exports.answer = '\u00fc\u20ac'", 'utf8')
   expect(load().exports).toEqual({ answer: '\u00fc\u20ac' })
 })
 
-test('a file that changed is compiled again, also when its length is the same', () => {
+test('recompiles a changed file, even if its length is the same', () => {
   load().keep()
   write(43)
   utimesSync(file, 1, 1)
   expect(load()).toMatchObject({ exports: { answer: 43 }, isFromCache: false })
 })
 
-test('a run that has compiled more of the program keeps that too', () => {
+test('updates the cache after a run that compiled significantly more code', () => {
   const keptAt = (compiled: number): Buffer => {
     load(cache, () => compiled).keep()
     return readFileSync(path.join(cache, readdirSync(cache)[0]!))
@@ -63,7 +64,7 @@ test('a run that has compiled more of the program keeps that too', () => {
   expect(load()).toMatchObject({ exports: { answer: 42 }, isFromCache: true })
 })
 
-test('a damaged cache is not used', () => {
+test('ignores a corrupt cache', () => {
   load().keep()
   const kept = path.join(cache, readdirSync(cache)[0]!)
   const bytes = readFileSync(kept)
@@ -72,13 +73,13 @@ test('a damaged cache is not used', () => {
   expect(load()).toMatchObject({ exports: { answer: 42 }, isFromCache: false })
 })
 
-test('where nothing can be written every load compiles', () => {
+test('compiles on every load if the cache directory is not writable', () => {
   const loaded = load(path.join(file, 'no directory'))
   loaded.keep()
   expect(load(path.join(file, 'no directory'))).toMatchObject({ isFromCache: false })
 })
 
-test('the cache keeps sixteen files, the newest', () => {
+test('keeps only the 16 newest cache files', () => {
   for (let i = 0; i < 20; i++) {
     utimesSync(file, 1000 + i, 1000 + i)
     load().keep()
@@ -87,10 +88,10 @@ test('the cache keeps sixteen files, the newest', () => {
   expect(load()).toMatchObject({ isFromCache: true })
 })
 
-test('a run that fails to keep its code leaves no file behind', () => {
+test('leaves no temporary file if saving the cache fails', () => {
   load().keep()
   const names = readdirSync(cache)
-  // The rename fails here; on a full disk the write before it does.
+  // This test makes the rename fail. On a full disk, the preceding write would fail instead.
   rmSync(path.join(cache, names[0]!))
   mkdirSync(path.join(cache, names[0]!))
   load().keep()

@@ -8,7 +8,7 @@ import { afterAll, expect, test } from 'vitest'
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-bin-'))
 afterAll(() => rmSync(home, { recursive: true }))
 
-/** What `samsa --version` writes where nothing but bin/ was copied. */
+/** Returns the error output of `samsa --version` in a directory that contains only bin/. */
 function versionFrom(directory, ...flags) {
   const bin = path.join(home, directory, 'bin')
   mkdirSync(bin, { recursive: true })
@@ -19,7 +19,7 @@ function versionFrom(directory, ...flags) {
   return stderr
 }
 
-test('an old Node is told which one is needed', () => {
+test('reports the required Node version when run on an older one', () => {
   parse(readFileSync('bin/samsa', 'utf8'), { ecmaVersion: 2015, allowHashBang: true })
   const old = path.join(home, 'old.cjs')
   writeFileSync(old, `Object.defineProperty(require('vm'), 'constants', { value: undefined })`)
@@ -30,7 +30,7 @@ test('an old Node is told which one is needed', () => {
   )
 })
 
-test('a package without its build says how to get one, in a checkout and in a project', () => {
+test('explains how to get a missing build, both in a checkout and in node_modules', () => {
   expect(versionFrom('checkout')).toMatch(/^samsa: this checkout .* run `npm ci` in it first\.\n$/)
   expect(versionFrom('node_modules/samsa')).toMatch(
     /^samsa: .* run `npm uninstall samsa`, then .*\n$/,

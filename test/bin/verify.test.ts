@@ -1,4 +1,4 @@
-// Which stages `npm run verify` chooses, in a repository of the test's own.
+// Tests which stages `npm run verify` selects, using a temporary Git repository.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -34,7 +34,7 @@ function commit() {
   execFileSync('git', [...who, 'commit', '-qm', 'change'], { cwd: tree })
 }
 
-test('each path of the table leads to files', () => {
+test('every path in the stage table matches at least one file', () => {
   const files = ['bin', 'base', 'bench', 'docker', 'examples', 'native', 'protocol', 'scripts']
   const all = listed([...files, 'src', 'storage', 'test'])
   const starts = chosen().flatMap(({ touchedBy }) => touchedBy)
@@ -50,7 +50,7 @@ function listed(folders) {
   return [...readdirSync('.'), ...folders.flatMap(within)]
 }
 
-test('--changed chooses by new, changed and committed files', () => {
+test('--changed selects stages by new, modified and committed files', () => {
   const names = (...words) => chosen(...words).map(({ name }) => name)
   execFileSync('git', ['init', '-q'], { cwd: tree })
   write('docker/run')
@@ -66,7 +66,7 @@ test('--changed chooses by new, changed and committed files', () => {
   expect([status, stderr]).toEqual([2, expect.stringContaining('no commit nowhere')])
 })
 
-test('a run says before it starts how long each stage took last time', (context) => {
+test('prints the previous duration of each stage before running', (context) => {
   skipWithout(context, 'shell')
   write('examples/verify.sh', 'exit 0')
   expect(verify('demos').stderr).toMatch(/^demos +\? /)

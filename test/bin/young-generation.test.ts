@@ -1,12 +1,14 @@
-// The young generation of the process that bin/samsa starts, seen from inside a process of its own.
+// Tests how bin/samsa sizes V8's young generation, measured inside a child process.
 import { execFileSync } from 'node:child_process'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
 
 const MODULE = pathToFileURL('bin/young-generation.cjs').href
 
-/** Bytes of both halves after so many turns with a megabyte of garbage each, a fifth of which lives
- * until the next. */
+/**
+ * Returns the size of both semi-spaces after `turns` ticks. Each tick allocates 1 MB, a fifth of
+ * which survives until the next tick.
+ */
 function youngBytesAfter(turns: number): number {
   const program = `
     import { getHeapSpaceStatistics } from 'node:v8'
@@ -27,10 +29,10 @@ function youngBytesAfter(turns: number): number {
   return Number(printed.toString().split(' ')[0])
 }
 
-test('without much garbage it stays at one megabyte for each half', () => {
+test('each semi-space stays at 1 MB if there is little garbage', () => {
   expect(youngBytesAfter(3)).toBeLessThanOrEqual(2 * 1024 * 1024)
 })
 
-test('with much garbage it grows once, to two megabytes for each half', () => {
+test('each semi-space grows once, to 2 MB, if there is a lot of garbage', () => {
   expect(youngBytesAfter(300)).toBe(4 * 1024 * 1024)
 })

@@ -12,7 +12,7 @@ const declaration = {
   },
 } as const satisfies CommandDeclaration
 
-test('options, repeated options and operands are found in any order', () => {
+test('parses options, repeated options and operands in any order', () => {
   const { options, operands } = parseArguments(declaration, [
     'Cadiz',
     '--flag=a',
@@ -40,11 +40,11 @@ test.each([
   [['x', '--speed', '--night'], 'Option --speed requires a value (KNOTS).'],
   [['x', '--night=1'], 'Option --night does not take a value.'],
   [[], "Missing argument TO. Run 'samsa sail --help' for usage."],
-])('%j is refused in one sentence', (words, sentence) => {
+])('rejects %j with an error message', (words, sentence) => {
   expect(() => parseArguments(declaration, words)).toThrow(sentence)
 })
 
-test('an operand too many is named', () => {
+test('names an unexpected extra operand', () => {
   const closed = { ...declaration, operands: ['[TO]'] } as const
   expect(() => parseArguments(closed, ['a', 'b'])).toThrow("Unexpected argument 'b'")
 })

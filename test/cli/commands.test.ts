@@ -2,14 +2,14 @@ import { expect, test } from 'vitest'
 import { runCommand } from '../../src/cli/commands.ts'
 import { fakeContext } from './fake-context.ts'
 
-test('without words the commands are listed', async () => {
+test('lists the commands when run without arguments', async () => {
   const context = fakeContext()
   expect(await runCommand(context, [])).toBe(0)
   expect(context.printed.out).toMatch(/Usage: samsa COMMAND/)
   expect(context.printed.out).toMatch(/not affiliated with the Apache Software Foundation/)
 })
 
-test('an unknown command exits with 2 and the nearest name', async () => {
+test('an unknown command exits with code 2 and suggests the closest name', async () => {
   const context = fakeContext()
   expect(await runCommand(context, ['confg'])).toBe(2)
   expect(context.printed).toEqual({
@@ -21,7 +21,7 @@ test('an unknown command exits with 2 and the nearest name', async () => {
 test.each([
   ['config', '--help'],
   ['help', 'config'],
-])('samsa %s %s explains it', async (...words) => {
+])('samsa %s %s prints the help of the command', async (...words) => {
   const context = fakeContext()
   expect(await runCommand(context, words)).toBe(0)
   expect(context.printed.out).toMatch(/Usage: samsa config/)
@@ -37,7 +37,7 @@ test('samsa config prints values with their sources', async () => {
   expect(context.printed.out).not.toMatch(/num\.io\.threads/)
 })
 
-test('samsa config --unused prints what is accepted and not used', async () => {
+test('samsa config --unused prints the keys that are accepted but ignored', async () => {
   const context = fakeContext()
   await runCommand(context, ['config', '--unused', '--set', 'num.io.threads=2'])
   expect(context.printed.out).toMatch(/^num\.io\.threads=2 {2}# command line$/m)
@@ -52,7 +52,7 @@ test('samsa config --json hides secrets', async () => {
   expect(rows.find((row) => row.name === 'ssl.key.password')).toMatchObject({ value: '(hidden)' })
 })
 
-test('sentences and examples name the program as it was started', async () => {
+test('messages and examples use the command with which Samsa was started', async () => {
   const context = fakeContext({ program: 'npx samsa' })
   await runCommand(context, ['config', '--set', 'completely.unheard.of=1'])
   expect(context.printed.error).toContain("Run 'npx samsa config' to list the valid keys")
@@ -60,7 +60,7 @@ test('sentences and examples name the program as it was started', async () => {
   expect(context.printed.out).toContain('\n  npx samsa topics describe orders\n')
 })
 
-test('a file in an unknown encoding is one sentence that says how to save it', async () => {
+test('reports a file in an unknown encoding and says how to save it', async () => {
   const context = fakeContext()
   context.addFile('/server.properties', 'node.id=3\0')
   expect(await runCommand(context, ['config', '/server.properties'])).toBe(2)
@@ -69,7 +69,7 @@ test('a file in an unknown encoding is one sentence that says how to save it', a
   )
 })
 
-test('a file that is not there is one sentence and exit code 2', async () => {
+test('reports a missing file and exits with code 2', async () => {
   const context = fakeContext()
   expect(await runCommand(context, ['config', '/nowhere'])).toBe(2)
   expect(context.printed.error).toBe('samsa: Cannot read /nowhere: no such file.\n')

@@ -1,4 +1,4 @@
-// What `samsa consume` and `samsa topics describe` report about a topic and its broker.
+// Tests what `samsa consume` and `samsa topics describe` report about a topic and its broker.
 import { expect, test } from 'vitest'
 import { consume } from '../../src/cli/consume/command.ts'
 import { topics } from '../../src/cli/topics/command.ts'

@@ -5,12 +5,12 @@ import { readText } from '../../src/cli/context.ts'
 import { learn, learnDeclaration } from '../../src/cli/learn/command.ts'
 import { fakeContext } from './fake-context.ts'
 
-test('samsa learn needs nothing, and takes lessons of your own', () => {
+test('samsa learn takes optional lesson files as operands', () => {
   expect(parseArguments(learnDeclaration, []).operands).toEqual([])
   expect(parseArguments(learnDeclaration, ['a.md', 'b.md']).operands).toEqual(['a.md', 'b.md'])
 })
 
-test('lessons of your own come first, and commands are named as samsa was called', async () => {
+test('serves custom lessons first and uses the command with which Samsa was started', async () => {
   const context = fakeContext({ program: 'npx samsa' })
   const built = JSON.stringify({ version: '1', files: [{ name: '01-log', text: 'it ships' }] })
   context.addFile(`${builtFiles()}/pages/lab/lessons.json`, built)
@@ -26,7 +26,7 @@ test('lessons of your own come first, and commands are named as samsa was called
     { name: '01-log', text: 'it ships' },
   ])
   expect((await fetch(`${address}/../package.json`)).status).toBe(404)
-  // No URL, and no reason to end.
+  // An invalid URL must not crash the server.
   expect((await fetch(`${address}//`)).status).toBe(404)
   context.signal('SIGINT')
   expect(await running).toBe(0)
@@ -46,7 +46,7 @@ function withBuiltLab(more = {}) {
   return context
 }
 
-/** Starts `samsa learn` on a free port, and ends it after `visit`. */
+/** Starts `samsa learn` on a free port, calls `visit`, and stops the command. */
 async function whileServing(context, visit) {
   const before = context.printed.out.length
   const { promise, end } = endOfServing()
@@ -70,7 +70,7 @@ function endOfServing() {
 
 const put = async (url, body) => (await fetch(url, { method: 'PUT', body })).status
 
-test('progress is there again on another port, and bad input does not replace it', async () => {
+test('keeps progress across ports and does not overwrite it with invalid input', async () => {
   const context = withBuiltLab({ environment: { HOME: '/home/ann' } })
   const bookmarks = { last: '01-log', steps: { '01-log': 2 }, finished: ['02'] }
   await whileServing(context, async (url) => {
@@ -85,7 +85,7 @@ test('progress is there again on another port, and bad input does not replace it
   })
 })
 
-test('the lab goes on where progress cannot be written', async () => {
+test('keeps serving the lab if progress cannot be saved', async () => {
   const context = withBuiltLab({ environment: { XDG_STATE_HOME: '/state' } })
   context.addFile('/state/samsa', 'a file, where the folder belongs')
   await whileServing(context, async (url) => {
@@ -94,7 +94,7 @@ test('the lab goes on where progress cannot be written', async () => {
   })
 })
 
-test('a site has the lessons that it counts, with the translations beside them', async () => {
+test('--site writes the lessons that it reports, together with their translations', async () => {
   const context = withBuiltLab()
   context.addFile('/class/mine.md', LESSON)
   context.addFile('/class/mine.de.md', '# Meins\n## Tu es\nText.')
@@ -120,7 +120,7 @@ test.for([
     'language: Français\n  Écrire',
     /^[/\\]fr\.txt is not a valid phrase book\. Line 2: /,
   ],
-] as const)('no site is written with %s', async ([file, text, why]) => {
+] as const)('writes no site given %s', async ([file, text, why]) => {
   const context = withBuiltLab()
   context.addFile(file, text)
   await expect(learn(context, ['--site', '/site', file])).rejects.toThrow(why)

@@ -14,7 +14,7 @@ test.each([
   [['-r', 'a => __x'], "character 6: '__x' is one of Kafka's own topics"],
   [['--mqtt-version', '4'], "Invalid value '4' for --mqtt-version: expected 3.1.1 or 5."],
   [['-b', 'a:b:c'], "Invalid value 'a:b:c' for --bootstrap-server"],
-])('%j is refused with a sentence that holds no password', async (words, text) => {
+])('rejects %j without showing the password', async (words, text) => {
   const running = mqtt(fakeContext(), words)
   await expect(running).rejects.toThrow(text)
   await expect(running).rejects.not.toThrow('secret')

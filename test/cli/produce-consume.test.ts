@@ -7,7 +7,8 @@ import { StartFailure } from '../../src/config/start-failure.ts'
 import { FakeCluster } from '../client/fake-cluster.ts'
 import { type FakeContext, fakeContext } from './fake-context.ts'
 
-// Called without the lazy loading of commands.ts: virtual time would run out before a real import.
+// Bypasses the lazy loading in commands.ts, because virtual timeouts would expire before a real
+// import completes.
 async function runCommand(context: FakeContext, [name, ...words]: string[]): Promise<number> {
   try {
     return await { produce, consume, topics }[name as 'topics'](context, words)
@@ -40,7 +41,7 @@ async function start(nodes = 1): Promise<{
   }
 }
 
-test('lines of standard input become records, and records become lines', async () => {
+test('produce sends stdin lines as records, and consume prints records as lines', async () => {
   const { cluster, run } = await start()
   cluster.topic('greetings', [0])
   const [code, sent] = await run(['produce', 'greetings'], ['hel', 'lo\r\n\nwor', 'ld'])
@@ -55,7 +56,7 @@ test.each([
   ['UTF-16 without one', Buffer.from('ann:é\nbob:1', 'utf16le')],
   ['UTF-16, high bytes first', Buffer.from('\uFEFFann:é\nbob:1\n', 'utf16le').swap16()],
   ['UTF-8', Buffer.from('ann:é\nbob:1\n')],
-])('a file in %s has the same records, however it is cut', async (_, bytes) => {
+])('input in %s yields the same records regardless of chunk boundaries', async (_, bytes) => {
   for (const cut of [1, 2, 3, 9, 100]) {
     const { cluster, run } = await start()
     cluster.topic('ages', [0])
@@ -68,7 +69,7 @@ test.each([
   }
 })
 
-test('a partition that is not there is named', async () => {
+test('reports a partition that does not exist', async () => {
   const { cluster, run } = await start()
   cluster.topic('ages', [0, 0])
   const [code, { printed }] = await run(['consume', 'ages', '--partition', '9'])
@@ -78,7 +79,7 @@ test('a partition that is not there is named', async () => {
   ])
 })
 
-test('what stands before the separator is the key', async () => {
+test('uses the text before --key-separator as the key', async () => {
   const { cluster, run } = await start()
   cluster.topic('ages', [0])
   await run(['produce', 'ages', '--key-separator', ': '], ['ann: 7\nnobody\nbob: 8: 9\n'])
@@ -86,7 +87,7 @@ test('what stands before the separator is the key', async () => {
   expect(read.printed.out).toBe('ann=7\n=nobody\nbob=8: 9\n')
 })
 
-test('--json tells everything about a record', async () => {
+test('--json prints all fields of a record', async () => {
   const { cluster, run } = await start()
   cluster.topic('ages', [0])
   await run(['produce', 'ages', '-k', ':'], ['ann:7\n8\n'])
@@ -98,7 +99,7 @@ test('--json tells everything about a record', async () => {
   ])
 })
 
-test('--max ends after so many records, --follow when it is stopped', async () => {
+test('--max stops after N records, and --follow runs until it is interrupted', async () => {
   const { cluster, run } = await start()
   cluster.topic('numbers', [0])
   await run(['produce', 'numbers'], ['1\n2\n3\n'])
@@ -107,7 +108,7 @@ test('--max ends after so many records, --follow when it is stopped', async () =
 })
 
 test.each([['--from-beginning'], ['--follow'], []])(
-  'a topic that is not there is one sentence, and is not made (%s)',
+  'consume reports a missing topic and does not create it (%s)',
   async (...options) => {
     const { cluster, run } = await start()
     const [code, context] = await run(['consume', 'nothing', ...options])
@@ -119,7 +120,7 @@ test.each([['--from-beginning'], ['--follow'], []])(
   },
 )
 
-test('--wait waits for the topic, and misses none of its records', async () => {
+test('--wait waits for the topic and misses none of its records', async () => {
   const { cluster, run } = await start()
   const reading = run(['consume', 'later', '--wait', '--max', '2'])
   cluster.clock.at(1000, () => cluster.topic('later', [0]))
@@ -128,7 +129,7 @@ test('--wait waits for the topic, and misses none of its records', async () => {
   expect([code, printed]).toEqual([0, { out: 'a\nb\n', error: 'Waiting for topic later\n' }])
 })
 
-test('a broker that names an address where it is not is one sentence', async () => {
+test('reports a broker that advertises an unreachable address', async () => {
   const { cluster, run } = await start()
   cluster.topic('t', [0])
   cluster.advertised = { host: 'kafka', port: 9092 }
@@ -140,7 +141,7 @@ test('a broker that names an address where it is not is one sentence', async () 
   ])
 })
 
-test('produce waits for a dead leader, and not for brokers that all name a wrong address', async () => {
+test('produce waits for a dead leader, but not if all advertised addresses are wrong', async () => {
   const { cluster, run } = await start(2)
   cluster.topic('t', [1])
   const { network, clock } = cluster
@@ -164,7 +165,7 @@ test('produce waits for a dead leader, and not for brokers that all name a wrong
   expect(clock.monotonic()).toBeLessThan(backAt + 10_000)
 })
 
-test('a broker that does not answer is one sentence', async () => {
+test('reports a broker that does not respond', async () => {
   const { cluster } = await start()
   const context = fakeContext({ network: async () => cluster.network, clock: cluster.clock })
   const running = runCommand(context, ['topics', 'list', '-b', '127.0.0.1:1'])
@@ -175,7 +176,7 @@ test('a broker that does not answer is one sentence', async () => {
   )
 })
 
-test('samsa topics list leaves out what does not belong to anyone', async () => {
+test('samsa topics lists the topic names in alphabetical order', async () => {
   const { cluster, run } = await start()
   cluster.topic('b', [0])
   cluster.topic('a', [0])
@@ -197,13 +198,13 @@ test.each([
   [['produce'], /Missing argument TOPIC/],
   [['consume', 'x', '--max', 'many'], /Invalid value 'many' for --max/],
   [['consume', 'x', '-b', 'host:port'], /Invalid value 'host:port' for --bootstrap-server/],
-] as [string[], RegExp][])('samsa %j is refused with exit code 2', async (words, sentence) => {
+] as [string[], RegExp][])('rejects samsa %j with exit code 2', async (words, sentence) => {
   const context = fakeContext()
   expect(await runCommand(context, words)).toBe(2)
   expect(context.printed.error).toMatch(sentence)
 })
 
-test('addresses are read with and without port, in both families', () => {
+test('parses host names and IPv6 addresses with and without a port', () => {
   expect(parseAddress('broker')).toEqual({ host: 'broker', port: 9092 })
   expect(parseAddress('broker:1')).toEqual({ host: 'broker', port: 1 })
   expect(parseAddress('[::1]:2')).toEqual({ host: '::1', port: 2 })

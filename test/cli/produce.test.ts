@@ -1,4 +1,4 @@
-// `samsa produce` to a real broker in memory: lines that it refuses, and a broker that goes away.
+// Tests `samsa produce` against a real in-memory broker, with rejected lines and broker outages.
 import { expect, test } from 'vitest'
 import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
 import { consume } from '../../src/cli/consume/command.ts'
@@ -35,7 +35,7 @@ async function linesOf(bench: BrokerHarness, topic: string): Promise<string[]> {
   return out.trimEnd().split('\n')
 }
 
-test('a line that is too large is named, and all others arrive in their order', async () => {
+test('reports lines that are too large and sends all others in order', async () => {
   const bench = await BrokerHarness.start()
   createTopic(bench.link(), 't', { configs: { 'max.message.bytes': '1000' } })
   const lines = Array.from({ length: 200 }, (_, i) => `line ${i}`)
@@ -52,7 +52,7 @@ test('a line that is too large is named, and all others arrive in their order', 
   expect(await linesOf(bench, 't')).toEqual(lines.filter((_, i) => !large.includes(i)))
 })
 
-test('of many refused lines ten are named and all are counted', async () => {
+test('reports the first ten rejected lines and counts the rest', async () => {
   const bench = await BrokerHarness.start()
   createTopic(bench.link(), 't', { configs: { 'max.message.bytes': '100' } })
   const { code, error } = await run(bench, produce, ['t'], async function* () {
@@ -63,24 +63,21 @@ test('of many refused lines ten are named and all are counted', async () => {
   expect(error).toMatch(/\n15 more lines were rejected; 0 records sent to t\n$/)
 })
 
-test.each(['all', '1'])(
-  'a restart of the broker in between loses no line (acks=%s)',
-  async (acks) => {
-    const bench = await BrokerHarness.start()
-    createTopic(bench.link(), 't')
-    const { code, error } = await run(bench, produce, ['t', '--acks', acks], async function* () {
-      yield 'one\n'
-      await bench.stop()
-      bench.clock.at(bench.clock.monotonic() + 3000, () => void bench.start())
-      yield 'two\nthree\n'
-      yield 'four\n'
-    })
-    expect([code, error]).toEqual([0, expect.stringMatching(/retrying\n4 records sent to t\n$/)])
-    expect(await linesOf(bench, 't')).toEqual(['one', 'two', 'three', 'four'])
-  },
-)
+test.each(['all', '1'])('loses no line when the broker restarts (acks=%s)', async (acks) => {
+  const bench = await BrokerHarness.start()
+  createTopic(bench.link(), 't')
+  const { code, error } = await run(bench, produce, ['t', '--acks', acks], async function* () {
+    yield 'one\n'
+    await bench.stop()
+    bench.clock.at(bench.clock.monotonic() + 3000, () => void bench.start())
+    yield 'two\nthree\n'
+    yield 'four\n'
+  })
+  expect([code, error]).toEqual([0, expect.stringMatching(/retrying\n4 records sent to t\n$/)])
+  expect(await linesOf(bench, 't')).toEqual(['one', 'two', 'three', 'four'])
+})
 
-test('a broker that does not come back is given up, with the first line that was not sent', async () => {
+test('gives up on a broker that stays down and reports the first unsent line', async () => {
   const bench = await BrokerHarness.start()
   createTopic(bench.link(), 't')
   const { code, error } = await run(bench, produce, ['t'], async function* () {
@@ -93,7 +90,7 @@ test('a broker that does not come back is given up, with the first line that was
   expect(error).toMatch(/The broker is no longer reachable: .*127\.0\.0\.1:9092/)
 })
 
-test('--partition and --compression are those of the records', async () => {
+test('applies --partition and --compression to the records', async () => {
   const bench = await BrokerHarness.start()
   createTopic(bench.link(), 't', { partitions: 2 })
   const input = async function* () {
@@ -107,7 +104,7 @@ test('--partition and --compression are those of the records', async () => {
   expect([code, error]).toEqual([1, expect.stringContaining('t has no partition 7')])
 })
 
-test('a throttle of several minutes is waited for, and no line is written twice', async () => {
+test('waits out a throttle of several minutes without writing a line twice', async () => {
   const bench = await BrokerHarness.start()
   const entity = [{ entityType: 'client-id', entityName: null }]
   const entries = [{ entity, ops: [{ key: 'producer_byte_rate', value: 100, remove: false }] }]

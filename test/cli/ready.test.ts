@@ -3,7 +3,7 @@ import { ready } from '../../src/cli/ready/command.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
 import { fakeContext } from './fake-context.ts'
 
-test('ready finds the broker that this environment configures', async () => {
+test('ready finds the broker that the environment variables configure', async () => {
   const bench = await BrokerHarness.start()
   const context = fakeContext({
     network: async () => bench.network,
@@ -15,12 +15,12 @@ test('ready finds the broker that this environment configures', async () => {
   await bench.stop()
 })
 
-test('ready gives up after --wait, with the sentence of a broker that does not answer', async () => {
+test('ready rejects a --wait value that is not an integer', async () => {
   const context = fakeContext({ network: () => Promise.reject(new Error('not asked')) })
   await expect(ready(context, ['--wait', 'long'])).rejects.toThrow('an integer number of seconds')
 })
 
-test('ready asks without a login where clients have to log in', async () => {
+test('ready does not authenticate on a SASL listener', async () => {
   const module = 'org.apache.kafka.common.security.plain.PlainLoginModule'
   const listeners = 'CLIENTS://localhost:9094'
   const protocols = 'CLIENTS:SASL_PLAINTEXT'
@@ -42,7 +42,7 @@ test('ready asks without a login where clients have to log in', async () => {
   await bench.stop()
 })
 
-test('ready asks the controller listener of a node that is no broker', async () => {
+test('ready uses the controller listener of a controller-only node', async () => {
   const listeners = 'PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093'
   const bench = await BrokerHarness.start({
     set: [`listeners=${listeners}`, 'controller.listener.names=CONTROLLER'],

@@ -1,10 +1,11 @@
-// The registry in `samsa start` and alone: its settings, and who comes in. No schema is parsed here,
-// which the built formats do in a thread; test/addons/registry/main.ts has them.
+// Tests the settings and access control of the schema registry, in `samsa start` and standalone. No
+// schema is parsed here, because that needs the built format modules in a worker thread.
+// test/addons/registry/main.ts covers them.
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { CreateAcls } from '../../protocol/api/30-create-acls.ts'
 import { runCommand } from '../../src/cli/commands.ts'
-// Loaded with this file, not while a test waits.
+// Imported up front so that loading does not count against a test's timeout.
 import '../../src/cli/start/control-port.ts'
 import { OtherPorts } from '../../src/cli/start/other-ports.ts'
 import { registrySettings } from '../../src/cli/schema-registry/settings.ts'
@@ -75,7 +76,7 @@ async function securedBroker() {
   return started
 }
 
-/** Resolves with its URL. */
+/** Starts a standalone registry and resolves with its URL. */
 function alone(port: number, environment: object, words: string[] = []): Promise<string> {
   return new Promise((resolve, reject) => {
     const log = (line) => /^schema registry +(\S+)/.test(line) && resolve(line.split(/\s+/)[2])
@@ -119,12 +120,12 @@ async function expectGuarded(url: string) {
   expect(await status(url, 'PUT /config', 'admin:a', { compatibility: 'FULL' })).toBe(200)
 }
 
-describe('in a broker', () => {
-  test("it lets the listener's users in, and its ACLs say who changes what", async () => {
+describe('registry embedded in a broker', () => {
+  test("authenticates the listener's users and authorizes changes with the broker's ACLs", async () => {
     await expectGuarded((await securedBroker()).ports.registry)
   })
 
-  test('it is reset over the control port, and goes on', async () => {
+  test('is reset through the control port and keeps working', async () => {
     const { ports } = await broker(['listeners=PLAINTEXT://127.0.0.1:0'], { 'control-port': '0' })
     const control = `http://127.0.0.1:${ports.control.port}`
     const told = await (await fetch(`${control}/status`)).json()
@@ -137,8 +138,8 @@ describe('in a broker', () => {
   })
 })
 
-describe('alone', () => {
-  test("it lets the cluster's users in, and the cluster's ACLs say who changes what", async () => {
+describe('standalone registry', () => {
+  test("authenticates the cluster's users and authorizes changes with the cluster's ACLs", async () => {
     const { address, ports } = await securedBroker()
     await ports.stop()
     await expectGuarded(await alone(address.port, AS_ADMIN))
@@ -151,13 +152,13 @@ describe('alone', () => {
     [['--set', 'schema.compatibility.level=most'], 'expected one of NONE, BACKWARD'],
     [['--set', 'listeners=8081'], 'expected http://HOST:PORT'],
     [['--set', 'kafkastore.connection.url=zk:2181'], 'is a ZooKeeper address'],
-  ])('%j is refused with a sentence', async (words, sentence) => {
+  ])('rejects %j with an error message', async (words, sentence) => {
     const context = fakeContext()
     expect(await runCommand(context, ['schema-registry', ...words])).toBe(2)
     expect(context.printed.error).toContain(sentence)
   })
 
-  test('settings come from the file, the variables and the command line, in this order', () => {
+  test('the command line overrides environment variables, which override the file', () => {
     const environment = {
       SCHEMA_REGISTRY_HOST_NAME: 'variable',
       SCHEMA_REGISTRY_KAFKASTORE_TOPIC: 'variable',

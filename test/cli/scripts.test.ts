@@ -16,7 +16,7 @@ import { skipWithout } from '../support/platform.ts'
 const bin = path.resolve(import.meta.dirname, '../../bin')
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-scripts-'))
 
-// A program named node that prints its arguments, one a line, instead of running them.
+// A fake `node` that prints its arguments, one per line, instead of running them.
 writeFileSync(path.join(home, 'node'), '#!/bin/sh\nprintf "%s\\n" "$@"\n')
 chmodSync(path.join(home, 'node'), 0o755)
 
@@ -57,20 +57,20 @@ test('kafka-server-start.sh -daemon runs in the background, with its output in L
   const { status } = run('kafka-server-start.sh', ['-daemon', 'x'], { LOG_DIR: `${home}/logs` })
   expect(status).toBe(0)
   let output = ''
-  // The program outlives the script; it has a few lines to write.
+  // The process outlives the script, so poll until it has written its output.
   for (let i = 0; i < 1_000_000 && !output.includes('\nx\n'); i++) {
     output = readFileSync(`${home}/logs/kafkaServer.out`, 'utf8')
   }
   expect(output).toBe(`${path.join(bin, 'samsa')}\nstart\nx\n`)
 })
 
-test('kafka-server-start.sh without a file says how it is used', () => {
+test('kafka-server-start.sh prints its usage if no file is given', () => {
   const { status, stderr } = run('kafka-server-start.sh', [])
   expect(status).toBe(1)
   expect(stderr).toMatch(/^Usage: .*kafka-server-start\.sh \[-daemon\] server\.properties/)
 })
 
-test('kafka-storage.sh is samsa storage', () => {
+test('kafka-storage.sh runs samsa storage', () => {
   const { words } = run('kafka-storage.sh', ['format', '-t', 'ID'])
   expect(words).toEqual([path.join(bin, 'samsa'), 'storage', 'format', '-t', 'ID'])
 })
@@ -81,8 +81,8 @@ test('zookeeper-server-start.sh says that it is not needed', () => {
   expect(words[0]).toMatch(/not needed/)
 })
 
-test('kafka-server-stop.sh stops what the start script of its directory started, nothing else', () => {
-  // `ps` as the script asks it: pid and arguments.
+test('kafka-server-stop.sh stops only brokers that were started from its own directory', () => {
+  // Output of `ps` in the format that the script requests: the pid and the arguments.
   const own = path.join(bin, 'samsa')
   const processes = [
     `101 node ${own} start config/server.properties`,
@@ -94,7 +94,7 @@ test('kafka-server-stop.sh stops what the start script of its directory started,
   const lines = processes.map((line) => `echo '${line}'`).join('\n')
   writeFileSync(path.join(home, 'ps'), `#!/bin/sh\n${lines}\n`)
   chmodSync(path.join(home, 'ps'), 0o755)
-  // `kill` is built into the shell; a function of the same name goes first.
+  // `kill` is a shell builtin, but a function of the same name takes precedence.
   const script = readFileSync(path.join(bin, 'kafka-server-stop.sh'), 'utf8')
   const file = path.join(home, 'kafka-server-stop.sh')
   writeFileSync(
@@ -108,8 +108,8 @@ test('kafka-server-stop.sh stops what the start script of its directory started,
   expect([status, stdout]).toEqual([0, '-s TERM 101 102\n'])
 })
 
-test('kafka-server-stop.sh sees no broker in itself, and exits 0 when it has stopped one', async () => {
-  // A copy, so that brokers of this checkout are not meant.
+test('kafka-server-stop.sh does not match itself, and exits with 0 after stopping a broker', async () => {
+  // Use a copy so that the script cannot match real brokers of this checkout.
   const copy = path.join(home, 'copy')
   mkdirSync(copy)
   const script = path.join(copy, 'kafka-server-stop.sh')

@@ -21,7 +21,7 @@ function prepared(more = '') {
   return context
 }
 
-test('random-uuid prints an id that format takes', async () => {
+test('random-uuid prints an ID that format accepts', async () => {
   const context = prepared()
   await storage(context, ['random-uuid'])
   const id = context.printed.out.trim()
@@ -32,7 +32,7 @@ test('random-uuid prints an id that format takes', async () => {
   expect(properties).toContain('node.id=4\n')
 })
 
-test('info says whose directories are, with exit code 1 where something is wrong', async () => {
+test('info describes the directories and exits with 1 if it finds problems', async () => {
   const context = prepared('log.dirs=/b,/a\n')
   expect(await storage(context, ['info', '-c', FILE])).toBe(1)
   expect(context.printed.out).toBe('Found problems:\n  /a does not exist\n  /b does not exist\n\n')
@@ -45,7 +45,7 @@ test('info says whose directories are, with exit code 1 where something is wrong
   )
 })
 
-test('a formatted directory is left alone or refused', async () => {
+test('rejects a formatted directory, or skips it with --ignore-formatted', async () => {
   const context = prepared()
   await storage(context, FORMAT)
   const before = readFile(context.fs, '/a/meta.properties')
@@ -61,7 +61,7 @@ const CONTROLLER =
   'listeners=PLAINTEXT://:9092,CONTROLLER://:9093\ncontroller.listener.names=CONTROLLER\n'
 const FIRST_VOTERS = '/a/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint'
 
-test('--standalone writes the first voters of a quorum that can change', async () => {
+test('--standalone writes the initial voters of a dynamic quorum', async () => {
   const context = prepared(CONTROLLER)
   await storage(context, [...FORMAT, '--standalone', '--release-version', '3.9'])
   expect(context.fs.stat(FIRST_VOTERS)).toBeDefined()
@@ -73,7 +73,7 @@ test('--standalone writes the first voters of a quorum that can change', async (
   )
 })
 
-test('--initial-controllers gives the directory the id that it names', async () => {
+test('--initial-controllers sets the directory ID', async () => {
   const context = prepared(CONTROLLER)
   const directoryId = 'dG9waWMtaWQtMTIzNDU2Nw'
   await storage(context, [...FORMAT, '-I', `4@localhost:9093:${directoryId}`])
@@ -83,7 +83,7 @@ test('--initial-controllers gives the directory the id that it names', async () 
   )
 })
 
-test('a feature level or a release chooses the metadata version', async () => {
+test('a feature level or a release selects the metadata version', async () => {
   for (const [words, name] of [
     [[], '4.4-IV2'],
     [['--feature', 'metadata.version=20', '-f', 'transaction.version=0'], '3.8-IV0'],
@@ -100,7 +100,7 @@ test('a feature level or a release chooses the metadata version', async () => {
 })
 
 test.each(['3.3', '3.9', '4.0', '4.1', '4.2', '4.3', '4.4'])(
-  'release %s brings its features, or it is said which one is not served',
+  'release %s enables its features, or the error names the unsupported one',
   async (release) => {
     const context = prepared()
     await storage(context, ['version-mapping', '-r', release])
@@ -121,7 +121,7 @@ test.each(['3.3', '3.9', '4.0', '4.1', '4.2', '4.3', '4.4'])(
   },
 )
 
-test('levels of features lie in the directory, by name', async () => {
+test('stores feature levels in the bootstrap metadata, sorted by name', async () => {
   const context = prepared()
   await storage(context, [...FORMAT, '-r', '3.9', '-f', 'transaction.version=2'])
   expect(context.printed.out).toMatch(
@@ -171,13 +171,13 @@ test.each([
   ],
   [['feature-dependencies', '-f', 'x=1'], /^Unknown feature: x$/],
   [['feature-dependencies', '-f', 'metadata.version=77'], /^Unknown metadata\.version 77$/],
-] as [string[], RegExp][])('%j is refused with exit code 1', async (words, sentence) => {
+] as [string[], RegExp][])('rejects %j with exit code 1', async (words, sentence) => {
   const refused = storage(prepared(), words)
   await expect(refused).rejects.toThrow(sentence)
   await expect(refused).rejects.toMatchObject({ exitCode: 1 })
 })
 
-// What Apache Kafka 4.4.0 prints.
+// The expected text is the output of Apache Kafka 4.4.0.
 test('version-mapping and feature-dependencies print the levels of releases', async () => {
   const context = prepared()
   await storage(context, ['version-mapping'])
@@ -209,7 +209,7 @@ metadata.version=34 (4.5-IV0) has no dependencies.
 
 const MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule'
 
-test('--add-scram makes users that log in from the first start on', async () => {
+test('--add-scram creates users that can authenticate from the first start', async () => {
   const set = [
     'listeners=PLAINTEXT://localhost:9092,CLIENTS://localhost:9094',
     'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CLIENTS:SASL_PLAINTEXT',
@@ -265,7 +265,7 @@ test.each([
   ['SCRAM-SHA-256=[name=a,salt=hidden!,password=hidden]', /salt is not valid base64/],
   ['SCRAM-SHA-256=[name=a,password=hidden,iterations=9]', /an integer from 4096 to 16384/],
   ['SCRAM-SHA-256=[name=a,password=hidden,hidden]', /with the keys name, password/],
-])('--add-scram %s is refused without its password', async (user, sentence) => {
+])('rejects --add-scram %s without showing the password', async (user, sentence) => {
   const formatted = storage(prepared(), [...FORMAT, '--add-scram', user])
   await expect(formatted).rejects.toThrow(sentence)
   await expect(formatted).rejects.not.toThrow(/hidden/)

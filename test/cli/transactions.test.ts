@@ -16,7 +16,7 @@ async function setUp() {
   const producer = new TxnProducer(link, 'payments')
   producer.findCoordinator()
   const context = () => fakeContext({ network: async () => bench.network, clock: bench.clock })
-  /** What a command prints, or the sentence with which it fails. */
+  /** Returns the output of a command, or its error message if it fails. */
   async function run(command: typeof transactions, ...words: string[]): Promise<string> {
     const around = context()
     try {
@@ -30,7 +30,7 @@ async function setUp() {
   return { bench, producer, run, context }
 }
 
-test('an open transaction is listed with what it waits for, and can be aborted', async () => {
+test('lists, describes and aborts an open transaction', async () => {
   const { bench, producer, run } = await setUp()
   producer.init(60_000)
   expect(await run(transactions)).toBe('')
@@ -58,7 +58,7 @@ test('an open transaction is listed with what it waits for, and can be aborted',
   )
 })
 
-test('a transactional id that nobody used, and a wrong command, are told in a sentence', async () => {
+test('reports an unknown transactional ID and an unknown action', async () => {
   const { run } = await setUp()
   expect(await run(transactions, 'describe', 'who')).toBe(
     "Transactional ID 'who' does not exist. Run 'samsa transactions --all' to list all IDs.",
@@ -70,7 +70,7 @@ test('a transactional id that nobody used, and a wrong command, are told in a se
   expect(await run(transactions, 'abort')).toMatch(/requires a transactional ID/)
 })
 
-test('consumers leave out what is not committed when they are asked to', async () => {
+test('consume --committed omits aborted and uncommitted records', async () => {
   const { bench, producer, run, context } = await setUp()
   producer.init()
   producer.run('t', ['one'], true)

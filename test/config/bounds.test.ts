@@ -42,7 +42,7 @@ const takes: Record<string, (name: string, value: string) => boolean> = {
   group: (name, value) => validateGroupConfigs(layers, new Map([[name, value]])) === undefined,
 }
 
-/** Where the two part, and why. */
+/** The known differences from Apache Kafka, with their reasons. */
 const OTHERWISE: readonly (readonly [RegExp, string])[] = [
   [/^(group\.\w+\.assignors|metric\.reporters|config\.providers)=/, 'Samsa loads no Java classes'],
   [/^(inter\.broker\.listener\.name|security\.inter\.broker\.protocol)=/, 'no other broker is met'],
@@ -50,7 +50,7 @@ const OTHERWISE: readonly (readonly [RegExp, string])[] = [
   [/^(cordoned\.log\.dirs|group\.streams\.rack\.aware\.assignment\.tags)=/, 'these are not used'],
 ]
 
-test.each(Object.keys(takes))('%s keys take the values that Apache Kafka takes', (scope) => {
+test.each(Object.keys(takes))('%s keys accept the same values as in Apache Kafka', (scope) => {
   const differences: string[] = []
   for (const [, name, taken, refused] of golden.filter((row) => row[0] === scope)) {
     const take = (value: string): boolean => takes[scope]!(name, value)

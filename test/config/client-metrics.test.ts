@@ -1,4 +1,4 @@
-// Kafka's own answers stand in test/oracle/scenarios/32-configs.ts.
+// test/oracle/scenarios/32-configs.ts compares these rules with Apache Kafka's responses.
 import { expect, test } from 'vitest'
 import { validateClientMetricsConfigs, matchesClient } from '../../src/config/client-metrics.ts'
 
@@ -11,7 +11,7 @@ test.each([
   [{ metrics: 'a,a' }],
   [{ metrics: 'org.apache.kafka.producer., org.apache.kafka.consumer.' }],
   [{ match: 'client_id=pay-.*, client_software_name = apache-kafka-java' }],
-])('%j may be set', (values) => expect(faultOf(values)).toBeUndefined())
+])('accepts %j', (values) => expect(faultOf(values)).toBeUndefined())
 
 test.each([
   [{ interval: '1000' }, 'request', 'Unknown client metrics configuration: interval'],
@@ -24,29 +24,29 @@ test.each([
   [{ match: 'client_id=(' }, 'value', 'Illegal client matching pattern: client_id=('],
   [{ match: 'client_id=(?x)a' }, 'value', 'client_id=(?x)a (the flag x is not supported)'],
   [{ match: 'colour=red' }, 'value', 'Illegal client matching pattern: colour=red'],
-])('%j may not be set', (values, kind, words) => {
+])('rejects %j', (values, kind, words) => {
   expect(faultOf(values)).toMatchObject({ kind, message: expect.stringContaining(words) })
 })
 
-test('a subscription has a name', () => {
+test('rejects a subscription without a name', () => {
   expect(faultOf({}, '')).toMatchObject({ kind: 'request' })
 })
 
 const fits = (id, ...patterns) => matchesClient(patterns, { client_id: id } as never)
 
-test('a pattern is about the whole value', () => {
+test('a pattern must match the whole value', () => {
   expect(['a', 'b', 'ab'].map((id) => fits(id, 'client_id = a|b'))).toEqual([true, true, false])
 })
 
-test('a pattern means what it means in Java', () => {
+test('patterns use Java regular expression syntax', () => {
   expect(faultOf({ match: 'client_id=(?i)pay-\\p{Alnum}+' })).toBeUndefined()
   expect(fits('PAY-7', 'client_id=(?i)pay-\\p{Alnum}+')).toBe(true)
 })
 
-test('of two patterns for one property the last counts', () => {
+test('the last of two patterns for the same property wins', () => {
   expect(['a', 'b'].map((id) => fits(id, 'client_id=a', 'client_id=b'))).toEqual([false, true])
 })
 
-test('a value that would keep the broker busy fits nothing', () => {
+test('a match that would take too long counts as no match', () => {
   expect(fits('a'.repeat(100), 'client_id=(a+)+b')).toBe(false)
 })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { configurationPage } from './configuration-page.ts'
 
-test('docs/configuration.md is what the key tables say', async () => {
+test('docs/configuration.md matches the key tables', async () => {
   await expect(configurationPage()).toMatchFileSnapshot('../../docs/configuration.md')
 })

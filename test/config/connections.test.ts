@@ -8,7 +8,7 @@ function limits(set: readonly string[], changed: Record<string, string> = {}) {
   return connectionLimits({ ...layers, clusterOverrides: new Map(Object.entries(changed)) })
 }
 
-test('exceptions name addresses of both families', () => {
+test('max.connections.per.ip.overrides accepts IPv4 and IPv6 addresses', () => {
   const { exceptions, defaultPerHost } = limits([
     'max.connections.per.ip=5',
     'max.connections.per.ip.overrides=10.0.0.1:7, ::1:9',
@@ -20,20 +20,20 @@ test('exceptions name addresses of both families', () => {
   ])
 })
 
-test('an exception without a count is one sentence', () => {
+test('rejects an override without a count', () => {
   expect(() => limits(['max.connections.per.ip.overrides=10.0.0.1'])).toThrow(
     "Invalid entry '10.0.0.1' in max.connections.per.ip.overrides: expected ADDRESS:COUNT.",
   )
 })
 
-test('a listener has a limit of its own, which can be altered', () => {
+test('a listener can have its own limit, which can be altered dynamically', () => {
   const set = ['listener.name.external.max.connections=4', 'listener.name.x.max.connections=0']
   expect([...limits(set).perListener]).toEqual([['EXTERNAL', 4]])
   const changed = { 'listener.name.external.max.connections': '6' }
   expect([...limits(set, changed).perListener]).toEqual([['EXTERNAL', 6]])
 })
 
-test('what is altered while the broker runs counts, but for a stored 0', () => {
+test('dynamic limits override static ones, except for a stored 0', () => {
   const set = ['max.connections=50', 'max.connections.per.ip=5']
   expect(limits(set, { 'max.connections.per.ip': '3' })).toMatchObject({
     total: 50,

@@ -10,7 +10,7 @@ function memory(): MemoryFileSystem {
   return new MemoryFileSystem({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() })
 }
 
-test('a new directory is made, kept out of version control and locked', async () => {
+test('creates and locks a new directory and adds a .gitignore', async () => {
   const fs = memory()
   const lock = await claimDataDirectory(fs, '/srv/data')
   expect(readFile(fs, '/srv/data/.gitignore')!.toString()).toBe('*\n')
@@ -22,7 +22,7 @@ test('a new directory is made, kept out of version control and locked', async ()
   await claimDataDirectory(fs, '/srv/data')
 })
 
-test('a directory that was there keeps what is in it', async () => {
+test('leaves the contents of an existing directory unchanged', async () => {
   const fs = memory()
   fs.mkdir('/d')
   writeFile(fs, '/d/meta.properties', Buffer.from('version=1'))
@@ -30,7 +30,7 @@ test('a directory that was there keeps what is in it', async () => {
   expect(fs.readdir('/d')).toEqual(['meta.properties'])
 })
 
-test('a path through a file is one sentence', async () => {
+test('reports a path that contains a file as a component', async () => {
   const fs = memory()
   writeFile(fs, '/file', Buffer.from(''))
   await expect(claimDataDirectory(fs, '/file/data')).rejects.toThrow(
@@ -48,7 +48,7 @@ test('explains a name that Windows rejects', () => {
   })
 })
 
-test('a read-only file system is named, a bug is passed through', () => {
+test('reports a read-only file system and passes other errors through', () => {
   expect(directoryFailure('/d', new FsError('EROFS', 'open', '/d/x'))).toMatchObject({
     sentence:
       'The data directory /d is not writable because its file system is mounted read-only. Choose another directory with --data-dir.',

@@ -19,20 +19,20 @@ function pick(entries: DescribedConfig[], name: string): DescribedConfig {
   return entries.find((entry) => entry.name === name)!
 }
 
-test('a topic lists the keys that are not internal, in alphabetical order', () => {
+test('lists the non-internal topic configs in alphabetical order', () => {
   const names = describeTopicConfigs(layers(), none).map((entry) => entry.name)
   expect(names).toHaveLength(37)
   expect(names).toEqual([...names].sort())
   expect(names).not.toContain('internal.segment.bytes')
 })
 
-test('retention.ms of a topic without a value anywhere has no synonym: its default is null', () => {
+test('an unset retention.ms has no synonyms, because log.retention.ms defaults to null', () => {
   const entry = pick(describeTopicConfigs(layers(), none), 'retention.ms')
   expect(entry).toMatchObject({ value: '604800000', source: CONFIG_SOURCE.default, type: 5 })
   expect(entry.synonyms).toEqual([])
 })
 
-test('synonyms of retention.ms name the units that have a value, from the first one on', () => {
+test('the synonyms of retention.ms list each time unit that has a value, by precedence', () => {
   const entry = pick(describeTopicConfigs(layers('log.retention.ms=7'), none), 'retention.ms')
   expect(entry.synonyms).toEqual([
     { name: 'log.retention.ms', value: '7', source: 4 },
@@ -40,7 +40,7 @@ test('synonyms of retention.ms name the units that have a value, from the first 
   ])
 })
 
-test('a value on the topic comes first among the synonyms', () => {
+test('a topic-level value is the first synonym', () => {
   const entry = pick(
     describeTopicConfigs(
       layers('log.segment.bytes=2000000'),
@@ -56,12 +56,12 @@ test('a value on the topic comes first among the synonyms', () => {
   ])
 })
 
-test('a key without broker synonym has none, and its source is the default', () => {
+test('a key without a broker equivalent has no synonyms, and its source is the default', () => {
   const entry = pick(describeTopicConfigs(layers(), none), 'remote.storage.enable')
   expect(entry).toMatchObject({ value: 'false', source: CONFIG_SOURCE.default, synonyms: [] })
 })
 
-test('a broker lists every visible key, read-only where it cannot be altered', () => {
+test('lists every visible broker config and marks non-dynamic ones as read-only', () => {
   const entries = describeBrokerConfigs(layers('log.retention.hours=1'), true)
   expect(pick(entries, 'log.retention.hours')).toMatchObject({
     value: '1',
@@ -76,7 +76,7 @@ test('a broker lists every visible key, read-only where it cannot be altered', (
   expect(entries.some((entry) => entry.name === 'unstable.api.versions.enable')).toBe(false)
 })
 
-test('secrets are never shown, nor values of keys that nobody knows', () => {
+test('hides the values of passwords and unknown keys', () => {
   const entries = describeBrokerConfigs(layers('ssl.key.password=hush', 'rsm.config.token=x'), true)
   for (const name of ['ssl.key.password', 'rsm.config.token']) {
     const entry = pick(entries, name)
@@ -85,14 +85,14 @@ test('secrets are never shown, nor values of keys that nobody knows', () => {
   }
 })
 
-test('the cluster default lists only what was altered', () => {
+test('the cluster-wide default lists only dynamically altered configs', () => {
   const changed = { ...layers(), clusterOverrides: new Map([['log.cleaner.threads', '3']]) }
   expect(describeBrokerConfigs(changed, false)).toMatchObject([
     { name: 'log.cleaner.threads', value: '3', source: CONFIG_SOURCE.clusterDefault },
   ])
 })
 
-test('a group falls back to the broker and to its own default', () => {
+test('a group config falls back to the broker config or to its own default', () => {
   const entries = describeGroupConfigs(
     layers(),
     new Map([['share.isolation.level', 'read_committed']]),

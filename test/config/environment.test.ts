@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
 
-test('the names of Bitnami’s image are read, over the plain ones', () => {
+test('reads Bitnami’s variable names, which take precedence over plain KAFKA_ names', () => {
   const config = loadConfig({
     environment: {
       KAFKA_CFG_NUM_PARTITIONS: '5',
@@ -14,7 +14,7 @@ test('the names of Bitnami’s image are read, over the plain ones', () => {
   expect(config.warnings).toEqual([])
 })
 
-test('KAFKA_ variables that set nothing are named in one line', () => {
+test('lists ignored KAFKA_ variables in one warning', () => {
   const config = loadConfig({
     environment: {
       KAFKA_NUM_PARTITION: '5',
@@ -32,7 +32,7 @@ test('KAFKA_ variables that set nothing are named in one line', () => {
 })
 
 test.each(['SAMSA', 'KAFKA', 'SAMSA_CONSOLE', 'KAFKA_UI'])(
-  'what Kubernetes says of a service named like %s means nothing',
+  'ignores the variables that Kubernetes sets for the service %s',
   (service) => {
     const address = 'tcp://10.0.0.1:9092'
     const config = loadConfig({
@@ -52,7 +52,7 @@ test.each(['SAMSA', 'KAFKA', 'SAMSA_CONSOLE', 'KAFKA_UI'])(
   },
 )
 
-test('where only advertised addresses are given, their ports are listened on', () => {
+test('listens on the advertised ports if only advertised.listeners is set', () => {
   const config = loadConfig({
     environment: {
       KAFKA_ADVERTISED_LISTENERS:
@@ -74,14 +74,14 @@ test('where only advertised addresses are given, their ports are listened on', (
   ])
 })
 
-test('a mistake in advertised addresses names the key that was set', () => {
+test('an error in advertised.listeners names that key', () => {
   const environment = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://a:9092,OTHER://b:9092' }
   expect(() => loadConfig({ environment })).toThrow(
     'Listeners PLAINTEXT and OTHER in advertised.listeners both use port 9092. Each listener needs its own port.',
   )
 })
 
-test('listeners of a file stay where a variable only says what clients are told', () => {
+test('keeps the listeners from the file if a variable sets only advertised.listeners', () => {
   const config = loadConfig({
     file: { name: 'server.properties', text: 'listeners=PLAINTEXT://:9092' },
     environment: { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://example.org:443' },
@@ -90,7 +90,7 @@ test('listeners of a file stay where a variable only says what clients are told'
   expect(config.warnings).toEqual([])
 })
 
-test('in a container the defaults suit one, and any setting wins over them', () => {
+test('uses container defaults in a container, and explicit settings override them', () => {
   const environment = { SAMSA_CONTAINER: 'true' }
   const config = loadConfig({ environment })
   expect(config.listeners).toMatchObject([{ host: '', port: 9092, advertised: null }])
@@ -102,7 +102,7 @@ test('in a container the defaults suit one, and any setting wins over them', () 
   expect(changed.logDirectories).toEqual(['/here'])
 })
 
-test('a container with one advertised port listens on it and on 9092, which may be published', () => {
+test('a container with one advertised port listens on both that port and 9092', () => {
   const config = loadConfig({
     environment: {
       SAMSA_CONTAINER: 'true',
@@ -116,7 +116,7 @@ test('a container with one advertised port listens on it and on 9092, which may 
   ])
 })
 
-test('an advertised address without a host is the one that a client connected to', () => {
+test('an advertised listener without a host uses the address the client connected to', () => {
   const environment = {
     KAFKA_CFG_LISTENERS: 'PLAINTEXT://:9092',
     KAFKA_CFG_ADVERTISED_LISTENERS: 'PLAINTEXT://:9092',

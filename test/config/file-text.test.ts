@@ -12,11 +12,11 @@ test.each([
   ['UTF-16 without a byte-order mark', UTF_16],
   ['UTF-16 without one, high bytes first', Buffer.from(UTF_16).swap16()],
   ['Latin-1, as Java reads it', Buffer.from(TEXT, 'latin1')],
-])('a file in %s is read', (_, bytes) => {
+])('reads a file encoded in %s', (_, bytes) => {
   expect(textOf(bytes)).toBe(TEXT)
 })
 
-test('a stray byte spoils its own line only', () => {
+test('an invalid UTF-8 byte affects only its own line', () => {
   const bytes = Buffer.concat([Buffer.from('# \xe9\n', 'latin1'), Buffer.from('log.dirs=größe')])
   expect(textOf(bytes)).toBe('# é\nlog.dirs=größe')
 })
@@ -25,6 +25,6 @@ test.each([
   ['nothing', Buffer.alloc(0), ''],
   ['UTF-32', Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]), undefined],
   ['a program', Buffer.from('\x7fELF\0\0\0\x01'), undefined],
-])('%s is no guess', (_, bytes, text) => {
+])('does not guess an encoding for %s', (_, bytes, text) => {
   expect(textOf(bytes)).toBe(text)
 })

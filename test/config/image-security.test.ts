@@ -1,5 +1,6 @@
-// Environments of compose files for the images of Apache, Confluent and Bitnami, with the files that they mount: the
-// broker starts on them as they are, and lets in who they name.
+// Uses the environments and mounted files of Compose files written for the Apache, Confluent and
+// Bitnami images. The broker must start with them unchanged and authenticate the users that they
+// define.
 import { readFileSync } from 'node:fs'
 import { afterEach, describe, expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
@@ -83,7 +84,7 @@ function logsIn(port, user, password, mechanism = 'PLAIN') {
   return isIn
 }
 
-test('Confluent: SASL_SSL beside ZooKeeper, with stores, a JAAS file and ACLs', async () => {
+test('Confluent: SASL_SSL in ZooKeeper mode, with key stores, a JAAS file and ACLs', async () => {
   const config = await start(
     {
       KAFKA_BROKER_ID: '1',
@@ -145,12 +146,12 @@ describe('Bitnami', () => {
     KAFKA_CONTROLLER_PASSWORD: 'boss-secret',
   }
 
-  test('users by name, with PLAIN and SCRAM', async () => {
+  test('authenticates the listed users with PLAIN and SCRAM', async () => {
     const users = {
       KAFKA_CLIENT_USERS: 'ann,bob',
       KAFKA_CLIENT_PASSWORDS: 'a-secret,b-secret',
     }
-    // The folder is that of the package, which brings this file.
+    // The directory belongs to the Samsa package, which ships this file.
     const brought = { '/opt/bitnami/kafka/config/server.properties': 'num.partitions=1\n' }
     await start({ ...KRAFT, ...users }, brought)
     expect(logsIn(9092, 'bob', 'b-secret')).toBe(true)
@@ -162,7 +163,7 @@ describe('Bitnami', () => {
     expect(bench.lines.join('\n')).not.toMatch(/[ab]-secret/)
   })
 
-  test('its usual user, where none is named, and passwords in files', async () => {
+  test('uses the default user if none is listed, and reads passwords from files', async () => {
     const variables = { ...KRAFT, KAFKA_CLIENT_PASSWORDS_FILE: '/run/secrets/kafka' }
     await start(variables, { '/run/secrets/kafka': 'of-a-file\n' })
     expect(logsIn(9092, 'user', 'of-a-file')).toBe(true)
@@ -180,7 +181,7 @@ describe('Bitnami', () => {
   const filesOf = (variables, files = {}) =>
     bitnamiClientFiles(variables, (path) => ({ ...BROUGHT, ...files })[path])
 
-  test('the files for its tools let the first user in, also after the password has changed', async () => {
+  test('the client properties files authenticate the first user, even after a password change', async () => {
     const users = (password) => ({
       KAFKA_CLIENT_USERS: 'ann,bob',
       KAFKA_CLIENT_PASSWORDS: `${password},b`,
@@ -202,7 +203,7 @@ describe('Bitnami', () => {
     }
   })
 
-  test('they are for the listener of clients, on top of a mounted file, and never over another’s', () => {
+  test('client files target the client listener, extend a mounted file, and spare others’ files', () => {
     const variables = {
       ...KRAFT,
       KAFKA_CFG_LISTENERS: 'INTERNAL://:9092,OUTSIDE://:9094',
@@ -225,12 +226,12 @@ describe('Bitnami', () => {
     })
   })
 
-  test('KAFKA_CLUSTER_ID names the cluster', () => {
+  test('KAFKA_CLUSTER_ID sets the cluster ID', () => {
     const environment = { KAFKA_CLUSTER_ID: 'MkU3OEVBNTcwNTJENDM2Qk' }
     expect(loadConfig({ environment }).get('samsa.cluster.id')).toBe('MkU3OEVBNTcwNTJENDM2Qk')
   })
 
-  test('a JAAS file and PEM files in its folders', async () => {
+  test('reads a JAAS file and PEM files from the image’s directories', async () => {
     const listeners = {
       KAFKA_CFG_LISTENERS: 'CLIENT://:9092',
       KAFKA_CFG_ADVERTISED_LISTENERS: 'CLIENT://localhost:9092',
@@ -258,7 +259,7 @@ describe('Bitnami', () => {
   })
 })
 
-test('what cannot be meant is said without the secret', () => {
+test('reports invalid settings without revealing the secret', () => {
   const tls = { KAFKA_ADVERTISED_LISTENERS: 'SSL://localhost:9093' }
   const missing = { ...tls, KAFKA_SSL_KEYSTORE_CREDENTIALS: 'hidden' }
   const nothing = () => undefined

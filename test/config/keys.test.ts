@@ -16,7 +16,7 @@ const tables: Record<string, KeyTable> = {
   group: groupKeys,
 }
 
-test.each(['broker', 'topic', 'group'])('the %s keys are those of Apache Kafka', (scope) => {
+test.each(['broker', 'topic', 'group'])('the %s keys are the same as in Apache Kafka', (scope) => {
   const kafka = golden.filter((row) => row[0] === scope).map((row) => row[1])
   const extra = new Set([...Object.keys(throttleKeys), ...Object.keys(authorizerKeys)])
   const ours = Object.keys(tables[scope]!).filter(
@@ -25,7 +25,7 @@ test.each(['broker', 'topic', 'group'])('the %s keys are those of Apache Kafka',
   expect(ours.sort()).toEqual(kafka)
 })
 
-test('kind, default, update mode and visibility of every key are those of Apache Kafka', () => {
+test('the type, default, update mode and visibility of every key match Apache Kafka', () => {
   const differences: string[] = []
   for (const [scope, name, kind, initial, dynamic, visibility] of golden) {
     const key = tables[scope]![name] as Key

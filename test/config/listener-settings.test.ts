@@ -12,13 +12,13 @@ function ports(config: BrokerConfig): [string, number, number | undefined][] {
 test.each([
   'advertised.listeners=PLAINTEXT://localhost:9092',
   'listeners=PLAINTEXT://:9095\nadvertised.listeners=PLAINTEXT://localhost:9095',
-])('--port moves what clients are told too: %j', (text) => {
+])('--port also changes the advertised port: %j', (text) => {
   const config = withFile(text, { port: 34_501 })
   expect(ports(config)).toEqual([['PLAINTEXT', 34_501, 34_501]])
   expect(config.warnings).toEqual([])
 })
 
-test('--port moves one listener and its advertised address, not the others', () => {
+test('--port changes one listener and its advertised address, not the others', () => {
   const text = [
     'listeners=CONTROLLER://:9093,INSIDE://:29092,HOST://:9092',
     'advertised.listeners=HOST://localhost:9092, INSIDE://broker:29092',
@@ -32,7 +32,7 @@ test('--port moves one listener and its advertised address, not the others', () 
   ])
 })
 
-test('an advertised port that was another one stays, and the start says so', () => {
+test('keeps an advertised port that differed from the listener port, and warns', () => {
   const text = 'listeners=PLAINTEXT://:9092\nadvertised.listeners=PLAINTEXT://proxy:443'
   const config = withFile(text, { port: 5 })
   expect(ports(config)).toEqual([['PLAINTEXT', 5, 443]])
@@ -43,7 +43,7 @@ test('an advertised port that was another one stays, and the start says so', () 
   ])
 })
 
-test('listeners that are set over a file with another advertised port are told apart', () => {
+test('warns if --set listeners does not match the advertised port in the file', () => {
   const text = 'advertised.listeners=PLAINTEXT://localhost:9092'
   const moved = withFile(text, { set: ['listeners=PLAINTEXT://localhost:5'] })
   expect(moved.warnings).toHaveLength(1)

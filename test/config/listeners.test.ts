@@ -6,7 +6,7 @@ function listeners(...set: string[]): readonly Listener[] {
   return loadConfig({ set }).listeners
 }
 
-test('a listener bound to a name or address advertises it, a wildcard answers per connection', () => {
+test('a listener advertises its bound host, and a wildcard is resolved per connection', () => {
   const found = listeners('listeners=A://broker:1,B://[::1]:2,C://:3,D://0.0.0.0:4', MAP)
   expect(found.map(({ host, advertised }) => [host, advertised])).toEqual([
     ['broker', { host: 'broker', port: 1 }],
@@ -18,7 +18,7 @@ test('a listener bound to a name or address advertises it, a wildcard answers pe
 
 const MAP = 'listener.security.protocol.map=A:PLAINTEXT,B:PLAINTEXT,C:PLAINTEXT,D:PLAINTEXT,E:SSL'
 
-test('advertised.listeners wins over the bound address', () => {
+test('advertised.listeners overrides the bound address', () => {
   const [found] = listeners(
     'listeners=PLAINTEXT://:9092',
     'advertised.listeners=PLAINTEXT://example.org:19092',
@@ -37,7 +37,7 @@ test('controller listeners are marked and need no entry in the default protocol 
   ])
 })
 
-test('one port may serve both families, and port 0 any number of listeners', () => {
+test('IPv4 and IPv6 listeners can share a port, and any number can use port 0', () => {
   expect(listeners('listeners=A://127.0.0.1:5,B://[::1]:5,C://:0,D://:0', MAP)).toHaveLength(4)
 })
 
@@ -74,6 +74,6 @@ test.each([
     ['listener.security.protocol.map=A:TLS'],
     "Invalid entry 'A:TLS' in listener.security.protocol.map: expected NAME:PROTOCOL, where PROTOCOL is one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL.",
   ],
-])('case %#: a wrong listener is one sentence', (set, sentence) => {
+])('case %#: rejects an invalid listener', (set, sentence) => {
   expect(() => listeners(...set)).toThrow(sentence)
 })

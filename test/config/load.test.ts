@@ -16,7 +16,7 @@ function failure(input: ConfigInput): StartFailure {
   throw new Error('loadConfig did not fail')
 }
 
-test('without any source everything has a value that suits one machine', () => {
+test('the defaults suit a single machine', () => {
   const config = loadConfig()
   expect(config.nodeId).toBe(1)
   expect(config.logDirectories).toEqual(['./samsa-data'])
@@ -35,7 +35,7 @@ test('without any source everything has a value that suits one machine', () => {
   expect(config.warnings).toEqual([])
 })
 
-test('the type of a value follows from the kind of its key', () => {
+test('the TypeScript type of a value follows from the kind of its key', () => {
   const config = loadConfig()
   expectTypeOf(config.get('log.segment.bytes')).toEqualTypeOf<number>()
   expectTypeOf(config.get('log.retention.ms')).toEqualTypeOf<number | null>()
@@ -44,7 +44,7 @@ test('the type of a value follows from the kind of its key', () => {
   expect(config.get('log.segment.bytes')).toBe(1_073_741_824)
 })
 
-test('a later source wins over an earlier one and is remembered as the source', () => {
+test('a later source overrides an earlier one and is recorded as the source', () => {
   const config = loadConfig({
     file: file('num.partitions=2\nlog.segment.bytes=2000000\nlog.retention.hours=1'),
     environment: { KAFKA_NUM_PARTITIONS: '3', KAFKA_LOG_SEGMENT_BYTES: '3000000' },
@@ -59,14 +59,14 @@ test('a later source wins over an earlier one and is remembered as the source', 
   expect(config.sourceOf('fetch.max.bytes')).toBe('default')
 })
 
-test('the kafka profile leaves every default as Apache Kafka has it', () => {
+test('the kafka profile keeps all of Apache Kafka’s defaults', () => {
   const config = loadConfig({ set: ['samsa.profile=kafka'] })
   expect(config.get('group.initial.rebalance.delay.ms')).toBe(3000)
   expect(config.get('listeners')).toEqual(['PLAINTEXT://:9092'])
   expect(config.logDirectories).toEqual(['/tmp/kafka-logs'])
 })
 
-test('a group key may suit the others of the development profile, or the defaults', () => {
+test('a group setting may be consistent with either the development profile or the defaults', () => {
   const heartbeat = 'group.consumer.heartbeat.interval.ms'
   expect(loadConfig({ set: [`${heartbeat}=600`] }).get(heartbeat)).toBe(600)
   const least = 'group.consumer.min.heartbeat.interval.ms'
@@ -74,7 +74,7 @@ test('a group key may suit the others of the development profile, or the default
   expect(failure({ set: [`${heartbeat}=100`] }).sentence).toContain(least)
 })
 
-test('a configuration that names several controllers gets the kafka profile', () => {
+test('a configuration with several voters uses the kafka profile', () => {
   const voters = 'controller.quorum.voters=1@a:9093,2@b:9093'
   expect(loadConfig({ file: file(voters) }).get('samsa.profile')).toBe('kafka')
   const own = 'controller.quorum.voters=1@a:9093'
@@ -112,13 +112,13 @@ test.each([
     { file: file('completely.unheard.of=1'), strict: true },
     "Unknown configuration key completely.unheard.of (from server.properties, line 1). Run 'samsa config' to list the valid keys.",
   ],
-])('case %#: a wrong setting is one sentence and exit code 2', (input, sentence) => {
+])('case %#: an invalid setting fails with a message and exit code 2', (input, sentence) => {
   const failed = failure(input)
   expect(failed.sentence).toBe(sentence)
   expect(failed.exitCode).toBe(2)
 })
 
-test('an unknown key in a file is a warning with the nearest known name', () => {
+test('warns about an unknown key in a file and suggests the closest known key', () => {
   const config = loadConfig({ file: file('num.partition=3\nzookeeper.connect=localhost:2181') })
   expect(config.warnings).toEqual([
     'Unknown configuration key num.partition (from server.properties, line 1). Did you mean num.partitions?',
@@ -127,14 +127,14 @@ test('an unknown key in a file is a warning with the nearest known name', () => 
   ])
 })
 
-test('a KAFKA_ variable that names no key is a remark for the debug level', () => {
+test('logs a KAFKA_ variable that is not a configuration key at debug level', () => {
   const config = loadConfig({ environment: { KAFKA_HEAP_OPTS: '-Xmx1g', PATH: '/bin' } })
   expect(config.debugMessages).toEqual([
     'Ignoring environment variable KAFKA_HEAP_OPTS, which is not a configuration key.',
   ])
 })
 
-test('environment variables spell underscores and dashes as the official image does', () => {
+test('environment variables encode underscores and dashes as in the official image', () => {
   const config = loadConfig({
     environment: {
       KAFKA_LISTENER_NAME_MY__OWN___NAME_SSL_KEY_PASSWORD: 'secret',
@@ -147,14 +147,14 @@ test('environment variables spell underscores and dashes as the official image d
   expect(config.get('samsa.cluster.id')).toBe('MkU3OEVBNTcwNTJENDM2Qk')
 })
 
-test('broker.id stands in for node.id', () => {
+test('accepts broker.id in place of node.id', () => {
   const config = loadConfig({ file: file('broker.id=7') })
   expect(config.nodeId).toBe(7)
   expect(config.get('node.id')).toBe(7)
   expect(config.explicit.get('node.id')).toBe('7')
 })
 
-test('--port moves the first listener that is not the controller', () => {
+test('--port changes the first listener that is not a controller listener', () => {
   const listeners = 'listeners=CONTROLLER://:9093,PLAINTEXT://:9092\n'
   const config = loadConfig({
     file: file(`${listeners}controller.listener.names=CONTROLLER`),
@@ -171,7 +171,7 @@ test('--port moves the first listener that is not the controller', () => {
   })
 })
 
-test('a selector of replicas that is written in Java is named, and changes nothing', () => {
+test('warns about and ignores a custom Java replica selector', () => {
   const selector = (name: string) =>
     loadConfig({ set: [`replica.selector.class=${name}`] }).warnings
   expect(selector('org.apache.kafka.common.replica.RackAwareReplicaSelector')).toEqual([])

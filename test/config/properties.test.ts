@@ -18,18 +18,18 @@ test.each([
   ['key=\\u00e9\\t\\n', 'key', 'é\t\n'],
   ['key=\\q', 'key', 'q'],
   ['\uFEFFkey=value', 'key', 'value'],
-])('%j is one entry', (text, name, value) => {
+])('parses %j as one entry', (text, name, value) => {
   expect(pairs(text)).toEqual([[name, value]])
 })
 
-test('comments and blank lines are skipped, whatever the line ending', () => {
+test('skips comments and blank lines with any line ending', () => {
   expect(pairs('# one\r\n! two\r\r  # three\n\na=1\rb=2')).toEqual([
     ['a', '1'],
     ['b', '2'],
   ])
 })
 
-test('an odd number of backslashes continues a line, a comment is never continued', () => {
+test('an odd number of trailing backslashes continues a line, except in a comment', () => {
   expect(pairs('a=1,\\\n   2\nb=1\\\\\n# note\\\nc=3')).toEqual([
     ['a', '1,2'],
     ['b', '1\\'],
@@ -37,10 +37,10 @@ test('an odd number of backslashes continues a line, a comment is never continue
   ])
 })
 
-test('a file that ends in a backslash ends its last value there', () => {
+test('ignores a backslash at the end of the file', () => {
   expect(pairs('a=1\\')).toEqual([['a', '1']])
 })
 
-test('each entry knows its line', () => {
+test('records the line number of each entry', () => {
   expect(parseProperties('\na=1\\\n 2\nb=3').map(({ line }) => line)).toEqual([2, 4])
 })

@@ -17,9 +17,9 @@ test.each(['config/server.properties', 'config/kraft/server.properties'])(
   },
 )
 
-test('the three files of a cluster name the same voters, each node among them', () => {
+test('the three cluster files list the same voters, including each node itself', () => {
   const first = shipped('config/server.properties')
-  // As a person does who takes the # away.
+  // Uncomment the lines, as a user would.
   const text = first.text.replaceAll(/^#(?=(listeners|controller\.[a-z.]+)=)/gm, '')
   const files = [
     { ...first, text },
@@ -40,7 +40,7 @@ test('the three files of a cluster name the same voters, each node among them', 
   expect(new Set(configs.map(({ logDirectories }) => logDirectories[0])).size).toBe(3)
 })
 
-test('config/server.properties says what would hold without it', () => {
+test('config/server.properties contains only the default values', () => {
   const config = loadConfig({ file: shipped('config/server.properties') })
   const usual = loadConfig()
   for (const name of config.explicit.keys()) {

@@ -20,7 +20,7 @@ test.each([
     'a broker that finds them',
     [CLIENTS, 'process.roles=broker', 'controller.quorum.bootstrap.servers=a:9093'],
   ],
-])('%s starts', (_what, set) => {
+])('accepts %s', (_what, set) => {
   expect(() => refuse(set)).not.toThrow()
 })
 
@@ -38,6 +38,6 @@ test.each([
   ],
   [[CLIENTS, 'process.roles=broker'], /no controllers are configured/],
   [[NAMES, OTHERS], /contains only controller listeners/],
-])('%j is refused with what to change', (set, sentence) => {
+])('rejects %j and says what to change', (set, sentence) => {
   expect(() => refuse(set)).toThrow(sentence)
 })

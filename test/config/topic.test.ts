@@ -11,7 +11,7 @@ function layers(set: string[], more: Partial<ConfigLayers> = {}): ConfigLayers {
 
 const none = new Map<string, string>()
 
-test('without any value a topic has the defaults of Apache Kafka', () => {
+test('a topic without overrides has Apache Kafka’s defaults', () => {
   const config = topicConfig(layers([]), none)
   expect(config['retention.ms']).toBe(604_800_000)
   expect(config['segment.ms']).toBe(604_800_000)
@@ -21,13 +21,13 @@ test('without any value a topic has the defaults of Apache Kafka', () => {
   expect(config['remote.storage.enable']).toBe(false)
 })
 
-test('a list that names something twice names it once', () => {
+test('removes duplicates from a list value', () => {
   const overrides = new Map([['cleanup.policy', 'compact, compact']])
   expect(validateTopicConfigs(layers([]), overrides)).toBeUndefined()
   expect(topicConfig(layers([]), overrides)['cleanup.policy']).toEqual(['compact'])
 })
 
-test('broker keys stand in, in their order and with their units', () => {
+test('falls back to broker keys in order of precedence and converts their units', () => {
   expect(topicConfig(layers(['log.retention.hours=2']), none)['retention.ms']).toBe(7_200_000)
   const both = ['log.retention.hours=2', 'log.retention.minutes=3']
   expect(topicConfig(layers(both), none)['retention.ms']).toBe(180_000)
@@ -35,7 +35,7 @@ test('broker keys stand in, in their order and with their units', () => {
   expect(topicConfig(layers(['log.retention.hours=-1']), none)['retention.ms']).toBe(-1)
 })
 
-test('the topic wins over this broker, this broker over all brokers, they over the file', () => {
+test('the precedence is topic, per-broker, cluster-wide, then static config', () => {
   const below = layers(['log.segment.bytes=1048576'], {
     clusterOverrides: new Map([['log.segment.bytes', '2000000']]),
   })
@@ -47,7 +47,7 @@ test('the topic wins over this broker, this broker over all brokers, they over t
   expect(topicConfig(middle, top)['segment.bytes']).toBe(4_000_000)
 })
 
-test('a stored value that does not parse any more counts as not set', () => {
+test('treats a stored value that no longer parses as unset', () => {
   expect(topicConfig(layers([]), new Map([['segment.bytes', 'big']]))['segment.bytes']).toBe(
     1_073_741_824,
   )
@@ -66,13 +66,13 @@ test.each([
     '1',
     /Unknown topic config name: retention\.mss \(did you mean retention\.ms\?\)/,
   ],
-])('%s=%s is judged', (name, value, sentence) => {
+])('validates %s=%s', (name, value, sentence) => {
   const found = validateTopicConfig(name, value)
   if (sentence === undefined) expect(found).toBeUndefined()
   else expect(found).toMatch(sentence)
 })
 
-test('the shortest compaction lag may not exceed the longest', () => {
+test('min.compaction.lag.ms must not exceed max.compaction.lag.ms', () => {
   const wrong = new Map([
     ['min.compaction.lag.ms', '5'],
     ['max.compaction.lag.ms', '4'],
@@ -83,7 +83,7 @@ test('the shortest compaction lag may not exceed the longest', () => {
   ).toBeUndefined()
 })
 
-test('group values come from the group, then from the broker, inside its bounds', () => {
+test('group configs fall back to the broker and are clamped to its bounds', () => {
   const given = layers(['group.consumer.session.timeout.ms=50000'])
   expect(groupConfig(given, none)['consumer.session.timeout.ms']).toBe(50_000)
   expect(groupConfig(given, none)['streams.assignor.name']).toBe('sticky')
@@ -100,7 +100,7 @@ test.each([
   [[['share.auto.offset.reset', 'by_duration:1h']], /by_duration/],
   [[['errors.deadletterqueue.topic.name', '__x']], /must not start with __/],
 ] as [[string, string][], RegExp | undefined][])(
-  'group values %j are judged',
+  'validates the group configs %j',
   (values, sentence) => {
     const found = validateGroupConfigs(layers([]), new Map(values))
     if (sentence === undefined) expect(found).toBeUndefined()
@@ -119,7 +119,7 @@ test.each([
   ['listener.name.external.ssl.keystore.location', '/x', false, /broker id must be specified/],
   ['listener.name.external.max.connections', '5', false, undefined],
   ['some.plugin.key', 'x', false, undefined],
-])('broker value %s=%s (per broker: %s) is judged', (name, value, isPerBroker, sentence) => {
+])('validates the broker config %s=%s (per broker: %s)', (name, value, isPerBroker, sentence) => {
   const found = validateBrokerConfigs(layers([]), new Map([[name, value]]), isPerBroker)
   if (sentence === undefined) expect(found).toBeUndefined()
   else expect(found).toMatch(sentence)

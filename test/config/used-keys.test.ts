@@ -5,11 +5,13 @@ import { brokerKeys, groupKeys, topicKeys } from '../../src/config/keys/index.ts
 import type { Key, KeyTable } from '../../src/config/keys/key.ts'
 
 const root = path.resolve(import.meta.dirname, '../../src')
-// Files that name keys without acting on them: tables, defaults, rules for what may be set, tools that
-// ask a broker to set them, and the reader of a client's properties, some of which have the same names.
+// Files that mention keys without acting on them: key tables, defaults, validation rules, tools
+// that ask a broker to set keys, and the parser of client properties, some of which have the same
+// names.
 const NOT_USE =
   /^(config\/(keys\/.*|profile|rules|dynamic|group|topic|describe)|cli\/(config|kafka-tools)\/.*|security\/client-security)\.ts$/
-// The broker and the commands that start it. Clients, tools and the lab name keys only to set them.
+// The broker and the commands that start it. Clients, tools and the lab mention keys only to set
+// them.
 const OF_BROKER = /^(broker\/|config\/|net\/|security\/|cli\/(start\/|shared\/port-token))/
 // These translate environment variables into keys.
 const SETS_KEYS = /^config\/(environment|image-security)\.ts$/
@@ -26,7 +28,8 @@ const literalsByFile = sources()
   .filter((name) => OF_BROKER.test(name) && !SETS_KEYS.test(name))
   .map((name) => {
     const code = readFileSync(path.join(root, name), 'utf8').replaceAll(/^\s*(\/\/|\/?\*).*$/gm, '')
-    // The name of a member is a value for somebody else: the settings of an internal topic.
+    // A key used as a property name sets a value for something else, such as the configs of an
+    // internal topic.
     return new Set(Array.from(code.matchAll(/'([a-z][a-z0-9._]+)'(?!:)/g), (match) => match[1]!))
   })
 const named = new Set(literalsByFile.flatMap((literals) => [...literals]))
@@ -45,7 +48,7 @@ test.each([
   ['broker', brokerKeys as KeyTable],
   ['topic', topicKeys as KeyTable],
   ['group', groupKeys as KeyTable],
-])('a %s key says `used: false` exactly when nothing in src acts on it', (_, table) => {
+])('a %s key is marked `used: false` if and only if nothing in src acts on it', (_, table) => {
   const keys: [string, Key][] = Object.entries(table)
   const promised = keys.filter(([name, key]) => key.used && !isUsed(name)).map(([name]) => name)
   const denied = keys.filter(([name, key]) => !key.used && isUsed(name)).map(([name]) => name)
@@ -57,13 +60,13 @@ test.each([
 
 /** Elements that a list accepts and that have no effect, as in Apache Kafka. */
 const WITHOUT_EFFECT = [
-  // Cannot be left out.
+  // This protocol cannot be disabled.
   'group.coordinator.rebalance.protocols=classic',
-  // The feature share.version decides.
+  // The share.version feature controls this protocol instead.
   'group.coordinator.rebalance.protocols=share',
 ]
 
-test('each element that a used list accepts is looked for where the list is read', () => {
+test('the code that reads a list config checks for every value that the list accepts', () => {
   const keys = [brokerKeys, topicKeys, groupKeys].flatMap((table) =>
     Object.entries(table as KeyTable),
   )
@@ -77,7 +80,7 @@ test('each element that a used list accepts is looked for where the list is read
   expect(ignored).toEqual(WITHOUT_EFFECT)
 })
 
-test('a broker key that may be altered is read as it is now, never as it was at the start', () => {
+test('dynamic broker configs are never read from the static startup configuration', () => {
   const found: string[] = []
   for (const name of sources()) {
     const text = readFileSync(path.join(root, name), 'utf8')

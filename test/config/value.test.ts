@@ -27,7 +27,7 @@ test.each([
   [list('', { doc }), ' a , b', ['a', 'b'], 'a,b'],
   [list('', { doc }), '', [], ''],
   [string('a', { doc, anyCaseOf: ['Up'] }), 'uP', 'uP', 'uP'],
-])('case %#: a good value is parsed and printed as Java does', (key, text, value, printed) => {
+])('case %#: parses and prints a valid value as Java does', (key, text, value, printed) => {
   expect(parseValue(key, text)).toEqual({ value, text: printed })
 })
 
@@ -48,11 +48,11 @@ test.each([
     'a comma-separated list with at least one entry',
   ],
   [list('a', { doc, distinct: true }), 'a,a', 'a comma-separated list, without duplicates'],
-])('case %#: a bad value is answered with what is allowed', (key, text, allowed) => {
+])('case %#: returns the expected range or format for an invalid value', (key, text, allowed) => {
   expect(parseValue(key, text)).toBe(allowed)
 })
 
-test('a number without limit is printed as the largest long', () => {
+test('prints an unlimited number as the maximum long', () => {
   expect(printValue(long(1, { doc }), Infinity)).toBe(LONG_MAX)
   expect(printValue(list('', { doc }), ['a', 'b'])).toBe('a,b')
   expect(printValue(long(null, { doc }), null)).toBeNull()

@@ -30,7 +30,7 @@ test('only warns if nothing implies other brokers', () => {
   expect(notice.text).toContain('KAFKA_CONTROLLER_QUORUM_VOTERS')
 })
 
-test('shows variables that configure a KRaft node and end the notice', () => {
+test('suggests variables that configure a KRaft node and remove the notice', () => {
   const { text } = noticeOf(container(2))!
   const pairs = [...text.matchAll(/^ +(KAFKA_\w+)=(.*)$/gm)].map(([, name, value]) => [name, value])
   const config = loadConfig(container(2, Object.fromEntries(pairs)))
@@ -42,14 +42,14 @@ test('shows variables that configure a KRaft node and end the notice', () => {
   expect(zooKeeperNotice(config)).toBeUndefined()
 })
 
-test('spells the settings as the source of zookeeper.connect does', () => {
+test('spells the settings in the same style as the source of zookeeper.connect', () => {
   const environment = { KAFKA_CFG_BROKER_ID: '2', KAFKA_CFG_ZOOKEEPER_CONNECT: 'zookeeper:2181' }
   expect(noticeOf({ environment })!.text).toContain('KAFKA_CFG_CONTROLLER_QUORUM_VOTERS=')
   const file = { name: 's.properties', text: 'broker.id=2\nzookeeper.connect=localhost:2181\n' }
   expect(noticeOf({ file })!.text).toContain(' controller.quorum.voters=')
 })
 
-test('says nothing without zookeeper.connect', () => {
+test('reports nothing without zookeeper.connect', () => {
   expect(noticeOf({ environment: { KAFKA_BROKER_ID: '2' } })).toBeUndefined()
   expect(noticeOf(container(2, { KAFKA_ZOOKEEPER_CONNECT: '' }))).toBeUndefined()
 })

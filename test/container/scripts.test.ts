@@ -1,5 +1,5 @@
-// The scripts of the image, without an image: programs that say what they were given stand in for
-// those that they start. main.ts runs them in containers.
+// Tests the image's scripts without building an image. The programs that they start are replaced by
+// stubs that print their arguments. main.ts runs the scripts in containers.
 import { spawnSync } from 'node:child_process'
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -28,11 +28,11 @@ test('the entry point passes on a variable with a hyphen in its name', () => {
   expect(stdout).toContain(`${name}=module;\n`)
 })
 
-test('`run` does what was added to `configure` and `ensure` first, and ends where that fails', () => {
+test('`run` first executes additions to `configure` and `ensure`, and exits if they fail', () => {
   const script = path.join(home, 'run')
   symlinkSync(path.join(bin, 'samsa-run-steps'), script)
   program('configure', 'echo "user $NAME"')
-  // Emptied as Testcontainers does it: not even a first line is left.
+  // Testcontainers empties the file in this way, which also removes the shebang line.
   writeFileSync(path.join(home, 'ensure'), '\necho ensured\n', { mode: 0o755 })
   program('launch', 'echo launched "$@"')
   expect(run(script, ['NAME=ann', '--set', 'a=b'])).toEqual({
@@ -43,7 +43,7 @@ test('`run` does what was added to `configure` and `ensure` first, and ends wher
   expect(run(script, [])).toEqual({ status: 3, stdout: 'user \n' })
 })
 
-test('kafka-configs asks the listener between brokers in place of ZooKeeper', () => {
+test('kafka-configs --zookeeper connects to the inter-broker listener instead', () => {
   program('samsa', 'echo "$@"')
   const variables = {
     KAFKA_LISTENERS: 'SECURE://0.0.0.0:9096,OLD_BROKER://:1,BROKER://0.0.0.0:19092',
@@ -64,7 +64,7 @@ test.each([
   [{ SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: 'broker:9092', KAFKA_NODE_ID: '1' }, 'broker'],
   [{ KAFKA_REST_BOOTSTRAP_SERVERS: 'broker:9092' }, 'rest-proxy'],
   [{ KAFKA_REST_BOOTSTRAP_SERVERS: 'broker:9092', KAFKA_CFG_NODE_ID: '1' }, 'broker'],
-])('with %j a container is a %s', (variables, role) => {
+])('with %j, the role of the container is %s', (variables, role) => {
   expect(run(path.join(bin, 'samsa-role'), [], variables).stdout).toBe(`${role}\n`)
 })
 
@@ -96,7 +96,7 @@ test.each([
   ],
   ['kafka-ready -c FILE 1 5', '--bootstrap-server c:3 --command-config FILE --brokers 1 --wait 5'],
   ['kafka-ready -z zookeeper:2181 1 5', '--brokers 1 --wait 5'],
-])('cub %s', (line, expected) => {
+])('translates cub %s to samsa ready', (line, expected) => {
   program('samsa', 'echo "$@"')
   const file = path.join(home, 'client.properties')
   writeFileSync(file, 'bootstrap.servers = c:3\r\n')

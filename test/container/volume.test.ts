@@ -1,4 +1,4 @@
-// The data directory that docker/bin/samsa-volume selects, in a folder that stands in for the
+// Tests which data directory docker/bin/samsa-volume selects, in a folder that stands in for the
 // container's file system. scenarios.ts runs such layouts in containers.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { skipWithout } from '../support/platform.ts'
 
 const script = path.resolve(import.meta.dirname, '../../docker/bin/samsa-volume')
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-volume-'))
-// Stands in for `samsa storage check`, which rejects the directories that have a file `rejected`.
+// A stub for `samsa storage check` that rejects any directory containing a file named `rejected`.
 const check = `! [ -e "$KAFKA_LOG_DIRS/rejected" ] || { echo 'samsa: its reason.' >&2; exit 1; }`
 writeFileSync(path.join(home, 'samsa'), `#!/bin/sh\n${check}\n`, { mode: 0o755 })
 afterAll(() => rmSync(home, { recursive: true }))

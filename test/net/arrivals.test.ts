@@ -1,5 +1,5 @@
-// Connections as they really come to a listener, with and without TLS: those that say nothing,
-// stop in the handshake or leave while they wait. Real sockets, virtual time.
+// Tests connections to a listener, with and without TLS, that send nothing, stall in the handshake,
+// or disconnect while they are queued. Uses real sockets and virtual time.
 import { X509Certificate } from 'node:crypto'
 import { connect as connectTls } from 'node:tls'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -50,7 +50,7 @@ async function start(options: Record<string, object | boolean> = {}) {
   onTestFinished(() => void listener.close())
   const { port } = listener.address()
   const until = (condition) => eventually(condition, () => world.clock.settle())
-  /** A proper client, which asks once and ends its side at once. */
+  /** A well-behaved client that sends one request and then immediately half-closes. */
   const ask = (options = {}) => {
     const asked = { isSecured: false, isClosed: false, replies: [] as string[] }
     const socket = connectTls({ port, host: '127.0.0.1', ca: authority, ...options }, () => {
@@ -68,11 +68,11 @@ async function start(options: Record<string, object | boolean> = {}) {
 describe.each([
   ['plain', false],
   ['TLS', true],
-])('a health check at a %s listener', (_name, hasTls) => {
+])('a health check on a %s listener', (_name, hasTls) => {
   test.each([
     ['is open', true],
     ['is not open yet', false],
-  ])('that %s is closed at once, without a line', async (_when, isOpen) => {
+  ])('is closed immediately without a log line if the listener %s', async (_when, isOpen) => {
     const { world, count, peer, until } = await start({ hasTls, isOpen })
     const [polite, rude] = [await peer(), await peer()]
     await until(() => count.total() === 2)
@@ -82,7 +82,7 @@ describe.each([
     expect(world.lines.filter((line) => !line.includes('ECONNRESET'))).toEqual([])
   })
 
-  test('does not keep a place among those that wait', async () => {
+  test('does not keep a slot in the connection queue', async () => {
     const { count, peer, until } = await start({ hasTls, limits: { total: 1, maxWaiting: 1 } })
     await peer()
     await until(() => count.total() === 1)
@@ -91,14 +91,14 @@ describe.each([
   })
 })
 
-test('a client that ends its side in the middle of the handshake is closed at once', async () => {
+test('immediately closes a client that half-closes during the TLS handshake', async () => {
   const { world, count, peer, until } = await start()
   const client = (await peer()).end(HALF_A_HELLO)
   await until(() => isLetGo(client) && count.total() === 0)
   expect(world.lines).toEqual(['127.0.0.1: the client disconnected during the TLS handshake'])
 })
 
-test('a client that speaks no TLS is closed, and named', async () => {
+test('closes and logs a client that does not speak TLS', async () => {
   const { world, count, peer, until } = await start()
   const client = await peer()
   client.write('GET / HTTP/1.1\r\n\r\n')
@@ -106,7 +106,7 @@ test('a client that speaks no TLS is closed, and named', async () => {
   expect(world.lines).toEqual(['127.0.0.1: http request'])
 })
 
-test('the handshake has thirty seconds, however its bytes drip', async () => {
+test('the TLS handshake times out after 30 seconds, even if bytes keep trickling in', async () => {
   const { world, count, peer, until } = await start()
   const [silent, dripping] = [await peer(), await peer()]
   await until(() => count.total() === 2)
@@ -127,7 +127,7 @@ test('silent connections count against max.connections.per.ip before any handsha
   expect(count.total()).toBe(2)
 })
 
-test('a client too many has its handshake when it gets a place, however late', async () => {
+test('a queued client starts its handshake when it gets a slot, however late', async () => {
   const { world, count, listener, peer, ask, until } = await start({
     limits: { total: 1, maxWaiting: 1 },
     isOpen: false,
@@ -144,7 +144,7 @@ test('a client too many has its handshake when it gets a place, however late', a
   expect(second.replies).toEqual(['hello'])
 })
 
-test('a creation rate holds the handshake up, and a refusal spares it', async () => {
+test('the connection rate limit delays the handshake, and a rejection skips it', async () => {
   const admissions = [{ waitMs: 500 }, { waitMs: 500, refusal: 'too many' }]
   const { world, count, ask, until } = await start({ pace: () => admissions.shift() })
   const slowed = ask()
@@ -157,7 +157,7 @@ test('a creation rate holds the handshake up, and a refusal spares it', async ()
   expect([slowed.replies, refused.isSecured]).toEqual([['hello'], false])
 })
 
-test('a listener that closes takes unfinished handshakes with it', async () => {
+test('closing a listener closes connections with unfinished handshakes', async () => {
   const { count, listener, peer, until } = await start()
   const client = await peer()
   client.write(HALF_A_HELLO)
@@ -166,10 +166,10 @@ test('a listener that closes takes unfinished handshakes with it', async () => {
   await until(() => isLetGo(client) && count.total() === 0)
 })
 
-describe.each(['requested', 'required'])('where a certificate is %s', (clientCertificate) => {
+describe.each(['requested', 'required'])('when a client certificate is %s', (clientCertificate) => {
   const shown = { key, cert: chain.join('\n') }
 
-  test('its subject is known when the connection is admitted', async () => {
+  test('the certificate subject is available when the connection is admitted', async () => {
     const subjects: string[] = []
     const { ask, until } = await start({
       shows: { clientCertificate, trusted: [authority] },
@@ -180,7 +180,7 @@ describe.each(['requested', 'required'])('where a certificate is %s', (clientCer
     expect([client.replies, subjects]).toEqual([['hello'], [expect.stringContaining('CN=')]])
   })
 
-  test('one of another authority is refused, with the reason', async () => {
+  test('rejects a certificate from another CA and logs the reason', async () => {
     const trusted = [ownCertificates(['other'], systemClock().now()).authority]
     const { world, count, ask, until } = await start({ shows: { clientCertificate, trusted } })
     const client = ask(shown)

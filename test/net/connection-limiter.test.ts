@@ -1,4 +1,4 @@
-// max.connections: who waits for a place, who gets it, and who has to go.
+// Tests max.connections: which connections are queued, which get a slot, and which are closed.
 import { expect, test } from 'vitest'
 import { ConnectionLimiter } from '../../src/net/connection-limiter.ts'
 import { reply, request, World } from './kit.ts'
@@ -17,7 +17,7 @@ async function start(places) {
   return { world, ask, leave }
 }
 
-test('a client too many is served when another one has gone, in the order in which they came', async () => {
+test('serves queued clients in arrival order as other connections close', async () => {
   const { world, ask, leave } = await start({ total: 1, maxWaiting: 2 })
   const [first, second, third] = [world.connect(), world.connect(), world.connect()]
   for (const peer of [first, second, third]) ask(peer, 'hello')
@@ -30,12 +30,12 @@ test('a client too many is served when another one has gone, in the order in whi
   expect(world.lines).toEqual([])
 })
 
-test('so many may wait, and no more', async () => {
+test('rejects connections when the queue is full', async () => {
   const { world, leave } = await start({ total: 1, maxWaiting: 1 })
   const [first, second] = [world.connect(), world.connect()]
   expect(world.connect().failure).not.toBeNull()
   expect(world.lines.join()).toContain('limit of 1 connections (max.connections)')
-  // One that has gone is called like the others, and leaves its place at once.
+  // A client that disconnected while queued still gets its turn, and frees the slot immediately.
   second.socket!.destroy()
   leave(first)
   const later = world.connect()
@@ -43,7 +43,7 @@ test('so many may wait, and no more', async () => {
   expect(later.replies()).toEqual(['hello'])
 })
 
-test('a node does not wait for clients: the one that was silent for longest goes', async () => {
+test('closes the longest-idle client to make room for an inter-node connection', async () => {
   const { world, ask } = await start({ total: 2, maxWaiting: 1 })
   const nodes = await world.listen('NODES')
   nodes.open()
@@ -57,7 +57,7 @@ test('a node does not wait for clients: the one that was silent for longest goes
   expect(world.lines.join()).toContain('limit of 2 connections (max.connections)')
 })
 
-test('a listener that closes lets those go that wait', async () => {
+test('closing a listener closes its queued connections', async () => {
   const { world } = await start({ total: 1, maxWaiting: 1 })
   const [served, waiting] = [world.connect(), world.connect()]
   const closed = world.listener!.close()
@@ -68,7 +68,7 @@ test('a listener that closes lets those go that wait', async () => {
   expect(waiting.sawEnd).toBe(true)
 })
 
-test('nodes have 16 descriptors beyond those that clients have used up', () => {
+test('reserves 16 file descriptors for inter-node connections', () => {
   const limits = { total: Infinity, defaultPerHost: Infinity, exceptions: new Map() }
   const count = new ConnectionLimiter(
     () => ({ ...limits, internalListeners: new Set(['NODES']) }),
@@ -77,7 +77,7 @@ test('nodes have 16 descriptors beyond those that clients have used up', () => {
   const entered = (listener) =>
     Array.from({ length: 30 }, () => count.enter('host', listener)).filter((denial) => !denial)
   expect([entered('CLIENTS').length, entered('NODES').length]).toEqual([3, 16])
-  // A place of the reserve is not a client's.
+  // A freed reserve slot is not available to clients.
   count.leave('host', 'NODES')
   expect([entered('CLIENTS').length, entered('NODES').length]).toEqual([0, 1])
 })

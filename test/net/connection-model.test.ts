@@ -1,5 +1,6 @@
-// Random requests, cut anywhere, answered in any order, read by a peer that pauses and resumes:
-// whatever happens, effects start in the allowed order and replies leave in the order of requests.
+// Sends random requests, split at random positions and completed in random order, to a peer that
+// pauses and resumes reading. Requests must start in the allowed order, and responses must be sent
+// in request order.
 import { expect, test } from 'vitest'
 import { below, seededRandom } from '../../base/random.ts'
 import type { Connection } from '../../src/net/connection.ts'
@@ -25,7 +26,10 @@ interface Run {
   readonly wanted: string[]
 }
 
-/** A started request must find everything before it answered, Produce behind Produce excepted. */
+/**
+ * Checks that a request starts only after all earlier ones are complete, except for a Produce that
+ * follows a Produce.
+ */
 function checkStart(running: readonly Running[], kind: Kind, number: number): void {
   const isProduce = kind === 'fixed' || kind === 'skip'
   for (const before of running) {
@@ -59,7 +63,7 @@ function answerOne(run: Run, index: number): void {
   found!.slot.fill([reply(found!.body)])
 }
 
-test.each(seedsOf(1000, 60))('seed %i', async (seed) => {
+test.each(seedsOf(1000, 60))('keeps the order of requests and responses, seed %i', async (seed) => {
   const random = seededRandom(seed * 7)
   const run = await start(seed)
   let number = 0

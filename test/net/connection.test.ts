@@ -14,8 +14,11 @@ interface Parked {
   readonly slot: ReplySlot<Connection>
 }
 
-/** Bodies say what happens: 'park...' waits, 'fixed...' waits with its order fixed, 'skip...' has no
- * reply, 'close...' refuses, 'throw...' throws; all others are echoed at once. */
+/**
+ * The request body selects the behavior: 'park...' waits, 'fixed...' waits with its order fixed,
+ * 'skip...' has no response, 'close...' rejects the request, and 'throw...' throws. Any other body
+ * is echoed immediately.
+ */
 async function start(options: WorldOptions = {}) {
   const started: string[] = []
   const parked: Parked[] = []
@@ -47,8 +50,8 @@ async function start(options: WorldOptions = {}) {
   return { world, started, parked, answer, peer: world.connect() }
 }
 
-describe('order', () => {
-  test('pipelined requests are answered in order, with one write per turn', async () => {
+describe('request order', () => {
+  test('responds to pipelined requests in order, with one write per tick', async () => {
     const { peer, world } = await start()
     const wanted = Array.from({ length: 100 }, (_, index) => `request ${index}`)
     peer.send(Buffer.concat(wanted.map((body) => request(METADATA, body))))
@@ -56,7 +59,7 @@ describe('order', () => {
     expect(peer.replies()).toEqual(wanted)
   })
 
-  test('what is behind a parked request starts when that is answered', async () => {
+  test('requests after a parked request start only when it completes', async () => {
     const { peer, started, answer } = await start()
     peer.send(request(FETCH, 'park'), request(METADATA, 'next'), request(PRODUCE, 'last'))
     expect(started).toEqual(['park'])
@@ -65,7 +68,7 @@ describe('order', () => {
     expect(peer.replies()).toEqual(['park', 'next', 'last'])
   })
 
-  test('a Produce may start behind unanswered ones, nothing else may', async () => {
+  test('only a Produce request may start while earlier Produce requests are pending', async () => {
     const { peer, started, answer } = await start()
     peer.send(request(PRODUCE, 'fixed 1'), request(PRODUCE, 'fixed 2'), request(METADATA, 'after'))
     expect(started).toEqual(['fixed 1', 'fixed 2'])
@@ -75,7 +78,7 @@ describe('order', () => {
     expect(peer.replies()).toEqual(['fixed 1', 'fixed 2', 'after'])
   })
 
-  test('a run of unanswered Produce requests has an end', async () => {
+  test('limits the number of pending Produce requests', async () => {
     const { peer, started, answer } = await start({ limits: { maxPendingRequests: 2 } })
     peer.send(request(0, 'fixed 1'), request(0, 'fixed 2'), request(0, 'fixed 3'))
     expect(started).toEqual(['fixed 1', 'fixed 2'])
@@ -83,14 +86,14 @@ describe('order', () => {
     expect(started).toEqual(['fixed 1', 'fixed 2', 'fixed 3'])
   })
 
-  test('a request without reply leaves no gap', async () => {
+  test('a request without a response does not block later responses', async () => {
     const { peer } = await start()
     peer.send(request(PRODUCE, 'skip'), request(METADATA, 'one'), request(PRODUCE, 'skip'))
     peer.send(request(METADATA, 'two'))
     expect(peer.replies()).toEqual(['one', 'two'])
   })
 
-  test('a throttled connection answers and starts nothing until its time', async () => {
+  test('a throttled connection processes no requests until the throttle time has passed', async () => {
     const { peer, started, world } = await start()
     for (const connection of world.listener!.connections) connection.throttle(500)
     peer.send(request(METADATA, 'later'))
@@ -101,8 +104,8 @@ describe('order', () => {
   })
 })
 
-describe('bounds', () => {
-  test('bytes behind a parked request wait in the network once the budget is used', async () => {
+describe('limits', () => {
+  test('stops reading after a parked request once the queued bytes reach the limit', async () => {
     const { peer, world, answer } = await start({
       limits: { maxQueuedBytes: 10_000 },
       window: { windowBytes: 20_000, chunkBytes: 5_000 },
@@ -118,7 +121,7 @@ describe('bounds', () => {
     expect(world.budget.bytes()).toBe(0)
   })
 
-  test('a slow reader is neither read nor served further, and goes on when it reads', async () => {
+  test('pauses a connection whose client reads slowly, and resumes when it catches up', async () => {
     const { peer, started } = await start({
       limits: { maxUnsentBytes: 50_000 },
       window: { windowBytes: 10_000, chunkBytes: 5_000 },
@@ -133,7 +136,7 @@ describe('bounds', () => {
     expect(peer.replies()).toEqual(wanted)
   })
 
-  test('a flood in one chunk starts a few hundred requests per turn, and all are answered', async () => {
+  test('starts at most 256 requests per tick and responds to all of them', async () => {
     const { peer, started, world } = await start()
     const wanted = Array.from({ length: 1000 }, (_, index) => `${index}`)
     peer.socket!.send(wanted.map((body) => request(METADATA, body)))
@@ -143,7 +146,7 @@ describe('bounds', () => {
     expect(peer.replies()).toEqual(wanted)
   })
 
-  test('replies that wait for the end of the turn count as unsent', async () => {
+  test('responses that wait for the end of the tick count as unsent bytes', async () => {
     const { peer, started, world } = await start({ limits: { maxUnsentBytes: 10_000 } })
     const wanted = Array.from({ length: 20 }, (_, index) => `${index}`.padEnd(4000, '.'))
     peer.socket!.send(wanted.map((body) => request(METADATA, body)))
@@ -153,7 +156,7 @@ describe('bounds', () => {
     expect(peer.replies()).toEqual(wanted)
   })
 
-  test('over the total, unfinished requests wait for one that goes on; the stuck one is cut off', async () => {
+  test('over the memory budget, partial requests wait their turn and a stalled one is closed', async () => {
     const { world } = await start({ budgetBytes: 200_000, window: { chunkBytes: 50_000 } })
     const announce = Buffer.alloc(4)
     announce.writeInt32BE(180_000)
@@ -168,7 +171,7 @@ describe('bounds', () => {
     expect(world.budget.bytes()).toBe(0)
   })
 
-  test('an idle connection is closed after its time, a busy one is not', async () => {
+  test('closes an idle connection after the idle timeout, but not a busy one', async () => {
     const { world, peer } = await start({ limits: { maxIdleMs: 1000 } })
     const idle = world.connect()
     for (let i = 0; i < 5; i++) {
@@ -179,7 +182,7 @@ describe('bounds', () => {
     expect(peer.sawEnd).toBe(false)
   })
 
-  test('one address gets no more than its connections, and a place that was left', async () => {
+  test('enforces max.connections.per.ip and reuses a freed slot', async () => {
     const { world, peer } = await start({ maxPerHost: 2 })
     const second = world.connect()
     expect(world.connect().failure).not.toBeNull()
@@ -191,8 +194,8 @@ describe('bounds', () => {
   })
 })
 
-describe('ends', () => {
-  test('a parked request learns that its peer is gone, and a late answer is harmless', async () => {
+describe('closing', () => {
+  test('notifies a parked request that its peer is gone, and discards a late response', async () => {
     const { peer, parked, world } = await start()
     peer.send(request(FETCH, 'park'))
     let gone = 0
@@ -208,7 +211,7 @@ describe('ends', () => {
     expect(world.listener!.connections.size).toBe(0)
   })
 
-  test('requests sent before the peer ended its side are still handled and answered', async () => {
+  test('responds to requests that were sent before the peer half-closed', async () => {
     const { peer, started, answer, world } = await start()
     peer.socket!.send([request(0, 'fixed'), request(METADATA, 'behind')])
     peer.socket!.end()
@@ -223,16 +226,19 @@ describe('ends', () => {
     ['close', 'it asked for it'],
     ['throw', 'bad bytes'],
     ['bug', 'our own fault'],
-  ])('%s: replies before it leave, then the connection ends with a line', async (body, line) => {
-    const { peer, started, world } = await start()
-    peer.send(request(METADATA, 'before'), request(METADATA, body), request(METADATA, 'never'))
-    expect(peer.replies()).toEqual(['before'])
-    expect(peer.sawEnd).toBe(true)
-    expect(started).toEqual(['before', body])
-    expect(world.lines.join()).toContain(line)
-  })
+  ])(
+    '%s: sends earlier responses, then closes the connection and logs the reason',
+    async (body, line) => {
+      const { peer, started, world } = await start()
+      peer.send(request(METADATA, 'before'), request(METADATA, body), request(METADATA, 'never'))
+      expect(peer.replies()).toEqual(['before'])
+      expect(peer.sawEnd).toBe(true)
+      expect(started).toEqual(['before', body])
+      expect(world.lines.join()).toContain(line)
+    },
+  )
 
-  test('an HTTP request closes its connection with a line, and no other', async () => {
+  test('an HTTP request is logged and closes only its own connection', async () => {
     const { peer, world } = await start()
     const browser = world.connect()
     browser.send(Buffer.from('GET / HTTP/1.1\r\nHost: localhost:9092\r\n\r\n'))
@@ -243,7 +249,7 @@ describe('ends', () => {
     expect(peer.replies()).toEqual(['fine'])
   })
 
-  test('fifty connections that announce 90 MB and send nothing hold next to nothing', async () => {
+  test('50 connections that announce 90 MB and send nothing use almost no memory', async () => {
     const { world, peer } = await start()
     const announce = Buffer.alloc(4)
     announce.writeInt32BE(90 * 1024 * 1024)
@@ -253,14 +259,14 @@ describe('ends', () => {
     expect(peer.replies()).toEqual(['fine'])
   })
 
-  test('lines about one address are few', async () => {
+  test('rate-limits log lines about one address', async () => {
     const { world } = await start()
     for (let i = 0; i < 100; i++) world.connect().send(Buffer.from([0xff, 0, 0, 0]))
     expect(world.lines).toHaveLength(10)
     expect(world.lines.at(-1)).toContain('suppressed')
   })
 
-  test('closing the listener waits for started requests, and starts no other', async () => {
+  test('closing the listener waits for started requests and starts no new ones', async () => {
     const { world, peer, answer, started } = await start()
     peer.send(request(FETCH, 'park'), request(METADATA, 'never'))
     const closed = world.listener!.close()
@@ -272,7 +278,7 @@ describe('ends', () => {
     expect(peer.sawEnd).toBe(true)
   })
 
-  test('before open() connections are made but nothing is read', async () => {
+  test('accepts connections before open() but reads nothing from them', async () => {
     const { world, peer, started } = await start({ closed: true })
     peer.send(request(METADATA, 'early'))
     expect(started).toEqual([])

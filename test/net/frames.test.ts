@@ -11,7 +11,7 @@ function frame(body: string): Buffer {
   return Buffer.concat([prefix, bytes])
 }
 
-/** Feeds the pieces as a socket does: each one borrowed, and overwritten after the call. */
+/** Feeds the chunks as a socket does: each buffer is borrowed and is overwritten after the call. */
 function cutAll(cutter: FrameSplitter, pieces: readonly Buffer[]): string[] {
   const frames: string[] = []
   for (const piece of pieces) {
@@ -27,7 +27,7 @@ function cutAll(cutter: FrameSplitter, pieces: readonly Buffer[]): string[] {
   return frames
 }
 
-test('three frames are cut the same wherever the bytes are cut once or twice', () => {
+test('splits three frames correctly for any one or two chunk boundaries', () => {
   const bytes = Buffer.concat([frame('first'), frame(''), frame('the third one')])
   const expected = ['first', '', 'the third one']
   for (let a = 0; a <= bytes.length; a++) {
@@ -40,7 +40,7 @@ test('three frames are cut the same wherever the bytes are cut once or twice', (
   }
 })
 
-test('byte by byte, frames of many sizes arrive whole', () => {
+test('reassembles frames of many sizes that arrive byte by byte', () => {
   const bodies = [0, 1, 1019, 1020, 1021, 3000].map((size) => 'x'.repeat(size))
   const bytes = Buffer.concat(bodies.map(frame))
   const cutter = new FrameSplitter(new BufferPool(), MAX)
@@ -48,7 +48,7 @@ test('byte by byte, frames of many sizes arrive whole', () => {
   expect(cutAll(cutter, pieces)).toEqual(bodies)
 })
 
-test('a frame far larger than a chunk is put together, and the next one follows', () => {
+test('reassembles a frame much larger than a chunk, and the frame after it', () => {
   const big = 'abcdefghij'.repeat(1_100_000)
   const bytes = Buffer.concat([frame(big), frame('after')])
   const pieces: Buffer[] = []
@@ -59,7 +59,7 @@ test('a frame far larger than a chunk is put together, and the next one follows'
   expect(frames[1]).toBe('after')
 })
 
-test('a frame in one piece is a view of the chunk, not a copy', () => {
+test('a frame within one chunk is a view of the chunk, not a copy', () => {
   const chunk = frame('here')
   const cutter = new FrameSplitter(new BufferPool(), MAX)
   cutter.offer(chunk)
@@ -67,7 +67,7 @@ test('a frame in one piece is a view of the chunk, not a copy', () => {
   expect(cutter.buffer).toBe(chunk)
 })
 
-test('memory follows the bytes received, never the length announced', () => {
+test('allocates memory for the bytes received, not for the announced length', () => {
   const taken: number[] = []
   class CountingPool extends BufferPool {
     override take(bytes: number): Buffer {
@@ -86,7 +86,7 @@ test('memory follows the bytes received, never the length announced', () => {
   expect(Math.max(...taken)).toBeLessThanOrEqual(2 * cutter.heldBytes())
 })
 
-test('unconsumed frames wait as bytes and are found again after more bytes came', () => {
+test('keeps unconsumed frames and returns them after more bytes arrive', () => {
   const cutter = new FrameSplitter(new BufferPool(), MAX)
   for (const body of ['one', 'two', 'three']) {
     cutter.offer(frame(body))
@@ -102,7 +102,7 @@ test.each([
   ['2 GiB', Buffer.from([0x7f, 0xff, 0xff, 0xff]), undefined],
   ['HTTP', Buffer.from('GET / HTTP/1.1\r\n'), 'an HTTP request'],
   ['TLS', Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00, 0x01]), 'a TLS client hello'],
-])('%s is refused, and named where it is known', (_name, bytes, named) => {
+])('rejects %s and names the protocol if it is recognized', (_name, bytes, named) => {
   for (const pieces of [[bytes], [bytes.subarray(0, 3), bytes.subarray(3)]]) {
     const cutter = new FrameSplitter(new BufferPool(), MAX)
     let cut = ''
@@ -118,7 +118,7 @@ test.each([
   }
 })
 
-test('who has sent a large frame gets room for the next one at once, and for no larger one', () => {
+test('after a large frame, preallocates the next buffer up to the same size', () => {
   const taken: number[] = []
   class CountingPool extends BufferPool {
     override take(bytes: number): Buffer {
@@ -141,7 +141,7 @@ test('who has sent a large frame gets room for the next one at once, and for no 
   expect(taken).toEqual([large.length])
 })
 
-test('the buffer of a frame is given away once, and only where nothing else is in it', () => {
+test('gives away a frame buffer only once, and only if it holds nothing else', () => {
   const pool = new BufferPool()
   const cutter = new FrameSplitter(pool, MAX)
   const large = frame('x'.repeat(1000))
@@ -162,7 +162,7 @@ test('the buffer of a frame is given away once, and only where nothing else is i
   expect(given?.buffer).toBe(view.buffer)
   expect(cutter.giveAway(view)).toBeUndefined()
   cutter.keep()
-  // The next frame comes in another buffer, and the given one keeps its bytes.
+  // The next frame uses another buffer, so the buffer that was given away keeps its bytes.
   const next = receive(large.subarray(0, 900), large.subarray(900))
   expect(next.buffer).not.toBe(view.buffer)
   expect(view.toString()).toBe('x'.repeat(1000))

@@ -1,4 +1,4 @@
-// Which connection of a broker tells of its death.
+// Tests which connection of a broker signals the broker's failure when it closes.
 import { expect, test } from 'vitest'
 import { Heartbeats } from '../../src/net/heartbeats.ts'
 
@@ -6,13 +6,13 @@ function source(id: number) {
   return { socket: { id }, heartbeatsOf: -1 }
 }
 
-test('only the newest connection of a broker stands for it, whatever arrives late', () => {
+test('only the newest connection represents a broker, even if heartbeats arrive late', () => {
   const heartbeats = new Heartbeats()
   const [old, other, young] = [source(1), source(2), source(3)]
   heartbeats.heard(7, old)
   heartbeats.heard(8, other)
   heartbeats.heard(7, young)
-  // Sent before the link was cut, and delivered when it had healed.
+  // This heartbeat was sent before a network partition and delivered after it healed.
   expect(heartbeats.heard(7, old)).toBe(false)
   expect([old, other, young].map(({ heartbeatsOf }) => heartbeatsOf)).toEqual([-1, 8, 7])
   heartbeats.closed(old)
@@ -21,7 +21,7 @@ test('only the newest connection of a broker stands for it, whatever arrives lat
   expect([young.heartbeatsOf, next.heartbeatsOf]).toEqual([-1, 7])
 })
 
-test('a broker whose newest connection has closed may speak over an older one', () => {
+test('an older connection can represent a broker after the newest one has closed', () => {
   const heartbeats = new Heartbeats()
   const [old, young] = [source(1), source(2)]
   heartbeats.heard(7, young)

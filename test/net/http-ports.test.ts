@@ -1,4 +1,4 @@
-// HTTP/1.1 on the control port and the console, over real sockets.
+// Tests HTTP/1.1 on the control port and the console, over real sockets.
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -82,7 +82,7 @@ describe.each([
     expect(await (await send(ports[name], text)).ended).toMatch(/^HTTP\/1.1 413 /)
   })
 
-  test('sends 100 Continue if it wants the body', async () => {
+  test('sends 100 Continue if it will accept the body', async () => {
     const text = head(`POST ${path}`, 'expect: 100-continue', `content-length: ${body.length}`)
     const { peer, first, ended } = await send(ports[name], text)
     expect(first).toBe('HTTP/1.1 100 Continue\r\n\r\n')

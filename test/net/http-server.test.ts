@@ -1,5 +1,6 @@
-// Connections to an HTTP port that never finish a request. The server is handed them, as the console
-// of a broker is, so that none of Node's own limits holds. Real sockets, virtual time.
+// Tests HTTP connections that never finish a request. The sockets are handed to the server, as they
+// are to a broker's console, so none of Node's own limits apply. Uses real sockets and virtual
+// time.
 import { once } from 'node:events'
 import { createServer, type Socket } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
@@ -24,7 +25,7 @@ async function start(options = {}) {
   }).listen(0, '127.0.0.1')
   await once(door, 'listening')
   onTestFinished(() => void door.close())
-  /** A client, and its connection as the server has it. */
+  /** Returns a client socket and the server's end of the connection. */
   const connect = async (first = '') => {
     const index = served.length
     const peer = await peerAt((door.address() as { port: number }).port)
@@ -33,7 +34,7 @@ async function start(options = {}) {
     const send = async (text) => {
       peer.write(text)
       await eventually(() => socket.destroyed || socket.bytesRead === peer.bytesWritten)
-      // An answer has left by then.
+      // Three ticks are enough for a response to be sent.
       for (let turn = 0; turn < 3; turn++) await new Promise((resolve) => setImmediate(resolve))
     }
     await send(first)
@@ -47,7 +48,7 @@ test.each([
   ['half a head', 'GET / HT'],
   ['half a body', `${POST}abc`],
   ['a request and half a head', `${GET}GET / HT`],
-])('a client that sends %s is closed after thirty seconds', async (_what, text) => {
+])('closes a client that sends %s after 30 seconds', async (_what, text) => {
   const { clock, connect } = await start()
   const { peer, socket } = await connect(text)
   clock.advance(29_999)
@@ -60,7 +61,7 @@ test.each([
 test.each([
   ['head', 'GET /', 2],
   ['body', POST, 15],
-])('a %s that drips has an end too', async (_what, text, expected) => {
+])('times out a %s that trickles in', async (_what, text, expected) => {
   const { clock, connect } = await start()
   const { socket, send } = await connect(text)
   let drops = 0
@@ -71,14 +72,14 @@ test.each([
   expect(drops).toBe(expected)
 })
 
-test('an answer may take as long as it likes, and a kept connection stays', async () => {
+test('does not time out a long response or an idle keep-alive connection', async () => {
   const { clock, connect } = await start({ keepsIdle: true })
   const clients = [await connect(STREAM), await connect(GET), await connect()]
   clock.advance(3_600_000)
   expect(clients.map(({ socket }) => socket.destroyed)).toEqual([false, false, true])
 })
 
-test('one too many takes the place of the oldest without a request, or has none', async () => {
+test('at the limit, closes the oldest connection without a request, or else the new one', async () => {
   const { connect } = await start({ maxConnections: 2 })
   const clients = [await connect(STREAM), await connect(), await connect(STREAM), await connect()]
   expect(clients.map(({ socket }) => socket.destroyed)).toEqual([false, true, false, true])

@@ -1,4 +1,4 @@
-// The right sides are what InetAddress.getByName(text).getHostAddress() gives in Java 17.
+// The expected values are the results of InetAddress.getByName(text).getHostAddress() in Java 17.
 import { expect, test } from 'vitest'
 import { addressOf, javaAddress, literalAddress } from '../../src/net/java-address.ts'
 
@@ -16,20 +16,20 @@ test.each([
   ['64:ff9b::10.1.2.3', '64:ff9b:0:0:0:0:a01:203'],
   ['::ffff:10.1.2.3', '10.1.2.3'],
   ['0:0:0:0:0:FFFF:a01:203', '10.1.2.3'],
-])('%s is %s', (text, address) => {
+])('formats %s as %s', (text, address) => {
   expect([literalAddress(text), javaAddress(text)]).toEqual([address, address])
 })
 
 test.each(['', 'localhost', '1.2.3.256', '1.2.3.4.5', '1..2', '1:2', '1::2::3', ':::', '12345::'])(
-  "'%s' is no address",
+  "'%s' is not an address literal",
   (text) => expect(literalAddress(text)).toBeUndefined(),
 )
 
-test('a zone is printed, and is no part of what is compared', () => {
+test('prints an IPv6 zone but ignores it in comparisons', () => {
   expect(javaAddress('fe80::1%eth0')).toBe('fe80:0:0:0:0:0:0:1%eth0')
   expect(literalAddress('fe80::1%eth0')).toBe('fe80:0:0:0:0:0:0:1')
 })
 
-test('sixteen bytes that map an IPv4 address are that address', () => {
+test('converts an IPv4-mapped IPv6 address to IPv4', () => {
   expect(addressOf(Buffer.from('00000000000000000000ffff0a010203', 'hex'))).toBe('10.1.2.3')
 })

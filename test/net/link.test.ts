@@ -5,7 +5,7 @@ import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { Link } from '../../src/net/link.ts'
 import { BufferPool } from '../../src/net/buffer-pool.ts'
 
-test('requests that wait for a connection are limited like those in flight', () => {
+test('requests that wait for a connection count against the in-flight limit', () => {
   const clock = new VirtualClock()
   const link = new Link({
     network: { connect: () => undefined, listen: () => Promise.reject(new Error('unused')) },

@@ -1,4 +1,5 @@
-// What every Network promises, run on each: memory, TCP with both ways of reading, and TLS.
+// The contract of Network, run against each implementation: memory, TCP with both read modes, and
+// TLS.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
@@ -10,9 +11,9 @@ import { FakeRegion } from './fake-region.ts'
 
 interface World {
   readonly network: Network
-  /** Lets things happen until `condition` holds; fails when it never does. */
+  /** Runs the event loop until `condition` holds. Fails if it never does. */
   until(condition: () => boolean): Promise<void>
-  /** Lets so many turns pass. */
+  /** Runs the event loop for this many ticks. */
   pass(turns: number): Promise<void>
 }
 
@@ -51,7 +52,7 @@ function tcpWorld(reading: 'scratch' | 'data'): World {
   }
 }
 
-/** Certificates of both ends are those of one authority. */
+/** The same CA signs the certificates of both ends. */
 function tlsWorld(): World {
   const { broker, authority } = ownCertificates(['localhost', '127.0.0.1'], systemClock().now())
   const [key, ...chain] = broker.match(/-----BEGIN[^]+?-----END[^\n]+/g)!
@@ -79,7 +80,7 @@ function tlsWorld(): World {
   }
 }
 
-/** One side of a connection, and what it was told. */
+/** One side of a connection, with the events that it received. */
 class Side implements SocketEvents {
   socket: Socket | null = null
   readonly told: string[] = []
@@ -161,7 +162,7 @@ describe.each([
     expect(client.socket!.remote.port).toBe(listening.address.port)
   })
 
-  test('parts of all kinds arrive in order, and each send is told once', async () => {
+  test('all kinds of parts arrive in order, and each send callback runs once', async () => {
     await connect()
     const big = pattern(400_000)
     const sent: number[] = []
@@ -181,7 +182,7 @@ describe.each([
     expect(server.socket!.unsent).toBe(0)
   })
 
-  test('a paused receiver makes the sender wait; after resume the sender drains', async () => {
+  test('a paused receiver blocks the sender, which drains after resume', async () => {
     await connect()
     server.socket!.pause()
     const bytes = pattern(16_000_000)
@@ -197,8 +198,8 @@ describe.each([
     expect(server.received().equals(bytes)).toBe(true)
   })
 
-  test('a socket paused while accepted delivers nothing until resumed', async () => {
-    // Paused before its handshake, the client of a TLS listener would not be connected at all.
+  test('a socket that is paused on accept delivers nothing until it is resumed', async () => {
+    // If a TLS socket were paused before its handshake, the client would never finish connecting.
     onAccept = (socket) =>
       socket.whenSecured === undefined ? socket.pause() : socket.whenSecured(() => socket.pause())
     await connect()
@@ -211,7 +212,7 @@ describe.each([
     await world.until(() => server.received().toString() === 'early')
   })
 
-  test('end: what was sent arrives, the peer may still answer, both close once', async () => {
+  test('end delivers pending data, lets the peer respond, and closes each side once', async () => {
     await connect()
     client.socket!.send([Buffer.from('question')])
     client.socket!.end()
@@ -227,7 +228,7 @@ describe.each([
     expect(server.failure).toBeNull()
   })
 
-  test('destroy: sends in flight are told, this side is closed, the peer notices', async () => {
+  test('destroy runs pending send callbacks, closes the socket, and the peer notices', async () => {
     await connect()
     client.socket!.pause()
     let sent = 0
@@ -243,7 +244,7 @@ describe.each([
   })
 
   test.each([false, true])(
-    'a region that cannot be read (later: %s) closes with its error',
+    'an unreadable file region (async: %s) closes the socket with its error',
     async (mayWait) => {
       await connect()
       let sent = 0
@@ -256,7 +257,7 @@ describe.each([
     },
   )
 
-  test('a taken port and a port where nobody listens have their codes', async () => {
+  test('fails with EADDRINUSE for a port in use and ECONNREFUSED for a closed port', async () => {
     await expect(world.network.listen(listening.address, () => undefined)).rejects.toMatchObject({
       code: 'EADDRINUSE',
     })

@@ -7,7 +7,7 @@ import type { ReplySlot } from '../../src/net/reply-slot.ts'
 import type { Connection } from '../../src/net/connection.ts'
 import { World } from './kit.ts'
 
-/** A Metadata v0 reply without brokers and topics. */
+/** Returns a Metadata v0 response without brokers or topics. */
 function emptyReply(correlationId: number): Buffer {
   const frame = Buffer.alloc(16)
   frame.writeInt32BE(12)
@@ -41,7 +41,7 @@ async function start(maxInFlight = 100) {
   return { world, peer, slots, results, ask }
 }
 
-test('requests before the connection are sent when it is there, once', async () => {
+test('sends requests made while connecting once, after the connection is established', async () => {
   const { world, slots, results, ask, peer } = await start()
   ask('one')
   expect(peer.state()).toBe('connecting')
@@ -52,7 +52,7 @@ test('requests before the connection are sent when it is there, once', async () 
   expect(results).toEqual(['one: ok'])
 })
 
-test('a request in time is answered; a late one fails it and all behind, and closes', async () => {
+test('a request timeout fails that request and all later ones, and closes the connection', async () => {
   const { world, slots, results, ask, peer } = await start()
   ask('one')
   world.clock.settle()
@@ -69,7 +69,7 @@ test('a request in time is answered; a late one fails it and all behind, and clo
   expect(world.listener!.connections.size).toBe(0)
 })
 
-test('more than the allowed requests in flight are refused, the others go on', async () => {
+test('rejects requests over the in-flight limit without affecting the others', async () => {
   const { world, slots, results, ask } = await start(1)
   ask('one')
   ask('two')
@@ -84,7 +84,7 @@ test.each([
   ['a wrong number', emptyReply(77)],
   ['bytes left over', Buffer.concat([Buffer.from([0, 0, 0, 13, 0, 0, 0, 1]), Buffer.alloc(9)])],
   ['a length out of bounds', Buffer.from([0x7f, 0, 0, 0])],
-])('a reply with %s closes the connection', async (_name, bytes) => {
+])('a response with %s closes the connection', async (_name, bytes) => {
   const { world, slots, results, ask, peer } = await start()
   ask('one')
   world.clock.settle()
@@ -94,7 +94,7 @@ test.each([
   expect(peer.state()).toBe('closed')
 })
 
-test('a lost connection and a closed one fail what waits; a dead port fails to connect', async () => {
+test('fails pending requests if the connection is lost, closed or refused', async () => {
   const lost = await start()
   lost.ask('one')
   lost.world.clock.settle()

@@ -5,7 +5,7 @@ function quickReads(pace: ReadPace, count: number): void {
   for (let i = 0; i < count; i++) pace.later(0.1)
 }
 
-test('eight quick reads in a row make the next one likely to be quick, a slow one among them not', () => {
+test('predicts a fast read after eight consecutive fast reads', () => {
   const pace = new ReadPace()
   quickReads(pace, 7)
   expect(pace.isQuick()).toBe(false)
@@ -18,7 +18,7 @@ test('eight quick reads in a row make the next one likely to be quick, a slow on
   expect(pace.isQuick()).toBe(true)
 })
 
-test('each slow read on the event loop makes the next one rarer, up to one in 4096', () => {
+test('each slow synchronous read raises the required number of fast reads, up to 4096', () => {
   const pace = new ReadPace()
   const wanted: number[] = []
   for (let slow = 0; slow < 7; slow++) {

@@ -1,4 +1,5 @@
-// Which replies leave together, and as what: those that stand side by side in one slab are one part.
+// Tests which responses are sent together. Responses that are adjacent in one slab are merged into
+// one part.
 import { describe, expect, test } from 'vitest'
 import { ReplyQueue } from '../../src/net/reply-queue.ts'
 import { ReplySlot, type SlotOwner } from '../../src/net/reply-slot.ts'
@@ -25,8 +26,8 @@ class Owner implements SlotOwner<Owner> {
 
 const slab = Buffer.from('abcdefghij')
 
-describe('replies that are ranges of a slab', () => {
-  test('neighbours leave as one part, also over a request that has no reply', () => {
+describe('responses that are ranges of a slab', () => {
+  test('merges adjacent ranges, even across a request without a response', () => {
     const owner = new Owner()
     const [first, second, third, fourth] = owner.slots(4)
     first!.fillRange(slab, 0, 2)
@@ -39,7 +40,7 @@ describe('replies that are ranges of a slab', () => {
     expect(owner.queue.isEmpty()).toBe(true)
   })
 
-  test('what lies between them in the slab, or in another slab, parts them', () => {
+  test('does not merge ranges across a gap or across slabs', () => {
     const owner = new Owner()
     const [first, second, third, fourth] = owner.slots(4)
     first!.fillRange(slab, 0, 2)
@@ -49,7 +50,7 @@ describe('replies that are ranges of a slab', () => {
     expect(owner.ready()).toEqual(['ab', 'd', '45', 'g'])
   })
 
-  test('replies of several parts keep their place among them', () => {
+  test('keeps multi-part responses in order between ranges', () => {
     const owner = new Owner()
     const [first, second, third] = owner.slots(3)
     const told: string[] = []
@@ -66,7 +67,7 @@ describe('replies that are ranges of a slab', () => {
     expect(owner.queue.readyBytes()).toBe(0)
   })
 
-  test('a reply whose connection is gone is released at once', () => {
+  test('immediately releases a response whose connection is closed', () => {
     const owner = new Owner()
     const [slot] = owner.slots(1)
     owner.queue.abandonAll()

@@ -1,5 +1,6 @@
-// Regions of real files on their way to real sockets, with the accelerator and without it: random parts to
-// readers of every speed, segments that are deleted, compacted or truncated meanwhile, and what one turn sends.
+// Tests sending regions of real files to real sockets, with and without the native module. Covers
+// random parts and reader speeds, segments that are deleted, compacted or truncated during the
+// send, and the limit per tick.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { connect, type Socket as NodeSocket } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -37,7 +38,7 @@ async function until(isDone: () => boolean): Promise<void> {
   while (!isDone()) await turn()
 }
 
-/** A connection as both ends see it. Nothing is read until `readAll` or `resume`. */
+/** Returns both ends of a connection. Nothing is read until `readAll` or `resume` is called. */
 async function connected(clock = systemClock()) {
   let accepted: (socket: Socket) => void
   const server = new Promise<Socket>((resolve) => {
@@ -57,7 +58,7 @@ async function connected(clock = systemClock()) {
   return { server: await server, client, closed, close: () => listening.close() }
 }
 
-/** Compares what comes with `expected`, byte by byte, and pauses at random. */
+/** Compares the received bytes with `expected`, pausing at random. */
 async function readAll(client: NodeSocket, expected: readonly Buffer[], random: Random, rest = 0) {
   const whole = Buffer.concat(expected)
   let at = 0
@@ -78,33 +79,39 @@ async function readAll(client: NodeSocket, expected: readonly Buffer[], random: 
   expect(at).toBe(whole.length)
 }
 
-test.each(seedsOf(1, 6))('every byte of parts and regions has its place, seed %i', async (seed) => {
-  const random = seededRandom(seed)
-  const { server, client, close } = await connected()
-  const expected: Buffer[] = []
-  let told = 0
-  const entries = 20
-  const parts = (): (Buffer | FileRegion)[] =>
-    Array.from({ length: 1 + below(random, 5) }, () => {
-      const length = 1 + below(random, below(random, 3) === 0 ? 2 * MEGABYTE : 5000)
-      const at = below(random, material.length - length)
-      const bytes = material.subarray(at, at + length)
-      expected.push(bytes)
-      return below(random, 2) === 0 ? bytes : new FileRegion(handle, at, length, FINAL)
-    })
-  const replies = Array.from({ length: entries }, parts)
-  const reading = readAll(client, expected, random, [0, 2, 10][seed % 3])
-  for (const reply of replies) {
-    server.send(reply, () => told++)
-    if (below(random, 3) === 0) await turn()
-  }
-  server.end()
-  await reading
-  expect(told).toBe(entries)
-  await close()
-})
+test.each(seedsOf(1, 6))(
+  'sends buffers and file regions completely and in order, seed %i',
+  async (seed) => {
+    const random = seededRandom(seed)
+    const { server, client, close } = await connected()
+    const expected: Buffer[] = []
+    let told = 0
+    const entries = 20
+    const parts = (): (Buffer | FileRegion)[] =>
+      Array.from({ length: 1 + below(random, 5) }, () => {
+        const length = 1 + below(random, below(random, 3) === 0 ? 2 * MEGABYTE : 5000)
+        const at = below(random, material.length - length)
+        const bytes = material.subarray(at, at + length)
+        expected.push(bytes)
+        return below(random, 2) === 0 ? bytes : new FileRegion(handle, at, length, FINAL)
+      })
+    const replies = Array.from({ length: entries }, parts)
+    const reading = readAll(client, expected, random, [0, 2, 10][seed % 3])
+    for (const reply of replies) {
+      server.send(reply, () => told++)
+      if (below(random, 3) === 0) await turn()
+    }
+    server.end()
+    await reading
+    expect(told).toBe(entries)
+    await close()
+  },
+)
 
-/** A log on the disk without a tail cache, with segments of several megabytes; its last one is active. */
+/**
+ * Creates a log on disk without a tail cache. Its segments have several megabytes, and the last one
+ * is active.
+ */
 function logOnDisk(name: string): CleanerKit {
   const kit = new CleanerKit({ segmentBytes: 8 * MEGABYTE, fileDeleteDelayMs: 0 })
   kit.fs = nodeFileSystem()
@@ -124,7 +131,7 @@ function sliceOf(kit: CleanerKit, offset: number, options: ReadOptions): LogSlic
 const ALL = { minOneMessage: true, isFinal: true }
 
 test.each(['deleted', 'compacted'])(
-  'a segment that is %s goes on to a slow reader',
+  'a slow reader still receives all of a segment that is %s',
   async (how) => {
     const kit = logOnDisk(how)
     const expected = collect(sliceOf(kit, 0, ALL))
@@ -156,14 +163,14 @@ test.each(['deleted', 'compacted'])(
   },
 )
 
-test('bytes that a truncation replaces never reach a reader: its connection ends', async () => {
+test('closes the connection instead of sending bytes that a truncation replaced', async () => {
   const kit = logOnDisk('truncated')
   const last = kit.log.segments().active()
   const { server, client, closed, close } = await connected()
-  // As a follower reads: these records may still go.
+  // Read as a follower does, so these records can still be truncated.
   const slice = sliceOf(kit, last.baseOffset, { minOneMessage: true })
   const before = collect(sliceOf(kit, last.baseOffset, ALL))
-  // So much that the socket does not take all of it.
+  // Queue more data than the socket can accept at once.
   const ahead = new FileRegion(handle, 0, material.length, FINAL)
   server.send([ahead, ahead, ahead, ...slice.parts], () => slice.release())
   expect(kit.log.truncateTo(last.baseOffset + 1)).toBeUndefined()
@@ -183,7 +190,7 @@ test('bytes that a truncation replaces never reach a reader: its connection ends
   await close()
 })
 
-test('a reader that keeps up gets no more in a turn than the budget of all sockets', async () => {
+test('a fast reader gets at most the shared file send budget per tick', async () => {
   const held: (() => void)[] = []
   const { server, client, close } = await connected({
     ...systemClock(),
@@ -209,7 +216,7 @@ test('a reader that keeps up gets no more in a turn than the budget of all socke
   await close()
 })
 
-test('a request that came while files left is answered before the next files leave', () => {
+test('responds to a request that arrived during a file send before sending more files', () => {
   const held = []
   const budget = new FileSendBudget({ endOfTurn: (run) => held.push(run) })
   const order = []

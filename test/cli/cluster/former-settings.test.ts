@@ -1,4 +1,4 @@
-// What a broker that ran alone would lose of its settings as a node.
+// Tests the checks for settings that a standalone broker would lose when it becomes a cluster node.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
@@ -15,7 +15,9 @@ import { BROKER, changeConfig } from '../../support/configs.ts'
 import { createTopic, produced, produceDraft } from '../../support/requests.ts'
 import { fakeContext } from '../fake-context.ts'
 
-/** The findings of a check, and how it ends. --host needs no Java. */
+/**
+ * Runs the checks and returns their findings and outcome. Uses --host, which does not need Java.
+ */
 async function checked(bench: BrokerHarness, words: string[], environment = {}) {
   const context = fakeContext({ fs: bench.memory, clock: bench.clock, environment })
   const goal = ['hand-over', '--host', '127.0.0.1', '--dry-run', '--data-dir', DATA]
@@ -25,7 +27,7 @@ async function checked(bench: BrokerHarness, words: string[], environment = {}) 
 
 const set = (...settings: string[]) => settings.flatMap((one) => ['--set', one])
 
-test('ACLs without an authorizer stop it, also with --force', async () => {
+test('rejects ACLs without an authorizer, even with --force', async () => {
   const bench = await AclHarness.start()
   bench.allow('alice', ['READ', 'TOPIC', 'orders'])
   const text = await checked(bench.broker, ['--force'])
@@ -42,7 +44,7 @@ test('ACLs without an authorizer stop it, also with --force', async () => {
   }
 })
 
-test('a broker that asked everybody for a login does not become an open one', async () => {
+test('does not turn a broker that required authentication into an open one', async () => {
   const logins = [
     'sasl.enabled.mechanisms=SCRAM-SHA-256',
     'sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256',
@@ -72,7 +74,7 @@ test('a broker that asked everybody for a login does not become an open one', as
   )
 })
 
-test('variables and log directories that would be left behind are named', async () => {
+test('reports environment variables and log directories that would be left behind', async () => {
   const bench = await BrokerHarness.start({ set: [`log.dirs=${DATA},/more`] })
   await bench.stop()
   expect(await checked(bench, [])).toMatch(/^obstacle +The broker had 2 log directories/m)

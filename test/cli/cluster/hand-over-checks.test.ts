@@ -1,4 +1,4 @@
-// What a hand-over judges and writes before any node stops.
+// Tests what a hand-over checks and writes before it stops any node.
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { cluster } from '../../../src/cli/cluster/command.ts'
@@ -46,14 +46,14 @@ describe('settings for Apache Kafka', () => {
       (name) => FILES[name] && Buffer.from(FILES[name]),
     )
 
-  test('a listener PLAINTEXT that asks for more is named as that between brokers', () => {
+  test('sets inter.broker.listener.name if the PLAINTEXT listener uses another protocol', () => {
     const named = (...set) => of(...set).settings.get('inter.broker.listener.name')
     const map = 'listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:PLAINTEXT'
     expect(named(map, 'ssl.keystore.location=/p12')).toBe('PLAINTEXT')
     expect(named()).toBeUndefined()
   })
 
-  test('the profile is written out, and no key of Samsa’s', () => {
+  test('writes the profile values explicitly and omits Samsa-specific keys', () => {
     const { settings, findings } = of('samsa.log.level=debug', 'group.min.session.timeout.ms=2000')
     expect(settings.get('group.min.session.timeout.ms')).toBe('2000')
     expect(settings.get('group.consumer.min.heartbeat.interval.ms')).toBe('500')
@@ -62,12 +62,12 @@ describe('settings for Apache Kafka', () => {
     expect(of('samsa.profile=kafka').ofProfile).toEqual([])
   })
 
-  test('values of the profile that contradict a setting stay out', () => {
+  test('omits profile values that conflict with an explicit setting', () => {
     const { ofProfile } = of('group.consumer.min.heartbeat.interval.ms=1000')
     expect(ofProfile).toEqual(['group.min.session.timeout.ms'])
   })
 
-  test('stores get their type, and old authorizers the name of today', () => {
+  test('adds key store types and replaces legacy authorizer class names', () => {
     const { settings, findings } = of(
       'ssl.keystore.location=/key.pem',
       'ssl.keystore.password=unused',
@@ -88,11 +88,11 @@ describe('settings for Apache Kafka', () => {
     ['ssl.keystore.location=/none', /^obstacle: .*does not exist/],
     ['sasl.jaas.config=x required;', /^obstacle: Apache Kafka ignores sasl.jaas.config/],
     ['num.io.threads=3', /^note: Apache Kafka will apply num.io.threads/],
-  ])('%s is told', (setting, sentence) => {
+  ])('reports %s', (setting, sentence) => {
     expect(texts(of(setting).findings)).toMatch(sentence)
   })
 
-  test('Java is allowed the token servers, unless KAFKA_OPTS says otherwise', () => {
+  test('adds the OAuth URLs to the Java allowlist unless KAFKA_OPTS overrides it', () => {
     const { fs } = fakeContext()
     fs.mkdir('/c')
     const settings = of(
@@ -113,7 +113,7 @@ describe('settings for Apache Kafka', () => {
   })
 })
 
-describe('the machine', () => {
+describe('machine checks', () => {
   const SIGNED_TOKENS =
     'listener.name.plaintext.oauthbearer.sasl.server.callback.handler.class=' +
     'org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler'
@@ -164,11 +164,11 @@ describe('the machine', () => {
       { release: '4.0.1', set: ['num.partitions=3', 'group.streams.max.size=9'] },
       /^note: Apache Kafka 4.0.1 does not recognize group.streams.max.size\.$/,
     ],
-  ])('%j', async (machine, sentence) => {
+  ])('reports the findings for %j', async (machine, sentence) => {
     expect(await checked(machine)).toMatch(sentence)
   })
 
-  test('a folder is an Apache Kafka 4 by its jar, and its variables are those of its scripts', (context) => {
+  test('detects Apache Kafka 4 by its jar and reads the same variables as its scripts', (context) => {
     skipWithout(context, 'POSIX paths')
     const { fs, addFile } = fakeContext()
     addFile('/old/libs/kafka_2.13-3.9.2.jar', '')
@@ -205,12 +205,12 @@ describe('the machine', () => {
       'node1.apache.sh: 3: exec: /jdk/bin/java: not found',
     ],
     ['[1] WARN something\n', undefined],
-  ])('the reason in %j', (printed, reason) => {
+  ])('extracts the failure reason from %j', (printed, reason) => {
     expect(javaReason(printed)).toBe(reason)
   })
 })
 
-describe('the cluster', () => {
+describe('cluster checks', () => {
   test.each([
     ['4.4.0', { 'metadata.version': 33, 'share.version': 2 }, /^$/],
     ['4.0.1', { 'metadata.version': 25, 'eligible.leader.replicas.version': 1 }, /^$/],
@@ -221,11 +221,11 @@ describe('the cluster', () => {
       /^obstacle: .*streams.version 1.* 4\.2\.$/,
     ],
     ['5.0.0', { 'metadata.version': 33 }, /^note: .* is newer/],
-  ])('Apache Kafka %s and the levels %j', (release, levels, sentence) => {
+  ])('checks Apache Kafka %s against the feature levels %j', (release, levels, sentence) => {
     expect(texts(levelFindings(release, new Map(Object.entries(levels))))).toMatch(sentence)
   })
 
-  test('risks: every replica is needed, too few voters, topics that the user cannot see', () => {
+  test('warns if every replica is required, voters are too few, or topics are not visible', () => {
     const partition = {
       topic: 'tight',
       index: 0,
@@ -246,7 +246,7 @@ describe('the cluster', () => {
     expect(absenceFindings({ ...survey, hidden: [] }, [3], 3)).toEqual([])
   })
 
-  test('the way back names what was changed in the settings of Apache Kafka', async () => {
+  test('a hand-over back to Samsa reports changes to the Apache Kafka properties file', async () => {
     const { fs, addFile } = fakeContext()
     addFile('/kafka/libs/kafka_2.13-4.4.0.jar', '')
     const [place, plan] = [{ fs, directory: '/c' }, planWith()]
@@ -255,7 +255,7 @@ describe('the cluster', () => {
     const written = readFile(fs, '/c/node1.apache.properties')!.toString()
     const after = async (line) => {
       addFile('/c/node1.apache.properties', written + line)
-      // A start of the cluster leaves the file as it is.
+      // Starting the cluster does not overwrite the file.
       writePlan(fs, '/c', plan)
       return texts(await toSamsa(place).check(plan, [1]))
     }
@@ -268,7 +268,7 @@ describe('the cluster', () => {
 })
 
 describe('addresses', () => {
-  test('nodes get a new one in turn, and the plan has one again after the last', () => {
+  test('changes the host node by node, and stores a single host after the last node', () => {
     const half = withHost(withHost(planWith(), 3, '::1'), 1, '::1')
     expect([1, 2, 3].map((id) => hostOf(half, id))).toEqual(['::1', 'localhost', '::1'])
     expect(settingsOf(half, '/c', 1)).toContain(
@@ -278,7 +278,7 @@ describe('addresses', () => {
     expect(withHost(half, 2, '::1')).toEqual({ ...planWith(), host: '::1' })
   })
 
-  test('a start changes no address that voters or Apache Kafka rely on', () => {
+  test('a start cannot change an address that voters or Apache Kafka depend on', () => {
     const start = (plan, wishes) => () => planFor(plan, { ...NOTHING, ...wishes }, seededRandom(1))
     expect(start(planWith(), { host: 'other.example' })).toThrow('hand-over --host other.example')
     expect(
@@ -286,7 +286,7 @@ describe('addresses', () => {
     ).toThrow('without --port')
   })
 
-  test('one that others reach is a name, and open listeners are told', () => {
+  test('--host requires a single host name and warns about unauthenticated listeners', () => {
     for (const text of ['', '0.0.0.0', '::', 'a b', 'a:1', 'a\nb=c'])
       expect(() => hostIn('--host', text)).toThrow('expected a single host name')
     expect(openWarning(planWith(), '/c', '127.0.0.2')).toBeUndefined()
@@ -306,6 +306,6 @@ test.each([
   [['hand-over', '--plan', 'a,a'], 'would both listen on a:9092'],
   [['hand-over', '--plan', 'a'], 'No cluster was found in ./samsa-cluster'],
   [['start', '--back'], '--back applies only to hand-over'],
-])('samsa cluster %j is refused', async (words, sentence) => {
+])('rejects samsa cluster %j', async (words, sentence) => {
   await expect(cluster(fakeContext(), words)).rejects.toThrow(sentence)
 })

@@ -1,5 +1,5 @@
-// Hand-overs in place, with a real launcher and real nodes on virtual time. Samsa plays Apache Kafka's part too:
-// what differs is how the launcher starts, finds and stops a node.
+// Tests in-place hand-overs with a real launcher and real nodes on virtual time. Samsa also stands
+// in for Apache Kafka, so only the way the launcher starts, finds and stops a node differs.
 import { afterEach, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
@@ -36,10 +36,10 @@ async function scene() {
   const context = fakeContext({ clock })
   const state = {
     starts: [] as string[],
-    /** Whether every replica was in sync, at each orderly stop. */
+    /** For each graceful stop, whether all replicas were in sync at that moment. */
     stops: [] as boolean[],
     told: [] as string[],
-    /** Why Apache Kafka does not start that node. */
+    /** The error with which Apache Kafka fails to start, by node ID. */
     failures: new Map(),
     byHand: new Set(),
     isFull: (_path) => false,
@@ -127,7 +127,7 @@ async function done(work) {
 
 const activeController = () => [1, 2, 3].find((id) => bench.node(id).parts.metadata.isActive())
 
-test('nodes go to Apache Kafka and back one by one, each when all are in sync', async () => {
+test('moves nodes to Apache Kafka and back one at a time, waiting for a full ISR', async () => {
   const { state, on, goal, programs, text } = await scene()
   const active = activeController()
   expect(await done(clusterFindings(on, goal, [1, 2, 3]))).toEqual([])
@@ -145,7 +145,7 @@ test('nodes go to Apache Kafka and back one by one, each when all are in sync', 
   expect(state.stops).toEqual(Array(6).fill(true))
 })
 
-test('both programs live together: status, kill and restart know who has a node', async () => {
+test('status, kill and restart work in a cluster that mixes Samsa and Apache Kafka', async () => {
   const { state, on, goal, status } = await scene()
   await done(roll(on, goal, [2]))
   for (const node of [2, 3]) {
@@ -164,14 +164,14 @@ test('both programs live together: status, kill and restart know who has a node'
     'Samsa',
   ])
   await expect(on.send({ name: 'leave' })).rejects.toThrow('launcher cannot exit while Samsa runs')
-  // A node that has ended goes back at once, without waiting for itself.
+  // A node that is already down moves back immediately, without waiting for its own replicas.
   await done(on.send({ name: 'kill', node: 2 }))
   expect(await done(clusterFindings(on, toSamsa(on), [2]))).toEqual([])
   await done(roll(on, toSamsa(on), []))
   expect(state.starts.at(-1)).toBe('samsa 2')
 })
 
-test('a node that Apache Kafka does not start is put back, and the command goes on later', async () => {
+test('rolls back a node that fails to start with Apache Kafka, and can resume later', async () => {
   const { state, on, goal, programs, text } = await scene()
   const id = activeController()
   state.failures.set(id, 'no memory.')
@@ -201,7 +201,7 @@ test.each([
     /the disk is full\)\. It is running with Samsa again/,
     ['samsa 1'],
   ],
-])('a disk that is full %s leaves it with Samsa', async (_when, file, sentence, starts) => {
+])('keeps the node on Samsa if the disk is full %s', async (_when, file, sentence, starts) => {
   const { state, on, goal, programs } = await scene()
   state.isFull = (path) => path.includes(file)
   await expect(done(roll(on, goal, [1]))).rejects.toThrow(sentence)
@@ -210,7 +210,7 @@ test.each([
   expect(readPlan(on.fs, '/c')).not.toHaveProperty('apache')
 })
 
-test('a node that was put back on a full disk is written down when there is room', async () => {
+test('records a rollback on a full disk once space is available', async () => {
   const { state, on, goal, status } = await scene()
   state.failures.set(1, 'no room.')
   state.isFull = () => state.starts.length > 0
@@ -221,7 +221,7 @@ test('a node that was put back on a full disk is written down when there is room
   expect(readPlan(on.fs, '/c')).not.toHaveProperty('apache')
 })
 
-test('no node stops while another is dead: the command says for whom it waits', async () => {
+test('stops no node while another is down, and reports which node it is waiting for', async () => {
   const { state, on, goal } = await scene()
   const victim = activeController()
   const rolling = roll(on, goal, [])
@@ -236,7 +236,7 @@ test('no node stops while another is dead: the command says for whom it waits', 
   expect(state.stops).toEqual([true, true, true])
 })
 
-test('an Apache Kafka that was started by hand counts as running, and gets no second program', async () => {
+test('treats a manually started Apache Kafka as running and starts no second process', async () => {
   const { state, on, goal, programs } = await scene()
   await done(on.send({ name: 'stop', node: 2 }))
   bench.boot(2)
@@ -251,7 +251,7 @@ test('an Apache Kafka that was started by hand counts as running, and gets no se
   expect([1, 2, 3].filter((id) => bench.node(id) !== undefined)).toEqual([2])
 })
 
-test('a voter has arrived at localhost when the others know it at 127.0.0.1', async () => {
+test('treats localhost and 127.0.0.1 as the same voter address', async () => {
   const { on, status } = await scene()
   const found = await status()
   const at = (host) => {
@@ -265,7 +265,7 @@ test('a voter has arrived at localhost when the others know it at 127.0.0.1', as
   expect(await at('127.0.0.2')).toEqual({ lack: expect.stringContaining('address of node 3') })
 })
 
-test('topics that clients would miss are named before any node stops', async () => {
+test('reports topics that would go offline before stopping any node', async () => {
   const { on, goal } = await scene()
   await bench.createTopic('alone', [2])
   await bench.pass(100)
@@ -275,7 +275,7 @@ test('topics that clients would miss are named before any node stops', async () 
   ])
 })
 
-test('a plan counts the replicas that a running reassignment leaves, and keeps its goal', async () => {
+test('a move plan uses the target replicas of a reassignment in progress', async () => {
   const { on, status } = await scene()
   await bench.createTopic('moving', [1, 2])
   await done(on.send({ name: 'kill', node: 3 }))

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { readyText } from '../../../src/cli/cluster/launcher.ts'
 import { withDataDirOption } from '../../../src/cli/cluster/plan.ts'
 
-test('the commands to try name the directory once, and kill a node that they do not ask', () => {
+test('the suggested commands name the directory once and kill a node they do not connect to', () => {
   const nodes = [1, 2, 3].map((id) => {
     return { id, address: `localhost:${5000 + id}`, state: 'running', pid: id, votes: true }
   })

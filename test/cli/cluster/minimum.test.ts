@@ -6,7 +6,7 @@ import { seededRandom } from '../../../base/random.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing } from '../../support/broker-client.ts'
 
-test('the minimum of a start is what its settings say', () => {
+test('reads min.insync.replicas from the start settings', () => {
   const wishes = { voters: undefined, port: undefined, set: [] }
   const minimum = (set: string[]) =>
     minIsrOf(planFor(undefined, { ...wishes, set }, seededRandom(1)), '/c')
@@ -16,7 +16,7 @@ test('the minimum of a start is what its settings say', () => {
   expect(setsMinIsr(['transaction.state.log.min.isr=2'])).toBe(false)
 })
 
-test('the minimum is altered in the metadata only where it lies there', async () => {
+test('alters min.insync.replicas in the metadata only if it is stored there', async () => {
   const bench = await BrokerHarness.start({
     set: ['min.insync.replicas=1', 'samsa.release.version=3.9'],
   })

@@ -1,4 +1,4 @@
-// The files of a move to other machines.
+// Tests the files that are generated for moving a cluster to other machines.
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
@@ -61,7 +61,7 @@ function scene({
   return { place, addFile, survey, move, findings: moveFindings(plan, survey, newNodes) }
 }
 
-test('steps are small, leaders spread, and coordinators move last', () => {
+test('keeps steps small, spreads leaders, and moves coordinators last', () => {
   const all = [
     ...partitionsOf('__consumer_offsets', 50),
     ...partitionsOf('large', 2, { bytes: MAX_STEP_BYTES + 1 }),
@@ -79,7 +79,7 @@ test('steps are small, leaders spread, and coordinators move last', () => {
   ])
 })
 
-test('new nodes know all controllers, and an odd number of them votes', () => {
+test('new nodes list all controllers, and an odd number of them are voters', () => {
   const files = moveFiles(scene({ machines: 'a,b,[::1]:9000,d' }).move())
   const of = (id) => Object.fromEntries(settingsIn(files.get(`node${id}.properties`)!))
   expect(of(103)).toMatchObject({
@@ -96,7 +96,7 @@ test('new nodes know all controllers, and an odd number of them votes', () => {
   expect(files.get('2-node104.sh')).not.toMatch(/add-controller|--no-initial-controllers/)
 })
 
-test('the scripts are shell, also with spaces and quotes in paths', (context) => {
+test('generates valid shell scripts, even with spaces and quotes in paths', (context) => {
   skipWithout(context, 'shell')
   const scripts = [...moveFiles(scene().move())].filter(([name]) => name.endsWith('.sh'))
   const checked = spawnSync('sh', ['-n'], {
@@ -106,7 +106,7 @@ test('the scripts are shell, also with spaces and quotes in paths', (context) =>
   expect([checked.status, checked.stderr]).toEqual([0, ''])
 })
 
-test('a new node is allowed its token server and told of its JAAS file', (context) => {
+test('passes the OAuth URL allowlist and the JAAS file to a new node', (context) => {
   skipWithout(context, 'shell')
   const move = scene().move()
   const url = new Map([['sasl.oauthbearer.jwks.endpoint.url', 'https://id.example/keys?a&b']])
@@ -119,7 +119,7 @@ test('a new node is allowed its token server and told of its JAAS file', (contex
   )
 })
 
-test('a node stops before it loses its vote, unless the majority needs it', () => {
+test('stops a node before removing it as a voter, unless the majority needs it', () => {
   const order = (wishes) =>
     moveFiles(scene(wishes).move())
       .get('4-retire.sh')!
@@ -128,7 +128,7 @@ test('a node stops before it loses its vote, unless the majority needs it', () =
   expect(order({ voters: 1, machines: 'a' })).toEqual(['take_vote 1', 'cluster stop 1'])
 })
 
-test('old nodes are cordoned only at a level that has it', () => {
+test('cordons old nodes only if the metadata version supports it', () => {
   const cordons = (level) =>
     moveFiles(scene({ level }).move()).get('3-partitions.sh')!.includes('cordoned.log.dirs')
   expect([cordons(30), cordons(29)]).toEqual([true, false])
@@ -139,14 +139,14 @@ test.each([
   [{ machines: 'a,b' }, 'need 3 replicas, but the number of machines in --plan is 2'],
   [{ machines: 'a,b,old.example:9093' }, 'An existing node already listens on old.example:9093.'],
   [{ level: 20 }, 'requires metadata.version 3.9 or later'],
-])('%j stands in the way', (wishes, sentence) => {
+])('reports %j as an obstacle', (wishes, sentence) => {
   expect(scene().findings).toEqual([])
   expect(scene(wishes).findings).toEqual([
     { kind: 'obstacle', text: expect.stringContaining(sentence) },
   ])
 })
 
-test('a second plan leaves out what has moved, and keeps edited settings', () => {
+test('a second plan omits moved partitions and keeps edited settings', () => {
   const { place, addFile, survey, move } = scene()
   const folder = writeMove(place, move())
   const edited = `${readFile(place.fs, `${folder}/node101.properties`)!.toString()}log.dirs=/big\n`
@@ -161,7 +161,7 @@ test('a second plan leaves out what has moved, and keeps edited settings', () =>
   expect(readFile(place.fs, `${folder}/node101.properties`)!.toString()).toBe(edited)
 })
 
-test('the last script marks the directory after its checks, before it stops a node', () => {
+test('the last script marks the directory as retired after its checks, before any node stops', () => {
   expect(moveFiles(scene().move()).get('4-retire.sh')).toMatch(
     /is not a voter yet.*>'[^']*my c.RETIRED'\n.*cluster stop 1/s,
   )

@@ -40,7 +40,7 @@ async function running(id: number): Promise<Fake> {
   return started.at(-1)!
 }
 
-test('a node is killed, and started again as another process', async () => {
+test('kills a node and restarts it as a new process', async () => {
   const first = await running(1)
   const killed = nodes.kill(1)
   expect(first.signals).toEqual(['SIGKILL'])
@@ -55,7 +55,7 @@ test('a node is killed, and started again as another process', async () => {
   expect(lost).toEqual([])
 })
 
-test('a node that runs is stopped before it starts again', async () => {
+test('stops a running node before restarting it', async () => {
   const first = await running(1)
   const again = nodes.restart(1)
   expect(first.signals).toEqual(['SIGTERM'])
@@ -68,20 +68,20 @@ test('a node that runs is stopped before it starts again', async () => {
   await again
 })
 
-test('a node that does not start says why', async () => {
+test('reports why a node failed to start', async () => {
   const ready = nodes.start(2)
   started[0]!.events.ended('exit code 1', 'Port 9093 is taken.')
   await expect(ready).rejects.toThrow('Node 2 did not start: Port 9093 is taken.')
 })
 
-test('a node that ends by itself is told of', async () => {
+test('reports a node that exits unexpectedly', async () => {
   const node = await running(1)
   node.events.ended('exit code 1', 'the controller failed')
   expect(lost).toEqual(['1 exit code 1 the controller failed'])
   expect(nodes.list()[0]!.state).toBe('ended')
 })
 
-test('a paused node goes on before it stops, and one that does not stop is killed', async () => {
+test('resumes a paused node to stop it, and kills a node that does not stop', async () => {
   const [one, two] = [await running(1), await running(2)]
   nodes.pause(1)
   expect(() => nodes.pause(1)).toThrow('already paused')
@@ -96,7 +96,7 @@ test('a paused node goes on before it stops, and one that does not stop is kille
   expect(() => nodes.pause(1)).toThrow('The cluster is stopping')
 })
 
-test('an unknown node is refused with those there are', async () => {
+test('rejects an unknown node ID and lists the valid ones', async () => {
   await running(1)
   await running(2)
   await expect(nodes.kill(3)).rejects.toThrow('Node 3 does not exist. The node IDs are 1, 2.')

@@ -38,7 +38,7 @@ function configOf(id: number) {
   return config
 }
 
-test('three nodes by default, each with settings that start, and three copies of a topic', () => {
+test('plans three nodes with valid settings and replication factor 3 by default', () => {
   const plan = planFor(undefined, { ...NOTHING, set: ['num.partitions=6'] }, random)
   writePlan(fs, '/c', plan)
   expect(readPlan(fs, '/c')).toEqual(plan)
@@ -55,7 +55,7 @@ test('three nodes by default, each with settings that start, and three copies of
   expect(config.get('num.partitions')).toBe(6)
 })
 
-test('a node that was added is a broker without a vote, and stays at the next start', () => {
+test('an added node is a broker-only node and is kept on the next start', () => {
   const plan: ClusterPlan = { ...planFor(undefined, { ...NOTHING, port: 5000 }, random), nodes: 4 }
   writePlan(fs, '/c', planFor(plan, NOTHING, random))
   expect(configOf(4).get('process.roles')).toEqual(['broker'])
@@ -63,7 +63,7 @@ test('a node that was added is a broker without a vote, and stays at the next st
   expect(configOf(4).listeners.map(({ port }) => port)).toEqual([5003])
 })
 
-test('the voters of a cluster stay, and ports have room for all nodes', () => {
+test('rejects a changed voter count, a port range that overflows, and a corrupt plan', () => {
   const plan = planFor(undefined, NOTHING, random)
   expect(() => planFor(plan, { ...NOTHING, voters: 5 }, random)).toThrow('samsa cluster add')
   expect(() => planFor(plan, { ...NOTHING, port: 65_500 }, random)).toThrow('--port')
@@ -71,7 +71,7 @@ test('the voters of a cluster stay, and ports have room for all nodes', () => {
   expect(() => readPlan(fs, '/')).toThrow('cluster.json is corrupt')
 })
 
-test('a setting that no node starts with is refused before it is written, and a slip is named', () => {
+test('rejects an invalid setting before writing it, and warns about a misspelled key', () => {
   const planned = (set: string) => planFor(undefined, { ...NOTHING, set: [set] }, random)
   expect(() => checkPlan(planned('num.partitions=x'), '/c')).toThrow(
     "Invalid value 'x' for num.partitions (from --set)",
@@ -83,7 +83,7 @@ test('a setting that no node starts with is refused before it is written, and a 
   expect(checkPlan(planned('num.partitions=3'), '/c')).toEqual([])
 })
 
-test('a sentence names the directory of its cluster, as a shell takes it', () => {
+test('adds a shell-quoted --data-dir to suggested commands', () => {
   const text = 'Node 2 does not run: samsa cluster restart 2 starts it.'
   expect(withDataDirOption(text, './samsa-cluster')).toBe(text)
   expect(withDataDirOption(text, "it's/ü 1")).toBe(
@@ -91,13 +91,13 @@ test('a sentence names the directory of its cluster, as a shell takes it', () =>
   )
 })
 
-test('a value keeps its backslashes in the settings of a node', () => {
+test('preserves backslashes in the properties file of a node', () => {
   const set = ['samsa.log.format=text', 'broker.rack=a\\b']
   writePlan(fs, '/c', planFor(undefined, { ...NOTHING, set }, random))
   expect(configOf(1).get('broker.rack')).toBe('a\\b')
 })
 
-test('the directory of one node becomes that of the first, wherever the move is interrupted', async () => {
+test('moves a standalone data directory into the first node, even after an interruption', async () => {
   const clusterId = 'MkU3OEVBNTcwNTJENDM2Qk'
   formatDirectory({ fs, clock, random, directory: '/c', clusterId, nodeId: 7 })
   fs.mkdir('/c/orders-0')
@@ -105,7 +105,7 @@ test('the directory of one node becomes that of the first, wherever the move is 
   const plan = { ...planFor(undefined, NOTHING, random), ...planOfNode(fs, '/c')! }
   expect(plan).toMatchObject({ first: 7, clusterId, growing: 'files' })
   const before = fs.readdir('/c').toSorted()
-  // As a crash after the first name has moved leaves it.
+  // Simulate a crash after the first directory entry was moved.
   fs.mkdir('/c/node7')
   fs.rename('/c/meta.properties', '/c/node7/meta.properties')
   await moveIntoNode(fs, '/c', plan, () => writePlan(fs, '/c', plan))

@@ -13,7 +13,7 @@ import { skipWithout } from '../../support/platform.ts'
 const directory = mkdtempSync(path.join(tmpdir(), 'samsa-cluster-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
-test('a paused node that a killed launcher has left goes on and ends', async (context) => {
+test('a paused node left behind by a killed launcher is resumed and exits', async (context) => {
   skipWithout(context, 'signals')
   const program = "process.on('disconnect', () => process.exit(7)); process.send('ready')"
   const words = ['-e', program, settingsFile(directory, 2)]
@@ -23,13 +23,13 @@ test('a paused node that a killed launcher has left goes on and ends', async (co
   node.kill('SIGSTOP')
   node.disconnect()
   writeFileSync(pidFile(directory, 2), `${node.pid}\n${settingsFile(directory, 2)}\n`)
-  // The pid of a node that ended long ago is another program's now: here that of this test.
+  // Simulate a stale pid file whose pid was reused by another process, here this test.
   writeFileSync(pidFile(directory, 3), `${process.pid}\n${settingsFile(directory, 3)}\n`)
   await endLeftovers({ fs: nodeFileSystem(), pause }, directory, [1, 2, 3])
   expect(await ended).toBe(7)
 })
 
-test('an Apache Kafka is found by its settings file, and no pid file gets it killed', async (context) => {
+test('finds Apache Kafka by its properties file and never kills it because of a pid file', async (context) => {
   skipWithout(context, '/proc')
   const program = "process.on('disconnect', () => process.exit(7)); process.send('ready')"
   const words = ['-e', program, 'kafka.Kafka', 'node4.properties']
@@ -55,6 +55,6 @@ test.each([
     /^Error: ENOTSUP; see node2\.log\.$/,
   ],
   ['12:00:00.000 INFO  started\n', /^see node2\.log\.$/],
-])('what a process wrote last says why it ended: %j', (text, reason) => {
+])('extracts the exit reason from the last output of a process: %j', (text, reason) => {
   expect(reasonIn(text, 'node2.log')).toMatch(reason)
 })

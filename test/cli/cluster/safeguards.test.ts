@@ -67,7 +67,7 @@ async function secureBroker() {
   return { context, config }
 }
 
-test('carries the listener of --secure over, and keeps the plain port plain', async () => {
+test('carries over the --secure listener and keeps the plaintext port unchanged', async () => {
   const { context, config } = await secureBroker()
   expect(await run(context, DRY_RUN)).toMatch(
     /keeps the --secure listener on port 9093.*All checks passed/s,
@@ -109,7 +109,7 @@ test('suggests an additional listener if the files of --secure are gone', async 
   )
 })
 
-test('names the commands that serve MQTT, the registry and the REST proxy, both ways', async () => {
+test('prints the MQTT, registry and REST proxy commands for both hand-over directions', async () => {
   const { context } = await secureBroker()
   expect(await run(context, DRY_RUN)).toMatch(/^note +.*--mqtt-port, --schema-registry-port/m)
   expect(addOnCommands(withProgram(planOf(1), 1, APACHE), DATA)).toMatch(
@@ -135,7 +135,7 @@ test('only the owner can read files with settings', (context) => {
   const directory = mkdtempSync(path.join(tmpdir(), 'samsa-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const plan = planOf(1, ['ssl.key.password=secret'])
-  // As an earlier release, and a crash of it, may have left them.
+  // Simulate files that an earlier release left behind, also after a crash.
   writePlan(nodeFileSystem(), directory, plan)
   writeFileSync(path.join(directory, 'cluster.json.tmp'), '', { mode: 0o644 })
   const { fs } = withPrivateFiles(fakeContext({ fs: nodeFileSystem(), machine: thisMachine() }))

@@ -46,7 +46,7 @@ const AFTER = view({
   ],
 })
 
-test('a failover is told line by line, an internal topic in one', () => {
+test('reports a failover line by line, with a single line for an internal topic', () => {
   expect(changesOf(BEFORE, AFTER)).toEqual([
     'node 1 is killed',
     'node 2 is the active controller (epoch 4)',
@@ -58,7 +58,7 @@ test('a failover is told line by line, an internal topic in one', () => {
   expect(changesOf(AFTER, AFTER)).toEqual([])
 })
 
-test('nodes and partitions are drawn as tables', () => {
+test('renders nodes and partitions as tables', () => {
   expect(
     `\n${renderView(AFTER, { news: ['12:00:00.000  node 1 is killed'], height: Infinity }).join('\n')}\n`,
   ).toBe(`
@@ -77,7 +77,7 @@ __consumer_offsets (1)  1 online         0 full
 `)
 })
 
-test('many partitions do not push the news off the screen', () => {
+test('a long partition list does not push recent events off the screen', () => {
   const partitions = Array.from({ length: 100 }, (_, i) => ({ name: `t${i}-0` }))
   const lines = renderView(view({ partitions }), { news: ['news'], height: 24 })
   expect(lines.length).toBeLessThanOrEqual(24)
@@ -85,19 +85,19 @@ test('many partitions do not push the news off the screen', () => {
   expect(lines.find((line) => line.startsWith('and '))).toMatch(/^and \d+ more$/)
 })
 
-test('without an answer of any node the processes are still shown', () => {
+test('shows the processes even if no node responds', () => {
   const silent = view({ states: ['killed', 'killed', 'running'], controller: null })
   expect(renderView(silent, { height: Infinity }).join('\n')).toMatch(
     /No node is responding; .*\nNo quorum \(1 of 3 controllers running\): .*\n\n.*\n1 .* killed /,
   )
 })
 
-/** Partitions of a topic, all with this change. */
+/** Returns `count` partitions of a topic, each with `change` applied. */
 function many(topic: string, count: number, change: Partial<PartitionView> = {}) {
   return Array.from({ length: count }, (_, i) => ({ name: `${topic}-${i}`, ...change }))
 }
 
-test('a topic whose partitions do not fit gets one line, smaller ones keep theirs', () => {
+test('collapses a topic to one line if its partitions do not fit, but not smaller topics', () => {
   const partitions = [...many('orders', 2), ...many('pay', 60)]
   const lines = renderView(view({ partitions }), { height: 20 })
   expect(lines.slice(-3).map((line) => line.replace(/ {2,}/g, ' '))).toEqual([
@@ -110,7 +110,7 @@ test('a topic whose partitions do not fit gets one line, smaller ones keep their
   expect(renderView(view({ partitions }), { height: Infinity, longer: 'x' })).toHaveLength(70)
 })
 
-test('a change of many partitions is told in one line for each topic and node', () => {
+test('summarizes changes to many partitions in one line per topic and node', () => {
   const before = view({ partitions: [...many('pay', 60), ...many('old', 1)] })
   const dead = many('pay', 60, { leader: 3, inSync: [2, 3] })
   const after = view({ partitions: [...dead, ...many('new', 2)] })
@@ -125,7 +125,7 @@ test('a change of many partitions is told in one line for each topic and node', 
   )
 })
 
-test('partitions that nobody can tell about have not changed', () => {
+test('reports no partition changes while no node responds', () => {
   const silent = view({ controller: null })
   expect(changesOf(BEFORE, silent)).toEqual([])
   expect(changesOf(silent, BEFORE)).toEqual([])

@@ -1,4 +1,4 @@
-// The clusters and registries that the command line of `samsa console` names.
+// Tests how `samsa console` parses clusters and registries from its command line.
 import { expect, test } from 'vitest'
 import { parseArguments } from '../../../src/cli/arguments.ts'
 import { clustersOf, registryOf } from '../../../src/cli/console/clusters.ts'
@@ -25,7 +25,7 @@ function clusters(line: string) {
   return clustersOf(context, parseArguments(consoleDeclaration, line.split(' ')).options)
 }
 
-test('each cluster has its own address, login, registry and protection', async () => {
+test('each cluster has its own address, credentials, registry and read-only flag', async () => {
   const all = clusters(
     '-b here:1 --cluster dev=d:9 --cluster prod=/prod --schema-registry dev=r:8081',
   )
@@ -53,6 +53,6 @@ test.each([
   ['--cluster a=d:9 --command-config /login', 'require --bootstrap-server'],
   ['--cluster a=d:9 --cluster b=e:9 --schema-registry http://r', 'use --schema-registry NAME=URL'],
   ['--cluster a=d:9 --schema-registry b=http://r', 'refers to the cluster b'],
-])('%s is refused', (line, sentence) => {
+])('rejects %s', (line, sentence) => {
   expect(() => clusters(line)).toThrow(sentence)
 })

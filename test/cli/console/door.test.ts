@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { openConsolePort } from '../../../src/cli/console/door.ts'
 
-test('256 connections wait for a console that takes none, and the next one is closed', async () => {
+test('queues 256 connections while the console accepts none, and closes the next one', async () => {
   const held = []
   let arrived
   const take = (socket) => {

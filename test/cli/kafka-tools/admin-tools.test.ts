@@ -1,4 +1,4 @@
-// The texts here were printed by Apache Kafka's own tools; test/scripts compares many more with them.
+// The expected texts were printed by Apache Kafka's own tools. test/scripts compares many more.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { javaDouble } from '../../../src/cli/kafka-tools/java-error.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
@@ -13,7 +13,7 @@ beforeEach(async () => {
 
 afterEach(() => bench.stop())
 
-test('settings of a topic are altered, described and taken back', async () => {
+test('kafka-configs alters, describes and deletes topic configs', async () => {
   const add = 'retention.ms=5000,cleanup.policy=[compact,delete]'
   expect(await run(bench, `configs --alter --topic pay --add-config ${add}`)).toBe(
     'Completed updating config for topic pay.\n',
@@ -46,11 +46,11 @@ test.each([
   ['--alter --user ann --add-config x=7', /Unexpected config names: Set\(x\)/],
   ['--alter --user ann --delete-config producer_byte_rate', /Invalid config\(s\): producer_byte/],
   ['--alter --user ann --add-config SCRAM-SHA-256=x', /Invalid credential property/],
-])('kafka-configs %s says what is wrong', async (words, sentence) => {
+])('kafka-configs %s reports an error', async (words, sentence) => {
   expect(await run(bench, `configs ${words}`)).toMatch(sentence)
 })
 
-test('quotas belong to a user, a client id, both, or all', async () => {
+test('sets quotas for a user, a client ID, both, or the defaults', async () => {
   const add = (who: string, quota: string) =>
     run(bench, `configs --alter ${who} --add-config ${quota}`)
   expect(await add('--user ann', 'producer_byte_rate=20480000')).toMatch(/for user ann/)
@@ -68,12 +68,12 @@ test('quotas belong to a user, a client id, both, or all', async () => {
   )
 })
 
-test('numbers have Java’s digits', () => {
+test('formats doubles as Java does', () => {
   const texts = [0, 1024, 0.5, 1e7, 12_345_678, 0.0001].map(javaDouble)
   expect(texts.join(' ')).toBe('0.0 1024.0 0.5 1.0E7 1.2345678E7 1.0E-4')
 })
 
-test('offsets are printed for topics, partitions and times', async () => {
+test('prints offsets by topic, partition and timestamp', async () => {
   expect(await run(bench, 'offsets')).toBe('pay:0:3\n')
   expect(await run(bench, 'offsets --topic p.* --time earliest')).toBe('pay:0:0\n')
   expect(await run(bench, 'offsets --topic-partitions pay:0-1 --time 5')).toBe('pay:0:0\n')
@@ -81,7 +81,7 @@ test('offsets are printed for topics, partitions and times', async () => {
   expect(await run(bench, 'offsets --time x')).toMatch(/Malformed time argument x/)
 })
 
-test('records before an offset are deleted', async () => {
+test('deletes the records before an offset', async () => {
   const file = { partitions: [{ topic: 'pay', partition: 0, offset: 2 }] }
   const words = 'delete-records --offset-json-file /file.json'
   expect(await run(bench, words, { file })).toBe(
@@ -97,7 +97,7 @@ test('records before an offset are deleted', async () => {
   )
 })
 
-test('sizes of replicas are JSON after two lines', async () => {
+test('kafka-log-dirs prints replica sizes as JSON after two status lines', async () => {
   const lines = (await run(bench, 'log-dirs --describe')).split('\n')
   const { brokers } = JSON.parse(lines[2]!) as { brokers: unknown }
   const partitions = [{ partition: 'pay-0', size: 85, offsetLag: 0, isFuture: false }]
@@ -107,7 +107,7 @@ test('sizes of replicas are JSON after two lines', async () => {
   expect(await run(bench, 'log-dirs --describe --broker-list 7')).toMatch(/existent brokers: 1$/)
 })
 
-test('an election that is not needed, or not possible, says so', async () => {
+test('reports a leader election that is unnecessary or impossible', async () => {
   const elect = 'election --election-type preferred'
   expect(await run(bench, `${elect} --all-topic-partitions`)).toBe('')
   expect(await run(bench, `${elect} --topic pay --partition 0`)).toBe(
@@ -120,7 +120,7 @@ test('an election that is not needed, or not possible, says so', async () => {
   )
 })
 
-test('the controllers and the cluster are described', async () => {
+test('describes the metadata quorum and the cluster', async () => {
   const status = await run(bench, 'quorum describe --status')
   expect(status).toMatch(/^ClusterId: {14}\S+\nLeaderId: {15}1\n/)
   expect(status).toMatch(/CurrentVoters: {10}\[\{"id": 1\}\]\nCurrentObservers: {7}\[\]\n$/)
@@ -130,7 +130,7 @@ test('the controllers and the cluster are described', async () => {
   expect(await run(bench, 'cluster unregister --id 7')).toMatch(/Broker ID 7 is not currently/)
 })
 
-test('replicas that are where they should be need no move', async () => {
+test('executes, verifies and throttles a reassignment to the current replicas', async () => {
   const file = { partitions: [{ topic: 'pay', partition: 0, replicas: [1] }] }
   const reassign = (action: string, content: unknown = file) =>
     run(bench, `reassign --${action} --reassignment-json-file /file.json`, { file: content })
@@ -166,7 +166,7 @@ test('replicas that are where they should be need no move', async () => {
   )
 })
 
-test('a load counts for the quota of its client.id', async () => {
+test('producer-perf is throttled by the quota of its client.id', async () => {
   const took = { takesTime: true }
   await run(bench, 'configs --alter --client slow --add-config producer_byte_rate=1000')
   const load = 'producer-perf --topic pay --num-records 50 --record-size 1000 --throughput 1000'
@@ -180,7 +180,7 @@ test('a load counts for the quota of its client.id', async () => {
   expect(await msOf('slow')).toBeGreaterThan(900)
 })
 
-test('a load is sent at the wanted rate, and read again', async () => {
+test('producer-perf sends at the requested rate, and consumer-perf reads the records', async () => {
   const took = { takesTime: true }
   const start = bench.clock.now()
   const load = '--topic pay --num-records 600 --record-size 100 --throughput 1000'
@@ -197,7 +197,7 @@ test('a load is sent at the wanted rate, and read again', async () => {
   )
 })
 
-test('"log_dirs" moves a replica to another log directory, and --cancel takes it back', async () => {
+test('"log_dirs" moves a replica to another log directory, and --cancel reverts the move', async () => {
   await bench.stop()
   await bench.start(['log.dirs=/data,/b'])
   const reassign = (action, path = '/b') => {

@@ -1,9 +1,9 @@
-// kafka-client-metrics; test/scripts has the same beside Apache Kafka's tool.
+// Tests kafka-client-metrics. test/scripts runs the same cases against Apache Kafka's tool.
 import { expect, test } from 'vitest'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { run } from './run-tool.ts'
 
-test('a subscription is made, described, changed and deleted in Apache’s words', async () => {
+test('creates, describes, alters and deletes a subscription with Apache Kafka’s output', async () => {
   const bench = await BrokerHarness.start()
   const tool = (words: string) => run(bench, `client-metrics ${words}`)
   const settings = '--metrics a.,b. --metrics c. --interval 2000 --match client_id=x.*'

@@ -1,4 +1,5 @@
-// kafka-configs --bootstrap-controller, the only way to the settings of a node that is no broker.
+// Tests kafka-configs --bootstrap-controller, the only way to reach the configs of a
+// controller-only node.
 import { expect, test } from 'vitest'
 import { configs, configsTool } from '../../../src/cli/kafka-tools/configs.ts'
 import { parseToolOptions } from '../../../src/cli/kafka-tools/options.ts'
@@ -6,7 +7,7 @@ import { controllerPort } from '../../../src/simulation/cluster.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { fakeContext } from '../fake-context.ts'
 
-test('any controller leads to the active one for a change, and to a node for its settings', async () => {
+test('any controller can bootstrap an alter on the active one and a describe on the target', async () => {
   const bench = await ClusterHarness.start()
   await bench.until(() => bench.metadata.controllers.size === 3)
   const active = bench.node(1).parts.quorum.raft.quorum.leaderId

@@ -1,5 +1,5 @@
-// Where kafka-console-consumer begins and what it commits; test/scripts has the same beside Apache
-// Kafka's tool.
+// Tests where kafka-console-consumer starts and what it commits. test/scripts runs the same cases
+// against Apache Kafka's tool.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
@@ -36,7 +36,7 @@ function transactional(topic: string) {
 }
 
 test.each(['classic', 'consumer'])(
-  'a %s group that has read nothing gets what was sent while it was away',
+  'a %s group that has read nothing receives records sent while it was stopped',
   async (protocol) => {
     const words = `--topic ${protocol} --group ${protocol} --command-property group.protocol=${protocol}`
     expect(await read(words)).toBe('')
@@ -46,7 +46,7 @@ test.each(['classic', 'consumer'])(
   },
 )
 
-test('a group has no lag behind markers and aborted records', async () => {
+test('commits past transaction markers and aborted records, leaving no lag', async () => {
   const producer = transactional('marked')
   producer.run('marked', ['kept'], true)
   producer.run('marked', ['dropped'], false)
@@ -55,7 +55,7 @@ test('a group has no lag behind markers and aborted records', async () => {
   expect(committed('marked')).toEqual(['4 in epoch 0'])
 })
 
-test('a reader of committed records begins before a transaction that is open', async () => {
+test('a read_committed consumer starts before an open transaction', async () => {
   const producer = transactional('open')
   producer.add('open')
   producer.produce('open', ['late'])
@@ -65,7 +65,7 @@ test('a reader of committed records begins before a transaction that is open', a
   expect(await read(words)).toBe('late\n')
 })
 
-test('a group whose records were deleted goes on where auto.offset.reset says', async () => {
+test('applies auto.offset.reset when the committed offset has been deleted', async () => {
   await send('short', 'a\nb\nc\n')
   const words = '--topic short --group short --from-beginning'
   expect(await read(`${words} --max-messages 1`)).toBe('a\n')
@@ -74,7 +74,7 @@ test('a group whose records were deleted goes on where auto.offset.reset says', 
   expect(await read(words)).toBe('c\n')
 })
 
-test('the group and its settings may stand in a file', async () => {
+test('reads group.id and other consumer properties from a file', async () => {
   await send('filed', 'a\nb\n')
   const file = { text: 'group.id=filed\nauto.offset.reset=earliest\n' }
   expect(await read('--topic filed --consumer.config /file.json --max-messages 1', file)).toBe(
@@ -83,7 +83,7 @@ test('the group and its settings may stand in a file', async () => {
   expect(await read('--topic filed --command-config /file.json', file)).toBe('b\n')
 })
 
-test('auto.offset.reset takes a duration, or none', async () => {
+test('auto.offset.reset accepts by_duration and none', async () => {
   await send('aged', 'old\n')
   bench.advance(2000)
   await send('aged', 'young\n')
@@ -94,7 +94,7 @@ test('auto.offset.reset takes a duration, or none', async () => {
   )
 })
 
-test('a group without a name loses nothing while another topic joins its pattern', async () => {
+test('an anonymous group loses no records when a new topic matches its pattern', async () => {
   await send('wide-1', 'a\n')
   const reader = launch(bench, 'consumer --include wide-.* --from-beginning --max-messages 2')
   await reader.until(() => reader.printed.out !== '')
@@ -103,7 +103,7 @@ test('a group without a name loses nothing while another topic joins its pattern
   expect(reader.printed.out).toBe('a\nb\n')
 })
 
-test('a consumer outlives a restart of its broker and prints each record once', async () => {
+test('a consumer survives a broker restart and prints each record once', async () => {
   await send('steady', 'a\n')
   const reader = launch(
     bench,
@@ -118,7 +118,7 @@ test('a consumer outlives a restart of its broker and prints each record once', 
   expect(committed('s')[0]).toMatch(/^2 in/)
 })
 
-test('a load that is read with --group counts for that group', async () => {
+test('consumer-perf --group commits offsets for that group', async () => {
   await send('load', 'a\nb\nc\n')
   const line = 'consumer-perf --topic load --group load --hide-header --num-records 2'
   expect((await run(bench, line, TIMED)).split(', ')[4]).toBe('2')
@@ -128,7 +128,7 @@ test('a load that is read with --group counts for that group', async () => {
 test.each([
   ['--command-property auto.offset.reset=first', 'for configuration auto.offset.reset'],
   ['--isolation-level committed', 'for configuration isolation.level'],
-])('%s is refused, not passed over', async (words, sentence) => {
+])('rejects %s instead of ignoring it', async (words, sentence) => {
   expect(await read(`--topic t ${words}`)).toContain(sentence)
 })
 
@@ -142,9 +142,12 @@ test.each([
   ],
   ['--from-beginning --group a --command-property group.id=b', 'a', 'group.id=b has no effect'],
   ['--from-beginning --command-property auto.offset.reset=latest', 'a', 'latest has no effect'],
-])('%s goes on as in the releases, and says what has no effect', async (words, first, warning) => {
-  await send('both', 'a\nb\n')
-  const reader = launch(bench, `consumer --topic both --max-messages 1 ${words}`)
-  await reader.until(() => reader.isOver())
-  expect(reader.printed).toEqual({ out: `${first}\n`, error: expect.stringContaining(warning) })
-})
+])(
+  '%s works as in earlier releases and warns about the ignored option',
+  async (words, first, warning) => {
+    await send('both', 'a\nb\n')
+    const reader = launch(bench, `consumer --topic both --max-messages 1 ${words}`)
+    await reader.until(() => reader.isOver())
+    expect(reader.printed).toEqual({ out: `${first}\n`, error: expect.stringContaining(warning) })
+  },
+)

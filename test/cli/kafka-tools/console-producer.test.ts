@@ -1,4 +1,5 @@
-// Lines to records, as Apache Kafka's LineMessageReader makes them; test/scripts has the same beside it.
+// Tests that lines are parsed into records as by Apache Kafka's LineMessageReader. test/scripts
+// runs the same cases against Apache Kafka's tool.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { run } from './run-tool.ts'
@@ -32,7 +33,7 @@ test.each([
   [`${HEADERS} headers.separator=++`, 'a:1++b:2\tv\n', 'a:1,b:2\t<null>\tv\n'],
   [`${HEADERS} headers.separator=||`, 'a:1||b:2\tv\n', 'a:1,b:2\t<null>\tv\n'],
   ['parse.key=true', 'a\t1\rb\t2\r\n', 'NO_HEADERS\ta\t1\nNO_HEADERS\tb\t2\n'],
-])('with %s the input %j is %j', async (given, input, expected) => {
+])('with %s, parses the input %j as %j', async (given, input, expected) => {
   const topic = `t${topics++}`
   const line = `producer --topic ${topic} ${properties('reader', given)}`
   expect(await run(bench, line, { input })).toBe('')
@@ -50,13 +51,13 @@ test.each([
   ],
   ['headers.separator=:', '', 'headers.separator and headers.key.separator may not be equal'],
   ['key.separator=- null.marker=-', '', 'null.marker and key.separator may not be equal'],
-])('with %s the input %j is refused', async (given, input, sentence) => {
+])('with %s, rejects the input %j', async (given, input, sentence) => {
   expect(await run(bench, `producer --topic no ${properties('reader', given)}`, { input })).toBe(
     `org.apache.kafka.common.KafkaException: ${sentence}`,
   )
 })
 
-test('the properties of reader and formatter may stand in files', async () => {
+test('reads reader and formatter properties from files', async () => {
   const text = 'parse.key = true \nprint.key=true\nkey.separator=:\n'
   await run(bench, 'producer --topic filed --reader-config /file.json', { input: 'k:v\n', text })
   const read = 'consumer --topic filed --from-beginning --max-messages 1'
@@ -64,7 +65,7 @@ test('the properties of reader and formatter may stand in files', async () => {
   expect(await run(bench, `${read} --formatter-config /file.json`, { text })).toBe('k:v\n')
 })
 
-test('a reader that would make other records is refused', async () => {
+test('rejects an unsupported line reader', async () => {
   expect(await run(bench, 'producer --topic no --line-reader com.example.AvroReader')).toBe(
     'Unsupported line reader com.example.AvroReader: expected LineMessageReader',
   )

@@ -1,4 +1,4 @@
-// kafka-consumer-groups on a broker in memory: groups with members that stay, and without any.
+// Tests kafka-consumer-groups against an in-memory broker, with both active and empty groups.
 import { expect, test } from 'vitest'
 import { commitOffsets, GroupMember } from '../../../src/client/index.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
@@ -16,13 +16,13 @@ async function start() {
   return { bench, client, member }
 }
 
-/** The cells of each line. */
+/** Splits table output into rows of cells. */
 function cells(text: string): string[][] {
   const lines = text.split('\n').filter((line) => line !== '')
   return lines.map((line) => line.trim().split(/ {2,}| (?=\S)/))
 }
 
-test('groups are listed with type and state, and only those that are asked for', async () => {
+test('lists groups with their type and state, and filters by both', async () => {
   const { bench } = await start()
   expect(await run(bench, 'groups --list')).toBe('idle\nbusy\n')
   expect(cells(await run(bench, 'groups --list --type --state'))).toEqual([
@@ -41,7 +41,7 @@ test('groups are listed with type and state, and only those that are asked for',
   await bench.stop()
 })
 
-test('a verbose description shows what each member has, and where epochs are unknown', async () => {
+test('--verbose shows the assignment of each member and marks unknown epochs', async () => {
   const { bench, member } = await start()
   const { memberId } = member.committer()
   const [head, row] = cells(await run(bench, 'groups --describe --group busy --members --verbose'))
@@ -68,7 +68,7 @@ test('a verbose description shows what each member has, and where epochs are unk
   await bench.stop()
 })
 
-test('a group with members keeps its offsets, in every way to change them', async () => {
+test('rejects resetting offsets, deleting offsets and deleting a group with active members', async () => {
   const { bench } = await start()
   expect(
     await run(bench, 'groups --reset-offsets --group busy --topic t --to-earliest --execute'),
@@ -90,7 +90,7 @@ test('a group with members keeps its offsets, in every way to change them', asyn
   await bench.stop()
 })
 
-test('a pattern of topic names is checked by the rules of the brokers', async () => {
+test('--validate-regex checks a topic pattern with the same rules as the broker', async () => {
   const { bench } = await start()
   expect(await run(bench, 'groups --validate-regex (eu|us)-.*')).toBe(
     'The regular expression `(eu|us)-.*` is valid.\n',
@@ -101,7 +101,7 @@ test('a pattern of topic names is checked by the rules of the brokers', async ()
   await bench.stop()
 })
 
-test('exported offsets are set again, and forgotten', async () => {
+test('exports offsets, resets them from a file, and deletes them', async () => {
   const { bench } = await start()
   const reset = 'groups --reset-offsets --group idle'
   expect(await run(bench, `${reset} --topic t --to-latest --export --dry-run`)).toMatch(

@@ -1,4 +1,4 @@
-// The texts here were printed by Apache Kafka's own tool; test/scripts compares many more with it.
+// The expected texts were printed by Apache Kafka's own tool. test/scripts compares many more.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { runKafkaTool } from '../../../src/cli/kafka-tools/tools.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
@@ -19,7 +19,7 @@ async function levelOf(feature: string): Promise<string | undefined> {
   return /FinalizedVersionLevel: (\S+)/.exec(line!)?.[1]
 }
 
-test('describe prints a line for each feature, levels of metadata.version by name', async () => {
+test('describe prints one line per feature and shows metadata.version levels by name', async () => {
   const lines = (await run(bench, 'features describe')).trimEnd().split('\n')
   expect(lines).toEqual(lines.toSorted())
   const text = lines.find((line) => line.includes('metadata.version'))
@@ -31,7 +31,7 @@ test('describe prints a line for each feature, levels of metadata.version by nam
   expect(await run(bench, 'features describe --node-id -1')).toMatch(/^Invalid node id -1: must be/)
 })
 
-test('levels are raised, lowered and disabled; a dry run changes nothing', async () => {
+test('upgrades, downgrades and disables features, and a dry run changes nothing', async () => {
   const raise = 'features upgrade --feature transaction.version=2'
   expect(await run(bench, `${raise} --dry-run`)).toBe('transaction.version can be upgraded to 2.\n')
   expect(await levelOf('transaction.version')).toBe('0')
@@ -51,7 +51,7 @@ test('levels are raised, lowered and disabled; a dry run changes nothing', async
   expect(await levelOf('metadata.version')).toBe('3.8-IV0')
 })
 
-test('one wrong level fails all, and each says why', async () => {
+test('one invalid level fails all updates, and each failure includes the reason', async () => {
   const words = '--feature transaction.version=1 --feature nonsense=1'
   const why =
     'The update failed for all features since the following feature had an error: Invalid update ' +
@@ -91,11 +91,11 @@ test.each([
     'describe --bootstrap-controller a:1',
     /--bootstrap-controller: not allowed with argument --boot/,
   ],
-])('kafka-features %s says what is wrong', async (words, sentence) => {
+])('kafka-features %s reports an error', async (words, sentence) => {
   expect(await run(bench, `features ${words}`.trim())).toMatch(sentence)
 })
 
-test('the levels of a release need no broker', async () => {
+test('version-mapping and --help work without a broker', async () => {
   const context = fakeContext()
   expect(await runKafkaTool(context, ['features', 'version-mapping'])).toBe(0)
   expect(context.printed.out).toMatch(/^metadata\.version=33 \(4\.4-IV2\)\nkraft\.version=1\n/)

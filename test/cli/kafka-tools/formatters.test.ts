@@ -1,5 +1,5 @@
-// The formatters of kafka-console-consumer. test/golden/record-json.tsv was printed by Apache Kafka's
-// own converters.
+// Tests the formatters of kafka-console-consumer. test/golden/record-json.tsv was printed by Apache
+// Kafka's own converters.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { groupRecords, shareRecords, txnRecords } from '../../../protocol/state/index.ts'
@@ -53,7 +53,7 @@ test.each([
   },
 )
 
-test('a hash has all of its digits, and a control character Java’s escape', () => {
+test('prints a 64-bit hash exactly and escapes control characters as Java does', () => {
   const key = Buffer.from('000b00011f', 'hex')
   const value = Buffer.from('000000000001800000000000000100', 'hex')
   expect(printed('ShareGroupMessageFormatter', { key, value })).toBe(
@@ -71,11 +71,11 @@ test.each([
   [{ value: Buffer.from('3dcccccd', 'hex') }, as('Float'), '0.1\n'],
   [{ value: Buffer.from('4197d78400000000', 'hex') }, as('Double'), '1.0E8\n'],
   [{ value: Buffer.from('61ff5c', 'hex') }, as('Bytes'), 'a\\xFF\\x5C\n'],
-])('the usual formatter prints %j with %j as %j', (record, properties, text) => {
+])('the default formatter prints %j with %j as %j', (record, properties, text) => {
   expect(printed('DefaultMessageFormatter', record, properties)).toBe(text)
 })
 
-test('the tool prints commits, and ends at a record that it cannot read unless told to go on', async () => {
+test('prints offset commits, and fails on a bad record unless --skip-message-on-error is set', async () => {
   const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   await run(bench, 'producer --topic t', { input: 'short\n\0\0\0\0\0\0\0\u0001\n' })
   await run(bench, 'groups --reset-offsets --group g --topic t --to-latest --execute')

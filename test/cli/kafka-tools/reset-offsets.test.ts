@@ -1,10 +1,11 @@
-// --reset-offsets of the tools for groups; test/scripts has the same beside Apache Kafka's tools.
+// Tests --reset-offsets in the group tools. test/scripts runs the same cases against Apache Kafka's
+// tools.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { run, sayings } from './run-tool.ts'
 
 let bench: BrokerHarness
-/** t-0 has the offsets 2 and 3, and group g is at 1. */
+/** Partition t-0 holds offsets 2 and 3, and group g has committed offset 1. */
 beforeAll(async () => {
   bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   await run(bench, 'producer --topic t', { input: 'a\nb\nc\nd\n' })
@@ -29,7 +30,7 @@ test.each([
   ['--topic t --to-current', 1, ''],
   ['--topic t --to-datetime 1960-01-01T00:00:00.000+02', 2, ''],
   ['--topic t --by-duration P100000DT0.0001S', 2, ''],
-])('%s leads to offset %i', async (words, offset, error) => {
+])('%s resets to offset %i', async (words, offset, error) => {
   expect(await sayings(bench, `${RESET} ${words}`, { text: 't, 0, -1\n' })).toEqual({
     out: `t,0,${offset}\n\n`,
     error,
@@ -49,11 +50,11 @@ test.each([
     `Option "[to-offset]" can't be used with option "[to-latest]"`,
   ],
   ['--topic t', "Option '[reset-offsets]' requires one of the following scenarios: "],
-])('%s is refused', async (words, sentence) => {
+])('rejects %s', async (words, sentence) => {
   expect(await run(bench, `${RESET} ${words}`, { text: 't,7,0\n' })).toContain(sentence)
 })
 
-test('a share group is told too that no record is so young', async () => {
+test('a share group reset also warns if no record is newer than the timestamp', async () => {
   const words =
     '--reset-offsets --group s --topic t --dry-run --to-datetime 2970-01-01T00:00:00.000'
   expect(await run(bench, `share-groups ${words}`)).toContain(
@@ -61,7 +62,7 @@ test('a share group is told too that no record is so young', async () => {
   )
 })
 
-test('a streams group that nobody knows has no internal topic to delete', async () => {
+test('does not delete a topic as an internal topic of an unknown streams group', async () => {
   const words = '--group none --from-file /file.json --execute --delete-internal-topic t'
   await run(bench, `streams --reset-offsets ${words}`, { text: 't,0,3\n' })
   expect(await run(bench, 'topics --list --topic t')).toBe('t\n')

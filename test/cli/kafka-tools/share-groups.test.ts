@@ -1,4 +1,4 @@
-// kafka-share-groups and kafka-groups on a broker in memory.
+// Tests kafka-share-groups and kafka-groups against an in-memory broker.
 import { beforeEach, expect, test } from 'vitest'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
@@ -28,13 +28,13 @@ function beat(memberEpoch: number): void {
   bench.advance(1_000)
 }
 
-/** The cells of each line. */
+/** Splits table output into rows of cells. */
 function cells(text: string): string[][] {
   const lines = text.split('\n').filter((line) => line !== '')
   return lines.map((line) => line.trim().split(/ {2,}| (?=\S)/))
 }
 
-test('a group with a member is listed and described', async () => {
+test('lists and describes a share group with a member', async () => {
   beat(0)
   beat(2)
   expect(await run(bench, 'share-groups --list')).toBe('g\n')
@@ -63,7 +63,7 @@ test('a group with a member is listed and described', async () => {
   expect(cells(await run(bench, 'all-groups --list --consumer'))).toHaveLength(1)
 })
 
-test('offsets are reset and forgotten, and the group with them', async () => {
+test('resets and deletes offsets, and deletes the group', async () => {
   const reset = 'share-groups --reset-offsets --group g'
   const first = `${reset} --topic t:0 --to-earliest --execute`
   expect(await run(bench, first, { takesTime: true })).toContain('NEW-OFFSET')
@@ -99,6 +99,6 @@ test.each([
     '--reset-offsets --group g --all-topics --to-latest',
     'takes the option: [execute] or [dry-run]',
   ],
-])('share-groups %s says what is missing', async (words, sentence) => {
+])('share-groups %s reports what is missing', async (words, sentence) => {
   expect(await run(bench, `share-groups ${words}`)).toContain(sentence)
 })

@@ -1,4 +1,5 @@
-// kafka-streams-groups on a broker in memory, with a member that sends its heartbeats by hand.
+// Tests kafka-streams-groups against an in-memory broker. The test sends the member's heartbeats
+// itself.
 import { expect, test } from 'vitest'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
@@ -52,7 +53,7 @@ const rows = (text: string): string[][] =>
     .filter((line) => line.trim() !== '')
     .map((line) => line.trim().split(/ {2,}| (?=[A-Z#]+)/))
 
-test('a group is listed and described with its tasks, lag and epochs', async () => {
+test('lists and describes a group with its tasks, lag and epochs', async () => {
   const { bench } = await start()
   expect(await run(bench, 'streams --list')).toBe('app\n')
   expect(rows(await run(bench, 'streams --list --state'))[1]).toEqual(['app', 'Stable'])
@@ -76,7 +77,7 @@ test('a group is listed and described with its tasks, lag and epochs', async () 
   await bench.stop()
 })
 
-test('a group without members is reset, and deleted with its internal topics', async () => {
+test('resets an empty group and deletes it with its internal topics', async () => {
   const { bench, link, beat } = await start()
   const reset = 'streams --reset-offsets --group app --input-topic lines --to-latest --execute'
   expect(await run(bench, reset)).toMatch("if the group 'app' is inactive")

@@ -1,4 +1,4 @@
-// The texts here were printed by Apache Kafka's own tool; test/scripts compares more with it.
+// The expected texts were printed by Apache Kafka's own tool. test/scripts compares more.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { securedNetwork } from '../../../src/security/secured-network.ts'
@@ -31,7 +31,7 @@ const tokens = (words, login = {}) => {
   return run(bench, `tokens --command-config x ${words}`, { network })
 }
 
-test('a token is made, described, prolonged, used and ended', async () => {
+test('creates, describes, renews, uses and expires a delegation token', async () => {
   const made = await tokens('--create --max-life-time-period -1 --renewer-principal User:bob')
   expect(made).toMatch(
     /^Calling create token operation with renewers :\[User:bob\] , max-life-time-period :-1\n/,
@@ -61,7 +61,7 @@ test.each([
   ['--describe --hmac x', /Option "\[describe\]" can't be used with option "\[hmac\]"/],
   ['--renew --renew-time-period 1 --hmac a_b', /--hmac is not valid base64/],
   ['--describe --owner-principal ann', /principalType:principalName but got ann/],
-])('kafka-delegation-tokens %s says what is wrong', async (words, sentence) => {
+])('kafka-delegation-tokens %s reports an error', async (words, sentence) => {
   expect(await tokens(words)).toMatch(sentence)
 })
 
@@ -79,7 +79,7 @@ test.each([
     '--add --topic x --allow-principal User:a --operation Odd',
     /ResourceType TOPIC only supports operations \[READ, WRITE, /,
   ],
-])('kafka-acls %s says what is wrong', async (words, sentence) => {
+])('kafka-acls %s reports an error', async (words, sentence) => {
   const plain = await BrokerHarness.start()
   expect(await run(plain, `acls ${words}`)).toMatch(sentence)
   await plain.stop()

@@ -1,4 +1,4 @@
-// The texts here were printed by Apache Kafka's own tools; test/scripts compares many more with them.
+// The expected texts were printed by Apache Kafka's own tools. test/scripts compares many more.
 import { expect, test } from 'vitest'
 import { consoleProducerTool } from '../../../src/cli/kafka-tools/console-producer.ts'
 import { parseToolOptions } from '../../../src/cli/kafka-tools/options.ts'
@@ -7,7 +7,7 @@ import { BrokerHarness } from '../../support/broker-harness.ts'
 import { fakeContext } from '../fake-context.ts'
 import { run } from './run-tool.ts'
 
-test('topics are created, listed, described and deleted in Apache’s words', async () => {
+test('creates, lists, describes and deletes topics with Apache Kafka’s output', async () => {
   const bench = await BrokerHarness.start()
   const create = 'topics --create --config retention.ms=60000 --config cleanup.policy=compact'
   expect(await run(bench, `${create} --topic orders`)).toBe('Created topic orders.\n')
@@ -30,7 +30,7 @@ test('topics are created, listed, described and deleted in Apache’s words', as
   await bench.stop()
 })
 
-test('a group goes on where it was, and its offsets are shown and reset', async () => {
+test('a group resumes from its committed offsets, which can be described and reset', async () => {
   const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   const keys = '--reader-property parse.key=true --reader-property key.separator=:'
   await run(bench, `producer --topic t ${keys}`, { input: 'a:1\nb:2\nc:3\n' })
@@ -55,7 +55,7 @@ test('a group goes on where it was, and its offsets are shown and reset', async 
   await bench.stop()
 })
 
-test('a reset to a time behind the last record says that it takes the end', async () => {
+test('a reset to a time after the last record warns and uses the end offset', async () => {
   const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   await run(bench, 'producer --topic t', { input: 'a\nb\n' })
   const reset = 'groups --reset-offsets --group g --topic t --dry-run --to-datetime'
@@ -69,7 +69,7 @@ test('a reset to a time behind the last record says that it takes the end', asyn
   await bench.stop()
 })
 
-test('a line without its key is named, and what stands before it is sent', async () => {
+test('reports a line without a key and sends the lines before it', async () => {
   const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   const sent = await run(bench, 'producer --topic t --reader-property parse.key=true', {
     input: 'a\t1\nb\n',
@@ -85,13 +85,13 @@ test.each([
   [['topics', '--zookeeper', 'localhost:2181', '--list'], 'zookeeper is not a recognized option'],
   [['topics', '--list'], '--bootstrap-server must be specified'],
   [['console-consumer', '--topic'], 'Option topic requires an argument'],
-])('%j is refused in Apache’s words, with exit code 1', async (words, sentence) => {
+])('rejects %j with Apache Kafka’s message and exit code 1', async (words, sentence) => {
   const context = fakeContext()
   expect(await runKafkaTool(context, words)).toBe(1)
   expect(context.printed.error.split('\n')[0]).toBe(sentence)
 })
 
-test('a formatter that prints something else is refused', async () => {
+test('rejects an unsupported formatter', async () => {
   const bench = await BrokerHarness.start()
   const words = 'consumer --topic t --formatter com.example.AvroMessageFormatter'
   expect(await run(bench, words)).toMatch(
@@ -104,14 +104,14 @@ test.each([
   ['console-consumer', '--consumer-property'],
   ['console-producer', '--command-property'],
   ['producer-perf-test', '--num-records 1 --record-size 1 --throughput 1 --producer-props acks=1'],
-])('%s takes how to log in from its command line too', async (tool, option) => {
+])('%s also reads security settings from its command line', async (tool, option) => {
   const words = `${tool} --bootstrap-server localhost:9092 --topic t ${option}`.split(' ')
   await expect(runKafkaTool(fakeContext(), [...words, 'security.protocol=SASL'])).rejects.toThrow(
     'security.protocol is SASL: allowed are',
   )
 })
 
-test('the old --broker-list is a name of --bootstrap-server', () => {
+test('accepts the legacy --broker-list as an alias of --bootstrap-server', () => {
   const options = parseToolOptions(consoleProducerTool, ['--broker-list', 'a:1', '--topic=t'])
   expect([options.one('broker-list'), options.one('topic')]).toEqual(['a:1', 't'])
 })
@@ -122,7 +122,7 @@ test.each([
   ['kafka-topics', 1],
   ['kafka-topic.sh', 2],
   ['toString', 2],
-])('%s as the name of a tool ends with %i', async (name, exitCode) => {
+])('the tool name %s exits with code %i', async (name, exitCode) => {
   const context = fakeContext()
   expect(await runKafkaTool(context, [name])).toBe(exitCode)
   const isUnknown = context.printed.error.includes(`Unknown Kafka tool '${name}'.`)

@@ -1,5 +1,5 @@
-// `samsa log` on files in memory: what it prints of a sound directory and of damage, its exit codes,
-// and that it knows a running broker. The directory is the one of the storage tests.
+// Tests `samsa log` on in-memory files: its output for valid and corrupt directories, its exit
+// codes, and how it detects a running broker. The directory is the fixture of the storage tests.
 import { describe, expect, test } from 'vitest'
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { OffsetCommitKey, OffsetCommitValue } from '../../../protocol/state/offsets.ts'
@@ -38,7 +38,7 @@ function objects(out: string): Record<string, unknown>[] {
 }
 
 describe('verify', () => {
-  test('of a sound data directory is one line and exit code 0', async () => {
+  test('prints one line and exits with 0 for a valid data directory', async () => {
     const { code, out, error } = await run('verify /logs --deep')
     expect(out).toMatch(
       /^\/logs: 1 partition, 3 segments, 116\.\d KB, 126 batches, 366 records in [\d.]+ s: no problems found\n$/,
@@ -46,7 +46,7 @@ describe('verify', () => {
     expect([code, error]).toEqual([0, ''])
   })
 
-  test('of a folder without logs is refused, with the log directories that are in it', async () => {
+  test('rejects a directory without logs and lists the log directories inside it', async () => {
     const plant = ({ kit: { memory } }: Planted): void => {
       for (const path of ['/disks/disk-1', '/disks/disk-2']) {
         memory.mkdir(path)
@@ -70,7 +70,7 @@ describe('verify', () => {
     })
   })
 
-  test('names file, byte and what to do, and exits with 1', async () => {
+  test('reports the file, byte position and remedy, and exits with 1', async () => {
     const { code, out } = await run('verify /logs', (planted) => {
       planted.change(`${FIRST}.log`, (bytes) => void (bytes[100]! ^= 1))
       planted.change(`${SECOND}.index`, (bytes) => void (bytes[3]! ^= 1))
@@ -85,7 +85,7 @@ describe('verify', () => {
     expect(out).toContain('The broker rebuilds it from the log at the next start.')
   })
 
-  test('prints notes only when asked', async () => {
+  test('prints notes only with --notes', async () => {
     const plant = (planted: Planted) => planted.write(`${FIRST}.log.deleted`, '')
     const quiet = await run(`verify ${PARTITION}`, plant)
     expect(quiet.out).toMatch(/: no problems found \(use --notes to see 1 note\)\n$/)
@@ -96,7 +96,7 @@ describe('verify', () => {
     expect([quiet.code, shown.code]).toEqual([0, 0])
   })
 
-  test('as JSON is a line per finding and one of the sum', async () => {
+  test('--json prints one line per finding and a summary line', async () => {
     const { code, out } = await run(`verify ${PARTITION} --json`, (planted) => {
       planted.change(`${FIRST}.log`, (bytes) => void (bytes[100]! ^= 1))
     })
@@ -111,7 +111,7 @@ describe('verify', () => {
     expect(sum).toMatchObject({ kind: 'summary', partitions: 1, segments: 3, errors: 1 })
   })
 
-  test('says that a broker has the directory open, and takes a torn tail for its writing', async () => {
+  test('reports a running broker and treats a torn tail as a write in progress', async () => {
     const planted = new Planted()
     writeMetaProperties(planted.kit.memory, '/logs', {
       clusterId: 'c',
@@ -134,13 +134,13 @@ describe('verify', () => {
 })
 
 describe('dump', () => {
-  test('of a data directory lists its partitions', async () => {
+  test('lists the partitions of a data directory', async () => {
     const { code, out } = await run('dump /logs')
     expect(out).toMatch(/^\s+3\s+116\.\d KB\s+0\s+366 {2}a-0$/m)
     expect(code).toBe(0)
   })
 
-  test('shows batches in columns, and markers by what they say', async () => {
+  test('shows batches in columns, and transaction markers with their type', async () => {
     const { out } = await run('dump /logs --topic a --max 21')
     expect(out.split('\n')[0]).toMatch(/^\/logs\/a-0\/0{20}\.log {2}\d+\.\d KB$/)
     expect(out).toMatch(/^ +0-2 +0 +991 +3 {2}2023-11-14T22:13:20.002Z +0 {2}none +1000\/0 seq 0$/m)
@@ -149,14 +149,14 @@ describe('dump', () => {
     expect(out.trimEnd().split('\n')).toHaveLength(23)
   })
 
-  test('begins with the batch that holds --from, and shows its records', async () => {
+  test('starts at the batch that contains --from and shows its records', async () => {
     const { out } = await run(`dump ${PARTITION} --from 244 --max 2 --json --records`)
     const [batch, record] = objects(out)
     expect(batch).toMatchObject({ kind: 'batch', baseOffset: 244, codec: 'none', records: 3 })
     expect(record).toMatchObject({ kind: 'record', offset: 244, key: 'k', sequence: 120 })
   })
 
-  test('names damage and goes on behind it', async () => {
+  test('reports corruption and continues after it', async () => {
     const { code, out } = await run(`dump ${PARTITION}/${FIRST}.log`, (planted) => {
       planted.change(`${FIRST}.log`, (bytes) => void (bytes[1100]! ^= 1))
     })
@@ -165,7 +165,7 @@ describe('dump', () => {
     expect(code).toBe(1)
   })
 
-  test('decodes the records of committed offsets', async () => {
+  test('decodes offset commit records', async () => {
     const key = encodePrefixed(
       OffsetCommitKey,
       { prefix: 1, version: 0 },
@@ -193,7 +193,7 @@ describe('dump', () => {
     expect(out).toContain('unknown type 99 null')
   })
 
-  test('shows producer snapshots and text files too', async () => {
+  test('shows producer snapshots and text files', async () => {
     const snapshot = await run(`dump ${PARTITION}/${SECOND}.snapshot`)
     expect(snapshot.out).toMatch(/^ +1000\/0 +59 +117 {2}2023-11-14T22:13:20.382Z +-1$/m)
     const epochs = await run(`dump ${PARTITION}/leader-epoch-checkpoint`)
@@ -209,7 +209,7 @@ describe('dump', () => {
 })
 
 describe('index', () => {
-  test('shows each entry with the batch that it leads to', async () => {
+  test('shows each entry with the batch that it points to', async () => {
     const { code, out } = await run(`index ${PARTITION}`)
     expect(out).toMatch(/^ +0 +0 +17 +4955 {2}15-17 at byte 4955$/m)
     expect(out).toMatch(/^ +0 +0 {2}2023-11-14T22:13:20.052Z +17 {2}15-17 at byte 4955$/m)
@@ -217,7 +217,7 @@ describe('index', () => {
     expect(code).toBe(0)
   })
 
-  test('says where an entry leads astray', async () => {
+  test('reports an entry that does not point to a batch', async () => {
     const { code, out } = await run(`index ${PARTITION}/${FIRST}.index --json`, (planted) => {
       planted.change(`${FIRST}.index`, (bytes) => void (bytes[7]! ^= 1))
     })
@@ -241,13 +241,13 @@ test.each([
     'is not an index file. Expected a .index, .timeindex or .txnindex file.',
   ],
   [`verify ${PARTITION}/${FIRST}.log`, 'Pass the partition directory.'],
-])('samsa log %s is a sentence and exit code 2', async (words, sentence) => {
+])('samsa log %s prints an error and exits with 2', async (words, sentence) => {
   const { code, error } = await run(words)
   expect(error).toContain(sentence)
   expect(code).toBe(2)
 })
 
-test('nothing of the directory changes', async () => {
+test('dump, index and verify do not modify the directory', async () => {
   const { context } = await run('verify /logs')
   const names = context.fs.readdir(PARTITION)
   const content = names.map((name) => readFile(context.fs, join(PARTITION, name)))

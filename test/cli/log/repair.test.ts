@@ -11,7 +11,7 @@ import { fakeContext } from '../fake-context.ts'
 const END = 366
 const RECOVERY_POINTS = '/logs/recovery-point-offset-checkpoint'
 
-/** The sound log in a data directory that was stopped cleanly. */
+/** Returns the valid test log in a data directory that was shut down cleanly. */
 function stopped(): Planted {
   const planted = new Planted()
   const { memory } = planted.kit
@@ -41,7 +41,7 @@ function bytesOf(kit: Planted['kit'], name: string): Uint8Array {
   return bytes
 }
 
-test('a sound log is left as it is', async () => {
+test('leaves a valid log unchanged', async () => {
   const planted = stopped()
   const before = everything(planted)
   const { code, out } = await run(planted, 'repair /logs --cut')
@@ -49,7 +49,7 @@ test('a sound log is left as it is', async () => {
   expect(everything(planted)).toEqual(before)
 })
 
-test('a last batch that was cut off is told, and changes nothing until it is asked for', async () => {
+test('reports a torn last batch and truncates it only with --cut', async () => {
   const planted = stopped()
   const last = planted.batches(`${THIRD}.log`).at(-1)!
   planted.change(`${THIRD}.log`, (bytes) => bytes.subarray(0, -10))
@@ -73,30 +73,33 @@ test('a last batch that was cut off is told, and changes nothing until it is ask
     { topic: 'a', partition: 0, offset: end },
     { topic: 'b', partition: 0, offset: 9 },
   ])
-  // As the next start does.
+  // Open the log as the next broker start would.
   const log = planted.kit.open({ directory: DIRECTORY, recoveryPoint: end })
   expect(log.logEndOffset).toBe(end)
   log.close()
   expect((await run(planted, `verify ${DIRECTORY}`)).out).toMatch(/: no problems found/)
 })
 
-test.each([FIRST, SECOND, THIRD])('what is told of damage inside %s is what goes', async (name) => {
-  for (const number of [0, 7]) {
-    const planted = stopped()
-    const position = planted.batches(`${name}.log`)[number]!
-    planted.change(`${name}.log`, (bytes) => void (bytes[position + 65]! ^= 1))
-    const told = await run(planted, `repair ${DIRECTORY} --json`)
-    const loss = JSON.parse(told.out) as Record<string, number>
-    expect(loss).toMatchObject({ position, lostEnd: END, cut: false })
-    expect(loss['readableRecords']).toBeGreaterThan(0)
-    expect((await run(planted, `repair ${DIRECTORY} --cut`)).code).toBe(0)
-    const log = planted.kit.open({ directory: DIRECTORY, recoveryPoint: loss['endOffset']! })
-    expect(log.logEndOffset).toBe(loss['endOffset'])
-    log.close()
-  }
-})
+test.each([FIRST, SECOND, THIRD])(
+  '--cut removes exactly the loss that is reported for corruption in %s',
+  async (name) => {
+    for (const number of [0, 7]) {
+      const planted = stopped()
+      const position = planted.batches(`${name}.log`)[number]!
+      planted.change(`${name}.log`, (bytes) => void (bytes[position + 65]! ^= 1))
+      const told = await run(planted, `repair ${DIRECTORY} --json`)
+      const loss = JSON.parse(told.out) as Record<string, number>
+      expect(loss).toMatchObject({ position, lostEnd: END, cut: false })
+      expect(loss['readableRecords']).toBeGreaterThan(0)
+      expect((await run(planted, `repair ${DIRECTORY} --cut`)).code).toBe(0)
+      const log = planted.kit.open({ directory: DIRECTORY, recoveryPoint: loss['endOffset']! })
+      expect(log.logEndOffset).toBe(loss['endOffset'])
+      log.close()
+    }
+  },
+)
 
-test('a log that ends before what was synced is served again from its end', async () => {
+test('makes a log that ends before its recovery point usable again', async () => {
   const planted = stopped()
   const last = planted.batches(`${THIRD}.log`).at(-1)!
   planted.change(`${THIRD}.log`, (bytes) => bytes.subarray(0, last))
@@ -109,7 +112,7 @@ test('a log that ends before what was synced is served again from its end', asyn
   expect(planted.kit.open({ directory: DIRECTORY, recoveryPoint }).logEndOffset).toBe(recoveryPoint)
 })
 
-test('while a broker has the directory open nothing is cut', async () => {
+test('truncates nothing while a broker has the directory open', async () => {
   const planted = stopped()
   planted.change(`${THIRD}.log`, (bytes) => bytes.subarray(0, -10))
   await planted.kit.memory.lock('/logs')

@@ -7,20 +7,20 @@ function onWindows(workingDirectory: string, directory: string) {
   return localSocket('win32', directory, 'control.sock', resolve)
 }
 
-test('Windows gets a named pipe, however long the path is', () => {
+test('uses a named pipe on Windows, regardless of the path length', () => {
   expect(onWindows('C:\\p', 'x'.repeat(200))).toEqual({
     address: expect.stringMatching(/^\\\\\.\\pipe\\samsa-[\da-f]{32}$/),
     isFile: false,
   })
 })
 
-test('all spellings of a directory share a pipe, and other directories do not', () => {
+test('equivalent paths share a pipe, and different directories do not', () => {
   const pipe = onWindows('C:\\p', './cluster')
   expect(onWindows('D:\\', 'c:/P/Cluster/')).toEqual(pipe)
   expect(onWindows('C:\\q', './cluster')).not.toEqual(pipe)
 })
 
-test('other platforms get a socket file in the directory', () => {
+test('uses a socket file in the directory on other platforms', () => {
   expect(localSocket('darwin', 'cluster', 'control.sock')).toEqual({
     address: 'cluster/control.sock',
     isFile: true,

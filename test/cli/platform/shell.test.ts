@@ -17,7 +17,7 @@ test.each([
   ['/p/node_modules/.bin/samsa', '/p', '/usr/bin', 'node_modules/.bin/samsa'],
   ['/my projects/samsa/bin/samsa', '/home/me', '/usr/bin', "'/my projects/samsa/bin/samsa'"],
   ['/p/samsa', '/p', '/usr/bin', './samsa'],
-])('%s in %s with PATH %s is called %s', (script, workingDirectory, PATH, name) => {
+])('the program name for %s in %s with PATH %s is %s', (script, workingDirectory, PATH, name) => {
   expect(programName({ ...LINUX, script, workingDirectory, environment: { PATH } })).toBe(name)
 })
 
@@ -28,7 +28,7 @@ test.each([
   ['pnpm', `/c/pnpm/dlx/a/${IN_STORE}`, '/c/pnpm/dlx/a/node_modules/.bin', 'pnpm dlx samsa'],
   ['', '/h/pnpm/global/5/.pnpm/samsa@0.1.0/node_modules/samsa/bin/samsa', '/h/pnpm', 'samsa'],
   ['yarn', '/h/cache/samsa-1.zip/node_modules/samsa/bin/samsa', '/tmp/xfs-1', 'yarn samsa'],
-])('under %j, %s with PATH %s is called %s', (manager, script, PATH, name) => {
+])('under %j, the program name for %s with PATH %s is %s', (manager, script, PATH, name) => {
   const environment = { PATH, npm_config_user_agent: `${manager}/10.0.0 npm/?` }
   expect(programName({ ...LINUX, script, environment })).toBe(name)
 })
@@ -38,7 +38,7 @@ test.each([
   ['C:\\Roaming\\npm\\node_modules\\samsa\\bin\\samsa', 'C:\\Roaming\\npm\\', 'samsa'],
   ['C:\\p\\bin\\samsa', 'C:\\p\\bin', 'node "C:\\p\\bin\\samsa"'],
   ['D:\\my samsa\\bin\\samsa', '', 'node "D:\\my samsa\\bin\\samsa"'],
-])('on Windows %s with PATH %s is called %s', (script, PATH, name) => {
+])('on Windows, the program name for %s with PATH %s is %s', (script, PATH, name) => {
   const windows = { platform: 'win32', runtime: 'node', workingDirectory: 'C:\\p' } as const
   expect(programName({ ...windows, script, environment: { PATH } })).toBe(name)
 })
@@ -46,7 +46,7 @@ test.each([
 test.each<[Invocation['runtime'], string]>([
   ['bun', 'bun /p/bin/samsa'],
   ['deno', 'deno run -A /p/bin/samsa'],
-])('under %s the command does not need Node', (runtime, name) => {
+])('under %s, the suggested command does not require Node', (runtime, name) => {
   expect(programName({ ...LINUX, runtime, script: '/p/bin/samsa' })).toBe(name)
 })
 
@@ -55,11 +55,11 @@ test.each([
   ['C:\\data', '"C:\\data"'],
   ["C:\\O'Neil, Pat\\", `"C:\\O'Neil, Pat\\\\"`],
   ['a,b', '"a,b"'],
-])('on Windows %s is typed as %s', (text, typed) => {
+])('on Windows, quotes %s as %s', (text, typed) => {
   expect(quoted('win32', text)).toBe(typed)
 })
 
-test('cmd.exe is given no space to append to the record', () => {
+test('omits the space before the pipe for cmd.exe, which would append it to the record', () => {
   expect(echoInto('win32', 'hello')).toBe('echo hello|')
   expect(echoInto('darwin', 'hello')).toBe('echo hello |')
 })

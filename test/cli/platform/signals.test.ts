@@ -75,7 +75,7 @@ test.each([
   ['darwin', false, ['SIGINT', 'SIGTERM', 'SIGHUP']],
   ['win32', true, []],
   ['win32', false, []],
-] as const)('%s, on a terminal: %s, forwards %j', (platform, isOnTerminal, expected) => {
+] as const)('on %s (terminal: %s), forwards %j', (platform, isOnTerminal, expected) => {
   const source = new EventEmitter()
   const forwarded: string[] = []
   const signal = (name: string): void => void forwarded.push(name)

@@ -52,7 +52,7 @@ test('on Windows a batch file gets each argument quoted for cmd.exe', () => {
   expect(options).toEqual({ windowsVerbatimArguments: true })
 })
 
-test('on Windows a single word that names no program is a command line', () => {
+test('on Windows, runs a single argument that is not a program as a shell command', () => {
   expect(spawned('npm ci && npm test')).toEqual(['npm ci && npm test', { shell: true }])
 })
 

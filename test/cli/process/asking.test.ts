@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { answerTo, IpcClient } from '../../../src/cli/process/asking.ts'
 
-test('questions are answered each by its own, in any order, and others are not heard', async () => {
+test('matches out-of-order IPC responses to their requests and ignores other messages', async () => {
   const sent: object[] = []
   const asker = new IpcClient((message) => sent.push(message))
   const answers = [asker.ask({ about: 'clients' }), asker.ask({ about: 'metrics' })]
@@ -14,7 +14,7 @@ test('questions are answered each by its own, in any order, and others are not h
   expect(await Promise.all(answers)).toEqual(['told of clients', 'told of metrics'])
 })
 
-test('what fails while it answers says nothing, and harms nobody', async () => {
+test('responds with undefined if the handler fails, and ignores other messages', async () => {
   const sent: object[] = []
   const failing = () => Promise.reject(new Error('broken'))
   await answerTo({ ask: 7, question: { about: 'clients' } }, failing, (one) => sent.push(one))

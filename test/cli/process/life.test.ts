@@ -12,7 +12,10 @@ import { ended, sourceProgram, startSource } from '../../support/source-process.
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-life-'))
 afterAll(() => rmSync(home, { recursive: true }))
 
-/** Logs lines for ever, and tells of each turn on descriptor 3; ends by a signal, with code 7. */
+/**
+ * A program that logs forever and reports each tick on file descriptor 3. It exits with code 7 on a
+ * signal.
+ */
 const LOGGER = `
   import { logLine, outliveTerminal, stopSignal, watchOutput } from './src/cli/process/process-life.ts'
   import { writeSync } from 'node:fs'
@@ -28,7 +31,7 @@ const LOGGER = `
     writeSync(3, '.')
   }, 1)`
 
-test('a command that logs lives on when its reader has gone, and stops in order', async (context) => {
+test('a command keeps running when its log reader closes, and still stops gracefully', async (context) => {
   skipWithout(context, 'signals')
   const child = await startSource(LOGGER, ['ignore', 'pipe', 'inherit', 'pipe'])
   const turns = child.stdio[3]!
@@ -43,7 +46,7 @@ test('a command that logs lives on when its reader has gone, and stops in order'
   expect(told).toMatch(/SIGINT$/)
 })
 
-test('without a terminal the end of one is ignored, as nohup has it', async (context) => {
+test('ignores SIGHUP when not on a terminal, as under nohup', async (context) => {
   skipWithout(context, 'signals')
   const file = path.join(home, 'nohup.out')
   const out = openSync(file, 'w')
@@ -58,7 +61,7 @@ test('without a terminal the end of one is ignored, as nohup has it', async (con
   expect(readFileSync(file, 'utf8')).toMatch(/line\nstopping\n$/)
 })
 
-test('a log on a full disk is lost, the output of another command is an error', async (context) => {
+test('a full disk drops log lines, but is an error for other command output', async (context) => {
   skipWithout(context, '/dev/full')
   const full = openSync('/dev/full', 'w')
   const child = await startSource(LOGGER, ['ignore', full, 'inherit', 'pipe'])
@@ -79,11 +82,11 @@ test('a log on a full disk is lost, the output of another command is an error', 
   )
 })
 
-test('a command ends with the shell in which npm runs it, but outlives its terminal under nohup', async (context) => {
+test('a command exits with the shell that npm runs it in, but survives SIGHUP under nohup', async (context) => {
   skipWithout(context, '/proc')
   const file = path.join(home, 'logger.cjs')
   writeFileSync(file, await sourceProgram(LOGGER))
-  // The second command keeps shells other than dash from taking the place of the first.
+  // The second command prevents shells other than dash from replacing themselves with the first.
   const script = `"${process.execPath}" "${file}"; exit`
   const startAsNpm = async () => {
     const shell = spawn('sh', ['-c', script], {
@@ -108,8 +111,8 @@ test('a command ends with the shell in which npm runs it, but outlives its termi
   for await (const text of closed.turns) {
     const wasSignalled = told.length >= 1000
     told += String(text)
-    // A turn takes a millisecond or more: by now the shell has been missed several times. Once
-    // only, because a second SIGTERM ends the process at once.
+    // A tick takes at least a millisecond, so the check for the shell has run several times by now.
+    // Signal only once, because a second SIGTERM exits the process immediately.
     if (told.length >= 1000 && !wasSignalled) process.kill(group, 'SIGTERM')
   }
   expect(told).toMatch(/SIGTERM$/)

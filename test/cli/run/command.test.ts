@@ -1,4 +1,4 @@
-// `samsa run`: what the command finds, and what becomes of its end.
+// Tests `samsa run`: the environment that the command receives, and what happens when it exits.
 import { expect, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
@@ -6,7 +6,7 @@ import { environmentEntries } from '../../../src/config/environment.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
 import { fakeContext } from '../fake-context.ts'
 
-test('the command gets a broker, its control port and nothing else on the terminal', async () => {
+test('gives the command a broker and a control port, and prints nothing itself', async () => {
   let seen
   const context = fakeContext({
     environment: { HOME: '/home/me', KAFKA_LISTENERS: 'PLAINTEXT://nowhere:1' },
@@ -28,13 +28,13 @@ test('the command gets a broker, its control port and nothing else on the termin
   for (const name of ['KAFKA_BOOTSTRAP_SERVERS', 'BOOTSTRAP_SERVERS', 'KAFKA_BROKERS']) {
     expect(environment[name]).toBe(bootstrapServers)
   }
-  // None of these configures a broker that the command starts.
+  // None of these variables may configure a broker that the command itself starts.
   const { KAFKA_LISTENERS: _, ...own } = environment
   expect(environmentEntries(own)).toEqual([])
   await expect(fetch(`${environment['SAMSA_CONTROL_URL']}/status`)).rejects.toThrow()
 })
 
-test('a command line without a command says where it belongs', async () => {
+test('explains where the command goes if it is missing', async () => {
   const context = fakeContext()
   expect(await runCommand(context, ['run', 'npm', 'test'])).toBe(2)
   expect(context.printed.error).toMatch(
@@ -46,7 +46,7 @@ test('a command line without a command says where it belongs', async () => {
   )
 })
 
-test('a command that has to log in finds how, and nothing of it stays', async () => {
+test('passes credentials to the command and removes them afterwards', async () => {
   const files = new Map<string, string>()
   const removed = []
   const machine = {

@@ -36,7 +36,7 @@ test('ignores KAFKA_BOOTSTRAP_SERVERS', () => {
   expect(connection(topicsDeclaration, [], environment)).toEqual([undefined, undefined])
 })
 
-test('leaves a command alone that selects its cluster in another way', () => {
+test('does not affect a command that selects its cluster in another way', () => {
   const none = [undefined, undefined]
   expect(connection(consoleDeclaration, ['--cluster', 'a=b:1'])).toEqual(none)
   expect(connection(readyDeclaration, ['server.properties'])).toEqual(none)

@@ -1,8 +1,8 @@
-// What lsof and ps print, as they print it on macOS and Linux alike.
+// Tests parsing the output of lsof and ps, whose format is the same on macOS and Linux.
 import { expect, test } from 'vitest'
 import { holderIn, programsIn } from '../../../src/cli/run/programs.ts'
 
-test('the holder of a connection is the one that opened it', () => {
+test('finds the process that opened a connection in lsof output', () => {
   const text = [
     'p100',
     'f20',
@@ -16,7 +16,7 @@ test('the holder of a connection is the one that opened it', () => {
   expect(holderIn('', { from: 50_001, to: 9092 })).toBeUndefined()
 })
 
-test('programs have their parents, their start and their whole command', () => {
+test('parses the parent, start time and full command of each process from ps output', () => {
   const text = `    1     0 Mon Dec 21 00:12:54 2026     /sbin/launchd
  4711     1 Tue Dec  1 09:02:03 2026     python3 -u -c import sys;exec(eval(sys.stdin.readline()))
 `

@@ -1,9 +1,9 @@
-// Parallel test workers behind one port: who gets a broker of their own, and who shares.
+// Tests parallel test workers behind one port: which get their own broker, and which share one.
 import { afterEach, expect, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { connectClient } from '../../../src/client/index.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
-// Loaded with this file, not while a test waits.
+// Imported up front so that loading does not count against a test's timeout.
 import '../../../src/cli/run/command.ts'
 import { workerAmong } from '../../../src/cli/run/workers.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
@@ -19,7 +19,10 @@ afterEach(async () => {
   await Promise.all(clients.splice(0).map((client) => client.close()))
 })
 
-/** Runs `test` in place of the command of `samsa run`. `as` lets it be a program for a while. */
+/**
+ * Runs `use` in place of the command of `samsa run`. Its `as` helper temporarily impersonates a
+ * process.
+ */
 async function inRun(use, words: readonly string[] = []) {
   let current: readonly unknown[] = []
   const ended = new Set()
@@ -35,7 +38,7 @@ async function inRun(use, words: readonly string[] = []) {
         const answer = await fetch(url + path, {
           method,
           ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-          // Each program has connections of its own.
+          // Each simulated process must use its own connections.
           headers: { 'content-type': 'application/json', connection: 'close' },
         })
         const text = await answer.text()
@@ -70,9 +73,9 @@ const topicsOf = async (client) => {
 }
 const portOf = async (client) => (await client.metadata([])).brokers[0].port
 
-test('each worker finds a broker of its own at the same address', async () => {
+test('each worker gets its own broker at the same address', async () => {
   const { code, error } = await inRun(async ({ ask, connect, as }) => {
-    // What the runner prepares is there for all.
+    // Topics that the runner creates are visible to all workers.
     const runner = await as([PYTEST], connect)
     await ask('POST', '/topics', { name: 'prices', partitions: 3, config: { 'retention.ms': '7' } })
     const first = await as(gw(11), connect)
@@ -85,14 +88,14 @@ test('each worker finds a broker of its own at the same address', async () => {
     expect(await as(gw(11), () => ask('GET', '/topics/orders/records'))).toBeUndefined()
     const record = await as(gw(12), () => ask('GET', '/topics/orders/records'))
     expect(record.value).toBe('of the second')
-    // A program that the worker has started belongs to it.
+    // A child process of a worker uses that worker's broker.
     const child = [{ pid: 13, begun: '3', parent: 12, command: 'service' }, ...gw(12)]
     expect(await as(child, () => ask('GET', '/topics/orders/records'))).toEqual(record)
   })
   expect({ code, error }).toEqual({ code: 0, error: '' })
 })
 
-test('workers share where a server that they test is connected', async () => {
+test('workers share a broker if a server under test is already connected', async () => {
   await inRun(async ({ connect, as }) => {
     const server = await as([SERVER], connect)
     const ports = [server, await as(gw(11), connect), await as(gw(12), connect)].map(portOf)
@@ -100,7 +103,7 @@ test('workers share where a server that they test is connected', async () => {
   })
 })
 
-test('a server that has ended holds up nothing, and a late one is told', async () => {
+test('an exited server does not force sharing, and a late server causes a warning', async () => {
   const { error } = await inRun(async ({ connect, as, ended }) => {
     await as([SERVER], connect)
     ended.add(SERVER.pid)
@@ -114,7 +117,7 @@ test('a server that has ended holds up nothing, and a late one is told', async (
   )
 })
 
-test('workers share records that were written before them, but not what a tested suite left', async () => {
+test('workers share a broker with seeded records, but not with records left by a test suite', async () => {
   const produce = async ({ ask, connect, as }, isReset) => {
     const { produce } = await import('../../../src/client/index.ts')
     const seeder = await as([SERVER], connect)
@@ -146,7 +149,7 @@ test('--shared gives all workers one broker', async () => {
   )
 })
 
-test('the broker of a worker that has ended is stopped when the next one comes', async () => {
+test('stops the broker of an exited worker when the next worker connects', async () => {
   await inRun(async ({ ask, connect, as, ended }) => {
     for (const pid of [11, 12]) await as(gw(pid), connect)
     ended.add(12)
@@ -155,7 +158,7 @@ test('the broker of a worker that has ended is stopped when the next one comes',
   })
 })
 
-test('workers are known by their command lines', () => {
+test('recognizes workers by their command lines', () => {
   const isWorker = (command) =>
     workerAmong([{ pid: 2, begun: '1', parent: 1, command }]) !== undefined
   const go = '/tmp/go-build364/b001/billing.test -test.paniconexit0 -test.timeout=10m0s'
@@ -173,7 +176,7 @@ test('workers are known by their command lines', () => {
   }
 })
 
-test('behind SCHEMA_REGISTRY_URL each worker has a registry, which its reset empties', async () => {
+test('each worker has its own registry at SCHEMA_REGISTRY_URL, which its reset clears', async () => {
   const { code, error } = await inRun(
     async ({ ask, as, environment }) => {
       const registry = async (path, body?: object) => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { withProgramName, bootstrapOption } from '../../../src/cli/shared/hints.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 
-/** The option for a broker on which port 0 became 41111. */
+/** Returns the option that clients need for a broker whose port 0 was bound to 41111. */
 function option(...set: string[]): string {
   const config = loadConfig({ set })
   const bound = config.listeners.map(({ name, host, port }) => {
@@ -23,7 +23,7 @@ test.each([
     ['listeners=IN://:5,OUT://:6', 'advertised.listeners=IN://broker:5,OUT://localhost:6', NAMES],
     ' --bootstrap-server localhost:6',
   ],
-])('with %j clients here add %j', (set, expected) => {
+])('with %j, suggests the client option %j', (set, expected) => {
   expect(option(...set)).toBe(expected)
 })
 
@@ -34,6 +34,6 @@ test.each([
     '/opt/samsa start, ./samsa-data, samsa is ready',
     '/opt/samsa start, ./samsa-data, samsa is ready',
   ],
-])('%j can be typed where npx started it', (text, typed) => {
+])('rewrites the command in %j for a start through npx', (text, typed) => {
   expect(withProgramName(text, 'npx samsa')).toBe(typed)
 })

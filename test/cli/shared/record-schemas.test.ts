@@ -1,4 +1,4 @@
-// `samsa produce` and `samsa consume` with a real broker and registry in this process.
+// Tests `samsa produce` and `samsa consume` with a real in-process broker and registry.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { consume } from '../../../src/cli/consume/command.ts'
@@ -36,7 +36,7 @@ beforeAll(async () => {
 })
 afterAll(() => kafka.stop())
 
-/** `@` stands for the registry. */
+/** Runs a command line in which `@` is replaced by the registry option. */
 async function run(line: string, input: string | Uint8Array = '') {
   const [name, ...words] = line
     .replace('@', `--schema-registry ${kafka.schemaRegistryUrl}`)
@@ -64,7 +64,7 @@ async function run(line: string, input: string | Uint8Array = '') {
   return { code, ...context.printed }
 }
 
-test('lines of JSON become Avro, and one that does not fit costs the others nothing', async () => {
+test('encodes JSON lines as Avro, and an invalid line does not affect the others', async () => {
   expect((await run('produce orders @')).error).toContain(
     'orders-value does not exist in the registry. Use --value-schema FILE',
   )
@@ -95,20 +95,20 @@ test('lines of JSON become Avro, and one that does not fit costs the others noth
   )
 })
 
-test("Protobuf's imports are the subjects of their names", async () => {
+test('resolves Protobuf imports to the subjects with the same names', async () => {
   await run('produce money @ --value-schema /money.proto --value-subject money.proto')
   await run('produce pay @ --value-schema /pay.proto --value-message Pay', '{"sum":{"cents":5}}')
   expect((await run('consume pay @')).out).toBe('{"sum":{"cents":5}}\n')
 })
 
-test('a file alone gives records without a prefix', async () => {
+test('a schema file without a registry produces records without a schema ID prefix', async () => {
   await run('produce bare --value-schema /money.proto', '{"cents":65}')
   expect((await run('consume bare')).out).toBe('\bA\n')
   expect((await run('consume bare --value-schema /money.proto')).out).toBe('{"cents":65}\n')
   expect((await run('consume bare --value-schema /none.desc')).error).toContain('no such file')
 })
 
-test('text stays text, an unknown id is named, and a registry that is away ends the command', async () => {
+test('prints plain text unchanged, reports an unknown ID, and fails if the registry is down', async () => {
   await run('produce mixed', Buffer.from('plain\n\0\x7f\x7f\x7f\x7fx\n', 'latin1'))
   const read = await run('consume mixed @')
   expect(read).toMatchObject({ code: 1, out: 'plain\n\0\x7f\x7f\x7f\x7fx\n' })
@@ -121,7 +121,7 @@ test('text stays text, an unknown id is named, and a registry that is away ends 
   expect((await run(`consume mixed --schema-registry ${url}`)).error).toContain('Cannot reach the schema registry')
 })
 
-test('empty lines are no records, and the other lines keep their numbers', async () => {
+test('skips blank lines but counts them in line numbers', async () => {
   expect(await run('produce gaps @ --value-schema /order.avsc', '{"id":1}\n\n \n')).toMatchObject({
     code: 0,
     error: '1 record sent to gaps\n',
@@ -139,19 +139,19 @@ test.each([
     'The key ends at the first ":". Choose a separator that does not occur in the key.',
   ],
   ['1:', 'The value is empty. To send a tombstone, write null.'],
-])('the refusal of %s tells key from value', async (line, sentence) => {
+])('the error for %s says whether the key or the value is invalid', async (line, sentence) => {
   const options = '-k : --key-schema /key.json --value-schema /order.avsc'
   expect((await run(`produce keyed @ ${options}`, line)).error).toContain(sentence)
 })
 
-test("a registry's answer or request in a file stands for the schema in it", async () => {
+test('accepts a saved registry response or request as a schema file', async () => {
   const saved = await run('produce saved @ --value-schema /saved.json', '{"id":1}\n{"ib":1}')
   expect(saved.error).toContain('Order has no field "ib"')
   await run('produce request --value-schema /request.json', '{"a":65}')
   expect((await run('consume request')).out).toBe('\bA\n')
 })
 
-test('with a registry and a file, the file reads the records that name no schema', async () => {
+test('with both a registry and a file, decodes records without a schema ID using the file', async () => {
   await run('produce both @ --value-schema /order.avsc', '{"id":1}')
   await run('produce both --value-schema /order.avsc', '{"id":2}')
   expect(await run('consume both @ --value-schema /order.avsc')).toEqual({
@@ -166,18 +166,18 @@ test.each([
   ['--value-schema /lonely.proto', 'protoc --include_imports'],
   ['@ --value-schema /shop.desc', 'Cannot register /shop.desc'],
   ['--value-schema 7', '--value-schema 7 requires --schema-registry'],
-])('a schema that cannot be used comes with advice: %s', async (options, advice) => {
+])('suggests a fix for an unusable schema: %s', async (options, advice) => {
   expect((await run(`produce advised ${options}`)).error).toContain(advice)
 })
 
-test('https to a registry without TLS is called that', async () => {
+test('explains an https URL for a registry without TLS', async () => {
   const url = kafka.schemaRegistryUrl.replace('http:', 'https:')
   expect((await run(`produce advised --schema-registry ${url}`)).error).toMatch(
     /: it does not use TLS\. Try http:\/\/ instead of https:\/\/ in its URL\.$/,
   )
 })
 
-test('a schema is registered with the references that the options name', async () => {
+test('registers a schema with the references given in the options', async () => {
   await run('produce carts @ --value-schema /item.avsc --value-subject :.eu:item')
   const line = 'produce carts @ --value-schema /cart.avsc'
   expect((await run(line)).error).toContain('--value-reference NAME=SUBJECT')
@@ -209,7 +209,7 @@ test.each([
     '--key-schema /cart.avsc --key-reference Item=item',
     '--key-reference requires --schema-registry',
   ],
-])('a reference is rejected in %s', async (words, message) => {
+])('rejects the reference in %s', async (words, message) => {
   expect(await run(`produce carts ${words}`)).toMatchObject({
     code: 2,
     error: expect.stringContaining(message),

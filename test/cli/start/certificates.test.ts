@@ -1,5 +1,6 @@
-// Real handshakes on the loopback: what the ports of a broker show and accept, and what commands that
-// stay connected show and trust after their files have changed.
+// Uses real TLS handshakes on the loopback interface. Tests which certificates the broker's ports
+// present and accept, and which ones long-running commands present and trust after their store
+// files change.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -7,7 +8,7 @@ import { connect } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
-// Loaded with this file, not while a test waits.
+// Imported up front so that loading does not count against a test's timeout.
 import '../../../src/broker/assembly/listener-security.ts'
 import '../../../src/cli/start/own-broker.ts'
 import '../../../src/cli/start/mqtt.ts'
@@ -30,7 +31,7 @@ const [old, next] = [OLD, NEW].map((by) => issue('node', { by }))
 const clock = systemClock()
 const context = fakeContext({ network: async () => tcpNetwork(), clock, fs: nodeFileSystem() })
 
-/** Returns a function that writes a file and gives its path. */
+/** Returns a function that writes a file and returns its path. */
 function folder() {
   const directory = mkdtempSync(path.join(tmpdir(), 'samsa-certificates-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
@@ -40,7 +41,7 @@ function folder() {
   }
 }
 
-/** A broker with a plain listener, OUT with TLS, and the MQTT port. */
+/** Starts a broker with a plaintext listener, a TLS listener named OUT, and the MQTT port. */
 async function start(file, { set = [], memory = true } = {}) {
   const config = loadConfig({
     set: [
@@ -83,7 +84,7 @@ async function start(file, { set = [], memory = true } = {}) {
   return { config, plain, out, mqtt: ports.mqtt, alter, stop }
 }
 
-/** 'served', or why not. */
+/** Connects and resolves with 'served' or with the reason for the failure. */
 function visit(network, address) {
   return connectClient({ network, clock, bootstrap: [address], clientId: 'test' }).then(
     (client) => client.close().then(() => 'served'),
@@ -100,7 +101,7 @@ function networkOf(file, own, trusted) {
   return withCommandConfig(context, file('client.properties', lines.join('\n'))).network()
 }
 
-/** The issuer of the certificate that a port shows. */
+/** Returns the issuer of the certificate that a port presents. */
 function issuerAt({ port }, options = {}) {
   return new Promise((resolve, reject) => {
     const given = Object.assign({ port, host: '127.0.0.1', rejectUnauthorized: false }, options)
@@ -112,7 +113,7 @@ function issuerAt({ port }, options = {}) {
   })
 }
 
-test('listener, MQTT port and samsa ready have the altered stores, also after a restart', async () => {
+test('the listener, MQTT port and samsa ready use altered stores, also after a restart', async () => {
   const file = folder()
   file('own.pem', old.store)
   file('trust.pem', OLD.certificate)
@@ -131,7 +132,7 @@ test('listener, MQTT port and samsa ready have the altered stores, also after a 
   expect([await issuerAt(second.out), await issuerAt(second.mqtt)]).toEqual([NEW.name, NEW.name])
 })
 
-test('an altered ssl.client.auth counts for the next connection', async () => {
+test('an altered ssl.client.auth applies to the next connection', async () => {
   const file = folder()
   file('own.pem', old.store)
   file('trust.pem', OLD.certificate)
@@ -142,7 +143,7 @@ test('an altered ssl.client.auth counts for the next connection', async () => {
   expect(await visit(network, out)).not.toBe('served')
 })
 
-test('a command whose security does not fit the listener is not told to start a broker', async () => {
+test('a security protocol mismatch is not reported as a missing broker', async () => {
   const file = folder()
   file('own.pem', old.store)
   file('trust.pem', OLD.certificate)
@@ -162,7 +163,7 @@ test('a command whose security does not fit the listener is not told to start a 
   }
 })
 
-test('a command takes the stores that its files have when it connects', async () => {
+test('a command reloads its key store and trust store when it connects', async () => {
   const file = folder()
   file('own.pem', next.store)
   file('trust.pem', NEW.certificate)
@@ -181,7 +182,7 @@ test('a command takes the stores that its files have when it connects', async ()
   expect(await visit(network, out)).toMatch('SELF_SIGNED_CERT_IN_CHAIN')
 })
 
-test('the connections of samsa/streams follow the files', async () => {
+test('samsa/streams connections pick up changed store files', async () => {
   const file = folder()
   file('own.pem', next.store)
   file('trust.pem', NEW.certificate)
@@ -197,7 +198,7 @@ test('the connections of samsa/streams follow the files', async () => {
   expect(await visit(network, out)).toBe('served')
 })
 
-test('a trust store that has become empty does not give way to the authorities of Node', async () => {
+test("an empty trust store does not fall back to Node's built-in CAs", async () => {
   const emptyJks = Buffer.concat([Buffer.from('feedfeed0000000200000000', 'hex'), Buffer.alloc(20)])
   const authorities = async (more) => {
     const security = { 'security.protocol': 'SSL', ...more }
@@ -216,7 +217,7 @@ test('a trust store that has become empty does not give way to the authorities o
   expect(await visit(await networkOf(file, old, OLD.certificate), out)).not.toBe('served')
 })
 
-test('a chain may end at an authority that is no root, as in Java', async () => {
+test('accepts an intermediate CA as the trust anchor, as Java does', async () => {
   const file = folder()
   const between = issue('between', { by: OLD, isAuthority: true })
   const own = issue('node', { by: between })
@@ -228,7 +229,7 @@ test('a chain may end at an authority that is no root, as in Java', async () => 
 })
 
 test.each([[[]], [['ssl.cipher.suites=TLS_AES_128_GCM_SHA256']]])(
-  'stores of SHA-1 accept what Java accepts, with %j',
+  'with SHA-1 stores and %j, accepts the same certificates as Java',
   async (set) => {
     const file = folder()
     const by = issue('authority', { bits: 1024, digest: 'sha1' })
@@ -243,7 +244,7 @@ test.each([[[]], [['ssl.cipher.suites=TLS_AES_128_GCM_SHA256']]])(
   },
 )
 
-test('stores of today accept no SHA-1', async () => {
+test('rejects SHA-1 certificates if the stores do not use SHA-1', async () => {
   const file = folder()
   file('own.pem', old.store)
   file('trust.pem', OLD.certificate)

@@ -23,7 +23,7 @@ function fakeBroker(port: number, dataDirectory: string | null = '/data', firstL
   return { seen, startBroker }
 }
 
-test('the start message says where, who, what, how long, and ends with two commands', async () => {
+test('prints the startup summary, followed by two commands to try', async () => {
   const context = fakeContext()
   const { seen, startBroker } = fakeBroker(9092)
   const running = start(context, ['--set', 'node.id=3', '--data-dir', '/data'], startBroker)
@@ -42,7 +42,7 @@ test('the start message says where, who, what, how long, and ends with two comma
   )
 })
 
-test('a new directory says that its level can never be lowered, unless that was chosen', async () => {
+test('warns that a new directory cannot be downgraded, unless its version was chosen', async () => {
   const line = '  metadata   version 4.4-IV2, cannot be downgraded (see samsa.release.version)\n'
   for (const { set, level, expected } of [
     { set: [], level: 33, expected: true },
@@ -57,7 +57,7 @@ test('a new directory says that its level can never be lowered, unless that was 
   }
 })
 
-test('on another port the commands to paste say so', async () => {
+test('the suggested commands include a non-default port', async () => {
   const context = fakeContext()
   const running = start(context, ['--port', '0', '--memory'], fakeBroker(41_111, null).startBroker)
   context.signal('SIGINT')
@@ -66,7 +66,7 @@ test('on another port the commands to paste say so', async () => {
   expect(context.printed.out).toContain('in memory, lost when the broker stops')
 })
 
-test('options become configuration, over the file', async () => {
+test('command-line options override the properties file', async () => {
   const context = fakeContext()
   context.addFile('/server.properties', 'log.dirs=/file\nlisteners=PLAINTEXT://:9092\n')
   const { seen, startBroker } = fakeBroker(1)
@@ -90,7 +90,7 @@ test('with --log-format json every line is JSON', async () => {
   expect(messages).toContain('[KafkaServer id=1] started')
 })
 
-test('a failing start is passed on and nothing is announced', async () => {
+test('propagates a startup failure and prints no summary', async () => {
   const context = fakeContext()
   const startBroker: StartBroker = () => Promise.reject(new StartFailure('Port 1 is taken.'))
   await expect(start(context, [], startBroker)).rejects.toThrow('Port 1 is taken.')
@@ -111,13 +111,13 @@ test.each([
   ],
   [['--set', 'process.roles=broker'], /no controllers are configured/],
   [['--set', 'controller.quorum.voters=2@b:1'], /node 1 a controller, but .* lists only node 2/],
-] as [string[], string | RegExp][])('%j is refused before anything starts', async (words, text) => {
+] as [string[], string | RegExp][])('rejects %j before anything starts', async (words, text) => {
   const { seen, startBroker } = fakeBroker(1)
   await expect(start(fakeContext(), words, startBroker)).rejects.toThrow(text)
   expect(seen.options).toBeUndefined()
 })
 
-test('a broker that cannot go on is stopped, and the exit code says so', async () => {
+test('stops the broker and exits with 1 after a fatal error', async () => {
   const context = fakeContext()
   const { seen, startBroker } = fakeBroker(9092)
   const running = start(context, [], startBroker)
@@ -137,7 +137,7 @@ test.each([
   [['--mqtt-port', 'x'], "Invalid value 'x' for --mqtt-port: expected an integer from 0 to 65535."],
   [['--mqtt-port', '0', '--route', 'a'], "--route 'a', character 2: '=> TOPIC' is missing"],
   [['--mqtt-port', '0', '--routes', '/none'], 'Cannot read /none: no such file.'],
-])('%j is refused before the broker starts', async (words, text) => {
+])('rejects %j before the broker starts', async (words, text) => {
   const { seen, startBroker } = fakeBroker(1)
   await expect(start(fakeContext(), words, startBroker)).rejects.toThrow(text)
   expect(seen.options).toBeUndefined()

@@ -14,7 +14,10 @@ const startBroker: StartBroker = async ({ config }) => ({
   stop: () => Promise.resolve(),
 })
 
-/** Starts with these words and stops. `taken`: another program has every port. */
+/**
+ * Starts a broker with these arguments and stops it again. If `taken` is set, every port is already
+ * in use.
+ */
 async function started(words: readonly string[], { taken = false, environment = {} } = {}) {
   const doors: ConsolePortOptions[] = []
   const closed: number[] = []
@@ -34,7 +37,7 @@ async function started(words: readonly string[], { taken = false, environment = 
   return { doors, out: context.printed.out }
 }
 
-test('a broker offers the console of its own data, and says where', async () => {
+test('serves the console by default and prints its URL', async () => {
   const { doors, out } = await started([])
   expect(out).toContain('  console    http://localhost:8092\n')
   expect(doors).toEqual([
@@ -52,21 +55,21 @@ test.each([
   [['--set', 'samsa.profile=kafka'], {}],
   [[], { environment: { [CLUSTER_NODE_VARIABLE]: 'x' } }],
   [[], { taken: true }],
-])('with %j %j there is none, and the broker runs', async (words, options) => {
+])('with %j %j, the broker runs without the console', async (words, options) => {
   const { doors, out } = await started(words, options)
   expect(doors).toEqual([])
   expect(out).toContain('is ready')
   expect(out).not.toContain('console')
 })
 
-test('a port that was asked for is taken, or the start fails', async () => {
+test('uses the requested console port, or fails to start', async () => {
   const words = ['--console-port', '9000', '--set', 'samsa.profile=kafka']
   expect((await started(words)).doors).toMatchObject([{ port: 9000 }])
   await expect(started(words, { taken: true })).rejects.toThrow("The console's port cannot be used")
   await expect(started([...words, '--no-console'])).rejects.toThrow('cannot be used together')
 })
 
-test('where others than this machine reach it, it has a password, which is printed once', async () => {
+test('requires a password if the console is reachable remotely, and prints it once', async () => {
   const container = ['--set', 'samsa.container=true']
   const { doors, out } = await started(container)
   const [, password] = /^ {2}password {3}(\S+) /m.exec(out) ?? []

@@ -1,9 +1,9 @@
-// The ports for MQTT and for control are there before the broker is: who asks only the broker whether all
-// is ready, as `samsa ready` does, is right about them.
+// The MQTT and control ports open before the broker does. A check that only probes the broker, such
+// as `samsa ready`, therefore also covers them.
 import { connect } from 'node:net'
 import { expect, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
-// Loaded with this file, not while a test waits.
+// Imported up front so that loading does not count against a test's timeout.
 import '../../../src/cli/start/control-port.ts'
 import '../../../src/cli/start/mqtt.ts'
 import { OtherPorts } from '../../../src/cli/start/other-ports.ts'
@@ -21,11 +21,14 @@ function take(options) {
   return OtherPorts.take(around, { ...OPTIONS, ...options }).then((ports) => ({ ports, config }))
 }
 
-/** A device that connects; settles with the first bytes that it is sent, '' if it is sent away. */
+/**
+ * Connects as an MQTT client. Resolves with the first bytes received, or with '' if the connection
+ * is closed.
+ */
 function device({ port }) {
   return new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1', () => {
-      // CONNECT of MQTT 3.1.1, a clean session of client `a`.
+      // An MQTT 3.1.1 CONNECT packet with a clean session and the client ID `a`.
       socket.write(Buffer.from('100d00044d51545404020000000161', 'hex'))
     })
     socket.on('data', (bytes) => {
@@ -37,7 +40,7 @@ function device({ port }) {
   })
 }
 
-test('who connects before the broker is ready waits for it', async () => {
+test('clients that connect before the broker is ready wait for it', async () => {
   const { ports, config } = await take({ 'mqtt-port': '0', 'control-port': '0' })
   const connected = device(ports.mqtt)
   const asked = fetch(`http://127.0.0.1:${ports.control!.port}/status`)
@@ -50,19 +53,19 @@ test('who connects before the broker is ready waits for it', async () => {
   await broker.stop()
 })
 
-test('who waits for a broker that does not start is sent away', async () => {
+test('disconnects waiting clients if the broker fails to start', async () => {
   const { ports } = await take({ 'mqtt-port': '0', 'control-port': '0' })
   const connected = device(ports.mqtt)
   const asked = fetch(`http://127.0.0.1:${ports.control!.port}/status`)
   const refused = expect(asked).rejects.toThrow('fetch failed')
-  // Both are there.
+  // Make sure that both clients have connected.
   await device(ports.control)
   await ports.stop()
   await refused
   expect(await connected).toBe('')
 })
 
-test('a port that is taken is named before anything else starts', async () => {
+test('reports a port that is in use before anything else starts', async () => {
   const { ports } = await take({ 'control-port': '0' })
   const port = String(ports.control!.port)
   await expect(take({ 'control-port': port })).rejects.toThrow(

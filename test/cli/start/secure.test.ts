@@ -1,4 +1,4 @@
-// `samsa start --secure` together with the other options of a start.
+// Tests `samsa start --secure` in combination with the other start options.
 import path from 'node:path'
 import { expect, test } from 'vitest'
 import { bindFailure } from '../../../src/broker/assembly/start-failures.ts'
@@ -40,7 +40,7 @@ test.each([
   [['--port', '19092', '--console-port', '19093'], 19_092, 19_094],
   [['--set', 'samsa.profile=kafka'], 9092, 9093],
   [['--memory', '--no-console', '--strict-config', '--log-level', 'warn'], 9092, 9093],
-])('%j opens the plain port %i and %i', async (words, plain, secure) => {
+])('%j opens the plaintext port %i and the secure port %i', async (words, plain, secure) => {
   const { ports, printed } = await started(words)
   expect(ports).toEqual([`PLAINTEXT localhost:${plain}`, `SASL_SSL :${secure}`])
   expect(printed).toContain(`Port ${secure} requires TLS and a password`)
@@ -58,7 +58,7 @@ test.each([
   ],
   [['--set', 'listeners=SSL://:9092'], 'cannot be combined with the listeners setting'],
   [['--port', '65535'], 'needs a port above'],
-])('%j is refused', async (words, sentence) => {
+])('rejects %j', async (words, sentence) => {
   await expect(started(words)).rejects.toThrow(sentence)
 })
 
@@ -67,12 +67,15 @@ test.each([
   [['--data-dir', 'kafka/'], '/home/kafka-secure'],
   [['--data-dir', '/srv/kafka'], '/srv/kafka-secure'],
   [['--set', 'samsa.container=true'], '/home/samsa-data-secure'],
-])('with %j its files lie in %s, and hold in any directory', async (words, directory) => {
-  const { file } = await started(words)
-  expect(file(`${directory}/client.properties`)).toContain(`location=${directory}/ca.pem\n`)
-})
+])(
+  'with %j, stores its files in %s and refers to them by absolute path',
+  async (words, directory) => {
+    const { file } = await started(words)
+    expect(file(`${directory}/client.properties`)).toContain(`location=${directory}/ca.pem\n`)
+  },
+)
 
-test('a password that an earlier start kept stays', async () => {
+test('keeps the password that an earlier start saved', async () => {
   const context = machineContext()
   context.fs.mkdir('/kafka')
   context.addFile('/kafka/-secure/password', 'earlier\n')
@@ -80,7 +83,7 @@ test('a password that an earlier start kept stays', async () => {
   expect(printed).toContain('sasl.password=earlier')
 })
 
-test('a password and a directory of any characters reach broker and clients', async () => {
+test('escapes special characters in the password and directory for broker and clients', async () => {
   const password = `a"b\\n'ü`
   const context = machineContext()
   context.fs.mkdir('/jürgen-secure')
@@ -98,7 +101,7 @@ test.each([
   ['ca.pem', ''],
   ['broker.pem', ''],
   ['password', '\n'],
-])('%s is made anew when it is %j', async (name, text) => {
+])('recreates %s if it contains %j', async (name, text) => {
   const context = machineContext()
   await started([], context)
   const at = `/home/samsa-data-secure/${name}`
@@ -113,14 +116,14 @@ test.each([
   expect((await started([], again)).file(at)).toMatch(/\S{20}/)
 })
 
-test('the certificate names the advertised host', async () => {
+test('the certificate includes the advertised host', async () => {
   const advertised = 'advertised.listeners=PLAINTEXT://localhost:9092,SECURE://kafka.example:443'
   const { file, listeners } = await started(['--port', '19092', '--set', advertised])
   expect(listeners.map((listener) => listener.advertised.port)).toEqual([19_092, 443])
   expect(file('/home/samsa-data-secure/names')).toBe('localhost\nkafka.example')
 })
 
-test('a log in JSON stays JSON, and holds no password', async () => {
+test('JSON log output stays valid JSON and contains no password', async () => {
   const { printed, file } = await started(['--log-format', 'json'])
   const lines = printed.trimEnd().split('\n')
   expect(lines.map((line) => JSON.parse(line))).toContainEqual(
@@ -129,7 +132,7 @@ test('a log in JSON stays JSON, and holds no password', async () => {
   expect(printed).not.toContain(file('/home/samsa-data-secure/password')!.trim())
 })
 
-test('a taken port and a directory that cannot be made get advice that can be followed', async () => {
+test('suggests a fix for a port in use and for a directory that cannot be created', async () => {
   const taken = start(machineContext(), ['--secure'], ({ config }) =>
     Promise.reject(bindFailure(config.listeners[1]!, false, { code: 'EADDRINUSE' })),
   )

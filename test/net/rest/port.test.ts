@@ -66,14 +66,14 @@ async function opened(options = {}) {
 }
 
 describe('a REST port', () => {
-  test('decodes segments, and takes dots and escaped slashes as they are', async () => {
+  test('decodes path segments and treats dots and escaped slashes literally', async () => {
     const { call } = await opened()
     expect((await call('GET', '/things/a%2Fb%20%C3%A4/')).body).toBe('a/b ä')
     expect((await call('GET', '//things/..')).body).toBe('..')
     expect((await call('GET', '/things/%ff')).status).toBe(400)
   })
 
-  test('makes no answers ahead for a client that sends requests and does not read', async () => {
+  test('does not build responses ahead for a client that pipelines requests without reading', async () => {
     const { call, served, network, clock, to } = await opened()
     const flood = async (count: number, bytes = (_chunk: Buffer) => undefined) => {
       const events = { bytes, drained: () => undefined, closed: () => undefined }
@@ -90,7 +90,8 @@ describe('a REST port', () => {
     slow.resume()
     await passed(clock, 100)
     expect(text.match(/200 OK/g)).toHaveLength(20)
-    // They fill the queue, which holds up nobody else, and is free again when they have gone.
+    // These requests fill the queue. That must not block other clients, and the queue is freed when
+    // the client disconnects.
     const full = await flood(4097)
     expect((await call('GET', '/things/a')).status).toBe(200)
     full.destroy()
@@ -100,14 +101,14 @@ describe('a REST port', () => {
     expect(text.match(/200 OK/g)).toHaveLength(25)
   })
 
-  test('answers in its media type, unless only JSON is accepted', async () => {
+  test('responds with its own media type unless only JSON is accepted', async () => {
     const { call } = await opened()
     expect((await call('GET', '/things/a')).type).toBe('application/vnd.things+json')
     const headers = { accept: 'application/json' }
     expect((await call('GET', '/things/a', { headers })).type).toBe('application/json')
   })
 
-  test('gives errors a code and a sentence, and keeps a fault of its own in the log', async () => {
+  test('errors have a code and a message, and details of internal errors are only logged', async () => {
     const { call, errors } = await opened()
     expect(await call('GET', '/refused')).toMatchObject({
       status: 404,
@@ -124,7 +125,7 @@ describe('a REST port', () => {
     expect(broken.body.message).not.toContain('secret')
   })
 
-  test('carries a body of many pieces in both directions, and refuses one over its limit', async () => {
+  test('transfers a large body in both directions and rejects one over the limit', async () => {
     const { call } = await opened()
     const text = 'ä'.repeat(90_000)
     const body = JSON.stringify({ text })
@@ -145,7 +146,7 @@ describe('a REST port', () => {
     expect((await call('GET', '/things/a', { headers })).status).toBe(status)
   })
 
-  test('lets in whom its guard knows, with their rights', async () => {
+  test('authenticates users through its guard and applies their permissions', async () => {
     const identify = ({ username, password }) =>
       password === 'a:b' ? { mayWrite: () => username === 'alice' } : undefined
     const { call } = await opened({ guard: { identify } })
@@ -198,7 +199,7 @@ describe('HTTP/1.1', () => {
   })
 
   test.each([false, true])(
-    '100 Continue is sent if the body is wanted (stream: %s)',
+    'sends 100 Continue if the body will be accepted (stream: %s)',
     async (isStream) => {
       const { raw } = await opened({ isStream: () => isStream })
       const { received } = await raw(put('expect: 100-continue', 'content-length: 2'))
@@ -223,7 +224,7 @@ describe('HTTP/1.1', () => {
     expect(await received()).toMatch(/^HTTP\/1.1 400 /)
   })
 
-  test('requests are answered after the client has closed its side', async () => {
+  test('responds to requests after the client has half-closed', async () => {
     const later = (clock) =>
       new Promise((resolve) =>
         clock.at(clock.monotonic() + 10, () => resolve({ mayWrite: () => true })),
