@@ -99,7 +99,7 @@ test('--json prints all fields of a record', async () => {
   ])
 })
 
-test('--max stops after N records, and --follow runs until it is interrupted', async () => {
+test('--max stops after N records, even with --follow', async () => {
   const { cluster, run } = await start()
   cluster.topic('numbers', [0])
   await run(['produce', 'numbers'], ['1\n2\n3\n'])

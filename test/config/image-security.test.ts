@@ -203,7 +203,7 @@ describe('Bitnami', () => {
     }
   })
 
-  test('client files target the client listener, extend a mounted file, and spare others’ files', () => {
+  test('client files use the client listener, extend mounted files, and never replace user files', () => {
     const variables = {
       ...KRAFT,
       KAFKA_CFG_LISTENERS: 'INTERNAL://:9092,OUTSIDE://:9094',

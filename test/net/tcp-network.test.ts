@@ -1,4 +1,4 @@
-// Real sockets on the loopback: what is special about them, and a served port end to end.
+// Tests behavior that is specific to real loopback sockets, and a listener end to end.
 import { createHash } from 'node:crypto'
 import { connect } from 'node:net'
 import { describe, expect, test } from 'vitest'
@@ -20,7 +20,7 @@ import { request } from './kit.ts'
 
 const LOOPBACK = { host: '127.0.0.1', port: 0 }
 
-/** Bytes that differ everywhere, so that a mixed-up piece is seen. */
+/** Returns a non-repeating byte pattern, so that a misplaced chunk is detected. */
 function pattern(length: number): Buffer {
   const bytes = Buffer.alloc(length)
   for (let at = 0; at + 4 <= length; at += 4)
@@ -32,7 +32,7 @@ function hash(bytes: Buffer): string {
   return createHash('sha256').update(bytes).digest('hex')
 }
 
-describe.each(['scratch', 'data'] as const)('a served port, reading by %s', (reading) => {
+describe.each(['scratch', 'data'] as const)('a TCP listener in %s read mode', (reading) => {
   async function serve(park: (answer: () => void) => void) {
     const clock = systemClock()
     const deadlines = new Deadlines(clock)
@@ -75,7 +75,7 @@ describe.each(['scratch', 'data'] as const)('a served port, reading by %s', (rea
     return { listener, budget }
   }
 
-  test('megabytes behind a parked request stay in the kernel, then all is answered in order', async () => {
+  test('leaves megabytes after a parked request in the kernel, then responds in order', async () => {
     let answer: () => void = () => undefined
     const parked = new Promise<void>((resolve) => {
       answer = resolve
@@ -105,7 +105,7 @@ describe.each(['scratch', 'data'] as const)('a served port, reading by %s', (rea
     await listener.close()
   })
 
-  test('a peer that shut down sending still gets its answers, and then the end', async () => {
+  test('sends all responses to a half-closed peer before closing', async () => {
     const { listener } = await serve((fill) => setImmediate(() => setImmediate(fill)))
     const client = connect({
       port: listener.address().port,
@@ -120,7 +120,7 @@ describe.each(['scratch', 'data'] as const)('a served port, reading by %s', (rea
     await listener.close()
   })
 
-  test('closing the listener ends connections and frees the port', async () => {
+  test('closing the listener closes its connections and frees the port', async () => {
     const { listener } = await serve(() => undefined)
     const client = connect(listener.address().port, '127.0.0.1')
     client.write(request(3, 'one'))
@@ -137,7 +137,7 @@ test.each([
   ['at once', false],
   ['in the background', true],
 ])(
-  'parts and regions read %s leave in order; a slow reader holds two pieces',
+  'sends buffers and regions read %s in order, without reading far ahead of a slow reader',
   async (_, mayWait) => {
     const region = new FakeRegion(pattern(20_000_000), { mayWait })
     const large = pattern(100_000)
@@ -178,7 +178,7 @@ test.each([
   },
 )
 
-test('the head of a reply waits for the first piece of its region, and leaves with it', async () => {
+test('sends the head of a response together with the first chunk of its file region', async () => {
   const region = new FakeRegion(pattern(300_000), { mayWait: true })
   region.holds = true
   const parts: Part[] = [Buffer.from('head,'), Buffer.from('records:'), region]
@@ -204,7 +204,7 @@ test('the head of a reply waits for the first piece of its region, and leaves wi
   await listening.close()
 })
 
-test('pieces that are as good as in memory are read at once, until one is slow', async () => {
+test('reads file chunks synchronously while reads are fast, until one is slow', async () => {
   const PIECE = 256 * 1024
   const clock = new VirtualClock()
   const region = (pieces: number): FakeRegion =>
@@ -241,7 +241,7 @@ test('pieces that are as good as in memory are read at once, until one is slow',
   await listening.close()
 })
 
-test('a region is not let go of while a read of it is in flight', async () => {
+test('does not release a file region while a read of it is in flight', async () => {
   const region = new FakeRegion(pattern(1_000_000), { mayWait: true })
   region.holds = true
   let sentCalls = 0
@@ -265,7 +265,7 @@ test('a region is not let go of while a read of it is in flight', async () => {
   await listening.close()
 })
 
-test('localhost listens on both loopback families where they exist', async () => {
+test('localhost listens on both IPv4 and IPv6 if they are available', async () => {
   const network = tcpNetwork()
   const hosts: string[] = []
   const listening = await network.listen({ host: 'localhost', port: 0 }, (socket) => {
@@ -284,7 +284,7 @@ test('localhost listens on both loopback families where they exist', async () =>
   await listening.close()
 })
 
-test('a connection that was made here is not read while it is paused', async () => {
+test('does not read from an outgoing connection while it is paused', async () => {
   const network = tcpNetwork()
   const text = Buffer.alloc(4_000_000, 'x')
   const quiet = { bytes: () => undefined, drained: () => undefined, closed: () => undefined }

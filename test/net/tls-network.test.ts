@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import type { Socket } from '../../src/net/network.ts'
 import { tlsNetwork } from '../../src/net/tls-network.ts'
 
-/** Of localhost, signed by itself, for a hundred years. */
+/** The key of a self-signed certificate for localhost that is valid for 100 years. */
 const KEY = `-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgyByZvSLtMnXFd9/S
 yhBgSepRw+RIOEVO+5e0WjNvooOhRANCAAQvgz1szNHAu0Lw/0UoEoIWgh/5hwh0
@@ -24,14 +24,14 @@ w7yOMQ7T3TGkZcaK7+Q7eC7f9kOJWHQqQNgEs/TbaAM=
 
 async function startEcho(): Promise<{ port: number; close: () => void }> {
   const server = createServer({ key: KEY, cert: CERTIFICATE }, (socket) => socket.pipe(socket))
-  // A client that does not trust the certificate breaks the handshake off.
+  // A client that does not trust the certificate aborts the handshake.
   server.on('tlsClientError', () => undefined)
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   return { port: (server.address() as { port: number }).port, close: () => server.close() }
 }
 
-test('bytes go both ways, and both ends see the end', async () => {
+test('transfers bytes in both directions and closes cleanly', async () => {
   const echo = await startEcho()
   const sent = Buffer.alloc(100_000, 'some text ')
   let received = Buffer.alloc(0)
@@ -57,7 +57,7 @@ test('bytes go both ways, and both ends see the end', async () => {
   echo.close()
 })
 
-test('a certificate that nobody vouches for is refused', async () => {
+test('rejects an untrusted self-signed certificate', async () => {
   const echo = await startEcho()
   const events = { bytes: () => undefined, drained: () => undefined, closed: () => undefined }
   const result = await new Promise<Socket | Error>((resolve) =>

@@ -15,6 +15,6 @@ test.each([
   [basic('samsa:ge:heim'), false],
   ['geheim', false],
   [undefined, false],
-])('%s: %s', (authorization, isRight) => {
+])('the Authorization header %s is accepted: %s', (authorization, isRight) => {
   expect(hasToken({ headers: { authorization } }, 'geheim')).toBe(isRight)
 })

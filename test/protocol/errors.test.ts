@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { errorFacts, errorName, errors } from '../../protocol/errors.ts'
 
-test('the codes are dense from -1 on and named back', () => {
+test('error codes are consecutive from -1 and map back to their names', () => {
   const codes = Object.values(errors)
   expect(codes).toEqual(Array.from({ length: 138 }, (_, i) => i - 1))
   for (const [name, code] of Object.entries(errors)) expect(errorName(code)).toBe(name)
@@ -20,7 +20,7 @@ test.each([
   expect(errors[name]).toBe(code)
 })
 
-test('what clients make of a code is known', () => {
+test('reports whether an error is retriable and requires a metadata refresh', () => {
   expect(errorFacts(errors.NOT_LEADER_OR_FOLLOWER)).toEqual({
     name: 'NOT_LEADER_OR_FOLLOWER',
     retriable: true,
@@ -30,7 +30,7 @@ test('what clients make of a code is known', () => {
   expect(errorFacts(errors.INVALID_TOPIC_EXCEPTION)?.retriable).toBe(false)
 })
 
-test('a code that Kafka does not have is shown as a number', () => {
+test('shows an unknown error code as a number', () => {
   expect(errorName(999)).toBe('error 999')
   expect(errorFacts(999)).toBeUndefined()
   expect(errorFacts(-2)).toBeUndefined()

@@ -1,5 +1,6 @@
-// Every message at every version against bytes that Apache Kafka's own classes wrote (test/golden):
-// decoded to the same value and encoded to the same bytes, by the compiled and the interpreted codec.
+// Checks every version of every message against bytes that Apache Kafka's own classes wrote
+// (test/golden). The compiled and the interpreted codec must both decode the same value and encode
+// the same bytes.
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -19,7 +20,10 @@ interface Vector {
   readonly value: unknown
 }
 
-/** Stated by us, absent from the jars of 4.4: early access of 4.0, and not released yet. */
+/**
+ * Messages that Samsa defines but the 4.4 jars lack: early-access messages of 4.0, and unreleased
+ * ones.
+ */
 const NOT_IN_THE_JARS = new Set([
   'ShareGroupPartitionMetadataKey',
   'ShareGroupPartitionMetadataValue',
@@ -27,7 +31,10 @@ const NOT_IN_THE_JARS = new Set([
   'StreamsGroupTargetAssignmentResolvedTopicIdsValue',
 ])
 
-/** Members that only versions below the accepted ones carry: the classes keep them, we do not. */
+/**
+ * Fields that exist only in versions below the supported range. Apache Kafka's classes keep them,
+ * but Samsa omits them.
+ */
 const IN_NO_VERSION = new Set(['partitionMaxBytes of ShareFetchRequest'])
 
 const messages = await allMessages()
@@ -40,7 +47,7 @@ for (const file of readdirSync(DIRECTORY)) {
   )
 }
 
-test('every message that Apache Kafka has is stated, and every version of ours has vectors', () => {
+test('defines every Apache Kafka message and has test vectors for every version', () => {
   expect([...vectors.keys()].filter((name) => !messages.has(name))).toEqual([])
   const uncovered: string[] = []
   for (const [name, { versions }] of messages) {
@@ -93,7 +100,10 @@ function encode(way: Way, message: Message, version: number, value: unknown): Bu
   return Buffer.from(target.toBuffer())
 }
 
-/** A vector's JSON as a value of ours: bytes are Buffers, 64-bit extremes saturate. */
+/**
+ * Converts the JSON of a vector to a Samsa value. Bytes become Buffers, and extreme 64-bit values
+ * saturate.
+ */
 function plain(value: unknown, message: string): unknown {
   if (Array.isArray(value)) return value.map((item) => plain(item, message))
   if (typeof value !== 'object' || value === null) return value
@@ -103,7 +113,7 @@ function plain(value: unknown, message: string): unknown {
   return Object.fromEntries(kept.map(([key, member]) => [key, plain(member, message)]))
 }
 
-/** Buffers compare by content, whatever they are views of. */
+/** Converts Buffers so that they compare by content, regardless of their backing memory. */
 function comparable(value: unknown): unknown {
   if (ArrayBuffer.isView(value)) {
     return `hex ${Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('hex')}`

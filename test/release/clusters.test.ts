@@ -1,4 +1,5 @@
-// Directories that several nodes of a released version wrote open whole, in a cluster again.
+// Tests that data directories written by a multi-node cluster of a released version start again as
+// a cluster without data loss.
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
@@ -38,7 +39,7 @@ function found(name: string) {
   return { bench, contents, links: new Links(bench, new Set([1, 2, 3])) }
 }
 
-/** Waits until a reader of committed records finds these. */
+/** Waits until a read_committed consumer sees these values. */
 async function expectValues(links: Links, topic: string, expected: string[][]): Promise<void> {
   for (const [partition, values] of expected.entries()) {
     let last: string[] = []
@@ -60,7 +61,7 @@ async function expectValues(links: Links, topic: string, expected: string[][]): 
 const KILLED = ['9b417b4/cluster', 'cef1a64/cluster']
 
 test.each(KILLED)(
-  'three killed nodes have their transactions, and end the open one (%s)',
+  'three killed nodes keep their transactions and abort the open one (%s)',
   async (name) => {
     const { bench, contents, links } = found(name)
     for (const id of [1, 2, 3]) bench.boot(id)
@@ -91,7 +92,8 @@ test.each(KILLED)(
       )
       expect(offsets).toEqual(topics)
     }
-    // The next producer of that id fences the one that is gone, and readers go on behind it.
+    // A new producer with the same transactional ID fences the old one, and consumers continue past
+    // its transaction.
     const producer = new TxnClient(links, contents.open!, false)
     expect(await producer.init(TIMEOUT_MS)).toBe(errors.NONE)
     expect(await producer.write('orders', 0, 'next')).toBe(errors.NONE)
@@ -102,7 +104,7 @@ test.each(KILLED)(
   },
 )
 
-test('new voters that were killed begin no cluster without the node that has the records', async () => {
+test('killed new voters do not form a cluster without the node that has the data', async () => {
   const { bench, contents, links } = found('9b417b4/growing')
   bench.boot(2)
   bench.boot(3)

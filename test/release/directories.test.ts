@@ -1,5 +1,6 @@
-// Directories that one node of a released version wrote open whole. Each is opened as a copy in memory, at the
-// time of its writing; what it must contain was noted by write.py from what the clients sent.
+// Tests that data directories written by a single node of a released version open without data
+// loss. Each is opened as an in-memory copy, with the clock set to the time at which it was
+// written. write.py recorded the expected contents from what the clients sent.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -33,7 +34,7 @@ const directories = readdirSync(here, { withFileTypes: true })
       .filter((directory) => existsSync(path.join(here, directory, 'meta.properties'))),
   )
 
-test('there are directories of a stopped and of a killed broker', () => {
+test('there are fixtures of a cleanly stopped and of a killed broker', () => {
   expect(directories).toEqual(expect.arrayContaining(['5f1cce0/clean', '5f1cce0/killed']))
 })
 
@@ -45,7 +46,7 @@ describe.each(directories)('the directory %s', (name) => {
       prepare: (files) => copyInto(files, path.join(here, name), DATA),
     })
 
-  test('holds everything that was sent, also after the next stop and the next kill', async () => {
+  test('contains everything that was sent, also after another stop and another kill', async () => {
     const bench = await open()
     expectWhole(bench, contents)
     await bench.stop()
@@ -58,7 +59,7 @@ describe.each(directories)('the directory %s', (name) => {
     expect(bench.lines.filter((line) => /^(WARN|ERROR)/.test(line))).toEqual([])
   })
 
-  test('goes on with the sequence of its idempotent producer', async () => {
+  test('continues the sequence numbers of its idempotent producer', async () => {
     const bench = await open()
     const link = bench.link()
     const { end } = contents.topics['numbers']![0]!
@@ -68,7 +69,7 @@ describe.each(directories)('the directory %s', (name) => {
       const reply = link.ask(Produce, 9, produceDraft('numbers', bytes, { acks: -1 }))
       return [produced(reply).errorCode, produced(reply).baseOffset]
     }
-    // Sent again as a client does that got no answer.
+    // Resend the batch, as a client does that received no response.
     expect(send(batch)).toEqual([errors.NONE, end - count])
     expect(send(shifted(batch, count + 1))[0]).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
     expect(send(shifted(batch, count))).toEqual([errors.NONE, end])
@@ -132,17 +133,17 @@ function configsOf(
   return Object.fromEntries(configs.map(({ name, value }) => [name, value]))
 }
 
-/** The newest batch of partition 0 as its producer sent it. */
+/** Returns the newest batch of partition 0 as its producer sent it. */
 function lastBatch(link: RawLink, topic: string): Buffer {
   const reply = fetched(link.ask(Fetch, 12, fetchDraft(topic)))
   const batch = batchesIn(reply.records).at(-1)!
   const sent = Buffer.from(batch.buffer.subarray(batch.start, batch.end))
-  // The broker wrote the base offset, which a producer leaves 0.
+  // The broker assigned the base offset. A producer sends 0.
   sent.fill(0, 0, LENGTH_AT)
   return sent
 }
 
-/** The batch with a base sequence that is higher by `by`. */
+/** Returns the batch with its base sequence increased by `by`. */
 function shifted(batch: Buffer, by: number): Buffer {
   const copy = Buffer.from(batch)
   putInt32(copy, BASE_SEQUENCE_AT, copy.readInt32BE(BASE_SEQUENCE_AT) + by)

@@ -1,5 +1,5 @@
-// Everything that a program could name in a released version is there, and still accepted. The
-// lists are kept beside each release's directories; surface.ts makes them.
+// Tests that every public name of a released version still exists and is still accepted. surface.ts
+// generates the lists, which are stored next to each release's data directories.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -18,7 +18,7 @@ const releases = readdirSync(here).filter((name) =>
   existsSync(path.join(here, name, 'surface.json')),
 )
 
-test('there is a list of each release', () => {
+test('every release has a list of its public names', () => {
   expect(releases).toEqual(
     expect.arrayContaining([
       '5f1cce0',
@@ -32,15 +32,15 @@ test('there is a list of each release', () => {
   )
 })
 
-describe.each(releases)('what %s offered', (release) => {
+describe.each(releases)('the public interface of release %s', (release) => {
   const text = readFileSync(path.join(here, release, 'surface.json'), 'utf8')
   const then = JSON.parse(text) as Surface
 
-  test('is still exported', async () => {
+  test('keeps its exports', async () => {
     expect((await surface()).exports).toMatchObject(then.exports)
   })
 
-  test('are messages with the same fields, in at least the same versions', async () => {
+  test('keeps its messages, with the same fields and at least the same versions', async () => {
     const { messages } = await surface()
     const missing = Object.entries(then.messages).flatMap(([name, { versions, fields }]) => {
       const now = messages[name]
@@ -53,7 +53,7 @@ describe.each(releases)('what %s offered', (release) => {
     expect(missing).toEqual([])
   })
 
-  test('are commands with the same flags', async () => {
+  test('keeps its commands and their flags', async () => {
     const now = (await surface()).commands
     for (const [command, flags] of Object.entries(then.commands)) {
       expect((now[command] ?? []).map(withoutLabel)).toEqual(
@@ -62,7 +62,7 @@ describe.each(releases)('what %s offered', (release) => {
     }
   })
 
-  test.skipIf(then.tools === undefined)("are Apache's tools with the same options", async () => {
+  test.skipIf(then.tools === undefined)('keeps its Kafka tools and their options', async () => {
     const { tools, scripts } = await surface()
     for (const [tool, options] of Object.entries(then.tools)) {
       expect([tool, tools[tool]]).toEqual([tool, expect.arrayContaining(options)])
@@ -70,20 +70,26 @@ describe.each(releases)('what %s offered', (release) => {
     expect(scripts).toEqual(expect.arrayContaining(then.scripts))
   })
 
-  test.skipIf(then.routes === undefined)('are routes that take and answer the same', async () => {
-    const { routes } = await surface()
-    for (const [route, { query, body, answer }] of Object.entries(then.routes)) {
-      const all = { query, body, answer }
-      const held = Object.entries(all).map(([part, names]) => [part, expect.arrayContaining(names)])
-      expect([route, routes[route]]).toEqual([
-        route,
-        expect.objectContaining(Object.fromEntries(held)),
-      ])
-    }
-  })
+  test.skipIf(then.routes === undefined)(
+    'keeps its routes with their request and response fields',
+    async () => {
+      const { routes } = await surface()
+      for (const [route, { query, body, answer }] of Object.entries(then.routes)) {
+        const all = { query, body, answer }
+        const held = Object.entries(all).map(([part, names]) => [
+          part,
+          expect.arrayContaining(names),
+        ])
+        expect([route, routes[route]]).toEqual([
+          route,
+          expect.objectContaining(Object.fromEntries(held)),
+        ])
+      }
+    },
+  )
 
-  test('are configuration keys of the broker that take their old default', () => {
-    // Its -1 means that node.id counts, and cannot be written.
+  test('keeps its broker configs, which still accept their old defaults', () => {
+    // The default of broker.id, -1, means that node.id applies, and cannot be set explicitly.
     const keys = set(then.keys.broker).filter(([key]) => key !== 'broker.id')
     const refused = keys.filter(([key, value]) => {
       const { warnings } = loadConfig({ set: [`${key}=${value}`], strict: true })
@@ -92,7 +98,7 @@ describe.each(releases)('what %s offered', (release) => {
     expect(refused).toEqual([])
   })
 
-  test('are configuration keys of topics and groups that take their old default', async () => {
+  test('keeps its topic and group configs, which still accept their old defaults', async () => {
     const link = (await BrokerHarness.start()).link()
     const topics = set(then.keys.topic).map(([key, value], i) =>
       newTopic(`t${i}`, 1, { [key]: value }),
@@ -109,13 +115,16 @@ describe.each(releases)('what %s offered', (release) => {
   })
 })
 
-/** '3-13' or '1'. */
+/** Parses a version range such as '3-13' or '1'. */
 function range(versions: string): number[] {
   const [min, max = min] = versions.split('-').map(Number)
   return [min!, max!]
 }
 
-/** The name of a flag's value is for people; that it has one is not. */
+/**
+ * Removes the placeholder name from a flag. Only whether the flag takes a value matters for
+ * compatibility.
+ */
 function withoutLabel(flag: string): string {
   return flag.replace(/(--\S+) \S+$/, '$1 VALUE')
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { distinguishedName, principalMapping } from '../../src/security/certificate-principal.ts'
 
-/** Made by OpenSSL, with every kind of attribute in its subject. */
+/** Created with OpenSSL, with every kind of attribute in its subject. */
 const CERTIFICATE = `
 MIICzzCCAnWgAwIBAgIUIbrx3ibB6oJInqm1ofWJF6vwcQUwCgYIKoZIzj0EAwIw
 gbsxEzARBgoJkiaJk/IsZAEZFgNvcmcxCzAJBgNVBAYTAkRFMSEwCgYDVQQLDANi
@@ -20,7 +20,7 @@ VR0TAQH/BAUwAwEB/zAKBggqhkjOPQQDAgNIADBFAiAS0tt3BbQS7aR8AbmN3yjp
 PDNxM8QBqICq4ykIW6yi/AIhAOwRU9pN4h5XzerIb0D3TRgugMDAJBbU/snZ2qOI
 NozU`
 
-test('a name has the order, the attributes and the escapes that Java 17 gave it', () => {
+test('formats a distinguished name with the same order, attributes and escapes as Java 17', () => {
   expect(distinguishedName(Buffer.from(CERTIFICATE, 'base64'))).toBe(
     'CN=\\ \\ al ice\\ \\ ,UID=u,1.2.840.113549.1.9.1=#16056140622e63,2.5.4.5=#130137,2.5.4.43=#0c024142,2.5.4.12=#0c024472,STREET=x\\;y\\#\\<z\\>,OU=b\\=c+O=Müller\\, \\"A\\",C=DE,DC=org',
   )
@@ -30,16 +30,16 @@ test.each([
   ['DEFAULT', 'CN=Me,O=X', 'CN=Me,O=X'],
   ['RULE:^CN=(.*?),O=.*$/$1/L,DEFAULT', 'CN=Me,O=X', 'me'],
   ['RULE:^CN=(.*?),OU=.*$/$1/, RULE:^.*O=(.*?)$/$1@x/U', 'CN=Me,O=y', 'Y@X'],
-])('%s makes of %s the name %s', (rules, name, mapped) => {
+])('%s maps %s to %s', (rules, name, mapped) => {
   expect(principalMapping(rules)(name)).toBe(mapped)
 })
 
-test('a wrong rule is refused, and a name that no rule fits', () => {
+test('rejects an invalid rule, and a name that no rule matches', () => {
   expect(() => principalMapping('RULE:^CN=(.*)$')).toThrow('expected DEFAULT or RULE')
   expect(() => principalMapping('RULE:^x$/y/')('CN=me')).toThrow('no rule')
 })
 
-// The names are those that SslPrincipalMapper of Apache Kafka 4.4.0 gave.
+// The expected names come from SslPrincipalMapper of Apache Kafka 4.4.0.
 test.each([
   ['RULE:(?i)^cn=(.*?),.*$/$1/L', 'CN=Alice,O=X', 'alice'],
   ['RULE:^CN=(\\p{Alnum}+),.*$/$1/,DEFAULT', 'CN=alice,O=X', 'alice'],
@@ -57,7 +57,7 @@ test.each([
   ['RULE:^CN=(a)?(b)$/$1$2/U', 'CN=b', 'B'],
   ['RULE:^O=(.*)$/o/ , ,RULE:^CN=DEFAULT$/d/', 'CN=DEFAULT', 'd'],
   ['RULE:^CN=([a-z&&[^x]]+)$/$1/,DEFAULT', 'CN=ax', 'CN=ax'],
-])('as in Java, %s makes of %s the name %s', (rules, name, mapped) => {
+])('%s maps %s to %s, as in Java', (rules, name, mapped) => {
   expect(principalMapping(rules)(name)).toBe(mapped)
 })
 
@@ -66,14 +66,14 @@ test.each([
   ['RULE:^CN=(\\p{InGreek}+)$/$1/', '\\p{InGreek} is not supported'],
   ['RULE:^CN=.*$/$1/', '$1 in the replacement does not refer to a group'],
   ['RULE:^CN=(.*)$/$&/', '$ in the replacement does not refer to a group'],
-])('%s ends the start with a sentence that names it', (rule, why) => {
+])('%s fails startup with a message that names the rule', (rule, why) => {
   const message = `Invalid rule ${rule} in ssl.principal.mapping.rules: ${why}.`
   expect(() => principalMapping(`RULE:^O=(.*)$/$1/,${rule},DEFAULT`)).toThrow(
     expect.objectContaining({ name: 'StartFailure', message }),
   )
 })
 
-test('a name on which a rule gives up gets none from a later rule', () => {
+test('does not fall through to a later rule when a match is too expensive', () => {
   const map = principalMapping('RULE:^CN=(a+)+b$/$1/,DEFAULT')
   expect(() => map(`CN=${'a'.repeat(60)}`)).toThrow('RULE:^CN=(a+)+b$/$1/ in ssl.principal')
 })

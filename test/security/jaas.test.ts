@@ -3,7 +3,7 @@ import { parseJaasConfig, parseJaasFile } from '../../src/security/jaas.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 
-test('a module of sasl.jaas.config has its options, quoted or not', () => {
+test('parses quoted and unquoted options in sasl.jaas.config', () => {
   const text = `${PLAIN} required username="admin" password='a "b" \\'c\\'' user_x=plain;`
   const { className, options } = parseJaasConfig(text)
   expect(className).toBe(PLAIN)
@@ -14,7 +14,7 @@ test('a module of sasl.jaas.config has its options, quoted or not', () => {
   ])
 })
 
-test('a file has sections, comments and several modules', () => {
+test('parses a JAAS file with sections, comments and several modules', () => {
   const file = parseJaasFile(`
     /* brokers */
     KafkaServer { // who may come in
@@ -37,12 +37,12 @@ test.each([
   [`${PLAIN} required a="secret;`, /a closing quote is missing/],
   ['', /login module, but found 0/],
   [`${PLAIN} required; ${PLAIN} required;`, /login module, but found 2/],
-])('%j is refused, and its values stay secret', (text, message) => {
+])('rejects %j without revealing its values', (text, message) => {
   expect(() => parseJaasConfig(text)).toThrow(message)
   expect(() => parseJaasConfig(text)).not.toThrow(/secret/)
 })
 
-test('what editors leave behind is no part of a module, and their quotes are refused', () => {
+test('ignores invisible trailing characters and rejects typographic quotes', () => {
   const text = 'org.x.Module required a="b";'
   for (const end of ['\r\n', '\u001a', '\u200b', '\u00a0']) {
     expect(parseJaasConfig(text + end).options.get('a')).toBe('b')

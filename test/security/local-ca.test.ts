@@ -4,7 +4,7 @@ import { ownCertificates } from '../../src/security/local-ca.ts'
 
 const NAMES = ['localhost', 'my-laptop', '127.0.0.1', '::1', '2001:db8::7:0:1']
 
-test('the certificate is of the authority, for its names and nothing else', () => {
+test('the broker certificate is signed by the CA and valid only for the given names', () => {
   const now = Date.UTC(2026, 5, 1)
   const made = ownCertificates(NAMES, now)
   const [authority, broker] = [made.authority, made.broker].map((pem) => new X509Certificate(pem))
@@ -20,7 +20,7 @@ test('the certificate is of the authority, for its names and nothing else', () =
   expect(new Date(broker.validTo).getTime()).toBe(now + 3650 * 86_400_000)
 })
 
-test('it lasts beyond 2049, when the years of certificates get two more digits', () => {
+test('supports expiry dates after 2049, which need four-digit years', () => {
   const { authority } = ownCertificates(['localhost'], Date.UTC(2045, 0, 1))
   expect(new X509Certificate(authority).validTo).toContain('2054')
 })

@@ -6,7 +6,7 @@ import { checkUnsecured } from '../../src/security/jwt.ts'
 import { plainExchange, plainToken } from '../../src/security/plain.ts'
 import { credentialOf, scramClient, scramExchange } from '../../src/security/scram.ts'
 
-/** Sends `tokens` one after the other; returns the last step. */
+/** Sends `tokens` in order and returns the last step. */
 function play(exchange, ...tokens) {
   let last
   for (const token of tokens) {
@@ -19,7 +19,7 @@ function play(exchange, ...tokens) {
 
 describe('PLAIN', () => {
   const users = new Map([['alice', 'secret']])
-  test('takes the password of a user', () => {
+  test('accepts the correct password', () => {
     const step = play(plainExchange(users), plainToken('alice', 'secret'))
     expect(step).toMatchObject({ kind: 'done', name: 'alice' })
   })
@@ -33,7 +33,7 @@ describe('PLAIN', () => {
       'bob\0alice\0secret',
       'Authentication failed: Client requested an authorization id that is different from username',
     ],
-  ])('refuses %j in the words of Apache Kafka', (token, message) => {
+  ])('rejects %j with the same message as Apache Kafka', (token, message) => {
     expect(play(plainExchange(users), token)).toMatchObject({ kind: 'failed', message })
   })
 })
@@ -54,24 +54,29 @@ describe('SCRAM', () => {
     expect(createHash('sha256').update(clientKey).digest()).toEqual(storedKey)
   })
 
-  test.each(['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const)('%s proves both sides', (mechanism) => {
-    const random = seededRandom(7)
-    const known = credentialOf(mechanism, 'pa=ss, wörd', random)
-    const login = { user: 'al=ice,1', password: 'pa=ss, wörd' }
-    const client = scramClient(mechanism, login, random)
-    const exchange = scramExchange(
-      mechanism,
-      (name) => (name === 'al=ice,1' ? known : undefined),
-      random,
-    )
-    const first = play(exchange, client.first)
-    const last = play(exchange, client.answer(first.token))
-    expect(last).toMatchObject({ kind: 'done', name: 'al=ice,1' })
-    expect(client.answer(last.token)).toBeUndefined()
-    expect(() => client.answer(Buffer.from('v=d3Jvbmc='))).toThrow('invalid SCRAM server signature')
-  })
+  test.each(['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const)(
+    '%s authenticates both client and server',
+    (mechanism) => {
+      const random = seededRandom(7)
+      const known = credentialOf(mechanism, 'pa=ss, wörd', random)
+      const login = { user: 'al=ice,1', password: 'pa=ss, wörd' }
+      const client = scramClient(mechanism, login, random)
+      const exchange = scramExchange(
+        mechanism,
+        (name) => (name === 'al=ice,1' ? known : undefined),
+        random,
+      )
+      const first = play(exchange, client.first)
+      const last = play(exchange, client.answer(first.token))
+      expect(last).toMatchObject({ kind: 'done', name: 'al=ice,1' })
+      expect(client.answer(last.token)).toBeUndefined()
+      expect(() => client.answer(Buffer.from('v=d3Jvbmc='))).toThrow(
+        'invalid SCRAM server signature',
+      )
+    },
+  )
 
-  test('names the old client that puts its nonce before the whole one', () => {
+  test('identifies an old client that prepends its own nonce to the combined nonce', () => {
     const random = seededRandom(7)
     const known = credentialOf('SCRAM-SHA-256', 'right', random)
     const exchange = scramExchange('SCRAM-SHA-256', () => known, random)
@@ -82,7 +87,7 @@ describe('SCRAM', () => {
     })
   })
 
-  test('refuses a wrong password and an unknown user without saying which', () => {
+  test('rejects a wrong password and an unknown user without telling the client which', () => {
     const random = seededRandom(7)
     const known = credentialOf('SCRAM-SHA-256', 'right', random)
     const client = scramClient('SCRAM-SHA-256', { user: 'a', password: 'wrong' }, random)
@@ -106,7 +111,7 @@ describe('OAUTHBEARER', () => {
   const unsecured = (claims) => `${part({ alg: 'none' })}.${part(claims)}.`
   const exchange = () => oauthBearerExchange((token) => checkUnsecured(token, RULES, NOW))
 
-  test('takes an unsecured token that is valid', () => {
+  test('accepts a valid unsecured token', () => {
     const token = unsecured({ sub: 'alice', exp: NOW / 1000 + 60, scope: 'k other' })
     expect(play(exchange(), oauthBearerToken(token))).toMatchObject({
       kind: 'done',
@@ -119,14 +124,14 @@ describe('OAUTHBEARER', () => {
     [{ sub: 'alice', exp: NOW / 1000, scope: 'k' }, 'invalid_token'],
     [{ sub: 'alice', exp: NOW / 1000 + 60, scope: 'other' }, 'insufficient_scope'],
     [{ exp: NOW / 1000 + 60, scope: 'k' }, 'invalid_token'],
-  ])('tells the client why %j is refused, then refuses it', (claims, status) => {
+  ])('sends the error status for %j, then fails authentication', (claims, status) => {
     const login = exchange()
     const first = play(login, oauthBearerToken(unsecured(claims)))
     expect(JSON.parse(Buffer.from(first.token).toString())).toMatchObject({ status })
     expect(play(login, '\u0001')).toMatchObject({ kind: 'failed' })
   })
 
-  test('behind a refused token comes its acknowledgement, another token, or a refusal', () => {
+  test('after a rejected token, expects an acknowledgement or another token', () => {
     const after = (answer) => {
       const login = exchange()
       play(login, oauthBearerToken(unsecured({})))

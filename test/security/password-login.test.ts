@@ -14,7 +14,7 @@ describe.each(['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const)('with PLAIN and %s', 
   const find = (name) => credentials.get(name)
   const login = new PasswordLogin({ plain, scram: new Map([[mechanism, find]]) }, random)
 
-  test('the password of each counts', () => {
+  test('accepts the password of either mechanism', () => {
     expect(login.isRight('ann', 'plain')).toBe(true)
     expect(login.isRight('ann', 'scram')).toBe(true)
     expect(login.isRight('bob', 'bob')).toBe(true)
@@ -24,7 +24,7 @@ describe.each(['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const)('with PLAIN and %s', 
     expect(login.isRight('eve', '')).toBe(false)
   })
 
-  test('a password that was changed or taken away counts no more', () => {
+  test('rejects a password that was changed or deleted', () => {
     expect(login.isRight('bob', 'bob')).toBe(true)
     credentials.set('bob', credentialOf(mechanism, 'new', random))
     expect([login.isRight('bob', 'bob'), login.isRight('bob', 'new')]).toEqual([false, true])

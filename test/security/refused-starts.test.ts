@@ -1,5 +1,5 @@
-// What would leave the door open, or shut for everybody, ends the start with a sentence; what only looks like it does
-// not.
+// Tests that security settings that would leave a listener unprotected, or lock everyone out, fail
+// startup with an error message. Similar but harmless settings must still start.
 import { expect, test } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
 import { rejectUnsupported } from '../../src/config/supported.ts'
@@ -80,11 +80,11 @@ test.each([
     [...SASL, `listener.name.clients.plain.sasl.jaas.config=com.x.Module required a="b";`],
     /login module com\.x\.Module for PLAIN on listener CLIENTS: expected org\.apache/,
   ],
-])('%s refuses the start', async (_, set, sentence) => {
+])('fails to start with %s', async (_, set, sentence) => {
   await expect(start(set)).rejects.toThrow(sentence)
 })
 
-test('a node that others may join says why they cannot', async () => {
+test('a node that others could join logs why they cannot', async () => {
   const lines = await start([
     'listeners=CLIENTS://localhost:9092,CONTROLLER://localhost:9093',
     'listener.security.protocol.map=CLIENTS:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',

@@ -1,4 +1,4 @@
-// Connections whose login ends: requests go on over them as if it did not.
+// Tests SASL re-authentication. Requests must continue over a connection whose session expires.
 import { afterEach, expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { connectClient } from '../../src/client/index.ts'
@@ -24,7 +24,7 @@ afterEach(async () => {
   bench = undefined
 })
 
-test('a client of ours logs in again on the same connection', async () => {
+test('the Samsa client re-authenticates on the same connection', async () => {
   bench = await BrokerHarness.start({ set: SASL })
   const around = { clock: bench.clock, random: seededRandom(5) }
   let connections = 0
@@ -48,7 +48,7 @@ test('a client of ours logs in again on the same connection', async () => {
   await client.close()
 })
 
-/** A socket that keeps what is sent, and an owner that keeps what arrives. */
+/** Returns a fake socket that records what is sent, and an owner that records what is received. */
 function connection(lifetimeMs = 1000) {
   const clock = new VirtualClock()
   const sent = []
@@ -88,32 +88,38 @@ const frame = (correlationId, ...body) => {
   return bytes
 }
 const OWN = 0x7ffffff8
-/** No error, one mechanism; no error, no message, no bytes, 1000 ms. */
+/**
+ * A SaslHandshake response (no error, one mechanism) and a SaslAuthenticate response (no error,
+ * message or bytes, and a session of 1000 ms).
+ */
 const CHOSEN = frame(OWN, 0, 0, 0, 0, 0, 1, 0, 1, 65)
 const PROVED = frame(OWN, 0, 0, 255, 255, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 232)
 
-test.each([1, 3, 7, 8, 11, 1000])('replies in pieces of %i bytes arrive whole', (size) => {
-  const { clock, renewed, sent, received } = connection()
-  const owners = [frame(1, 1, 2, 3), frame(2), frame(3, ...Array(50).keys()), frame(4, 9)]
-  const [first, second, third, fourth] = owners
-  const send = (bytes) => {
-    for (let at = 0; at < bytes.length; at += size) renewed.bytes(bytes.subarray(at, at + size))
-  }
-  renewed.send([Buffer.from('one')])
-  clock.advance(960)
-  renewed.send([Buffer.from('two')])
-  renewed.send([Buffer.from('three')])
-  expect(sent).toHaveLength(2)
-  send(Buffer.concat([first, second, CHOSEN]))
-  expect(sent).toHaveLength(3)
-  send(Buffer.concat([PROVED, third, fourth]))
-  expect(sent.slice(3).map(String)).toEqual(['two', 'three'])
-  expect(Buffer.concat(received)).toEqual(Buffer.concat(owners))
-  renewed.send([Buffer.from('four')])
-  expect(String(sent.at(-1))).toBe('four')
-})
+test.each([1, 3, 7, 8, 11, 1000])(
+  'reassembles responses that arrive in chunks of %i bytes',
+  (size) => {
+    const { clock, renewed, sent, received } = connection()
+    const owners = [frame(1, 1, 2, 3), frame(2), frame(3, ...Array(50).keys()), frame(4, 9)]
+    const [first, second, third, fourth] = owners
+    const send = (bytes) => {
+      for (let at = 0; at < bytes.length; at += size) renewed.bytes(bytes.subarray(at, at + size))
+    }
+    renewed.send([Buffer.from('one')])
+    clock.advance(960)
+    renewed.send([Buffer.from('two')])
+    renewed.send([Buffer.from('three')])
+    expect(sent).toHaveLength(2)
+    send(Buffer.concat([first, second, CHOSEN]))
+    expect(sent).toHaveLength(3)
+    send(Buffer.concat([PROVED, third, fourth]))
+    expect(sent.slice(3).map(String)).toEqual(['two', 'three'])
+    expect(Buffer.concat(received)).toEqual(Buffer.concat(owners))
+    renewed.send([Buffer.from('four')])
+    expect(String(sent.at(-1))).toBe('four')
+  },
+)
 
-test('a login that is not renewed closes the connection, and says why', () => {
+test('a failed re-authentication closes the connection with the reason', () => {
   const { clock, renewed, seen, received } = connection()
   clock.advance(960)
   const told = []

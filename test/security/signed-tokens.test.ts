@@ -1,4 +1,5 @@
-// OAUTHBEARER with a token server: our clients get their tokens there, and a broker checks them.
+// Tests OAUTHBEARER with a token endpoint. Samsa clients fetch tokens from it, and a broker
+// validates them.
 import { generateKeyPairSync, sign } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
@@ -57,7 +58,10 @@ afterEach(async () => {
   bench = undefined
 })
 
-/** A broker, and a token server that keeps its requests and answers with `server.answer()`. */
+/**
+ * Starts a broker, and a token endpoint that records its requests and responds with
+ * `server.answer()`.
+ */
 async function start() {
   bench = await BrokerHarness.start({
     prepare: (files) => writeFile(files, '/keys.json', Buffer.from(KEYS)),
@@ -93,7 +97,7 @@ async function start() {
   return server
 }
 
-/** As bench.settled, with turns of the event loop, which node:http needs. */
+/** Like bench.settled, but also runs the real event loop, which node:http needs. */
 async function settled(promise) {
   const state = { isDone: false }
   const finish = () => (state.isDone = true)
@@ -130,7 +134,7 @@ function propertiesOf(changes) {
 
 const basic = (text) => `authorization: Basic ${Buffer.from(text).toString('base64')}\r\n`
 
-test('connections share one token, which is asked for with id and secret', async () => {
+test('connections share one token, which is requested with the client ID and secret', async () => {
   const server = await start()
   const way = await wayWith({ 'sasl.oauthbearer.scope': 'read write' })
   const clients = await settled(Promise.all([way.connect(), way.connect()]))
@@ -143,7 +147,7 @@ test('connections share one token, which is asked for with id and secret', async
   for (const client of clients) await client.close()
 })
 
-test('id, secret and scope may be options of the login module, and be encoded', async () => {
+test('reads the client ID, secret and scope from JAAS options and URL-encodes them', async () => {
   const server = await start()
   const way = await wayWith({
     'sasl.jaas.config': `${MODULE} clientId="a:b" clientSecret="c+d" scope="e";`,
@@ -156,7 +160,7 @@ test('id, secret and scope may be options of the login module, and be encoded', 
   expect(server.requests[0]).toMatch(/&scope=e$/)
 })
 
-test('a connection outlives its tokens', async () => {
+test('a connection stays open across token expiry', async () => {
   const server = await start()
   const way = await wayWith({})
   const client = await settled(way.connect())
@@ -168,7 +172,7 @@ test('a connection outlives its tokens', async () => {
   await client.close()
 })
 
-test('while the token server fails, a token is used to its end', async () => {
+test('uses a token until it expires while the token endpoint is failing', async () => {
   const server = await start()
   const way = await wayWith({})
   await (await settled(way.connect())).close()
@@ -186,7 +190,7 @@ test('while the token server fails, a token is used to its end', async () => {
   await (await settled(way.connect())).close()
 })
 
-test('a token server that hangs does not use up what is left of a token', async () => {
+test('a hanging token endpoint does not use up the remaining lifetime of a token', async () => {
   const server = await start()
   const way = await wayWith({})
   await (await settled(way.connect())).close()
@@ -210,7 +214,7 @@ test.each([
   expect(server.requests[0].split('&scope=')[1]).toBe(sent)
 })
 
-test('a renewal without a token ends the connection, and the next one logs in', async () => {
+test('closes the connection if no new token is available, and the next one authenticates', async () => {
   const server = await start()
   const way = await wayWith({})
   const client = await settled(way.connect())
@@ -228,16 +232,19 @@ test.each([
   [400, 'no JSON, and s3cr+t in it', 'responded with HTTP status 400'],
   [200, '{"access_token":7}', 'responded without a token'],
   [200, 'null', 'responded without a token'],
-])('the answer %i %s is a refusal', async (status, body, words) => {
-  const server = await start()
-  server.answer = () => [status, body]
-  const error = await settled((await wayWith({})).connect()).catch((failure) => failure)
-  expect(error.code).toBe('LOGIN_REFUSED')
-  expect(error.message.endsWith(words)).toBe(true)
-  expect(isPassing(error)).toBe(false)
-})
+])(
+  'treats the response %i %s as a permanent authentication failure',
+  async (status, body, words) => {
+    const server = await start()
+    server.answer = () => [status, body]
+    const error = await settled((await wayWith({})).connect()).catch((failure) => failure)
+    expect(error.code).toBe('LOGIN_REFUSED')
+    expect(error.message.endsWith(words)).toBe(true)
+    expect(isPassing(error)).toBe(false)
+  },
+)
 
-test('a token in a file is read for each login', async () => {
+test('reads a token file again for each authentication', async () => {
   await start()
   const files = new Map([['/a token', Buffer.from(`${signed(bench.clock.now())}\n`)]])
   const way = await wayWith({ [URL_KEY]: 'file:///a%20token' }, (path) => files.get(path))
@@ -255,11 +262,11 @@ test.each([
   [{ [URL_KEY]: 'localhost:8443' }, 'must be a valid http:, https: or file:'],
   [{ 'sasl.oauthbearer.client.credentials.client.secret': ' ' }, 'client.secret is not set'],
   [{ 'sasl.oauthbearer.assertion.file': '/a' }, 'does not support JWT assertions'],
-])('the properties %j are refused', async (changes, words) => {
+])('rejects the properties %j', async (changes, words) => {
   await expect(clientSecurity(propertiesOf(changes), () => undefined)).rejects.toThrow(words)
 })
 
-test('an unsecured token stays one beside the address of a token server', async () => {
+test('uses an unsecured token even if a token endpoint URL is set', async () => {
   const properties = propertiesOf({
     'sasl.login.callback.handler.class': undefined,
     'sasl.jaas.config': `${MODULE} unsecuredLoginStringClaim_sub="ann";`,
@@ -268,7 +275,7 @@ test('an unsecured token stays one beside the address of a token server', async 
   expect(login).toEqual({ mechanism: 'OAUTHBEARER', user: 'ann', password: '', isToken: false })
 })
 
-test('a broker keeps checking with its keys while it cannot load them anew', async () => {
+test('a broker keeps using its cached keys while the JWKS cannot be reloaded', async () => {
   const clock = new VirtualClock()
   let isAway = true
   const load = () => (isAway ? Promise.reject(new Error('it is away')) : Promise.resolve(KEYS))
@@ -293,11 +300,11 @@ test('a broker keeps checking with its keys while it cannot load them anew', asy
     expect((await check()).name).toBe('rules')
     await setImmediate()
   }
-  // One line for each time that the server goes away.
+  // One warning per outage.
   expect(lines).toEqual(Array(2).fill(expect.stringMatching(/it is away.*previously loaded keys/)))
 })
 
-test('logins with a known key do not wait again for a key server that has failed', async () => {
+test('authentication with a known key does not wait again for a failed JWKS endpoint', async () => {
   const clock = new VirtualClock()
   let load = () => Promise.resolve(KEYS)
   const jwks = new Jwks({ clock, load: () => load(), warn() {}, refreshMs: 1000, retryMs: 100 })

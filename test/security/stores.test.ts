@@ -1,4 +1,5 @@
-// The stores in stores/ were made by keytool of Java 17, the old ones with keystore.pkcs12.legacy.
+// The files in stores/ were created with keytool of Java 17, the old ones with
+// keystore.pkcs12.legacy.
 import { readFileSync } from 'node:fs'
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
@@ -9,13 +10,13 @@ import { readPem, readStore } from '../../src/security/stores.ts'
 const read = (name) => readFileSync(new URL(`stores/${name}`, import.meta.url))
 const PASSWORDS = { store: 'changeit', key: null }
 
-describe('a store is read, whatever its format', () => {
+describe('reading key stores and trust stores', () => {
   test.each([
     ['new.p12', PASSWORDS],
     ['old.p12', PASSWORDS],
     ['ec.p12', PASSWORDS],
     ['broker.jks', { store: 'changeit', key: 'keypass' }],
-  ])('%s has a key with its certificate', (name, passwords) => {
+  ])('reads the key and its certificate from %s', (name, passwords) => {
     const { keys } = readStore(read(name), passwords)
     expect(keys).toHaveLength(1)
     const [{ key, chain }] = keys
@@ -23,7 +24,7 @@ describe('a store is read, whatever its format', () => {
   })
 
   test.each(['trust.PKCS12', 'trust-old.p12', 'trust.JKS', 'cert.pem'])(
-    '%s has a certificate alone',
+    'reads only a certificate from %s',
     (name) => {
       const { keys, certificates } = readStore(read(name), PASSWORDS)
       expect(keys).toEqual([])
@@ -36,37 +37,40 @@ describe('a store is read, whatever its format', () => {
     ['new.p12', { store: 'wrong', key: null }],
     ['broker.jks', { store: 'wrong', key: null }],
     ['broker.jks', { store: 'changeit', key: 'wrong' }],
-  ])('%s with the passwords %j is refused', (name, passwords) => {
+  ])('rejects %s with the passwords %j', (name, passwords) => {
     expect(() => readStore(read(name), passwords)).toThrow(/password/)
   })
 
-  test('what is no store is refused', () => {
+  test('rejects a file that is not a key store', () => {
     expect(() => readStore(Buffer.from('hello'), PASSWORDS)).toThrow('unrecognized store format')
   })
 })
 
-test('a PEM text may have its line ends written out, as in an environment variable', () => {
+test('accepts PEM text with escaped newlines, as in an environment variable', () => {
   const text = read('cert.pem').toString().replaceAll('\n', '\\n')
   expect(new X509Certificate(readPem(text, null).certificates[0]).subject).toContain('CN=localhost')
 })
 
-// openssl pkcs12 -export, and Windows' way to write lengths and strings.
-describe('a PKCS12 store in other ways', () => {
+// Covers `openssl pkcs12 -export` and the way Windows encodes lengths and strings.
+describe('other PKCS12 encodings', () => {
   const original = read('new.p12')
 
-  test('with lengths that have no end, and its content in pieces', () => {
+  test('reads indefinite lengths and chunked content', () => {
     const [before] = readStore(original, PASSWORDS).keys
     const { keys } = readStore(inPieces(original), PASSWORDS)
     expect(keys).toEqual([before])
   })
 
-  test.each([10, 100, 1000])('cut off after %i bytes it is refused', (length) => {
+  test.each([10, 100, 1000])('rejects a store that is truncated after %i bytes', (length) => {
     const store = () => readStore(original.subarray(0, length), PASSWORDS)
     expect(store).toThrow('the data is truncated')
   })
 })
 
-/** The outer sequences with open ends, and the string that holds the safe in pieces of 1000 bytes. */
+/**
+ * Re-encodes a store with indefinite lengths for the outer sequences, and splits the string that
+ * holds the authenticated safe into 1000-byte chunks.
+ */
 function inPieces(store) {
   const open = (tag, ...parts) => Buffer.concat([Buffer.of(tag, 0x80), ...parts, Buffer.of(0, 0)])
   const { parts } = parseValue(store)
@@ -89,13 +93,13 @@ test.each([
   ['an old Mac', (text) => Buffer.from(text.replaceAll('\n', '\r'))],
   ['UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
   ['a YAML file', (text) => Buffer.from(text.replaceAll(/^/gm, '    '))],
-])('a PEM text is read as %s saves it', (_, saved) => {
+])('reads PEM text as %s saves it', (_, saved) => {
   const text = read('cert.pem').toString().replaceAll('\r', '')
   const [certificate] = readStore(saved(text), PASSWORDS).certificates
   expect(certificate).toBe(text.trim())
 })
 
-test('an encrypted key with headers keeps the empty line behind them', () => {
+test('keeps the blank line after the headers of an encrypted key', () => {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 1024 })
   const by = { cipher: 'aes-128-cbc', passphrase: 'x' }
   const pem = privateKey.export({ type: 'pkcs1', format: 'pem', ...by }).toString()

@@ -1,4 +1,4 @@
-// Which signed tokens a SASL listener accepts. Tokens are signed here with node:crypto.
+// Tests which signed tokens a SASL listener accepts. The tokens are signed with node:crypto.
 import { constants, generateKeyPairSync, sign } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'

@@ -8,7 +8,7 @@ function refused(topic: string, more = {}) {
   return { ...of, subject: { topic }, client: CLIENT, isUsual: false, ...more }
 }
 
-test('the same refusal of the same client is one entry that counts', () => {
+test('counts repeated rejections of the same client and topic in one entry', () => {
   const refusals = new Refusals()
   refusals.add(refused('a'), 1)
   refusals.add(refused('b'), 2)
@@ -21,7 +21,7 @@ test('the same refusal of the same client is one entry that counts', () => {
   ])
 })
 
-test('the newest are kept, and what clients handle by themselves goes first', () => {
+test('keeps the newest entries and evicts routine errors first', () => {
   const refusals = new Refusals()
   refusals.add(refused('first'), 0)
   refusals.add(refused('usual', { isUsual: true }), 1)
@@ -35,7 +35,7 @@ test('the newest are kept, and what clients handle by themselves goes first', ()
   expect(refusals.list().at(-1)!.subject.topic).toBe('0')
 })
 
-test('texts of clients are cut', () => {
+test('truncates long client-supplied strings', () => {
   const refusals = new Refusals()
   const long = 'x'.repeat(10_000)
   refusals.add(refused(long, { message: long, client: { ...CLIENT, id: long } }), 0)

@@ -1,4 +1,5 @@
-// Brokers under test that ask for a login: clients get in with the settings that the fixture gives.
+// Tests fixtures that require authentication. Clients must be able to connect with the settings
+// that the fixture provides.
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { clientSecurity } from '../../src/security/client-security.ts'
@@ -9,7 +10,7 @@ import { remoteKafka } from '../../src/testing/remote.ts'
 
 const users = { alice: 'secret', 'bob "the" builder': 'a\\b"c' }
 
-/** Sends one record; rejects where the broker refuses the client. */
+/** Sends one record. Rejects if the broker rejects the client. */
 async function send(settings, value) {
   const client = new Kafka({ ...settings, logLevel: logLevel.NOTHING, retry: { retries: 0 } })
   const producer = client.producer()
@@ -33,13 +34,13 @@ describe('users over TLS', () => {
     { user: 'bob "the" builder' },
     { mechanism: 'SCRAM-SHA-256' },
     { user: 'bob "the" builder', mechanism: 'SCRAM-SHA-512' },
-  ])('log in with %j', async (login) => {
+  ])('authenticates with %j', async (login) => {
     await kafka.reset()
     await send(kafka.clientSettings(login).kafkajs, 'in')
     expect((await kafka.records('orders')).map(({ value }) => value)).toEqual(['in'])
   })
 
-  test('a wrong password, and a client that does not log in, are refused', async () => {
+  test('rejects a wrong password and an unauthenticated client', async () => {
     const { sasl, ...open } = kafka.clientSettings().kafkajs
     const wrong = { ...open, sasl: { ...sasl, password: 'wrong' } }
     await expect(send(wrong, 'x')).rejects.toThrow('Invalid username or password')
@@ -50,7 +51,7 @@ describe('users over TLS', () => {
     )
   })
 
-  test('the properties for Java and librdkafka say the same', async () => {
+  test('provides equivalent properties for Java and librdkafka', async () => {
     const { java, librdkafka } = kafka.clientSettings({ user: 'bob "the" builder' })
     const read = await clientSecurity(new Map(Object.entries(java)), () => undefined)
     expect(read.login).toMatchObject({ user: 'bob "the" builder', password: 'a\\b"c' })
@@ -64,7 +65,7 @@ describe('users over TLS', () => {
     })
   })
 
-  test('the control port gives them to other languages, and starts clusters with users', async () => {
+  test('the control port serves the client settings and starts clusters with users', async () => {
     const here = { host: '127.0.0.1', port: 0 }
     const clusters = new Clusters(kafka)
     const port = await openControlPort({ clusters }, here, '1.0.0', 'token')
@@ -90,7 +91,7 @@ describe('users over TLS', () => {
   })
 })
 
-test('three brokers with users serve their clients, also after one has stopped', async () => {
+test('three brokers with users serve clients, also after one has stopped', async () => {
   const kafka = await startKafka({ users, tls: true, brokers: 3, topics: { orders: 1 } })
   const { kafkajs } = kafka.clientSettings({ mechanism: 'SCRAM-SHA-512' })
   expect(kafkajs.brokers).toHaveLength(3)
@@ -103,7 +104,7 @@ test('three brokers with users serve their clients, also after one has stopped',
 })
 
 test.each([1, 3])(
-  'with an authorizer and %d brokers the fixture may do everything',
+  'with an authorizer and %d brokers, the fixture has all permissions',
   async (brokers) => {
     const config = {
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
@@ -120,7 +121,7 @@ test.each([1, 3])(
   },
 )
 
-test('TLS alone, and users alone', async () => {
+test('supports TLS without users, and users without TLS', async () => {
   const encrypted = await startKafka({ tls: true, topics: { orders: 1 } })
   await send(encrypted.clientSettings().kafkajs, 'in')
   expect(encrypted.clientSettings().java['security.protocol']).toBe('SSL')
@@ -131,7 +132,7 @@ test('TLS alone, and users alone', async () => {
   await open.stop()
 })
 
-test('without both the settings are the address', async () => {
+test('without TLS or users, the settings contain only the address', async () => {
   const kafka = await startKafka()
   const { bootstrapServers } = kafka
   expect(kafka.clientSettings()).toEqual({
@@ -156,7 +157,7 @@ test.each([
     { tls: true, config: { listeners: 'A://:1' } },
     /^The users and tls options configure the listeners/,
   ],
-])('startKafka(%j) says what is right', async (options, sentence) => {
+])('startKafka(%j) fails and says what is expected', async (options, sentence) => {
   await expect(startKafka(options as StartKafkaOptions)).rejects.toMatchObject({
     sentence: typeof sentence === 'string' ? sentence : expect.stringMatching(sentence),
   })

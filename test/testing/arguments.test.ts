@@ -1,9 +1,10 @@
-// Plain JavaScript passes anything. Each wrong argument gets a sentence that says what is right.
+// JavaScript callers can pass any value. Each invalid argument must produce a message that says
+// what is expected.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import * as fixture from '../../src/testing/index.ts'
 
 const { StartFailure } = fixture
-/** As JavaScript sees them: they take anything. */
+/** The functions without their types, as JavaScript callers see them. */
 const { createKafka, kafkaInHooks, startKafka } = fixture as unknown as Record<
   string,
   (...words: readonly unknown[]) => unknown
@@ -16,7 +17,7 @@ beforeAll(async () => {
 })
 afterAll(() => kafka.stop())
 
-/** Of a call that throws or rejects; anything but a StartFailure fails. */
+/** Returns the message of a call that throws or rejects. The error must be a StartFailure. */
 async function sentenceOf(call) {
   const error = await (async () => call())().then(
     () => new Error('It was accepted.'),
@@ -148,18 +149,18 @@ test.each([
     () => kafka.clock.advance(1, { session: true }),
     'Unknown field session in the advance options: did you mean sessions?',
   ],
-])('%s', async (call, sentence) => {
+])('rejects %s', async (call, sentence) => {
   expect(await sentenceOf(call)).toMatch(sentence)
 })
 
-test('a function of waitFor that is async would match every record', async () => {
+test('rejects an async waitFor predicate, which would match every record', async () => {
   await kafka.produce('orders', 'a')
   expect(await sentenceOf(() => kafka.waitFor('orders', async () => false))).toMatch(
     'The predicate of waitFor returned a promise, which would match every record. Use a function that is not async.',
   )
 })
 
-test('numbers are taken for what Kafka writes as text', async () => {
+test('accepts numbers as config values', async () => {
   await kafka.createTopic('short', { config: { 'retention.ms': 1000 } })
   expect(await kafka.records('short')).toEqual([])
 })

@@ -1,4 +1,5 @@
-// Several brokers in one process: a test stops them and moves leaders under a client.
+// Tests several brokers in one process. The tests stop brokers and move leaders while a client is
+// connected.
 import { Kafka, logLevel } from 'kafkajs'
 import { expect, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
@@ -7,7 +8,7 @@ import { commitOffsets, connectClient } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { startKafka } from '../../src/testing/index.ts'
 
-test('records survive the loss of any broker, and clients find the next leader', async () => {
+test('records survive the loss of any broker, and clients find the new leader', async () => {
   const kafka = await startKafka({ brokers: 3, topics: { orders: 1 } })
   const client = new Kafka({
     brokers: kafka.bootstrapServers.split(','),
@@ -46,7 +47,10 @@ test('rejects too many brokers', async () => {
   )
 })
 
-/** A client that asks this broker alone, as a program with one bootstrap address does. */
+/**
+ * Returns a client that bootstraps from this broker only, like an application with one bootstrap
+ * address.
+ */
 function clientOf(kafka, id: number) {
   const port = Number(kafka.bootstrapServers.split(',')[id - 1].split(':')[1])
   const bootstrap = [{ host: '127.0.0.1', port }]
@@ -89,7 +93,7 @@ test('the fixture works while any one broker is stopped', async () => {
   }
 })
 
-test('a broker that the fixture has missed is used again when it is back', async () => {
+test('the fixture uses a stopped broker again after it restarts', async () => {
   await using kafka = await startKafka({ brokers: 3, topics: { orders: 1 } })
   await kafka.moveLeader('orders', 0, 2)
   await kafka.produce('orders', 'a')

@@ -1,4 +1,4 @@
-// Moving the broker's time from a test.
+// Tests advancing the broker's clock from a test.
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
 import { startKafka } from '../../src/testing/index.ts'
@@ -40,11 +40,11 @@ async function join(groupId: string) {
   return consumer
 }
 
-test('retention counts from the arrival, whatever time a client wrote', async () => {
+test('retention counts from the arrival time, regardless of the record timestamp', async () => {
   await kafka.produce('week', { value: 'old', timestamp: 1_000 }, { value: 'a' })
   await kafka.clock.advance('6d')
   expect(await values('week')).toEqual(['old', 'a'])
-  // As a client writes it, whose time nobody has moved.
+  // Use the timestamp that a client would write, because the client's clock has not been advanced.
   await kafka.produce('week', { value: 'b', timestamp: Date.now() })
   await kafka.clock.advance('25h')
   expect(await values('week')).toEqual(['b'])
@@ -52,19 +52,19 @@ test('retention counts from the arrival, whatever time a client wrote', async ()
   expect(await values('week')).toEqual([])
 })
 
-test('compaction keeps the last value of each key, and a tombstone for its time', async () => {
+test('compaction keeps the last value of each key, and a tombstone until it expires', async () => {
   await kafka.produce('prices', { key: 'a', value: '1' }, { key: 'a', value: '2' })
   await kafka.produce('prices', { key: 'b', value: '1' }, { key: 'b', value: null })
   await kafka.clock.advance('1h')
   expect(await values('prices')).toEqual(['2', null])
   await kafka.clock.advance('1d')
-  // A log is compacted again when there is something new.
+  // A log is only compacted again after new records arrive.
   await kafka.produce('prices', { key: 'c', value: '3' })
   await kafka.clock.advance('1m')
   expect(await values('prices')).toEqual(['2', '3'])
 })
 
-test('offsets of a group without members expire, those of a connected one do not', async () => {
+test('offsets of an empty group expire, but those of an active group do not', async () => {
   await kafka.produce('week', 'a')
   const leaving = await join('idle')
   await join('busy')
@@ -74,7 +74,7 @@ test('offsets of a group without members expire, those of a connected one do not
   expect(await kafka.lag('busy')).toBe(0)
 })
 
-test('members expire where sessions are to end too', async () => {
+test('members expire only if sessions are advanced too', async () => {
   await join('readers')
   const admin = client().admin()
   open.push(admin)
@@ -84,17 +84,17 @@ test('members expire where sessions are to end too', async () => {
   await kafka.clock.advance('1m')
   expect(rejoined()).toBe(before)
   await kafka.clock.advance('1m', { sessions: true })
-  // The consumer is told at its next heartbeat, and joins anew.
+  // The consumer finds out at its next heartbeat and rejoins.
   await vi.waitFor(() => expect(rejoined()).toBeGreaterThan(before), 60_000)
 })
 
-test('a length of time that is none is refused with a sentence', async () => {
+test('rejects an invalid duration', async () => {
   await expect(kafka.clock.advance('7 days')).rejects.toThrow(
     `Invalid duration for advance: expected milliseconds or a string such as '500ms', '30s', '10m', '2h' or '7d', got "7 days".`,
   )
 })
 
-test('a transaction that takes too long is aborted', async () => {
+test('aborts a transaction that exceeds its timeout', async () => {
   const sender = client().producer({
     transactionalId: 'slow',
     maxInFlightRequests: 1,

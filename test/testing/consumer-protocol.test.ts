@@ -1,4 +1,5 @@
-// The fixture with groups of the consumer protocol, whose members get their partitions with heartbeats.
+// Tests the fixture with groups that use the consumer protocol, whose members receive their
+// assignments in heartbeats.
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { connectClient } from '../../src/client/index.ts'
@@ -31,7 +32,7 @@ async function consume(memberId, group = 'billing') {
     topic: 'orders',
     commits: 'after',
     onlyCommitted: false,
-    // Heartbeats come in a third of it.
+    // The heartbeat interval is a third of this.
     sessionTimeoutMs: 60,
     memberId,
     workMs: 0,
@@ -44,7 +45,7 @@ async function consume(memberId, group = 'billing') {
   return { values, consumer }
 }
 
-test('what is sent when the members read reaches them, and is committed', async () => {
+test('records sent after waitForGroup reach the members and are committed', async () => {
   const members = [await consume('one'), await consume('two')]
   await kafka.waitForGroup('billing')
   await kafka.produce('orders', 'a', 'b', 'c', 'd')
@@ -53,7 +54,7 @@ test('what is sent when the members read reaches them, and is committed', async 
   expect(await kafka.lag('billing')).toBe(0)
 })
 
-test('a member that lives through a reset reads what comes next', async () => {
+test('a member that survives a reset reads the records sent after it', async () => {
   const { values } = await consume('survivor')
   await kafka.waitForGroup('billing')
   await kafka.produce('orders', 'before')
@@ -64,7 +65,7 @@ test('a member that lives through a reset reads what comes next', async () => {
   expect(values).toEqual(['before', 'after'])
 })
 
-test('what is left when the members have gone is lag, also in topics without a commit', async () => {
+test('reports lag after all members have left, also for topics without a commit', async () => {
   const { consumer } = await consume('leaver')
   await kafka.waitForGroup('billing')
   await consumer.leave()
@@ -72,7 +73,7 @@ test('what is left when the members have gone is lag, also in topics without a c
   expect(await kafka.lag('billing')).toBe(2)
 })
 
-test('moved time removes members, which join again', async () => {
+test('advancing the clock expires members, which then rejoin', async () => {
   await consume('sleeper')
   await kafka.waitForGroup('billing')
   const joins = () =>

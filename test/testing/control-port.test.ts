@@ -1,4 +1,4 @@
-// The control port as programs in other languages use it: over HTTP, and nothing else.
+// Tests the control port as applications in other languages use it, through HTTP only.
 import { request as send } from 'node:http'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { Clusters } from '../../src/testing/clusters.ts'
@@ -19,7 +19,10 @@ afterAll(async () => {
   await kafka.stop()
 })
 
-/** Status and answer; `body` is sent as JSON. Node's own fetch does not let a test choose the Host. */
+/**
+ * Sends `body` as JSON and returns the status and response. Does not use fetch, which cannot set
+ * the Host header.
+ */
 function ask(method, path, body?: unknown, headers = {}) {
   return new Promise<{ status: number; answer }>((resolve, reject) => {
     const type = body === undefined ? {} : { 'content-type': 'application/json' }
@@ -38,7 +41,7 @@ function ask(method, path, body?: unknown, headers = {}) {
   })
 }
 
-test('records are produced, listed and waited for', async () => {
+test('produces, lists and waits for records', async () => {
   const records = [
     { key: 'a', value: { paid: true, lines: [{ id: 1 }] } },
     { valueBase64: '/w==', headers: { from: 'test' } },
@@ -66,7 +69,7 @@ test('records are produced, listed and waited for', async () => {
   )
 })
 
-test('a reader that follows gets what comes, and may leave', async () => {
+test('follow=true streams new records until the client disconnects', async () => {
   await kafka.produce('orders', 'a')
   const values = []
   await new Promise<void>((resolve) => {
@@ -85,7 +88,7 @@ test('a reader that follows gets what comes, and may leave', async () => {
   expect(values).toEqual(['a', 'b'])
 })
 
-test('topics, faults, time and requests', async () => {
+test('manages topics, faults, the clock and the request log', async () => {
   expect((await ask('POST', '/topics', { name: 'new', partitions: 2 })).status).toBe(204)
   expect((await ask('POST', '/topics', { name: 'new' })).answer.error).toMatch(
     'TOPIC_ALREADY_EXISTS',
@@ -114,14 +117,14 @@ test('topics, faults, time and requests', async () => {
   expect((await ask('GET', '/topics/new/records')).status).toBe(404)
 })
 
-test('further clusters have everything of their own, and their paths stand below their names', async () => {
+test('additional clusters are isolated and are served under /clusters/NAME', async () => {
   const { answer: a } = await ask('POST', '/clusters', { name: 'a', topics: { prices: 1 } })
   expect(a).toEqual({
     name: 'a',
     bootstrapServers: expect.stringMatching(/^127\.0\.0\.1:\d+$/),
     controlUrl: `http://127.0.0.1:${port.address.port}/clusters/a`,
   })
-  // Every helper of a suite may ask for it.
+  // Creating the cluster is idempotent, so every helper of a test suite can request it.
   expect((await ask('POST', '/clusters', { name: 'a' })).answer).toEqual(a)
   expect((await ask('GET', '/clusters')).answer).toEqual([a])
   const status = (await ask('GET', '/clusters/a/status')).answer
@@ -141,7 +144,7 @@ test('further clusters have everything of their own, and their paths stand below
   expect((await ask('GET', '/clusters')).answer).toEqual([])
 })
 
-test('what makes no sense gets a sentence', async () => {
+test('rejects invalid requests with an error message', async () => {
   const error = async (...words: Parameters<typeof ask>) => (await ask(...words)).answer.error
   expect(await error('GET', '/nowhere')).toBe(
     'Unknown path /nowhere. See /openapi.json for all paths.',
@@ -156,14 +159,14 @@ test('what makes no sense gets a sentence', async () => {
   expect(await error('POST', '/topics/orders/wait', { timeoutMs: 'x' })).toMatch('timeoutMs is "x"')
 })
 
-test('a program need not say that it sends JSON, a browser has to', async () => {
+test('requires a JSON content type from browsers only', async () => {
   const curl = { 'content-type': 'application/x-www-form-urlencoded', 'user-agent': 'curl/8.5.0' }
   const topic = { name: 'sent-by-curl', partitions: 2 }
   expect((await ask('POST', '/topics', topic, curl)).status).toBeLessThan(300)
   const status = async (type, headers) =>
     (await ask('POST', '/reset', {}, { 'content-type': type, ...headers })).status
   for (const type of ['text/plain', 'application/x-www-form-urlencoded', 'multipart/form-data']) {
-    // Browsers that are too old to name the site of the page.
+    // Older browsers that do not send the Origin header.
     expect(await status(type, { 'user-agent': 'Mozilla/5.0 (X11; Linux x86_64)' })).toBe(415)
     expect(await status(type, { referer: 'https://evil.example/' })).toBe(415)
     expect(await status(type, { 'sec-fetch-site': 'none' })).toBe(415)
@@ -171,7 +174,7 @@ test('a program need not say that it sends JSON, a browser has to', async () => 
   }
 })
 
-test('web pages of other sites are not served, nor names that may be anybody’s', async () => {
+test('rejects cross-site requests and untrusted Host headers', async () => {
   const status = async (headers) => (await ask('POST', '/reset', undefined, headers)).status
   expect(await status({ origin: 'https://evil.example' })).toBe(403)
   expect(await status({ origin: 'null' })).toBe(403)
@@ -183,7 +186,7 @@ test('web pages of other sites are not served, nor names that may be anybody’s
   }
 })
 
-test('the OpenAPI document has all paths, and every reference in it leads somewhere', async () => {
+test('the OpenAPI document lists the paths, and all its references resolve', async () => {
   const { answer } = await ask('GET', '/openapi.json')
   expect(Object.keys(answer.paths)).toEqual(
     expect.arrayContaining(['/reset', '/clock', '/faults', '/topics/{topic}/records']),

@@ -1,4 +1,5 @@
-// Fake timers belong to the program under test: neither the broker nor the fixture's waits obey them.
+// Fake timers belong to the application under test. They must not affect the broker or the
+// fixture's waits.
 import { Kafka, logLevel } from 'kafkajs'
 import { afterEach, expect, test, vi } from 'vitest'
 import { startKafka } from '../../src/testing/index.ts'
@@ -7,7 +8,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-test('a broker serves the fixture and a client whose timers are fake, in another year', async () => {
+test('serves the fixture and a client under fake timers set to another year', async () => {
   const kafka = await startKafka({ topics: { orders: 1 } })
   vi.useFakeTimers({ now: new Date('2035-01-01') })
   const client = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING })

@@ -1,4 +1,4 @@
-// Rules that make requests fail, met by a client that does not know of them.
+// Tests fault rules against a client that is unaware of them.
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
@@ -38,7 +38,7 @@ async function producer(options = {}) {
   return made
 }
 
-/** A client that sends single requests and does not try again. */
+/** Returns a client that sends single requests and does not retry. */
 async function plain() {
   const [host, port] = kafka.bootstrapServers.split(':')
   const bootstrap = [{ host, port: Number(port) }]
@@ -51,8 +51,8 @@ async function values(topic) {
   return (await kafka.records(topic)).map(({ value }) => value)
 }
 
-describe('a rule', () => {
-  test('lets the second Produce fail, and the client try again', async () => {
+describe('a fault rule', () => {
+  test('fails the second Produce request, which the client retries', async () => {
     const rule = kafka.faults.add({
       api: 'Produce',
       topic: 'orders',
@@ -73,7 +73,7 @@ describe('a rule', () => {
     ])
   })
 
-  test('concerns its topic, while others in the same request are served', async () => {
+  test('affects only its topic, not other topics in the same request', async () => {
     kafka.faults.add({
       api: 'Produce',
       topic: 'orders',
@@ -89,7 +89,7 @@ describe('a rule', () => {
     expect([await values('orders'), await values('others')]).toEqual([[], ['x']])
   })
 
-  test('drops a reply: without idempotence the record is there twice', async () => {
+  test('drops a response, which duplicates the record without idempotence', async () => {
     for (const [idempotent, expected] of [
       [false, ['a', 'a']],
       [true, ['a']],
@@ -102,7 +102,7 @@ describe('a rule', () => {
     }
   })
 
-  test('closes the connection, and carries nothing out', async () => {
+  test('closes the connection without executing the request', async () => {
     const client = await plain()
     kafka.faults.add({ api: 'CreateTopics', then: 'disconnect' })
     const topics = [
@@ -112,7 +112,7 @@ describe('a rule', () => {
     await expect(kafka.records('new')).rejects.toThrow('UNKNOWN_TOPIC')
   })
 
-  test('holds an answer back until its time has come', async () => {
+  test('delays a response by the given time', async () => {
     const client = await plain()
     await client.metadata([])
     kafka.faults.add({ api: 'Metadata', then: { delay: '1m' } })
@@ -124,7 +124,7 @@ describe('a rule', () => {
     await asking
   })
 
-  test('that lets a request hang does not hold the broker up', async () => {
+  test('that hangs a request does not block the broker from stopping', async () => {
     const other = await startKafka()
     const [host, port] = other.bootstrapServers.split(':')
     const bootstrap = [{ host, port: Number(port) }]
@@ -137,13 +137,13 @@ describe('a rule', () => {
     await client.close()
   })
 
-  test('throttles, and says so in the answer', async () => {
+  test('throttles a request and reports the throttle time in the response', async () => {
     const client = await plain()
     kafka.faults.add({ api: 'Metadata', then: { throttle: '7ms' } })
     expect((await client.send(Metadata, { topics: [] })).throttleTimeMs).toBe(7)
   })
 
-  test('refuses what concerns a group', async () => {
+  test('rejects only the requests for its group', async () => {
     const client = await plain()
     const rule = kafka.faults.add({
       api: 'FindCoordinator',
@@ -159,7 +159,7 @@ describe('a rule', () => {
     expect(rule.fired).toBe(1)
   })
 
-  test('that makes no sense is refused with a sentence', () => {
+  test('that is invalid is rejected with an error message', () => {
     const add = (rule) => () => kafka.faults.add(rule)
     expect(add({ api: 'Prodce', then: 'hang' })).toThrow(
       'Unknown Kafka API Prodce: did you mean Produce?',
@@ -178,7 +178,7 @@ describe('a rule', () => {
   })
 })
 
-test('every version of a request that can be refused has an answer that clients can read', () => {
+test('every version of a request that can be failed has a valid error response', () => {
   const refused = []
   const silent = []
   for (const { api, min, max } of handlers) {
@@ -193,19 +193,19 @@ test('every version of a request that can be refused has an answer that clients 
       const hasCode = JSON.stringify(reply, (_, value) =>
         typeof value === 'bigint' ? String(value) : value,
       ).includes(String(errors.NOT_CONTROLLER))
-      // OffsetFetch 1 has an error for each partition only.
+      // OffsetFetch v1 has only per-partition error codes.
       if (!hasCode) silent.push(`${api.name} ${version}`)
     }
     refused.push(api.name)
   }
-  // Old versions that have an error for each part only.
+  // These old versions have no top-level error code.
   const old = ['OffsetFetch 1', 'DescribeLogDirs 1', 'DescribeLogDirs 2', 'ElectLeaders 0']
   expect(silent).toEqual(old)
   expect(refused).toEqual(expect.arrayContaining(['JoinGroup', 'InitProducerId', 'Heartbeat']))
 })
 
-describe('requests', () => {
-  test('say what a client really did', async () => {
+describe('the request log', () => {
+  test('records the requests that a client sent', async () => {
     const sender = await producer()
     await sender.send({
       topic: 'orders',

@@ -1,4 +1,5 @@
-// Waiting for consumer groups: with consumers that come, go, live through a reset, or begin at the end.
+// Tests waiting for consumer groups, with consumers that join, leave, survive a reset, or start at
+// the end of the log.
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { startKafka, WaitTimeout } from '../../src/testing/index.ts'
@@ -15,7 +16,7 @@ afterEach(async () => {
 })
 afterAll(() => kafka.stop())
 
-/** A consumer that collects values; `work` is done for each of them first. */
+/** Returns a consumer that collects values. It calls `work` for each value first. */
 async function consume(
   groupId,
   topic,
@@ -35,7 +36,7 @@ async function consume(
   return { values, consumer, run: () => consumer.run({ eachMessage }) }
 }
 
-test('what a group has never committed is lag too, when its consumer has left', async () => {
+test('reports lag for a group that never committed, after its consumer has left', async () => {
   const never = new Promise(() => undefined)
   const { consumer, run } = await consume('billing', 'orders', { work: () => never })
   await run()
@@ -51,7 +52,7 @@ test('what a group has never committed is lag too, when its consumer has left', 
   expect(await kafka.lag('billing')).toBe(1)
 })
 
-test('a consumer that lives through a reset misses nothing when its connection breaks', async () => {
+test('a consumer that survives a reset misses nothing when its connection breaks', async () => {
   const { values, run } = await consume('billing', 'orders')
   await run()
   await kafka.produce('orders', 'before')
@@ -64,7 +65,7 @@ test('a consumer that lives through a reset misses nothing when its connection b
   expect(new Set(values)).toEqual(new Set(['before', 'after']))
 })
 
-test('a consumer that begins at the end goes on after a reset', async () => {
+test('a consumer that starts at the latest offset continues after a reset', async () => {
   const { values, run } = await consume('billing', 'orders', { fromBeginning: false })
   await run()
   await kafka.waitForGroup('billing')
@@ -77,7 +78,7 @@ test('a consumer that begins at the end goes on after a reset', async () => {
   }
 })
 
-test('a commit of what was read before a reset is none of what came after it', async () => {
+test('a commit of records read before a reset does not count for records sent after it', async () => {
   const started = []
   const { values, run } = await consume('billing', 'orders', {
     work: () => new Promise((resolve) => started.push(resolve)),
@@ -98,12 +99,12 @@ test('a commit of what was read before a reset is none of what came after it', a
   expect(values).toEqual(['before', 'after'])
 })
 
-test('no record is missed that is sent when the consumers read, from the end or with others', async () => {
+test('consumers that start at the end or share a client ID miss no record sent after a wait', async () => {
   for (const wait of ['waitForGroup', 'waitForNoLag']) {
     await kafka.reset()
-    // They look up where the partitions end a little later.
+    // Delay the consumers' lookup of the end offsets.
     kafka.faults.add({ api: 'ListOffsets', times: 4, then: { error: 'LEADER_NOT_AVAILABLE' } })
-    // Both clients have the same id, as most have that set none.
+    // Both clients have the same client ID, as is usual when none is set.
     const first = await consume(`first-${wait}`, 'payments', { fromBeginning: false })
     await first.run()
     await kafka[wait](`first-${wait}`)
@@ -118,7 +119,7 @@ test('no record is missed that is sent when the consumers read, from the end or 
   }
 })
 
-test('a group that does not read says what it lacks', async () => {
+test('a waitForGroup timeout says why the group is not consuming', async () => {
   const error = await kafka.waitForGroup('none', { timeoutMs: 1 }).catch((reason) => reason)
   expect(error).toBeInstanceOf(WaitTimeout)
   expect(error.message).toMatch('The consumer group none does not exist')
@@ -132,7 +133,7 @@ test('a group that does not read says what it lacks', async () => {
   kafka.faults.clear()
 })
 
-test('a consumer whose session has ended, and that has joined again, counts once', async () => {
+test('counts a consumer that rejoined after its session expired only once', async () => {
   const options = { fromBeginning: true, maxWaitTimeInMs: 50 }
   const { values, run } = await consume('billing', 'orders', options)
   await run()

@@ -1,4 +1,4 @@
-// The fixture as the author of a test uses it, with a client that knows nothing of it.
+// Tests the fixture as a test author uses it, with a client that is unaware of it.
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
@@ -50,7 +50,7 @@ async function consumer(groupId, topic, options = {}) {
 }
 
 describe('records', () => {
-  test('of any client are read without a consumer', async () => {
+  test('from any client can be read without a consumer', async () => {
     const sender = await producer()
     await sender.send({
       topic: 'orders',
@@ -64,7 +64,7 @@ describe('records', () => {
     expect(record.valueBytes()).toEqual(Buffer.from('{"id":1}'))
   })
 
-  test('that a test produces are text, bytes, JSON or tombstones', async () => {
+  test('can be produced as text, bytes, JSON or tombstones', async () => {
     await kafka.produce(
       'letters',
       'plain',
@@ -80,7 +80,7 @@ describe('records', () => {
     )
   })
 
-  test('without a key go to the partitions in turn, from the first one on', async () => {
+  test('without a key are distributed round-robin, starting at partition 0', async () => {
     await kafka.produce('orders', 'a', 'b', 'c', 'd')
     const places = (await kafka.records('orders')).map(({ partition, value }) => partition + value)
     expect(places).toEqual(['0a', '0d', '1b', '2c'])
@@ -88,7 +88,7 @@ describe('records', () => {
 })
 
 describe('waitFor', () => {
-  test('finds a record that is there and one that comes, also in a topic that does not exist yet', async () => {
+  test('finds existing and future records, even in a topic that does not exist yet', async () => {
     await kafka.produce('orders', 'early')
     expect((await kafka.waitFor('orders')).value).toBe('early')
     const late = kafka.waitFor('new', ({ value }) => value === 'late')
@@ -97,13 +97,13 @@ describe('waitFor', () => {
     expect(await late).toMatchObject({ topic: 'new', offset: 1 })
   })
 
-  test('counts with the records that came so far', async () => {
+  test('passes all records so far to the predicate', async () => {
     const third = kafka.waitFor('orders', (_, all) => all.length === 3)
     await kafka.produce('orders', 'a', 'b', 'c')
     expect((await third).topic).toBe('orders')
   })
 
-  test('that ends in vain says what came, what clients did and what the broker logged', async () => {
+  test('on timeout, lists the records seen, the client requests and the broker log', async () => {
     const sender = await producer()
     await sender.send({ topic: 'orders', messages: [{ value: 'other', partition: 0 }] })
     const wait = kafka.waitFor('orders', ({ value }) => value === 'x', { timeoutMs: 50 })
@@ -124,7 +124,7 @@ describe('waitFor', () => {
 })
 
 describe('a group', () => {
-  test('has a lag until it has committed everything', async () => {
+  test('has lag until it has committed everything', async () => {
     await kafka.produce('orders', 'a', 'b', 'c')
     const { values, disconnect } = await consumer('billing', 'orders')
     await kafka.waitForNoLag('billing')
@@ -137,13 +137,13 @@ describe('a group', () => {
     )
   })
 
-  test('that does not exist has no lag of 0', async () => {
+  test('that does not exist causes an error instead of a lag of 0', async () => {
     await expect(kafka.lag('biling', { timeoutMs: 20 })).rejects.toThrow('no consumer group biling')
   })
 })
 
 describe('reset', () => {
-  test('leaves the declared topics as declared, and nothing else', async () => {
+  test('restores the declared topics and removes everything else', async () => {
     await kafka.produce('orders', 'a')
     await kafka.createTopic('other')
     await expect(kafka.createTopic('other')).rejects.toThrow('TOPIC_ALREADY_EXISTS')
@@ -170,7 +170,7 @@ describe('reset', () => {
     expect(resources[0].configEntries[0].configValue).toBe('compact')
   })
 
-  test('takes back the quotas of clients', async () => {
+  test('removes client quotas', async () => {
     const [host, port] = kafka.bootstrapServers.split(':')
     const bootstrap = [{ host, port: Number(port) }]
     const admin = await connectClient({ network: tcpNetwork(), clock: systemClock(), bootstrap })
@@ -183,7 +183,7 @@ describe('reset', () => {
     expect((await admin.send(DescribeClientQuotas, all)).entries).toEqual([])
   })
 
-  test('keeps producers going, idempotent ones too', async () => {
+  test('keeps producers working, including idempotent ones', async () => {
     const sender = await producer({ idempotent: true, maxInFlightRequests: 1 })
     const send = (value) => sender.send({ topic: 'orders', messages: [{ value, partition: 0 }] })
     await send('a')
@@ -193,7 +193,7 @@ describe('reset', () => {
     expect(await kafka.records('orders')).toMatchObject([{ offset: 0, value: 'c' }])
   })
 
-  test('lets a running consumer begin again, and miss nothing', async () => {
+  test('restarts a running consumer from the beginning without missing records', async () => {
     const { values } = await consumer('billing', 'orders')
     for (const round of ['1', '2', '3', '4']) {
       await kafka.produce('orders', `a${round}`, `b${round}`, `c${round}`)
@@ -204,7 +204,7 @@ describe('reset', () => {
   })
 })
 
-test('a call that nobody awaits is named, with its topic and its place', async () => {
+test('reports a call that was not awaited, with its topic and call site', async () => {
   const other = await startKafka()
   const wait = other.waitFor('invoices').catch((reason) => reason)
   const group = other.waitForNoLag('billing').catch((reason) => reason)
@@ -217,13 +217,13 @@ test('a call that nobody awaits is named, with its topic and its place', async (
   expect((await group).message).toMatch("waitForNoLag('billing') was still running")
 })
 
-test('wrong options are refused with a sentence', async () => {
+test('rejects unknown options with an error message', async () => {
   const failure = await startKafka(Object.fromEntries([['topic', {}]])).catch((reason) => reason)
   expect(failure).toBeInstanceOf(StartFailure)
   expect(failure.sentence).toBe('Unknown option topic for startKafka. Did you mean topics?')
 })
 
-test('a fixture that was stopped says so', async () => {
+test('a stopped fixture reports that it is not running', async () => {
   const other = await startKafka()
   await other.stop()
   await other.stop()

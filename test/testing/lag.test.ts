@@ -110,7 +110,7 @@ test('a timeout names the open transaction that blocks a group', async () => {
   )
 })
 
-test('a timeout folds repeated requests, and keeps writes, commits and errors', async () => {
+test('a timeout collapses repeated requests, and keeps writes, commits and errors', async () => {
   kafka.faults.add({ api: 'Produce', times: 1, then: { error: 'NOT_ENOUGH_REPLICAS' } })
   const producer = await connected(client.producer())
   await producer.send({ topic: 'orders', messages: [{ value: 'a' }] })

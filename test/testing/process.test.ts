@@ -1,9 +1,9 @@
-// What keeps a process alive: a call of the fixture, and no broker of a test that waits for nothing.
+// Tests what keeps a process alive: a pending fixture call does, but an idle test broker does not.
 import { expect, test } from 'vitest'
 import { ended, startSource } from '../support/source-process.ts'
 
 test('a pending call keeps a process alive, and an idle broker does not', async () => {
-  // Whoever imports node:test is a test runner, whose brokers do not hold it up.
+  // Importing node:test marks the process as a test runner, so its brokers do not keep it alive.
   const child = await startSource(
     `import 'node:test'
     import { startKafka } from './src/testing/index.ts'

@@ -1,4 +1,4 @@
-// samsa/testing/remote says over the control port what samsa/testing says in the process.
+// Tests that samsa/testing/remote behaves over the control port as samsa/testing does in-process.
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { Clusters } from '../../src/testing/clusters.ts'
 import { openControlPort } from '../../src/testing/control-port.ts'
@@ -24,7 +24,7 @@ afterAll(async () => {
   await local.stop()
 })
 
-test('records arrive as they were given', async () => {
+test('transfers records unchanged', async () => {
   const bytes = Uint8Array.of(255, 0)
   await kafka.produce('orders', 'text', {
     key: bytes,
@@ -45,7 +45,7 @@ test('records arrive as they were given', async () => {
   expect(await kafka.records('orders')).toEqual(await local.records('orders'))
 })
 
-test('a wait ends with the record that matches, or says what came instead', async () => {
+test('waitFor resolves with the matching record, or lists the records that it saw', async () => {
   const waiting = kafka.waitFor('orders', (_, all) => all.length === 2)
   await kafka.produce('orders', 'a')
   await kafka.produce('orders', 'b')
@@ -65,7 +65,7 @@ test('a wait ends with the record that matches, or says what came instead', asyn
   await expect(kafka.waitForGroup('none', { timeoutMs: 1 })).rejects.toThrow('none does not exist')
 })
 
-test('topics, time, faults and requests', async () => {
+test('manages topics, the clock, faults and the request log', async () => {
   await kafka.createTopic('prices', { partitions: 2, config: { 'retention.ms': '1000' } })
   await expect(kafka.createTopic('prices')).rejects.toThrow('TOPIC_ALREADY_EXISTS')
   await kafka.produce('prices', 'old')
@@ -81,7 +81,7 @@ test('topics, time, faults and requests', async () => {
   expect(await kafka.requests('Produce')).toEqual([])
 })
 
-test('without a broker it says how to get one', () => {
+test('explains how to start a broker if none is configured', () => {
   expect(() => remoteKafka()).toThrow(
     'No Samsa broker is configured for these tests. Run them with `samsa run -- npm test`.',
   )

@@ -13,7 +13,7 @@ async function ask(url: string, body?: object) {
   return response.json()
 }
 
-test('the registry is reset with the rest, and knows its ids afterwards', async () => {
+test('a reset clears the registry subjects but keeps its schema IDs', async () => {
   const kafka = await started()
   const url = kafka.schemaRegistryUrl
   expect(await ask(`${url}/subjects/a/versions`, { schema: '"int"' })).toMatchObject({ id: 1 })
@@ -26,7 +26,7 @@ test('the registry is reset with the rest, and knows its ids afterwards', async 
   await expect(fetch(url)).rejects.toThrow('fetch failed')
 })
 
-test('it has the users and the certificate of the broker', async () => {
+test('the registry uses the users and the certificate of the broker', async () => {
   const kafka = await started({ users: { alice: 'secret' }, tls: true })
   const { ca } = kafka.clientSettings().kafkajs.ssl
   const status = (auth?: string) =>
@@ -42,7 +42,7 @@ test('it has the users and the certificate of the broker', async () => {
   ])
 })
 
-test('without the option the URL says how to get one', async () => {
+test('schemaRegistryUrl explains how to enable the registry if it is off', async () => {
   const kafka = await started({ schemaRegistry: false })
   expect(() => kafka.schemaRegistryUrl).toThrow('schemaRegistry: true')
 })

@@ -1,4 +1,4 @@
-// The fixture with share groups: how far they are, what a reset leaves, and what moved time takes.
+// Tests the fixture with share groups: lag, resets, and advancing the clock.
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
@@ -45,7 +45,7 @@ async function join(memberId, options = {}) {
   return worker
 }
 
-test('members get what is sent when they read, and the group is done with it', async () => {
+test('members receive and acknowledge records sent after waitForGroup', async () => {
   const workers = [await join('one'), await join('two')]
   await kafka.waitForGroup('workers')
   expect(await kafka.lag('workers')).toBe(0)
@@ -54,7 +54,7 @@ test('members get what is sent when they read, and the group is done with it', a
   expect(workers.flatMap(({ taken }) => taken).toSorted()).toEqual(['a x1', 'b x1', 'c x1', 'd x1'])
 })
 
-test('a record counts until it is accepted or given up', async () => {
+test('a record counts as lag until it is accepted or rejected', async () => {
   const says = { bad: reject, good: accept, slow: null }
   await join('one', { work: ({ value }) => says[value] })
   await kafka.waitForGroup('workers')
@@ -67,7 +67,7 @@ test('a record counts until it is accepted or given up', async () => {
   )
 })
 
-test('a group that has said nothing yet is behind by what it will get', async () => {
+test('a group without acknowledgements lags by the records that it will receive', async () => {
   await kafka.produce('work', 'a', 'b')
   for (const [group, left] of Object.entries({ early: 2, workers: 0 })) {
     const worker = await join(`of-${group}`, { group, work: () => null })
@@ -79,7 +79,7 @@ test('a group that has said nothing yet is behind by what it will get', async ()
   }
 })
 
-test('a member that lives through a reset gets what comes next', async () => {
+test('a member that survives a reset receives the records sent after it', async () => {
   const { taken } = await join('survivor')
   await kafka.waitForGroup('workers')
   for (const round of ['1', '2']) {
@@ -94,7 +94,7 @@ test('a member that lives through a reset gets what comes next', async () => {
 test.each([
   ['at once', false],
   ['with its next fetch', true],
-])('what a member says %s of a record that a reset has removed goes well', async (_, saysLater) => {
+])('accepts an acknowledgement (%s) for a record that a reset removed', async (_, saysLater) => {
   let finish
   const done = new Promise((resolve) => (finish = resolve))
   const worker = await join('busy', {
@@ -122,7 +122,7 @@ test('a reset removes groups without members', async () => {
   await expect(kafka.lag('workers', { timeoutMs: 20 })).rejects.toThrow('no consumer group workers')
 })
 
-test('a record that its member keeps goes to another one when time has moved', async () => {
+test('redelivers an unacknowledged record to another member after the clock advances', async () => {
   const keeper = await join('keeper', { topics: ['job'], work: () => null })
   await kafka.waitForGroup('workers')
   await kafka.produce('job', 'a')
@@ -139,7 +139,7 @@ test('a record that its member keeps goes to another one when time has moved', a
   expect([keeper.taken, helper.taken]).toEqual([['a x1'], ['a x2', 'a x3']])
 })
 
-test('moved time removes members, which join again', async () => {
+test('advancing the clock expires members, which then rejoin', async () => {
   const { taken } = await join('sleeper')
   await kafka.waitForGroup('workers')
   const joins = () =>

@@ -1,4 +1,4 @@
-// Stopping and restarting the only broker of a test.
+// Tests stopping and restarting the only broker of a fixture.
 import { Kafka, logLevel } from 'kafkajs'
 import { expect, test } from 'vitest'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'

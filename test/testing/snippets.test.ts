@@ -1,4 +1,4 @@
-// Every snippet of docs/testing.md and the README's fixture runs as it is printed.
+// Runs every snippet of docs/testing.md, and the README's fixture example, exactly as printed.
 import { deepEqual } from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import * as kafkajs from 'kafkajs'
@@ -13,7 +13,7 @@ import { fakeContext } from '../cli/fake-context.ts'
 
 type Run = () => unknown
 
-/** What `samsa run` would have started. */
+/** The broker that `samsa run` would have started. */
 let running
 const stops: Run[] = []
 beforeAll(async () => {
@@ -28,7 +28,7 @@ afterAll(async () => {
   for (const stop of stops) await stop()
 })
 
-/** A test runner for one snippet: its hooks and tests, in order. */
+/** Returns a minimal test runner that runs the hooks and tests of one snippet in order. */
 function runner() {
   const [first, each, last, tests]: Run[][] = [[], [], [], []]
   const hooks = {
@@ -85,7 +85,7 @@ function snippets(file: string, language: string): string[] {
   )
 }
 
-/** Imports become look-ups in `modules`. */
+/** Rewrites imports as lookups in `modules`. */
 function callable(code: string): string {
   return code.replaceAll(
     /^import \{ (.+) \} from '(.+?)'.*$/gm,
@@ -100,7 +100,7 @@ const all = [
     .map((code) => ({ code, file: 'README.md' })),
 ]
 
-test('there are snippets of both', () => {
+test('finds snippets in both files', () => {
   expect(new Set(all.map(({ file }) => file)).size).toBe(2)
   expect(all.length).toBeGreaterThan(6)
 })
@@ -124,7 +124,7 @@ test.each(all)('$file: $code', async ({ code }) => {
   await kafka.stop()
 })
 
-test('the commands of the page run', async () => {
+test('the shell commands in docs/testing.md run', async () => {
   const commands = snippets('docs/testing.md', 'sh').flatMap((text) => text.trim().split('\n'))
   expect(commands.length).toBeGreaterThan(0)
   for (const command of commands) {

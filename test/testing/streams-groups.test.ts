@@ -1,4 +1,5 @@
-// The fixture with a group of Kafka Streams (group.protocol=streams), whose members get tasks.
+// Tests the fixture with a Kafka Streams group (group.protocol=streams), whose members are assigned
+// tasks.
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { StreamsGroupHeartbeat } from '../../protocol/api/88-streams-group-heartbeat.ts'
@@ -49,7 +50,7 @@ async function beat(fields) {
   return client.send(StreamsGroupHeartbeat, draft, { to })
 }
 
-/** Resolves with the epoch of the member, when it has its task. */
+/** Joins the group and resolves with the member epoch once the task is assigned. */
 async function join(): Promise<number> {
   let reply = await beat(JOIN)
   while (!reply.activeTasks?.length) reply = await beat({ memberEpoch: reply.memberEpoch })
@@ -57,7 +58,7 @@ async function join(): Promise<number> {
   return (await beat({ ...NO_TASKS, memberEpoch, activeTasks })).memberEpoch
 }
 
-test('a group has begun when its members read, and is done when they have committed', async () => {
+test('waitForGroup waits until members fetch, and lag remains until they commit', async () => {
   const epoch = await join()
   await kafka.produce('lines', 'a')
   await expect(kafka.waitForGroup('app', { timeoutMs: 20 })).rejects.toThrow(
@@ -72,14 +73,14 @@ test('a group has begun when its members read, and is done when they have commit
   await beat({ memberEpoch: -1 })
 })
 
-test('what is left when the members have gone is lag, also in topics without a commit', async () => {
+test('reports lag after all members have left, also for topics without a commit', async () => {
   await join()
   await beat({ memberEpoch: -1 })
   await kafka.produce('lines', 'a', 'b')
   expect(await kafka.lag('app')).toBe(2)
 })
 
-test('moved time removes members, which are told to join again', async () => {
+test('advancing the clock expires members, which must then rejoin', async () => {
   const memberEpoch = await join()
   await kafka.clock.advance('30s')
   expect(errorName((await beat({ memberEpoch })).errorCode)).toBe('NONE')

@@ -13,11 +13,11 @@ const ways = [
   { way: 'interpreted', readerOf: once(interpretReader), writerOf: once(interpretWriter) },
 ]
 
-test('every message of Apache Kafka is known and none but those', () => {
+test('the known messages are exactly those of Apache Kafka', () => {
   expect([...messages.keys()].toSorted()).toEqual(goldenMessages().toSorted())
 })
 
-test.each(goldenMessages())('%s: reads and writes the bytes of Apache Kafka', (name) => {
+test.each(goldenMessages())('%s: reads and writes the same bytes as Apache Kafka', (name) => {
   const message = messages.get(name)!
   const cases = goldenCases(name)
   const { min, max } = message.versions

@@ -16,7 +16,7 @@ const READERS = [once(compileReader), once(interpretReader)]
 const EXTREMES = ['7fffffff', 'ffffffff', '80000000', 'ffffffff0f', 'ffffffff07', '8080808080']
 
 describe.each(messages.map((of) => [of.name, of] as const))('%s', (_name, of) => {
-  test('cut short anywhere is malformed, oversized and random bytes are refused or read', () => {
+  test('rejects truncated input, and handles oversized and random bytes safely', () => {
     for (const version of new Set([of.versions.min, of.versions.max])) {
       const sample = smallSample(of, version)
       const readable = [...sample.keys()].filter(
@@ -37,7 +37,7 @@ describe.each(messages.map((of) => [of.name, of] as const))('%s', (_name, of) =>
 describe('tagged fields', () => {
   const flexible = messages.filter((of) => of.versions.max >= of.flexible)
 
-  test('that nobody knows are passed over', () => {
+  test('skips unknown tagged fields', () => {
     for (const of of flexible) {
       const value = untagged(of)
       const bytes = encode(of, of.versions.max, value)
@@ -51,7 +51,7 @@ describe('tagged fields', () => {
     }
   })
 
-  test('of more than 10,000 are refused before they are read', () => {
+  test('rejects more than 10,000 tagged fields before reading them', () => {
     for (const of of flexible) {
       const bytes = encode(of, of.versions.max, untagged(of))
       const many = Buffer.concat([bytes.subarray(0, -1), Buffer.from('914e', 'hex')])
@@ -60,7 +60,7 @@ describe('tagged fields', () => {
     }
   })
 
-  test('whose size is not that of the value are refused', () => {
+  test('rejects a tagged field whose size does not match its value', () => {
     const Tagged = message('Tagged', {
       versions: '0',
       flexible: '0+',
@@ -84,7 +84,7 @@ describe('arrays', () => {
     fields: { a: array({ b: array({ c: array({ d: array(string) }) }) }) },
   })
 
-  test('of more than a million elements are refused, though the bytes are there', () => {
+  test('rejects more than a million elements, even if the bytes are present', () => {
     const bytes = Buffer.alloc(4 + 1_000_001)
     bytes.writeInt32BE(1_000_001)
     expect(outcome(Classic, 0, bytes)).toBe('malformed')
@@ -92,25 +92,28 @@ describe('arrays', () => {
     expect(outcome(Classic, 0, bytes.subarray(0, -1))).toHaveProperty('items.length', 1_000_000)
   })
 
-  test('that announce more than the bytes could hold are refused', () => {
+  test('rejects a length that exceeds the remaining bytes', () => {
     expect(outcome(Classic, 0, Buffer.from('00000004010203', 'hex'))).toBe('malformed')
     expect(outcome(Classic, 0, Buffer.from('7fffffff010203', 'hex'))).toBe('malformed')
   })
 
-  test('nested in each other hold no more than the bytes that came', () => {
+  test('nested arrays cannot allocate more elements than the bytes received', () => {
     const bytes = Buffer.alloc(100_000, 0x21)
     expect(outcome(Nested, 0, bytes)).toBe('malformed')
     const announced = Buffer.from('ffff3f'.repeat(4), 'hex')
     expect(outcome(Nested, 0, announced)).toBe('malformed')
   })
 
-  test('that are null where none is allowed are refused', () => {
+  test('rejects null for a non-nullable array', () => {
     expect(outcome(Classic, 0, Buffer.from('ffffffff', 'hex'))).toBe('malformed')
     expect(outcome(Nested, 0, Buffer.from('0000', 'hex'))).toBe('malformed')
   })
 })
 
-/** What compiled and interpreted readers, agreeing, make of the bytes. */
+/**
+ * Decodes the bytes with the compiled and the interpreted reader, checks that they agree, and
+ * returns the result.
+ */
 function outcome(of: Message, version: number, bytes: Buffer): unknown {
   const [compiled, interpreted] = READERS.map((readerOf) => {
     const reader = new Reader(bytes)
@@ -123,7 +126,7 @@ function outcome(of: Message, version: number, bytes: Buffer): unknown {
       return 'malformed'
     }
   })
-  // Most are malformed to both, and an assertion costs more than the reading.
+  // Most inputs are malformed for both readers, and an assertion costs more than decoding.
   if (compiled !== interpreted) expect(compiled).toEqual(interpreted)
   return compiled
 }
@@ -135,7 +138,7 @@ function smallSample(of: Message, version: number): Buffer {
   return samples.toSorted((a, b) => a.length - b.length)[2]!
 }
 
-/** A value whose tag section at the top is empty. */
+/** Returns a value without top-level tagged fields. */
 function untagged(of: Message): Record<string, unknown> {
   const version = of.versions.max
   const value = randomValue(random, of, version)

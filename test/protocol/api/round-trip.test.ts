@@ -1,4 +1,4 @@
-// Every version of every message, compiled and interpreted side by side.
+// Round-trips every version of every message through both the compiled and the interpreted codec.
 import { expect, test } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
 import { compileReader, compileWriter } from '../../../protocol/schema/compile.ts'
@@ -15,7 +15,7 @@ const random = seededRandom(20)
 const VALUES = 10
 
 test.each(messages.map((message) => [message.name, message] as const))(
-  '%s: values and drafts without defaults give the same bytes, which give back the value',
+  '%s: round-trips random values, and omitting defaults does not change the bytes',
   (_name, message) => {
     for (let version = message.versions.min; version <= message.versions.max; version++) {
       const compiled = [compileReader(message, version), compileWriter(message, version)] as const
@@ -34,7 +34,7 @@ test.each(messages.map((message) => [message.name, message] as const))(
   },
 )
 
-test('all versions of a message give the same keys in the same order', () => {
+test('all versions of a message decode to the same keys in the same order', () => {
   for (const message of messages) {
     const keys = keysOf(message)
     for (let version = message.versions.min; version <= message.versions.max; version++) {
@@ -63,7 +63,7 @@ function read(read: (reader: Reader) => unknown, bytes: Buffer): object {
   return value as object
 }
 
-/** The value without optional fields that are at their default, at every depth. */
+/** Returns the value without the optional fields that have their default, at any depth. */
 function thinned(value: unknown, members: readonly Member[]): unknown {
   if (Array.isArray(value)) return value.map((item) => thinned(item, members))
   if (value === null || typeof value !== 'object') return value

@@ -10,7 +10,9 @@ import { goldenBatch, goldenBatches } from './golden.ts'
 
 const modern = goldenBatches().filter((one) => one.batches[0]!.magic === 2)
 
-/** Kafka's number as ours: what a double cannot hold exactly saturates. */
+/**
+ * Converts a Kafka 64-bit integer to a number. Values that a double cannot hold exactly saturate.
+ */
 function saturated(text: string): number {
   const exact = BigInt(text)
   if (exact >= 2n ** 53n) return Infinity
@@ -47,7 +49,7 @@ describe('BatchView', () => {
     expect(checkBatch(padded, 5, padded.length)).toBeUndefined()
   })
 
-  test('offset and leader epoch are stamped without touching the checksum', () => {
+  test('sets the base offset and leader epoch without invalidating the CRC', () => {
     const bytes = goldenBatch('idempotent').bytes
     const batch = new BatchView(bytes)
     batch.setBaseOffset(2 ** 40 + 3)
@@ -57,7 +59,7 @@ describe('BatchView', () => {
     expect(batch.verifyCrc()).toBe(true)
   })
 
-  test('an infinite offset is written as the 64-bit extreme', () => {
+  test('writes an infinite offset as the 64-bit maximum or minimum', () => {
     const bytes = Buffer.alloc(61)
     const batch = new BatchView(bytes)
     batch.setBaseOffset(Infinity)
@@ -70,7 +72,7 @@ describe('BatchView', () => {
     expect(batch.baseOffset).toBe(-1)
   })
 
-  test('stamping the append time gives the bytes that Apache Kafka builds for it', () => {
+  test('sets the log append time as Apache Kafka does and keeps the CRC valid', () => {
     const stamped = goldenBatch('log append time')
     const bytes = Buffer.from(goldenBatch('idempotent').bytes)
     const batch = new BatchView(bytes)
@@ -83,7 +85,7 @@ describe('BatchView', () => {
 })
 
 describe('nextBatch', () => {
-  test('steps over batches and stops at a tail cut anywhere', () => {
+  test('steps over batches and stops at a truncated tail', () => {
     const one = goldenBatch('none one empty record').bytes
     const two = goldenBatch('magic 0 none').bytes
     const both = Buffer.concat([one, two])
@@ -92,7 +94,7 @@ describe('nextBatch', () => {
     for (let cut = 0; cut < one.length; cut++) expect(nextBatch(both, 0, cut)).toBe(0)
   })
 
-  test.each([-1, -2147483648, 0, 48, 2147483647])('refuses the length %i', (length) => {
+  test.each([-1, -2147483648, 0, 48, 2147483647])('rejects the batch length %i', (length) => {
     const bytes = Buffer.from(goldenBatch('none one empty record').bytes)
     bytes.writeInt32BE(length, 8)
     expect(nextBatch(bytes, 0, bytes.length)).toBe(0)
@@ -102,13 +104,13 @@ describe('nextBatch', () => {
 describe('checkBatch', () => {
   const good = goldenBatch('transactional').bytes
 
-  test('finds every cut', () => {
+  test('detects truncation at any position', () => {
     for (let cut = 0; cut < good.length; cut++) {
       expect(checkBatch(good, 0, cut)?.error).toBe('CORRUPT_MESSAGE')
     }
   })
 
-  test('finds every flipped bit outside the two fields that brokers stamp', () => {
+  test('detects every flipped bit outside the base offset and leader epoch', () => {
     for (let bit = 8 * 8; bit < good.length * 8; bit++) {
       if (bit >= 12 * 8 && bit < 16 * 8) continue
       const bytes = Buffer.from(good)
@@ -117,7 +119,7 @@ describe('checkBatch', () => {
     }
   })
 
-  test('names a foreign magic before it looks at anything else', () => {
+  test('reports an unsupported magic value before any other problem', () => {
     const legacy = goldenBatch('magic 1 none').bytes
     expect(checkBatch(legacy, 0, legacy.length)?.reason).toContain('magic')
   })
@@ -136,7 +138,7 @@ describe('checkProducedBatch', () => {
     ['the control bit', (b) => b.writeInt16BE(0x30, 21), 'control'],
     ['a negative sequence', (b) => b.writeInt32BE(-1, 53), 'sequence'],
   ]
-  test.each(cases)('judges %s', (_what, change, reason) => {
+  test.each(cases)('validates %s', (_what, change, reason) => {
     const bytes = Buffer.from(goldenBatch('transactional').bytes)
     change(bytes)
     const fault = checkProducedBatch(new BatchView(bytes))

@@ -12,7 +12,8 @@ const vectors: [string, Buffer, number][] = [
   ['nothing', Buffer.alloc(0), 0],
 ]
 
-// One bit at a time, from the definition of the polynomial: the oracle of both fast forms.
+// Computes the CRC bit by bit from the polynomial. Both fast implementations are checked against
+// it.
 function byDefinition(bytes: Uint8Array): number {
   let crc = 0xffff_ffff
   for (const byte of bytes) {
@@ -26,7 +27,7 @@ describe.each([
   ['crc32c', crc32c],
   ['portableCrc32c', portableCrc32c],
 ])('%s', (_name, checksum) => {
-  test.each(vectors)('of %s is the published value', (_what, bytes, expected) => {
+  test.each(vectors)('matches the published value for %s', (_what, bytes, expected) => {
     expect(checksum(bytes, 0, bytes.length)).toBe(expected)
   })
 

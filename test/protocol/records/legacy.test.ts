@@ -38,11 +38,11 @@ function expected(golden: Golden): unknown[] {
 }
 
 describe('readMessageSet', () => {
-  test.each(legacy)('reads what Apache Kafka wrote: $name', (golden) => {
+  test.each(legacy)('reads a message set that Apache Kafka wrote: $name', (golden) => {
     expect(shown(read(golden.bytes))).toEqual(expected(golden))
   })
 
-  test.each(legacy)('finds every cut and damage: $name', ({ name, bytes }) => {
+  test.each(legacy)('detects truncation and corruption: $name', ({ name, bytes }) => {
     const sizes = new Set([0])
     if (!/gzip|snappy|lz4/.test(name)) {
       for (let at = 0; at < bytes.length; at += 12 + bytes.readInt32BE(at + 8)) sizes.add(at)
@@ -58,7 +58,7 @@ describe('readMessageSet', () => {
     }
   })
 
-  test('refuses a record batch and survives any bytes', () => {
+  test('rejects a v2 record batch and arbitrary bytes without throwing', () => {
     const { bytes } = goldenBatch('none edge records')
     expect(readMessageSet(bytes, codecs, CAP)).toMatchObject({ error: 'CORRUPT_MESSAGE' })
     fc.assert(
@@ -72,7 +72,7 @@ describe('readMessageSet', () => {
 
 describe('buildMessageSet', () => {
   const plain = legacy.filter((one) => one.name.endsWith('none'))
-  test.each(plain)('makes Apache Kafka’s bytes: $name', (golden) => {
+  test.each(plain)('produces the same bytes as Apache Kafka: $name', (golden) => {
     const { magic, timestampType, maxTimestamp } = golden.batches[0]!
     const built = buildMessageSet(read(golden.bytes), {
       magic: magic as 0 | 1,
@@ -82,7 +82,7 @@ describe('buildMessageSet', () => {
   })
 
   const compressed = legacy.filter((one) => !one.name.endsWith('none'))
-  test.each(compressed)('says the same when compressed: $name', (golden) => {
+  test.each(compressed)('round-trips with compression: $name', (golden) => {
     const { magic, codec, timestampType, maxTimestamp } = golden.batches[0]!
     const fields = {
       magic: magic as 0 | 1,

@@ -1,4 +1,5 @@
-// Batches that unfold to much: decoded and walked piece by piece, with little in memory.
+// Tests batches that decompress to a large size. They are decoded and iterated in chunks, with
+// little memory.
 import { readFileSync } from 'node:fs'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import * as fc from 'fast-check'
@@ -23,7 +24,9 @@ const ZSTD = 4
 const COMPRESSING = [1, 2, 3, ZSTD]
 const codecs = new Codecs()
 
-/** All output, what it took at most, and in how many pieces it came. */
+/**
+ * Decompresses in chunks. Returns the whole output, the peak buffer size and the number of chunks.
+ */
 function inPieces(codec: number, bytes: Uint8Array, maxBytes: number) {
   const decoder = new StreamingDecoder(codec, bytes, maxBytes)
   const parts: Buffer[] = []
@@ -40,8 +43,8 @@ const frames = JSON.parse(
   readFileSync(new URL('../../golden/records/frames.json', import.meta.url), 'utf8'),
 ) as { name: string; codec: number; bytes: string }[]
 
-describe('a decoder in pieces', () => {
-  test.each(frames)('reads what the reference tool wrote: $name', ({ codec, bytes }) => {
+describe('chunked decompression', () => {
+  test.each(frames)('reads the output of the reference tool: $name', ({ codec, bytes }) => {
     const packed = Buffer.from(bytes, 'base64')
     const { fault, output } = inPieces(codec, packed, 64 * MB)
     expect(fault).toBeUndefined()
@@ -49,7 +52,7 @@ describe('a decoder in pieces', () => {
   })
 
   test.each(COMPRESSING)(
-    'gives the same as at once, and ends at the same cap (codec %i)',
+    'matches one-shot decompression, including its size limit (codec %i)',
     (codec) => {
       const words = ['Apache', ' record', '\n', '1234', ' offset ', '\0']
       const some = fc.array(
@@ -72,10 +75,11 @@ describe('a decoder in pieces', () => {
   )
 
   test.each(COMPRESSING)(
-    'holds a few megabytes of 24, and stops at the cap (codec %i)',
+    'decompresses 24 MB in a few MB of memory and stops at the limit (codec %i)',
     (codec) => {
       const text = Buffer.alloc(24 * MB, 'some text, ')
-      // The same frame on every Node: the zstd of newer ones asks its reader for a larger window.
+      // Use the portable encoder so that the frame is the same on every Node version. The zstd of
+      // newer versions requests a larger window.
       const packed = codec === ZSTD ? zstdEncode(text) : codecs.compress(codec, text)
       const all = inPieces(codec, packed, 24 * MB)
       expect([all.fault, all.output.length]).toEqual([undefined, 24 * MB])
@@ -89,7 +93,7 @@ describe('a decoder in pieces', () => {
     },
   )
 
-  test('holds twice the window that a zstd frame asks for, and a block', () => {
+  test('buffers twice the window size of a zstd frame plus one block', () => {
     const packed = Buffer.from(zstdEncode(Buffer.alloc(24 * MB, 'some text, ')))
     // RFC 8878, 3.1.1.1.2: a window of 2^(10 + 11) bytes, which libzstd asks for at its default level.
     packed[5] = 11 << 3
@@ -97,7 +101,7 @@ describe('a decoder in pieces', () => {
     expect([fault, output.length, room]).toEqual([undefined, 24 * MB, 5.25 * MB])
   })
 
-  test.each(COMPRESSING)('survives flipped bits and cuts (codec %i)', (codec) => {
+  test.each(COMPRESSING)('handles flipped bits and truncation (codec %i)', (codec) => {
     const packed = Buffer.from(codecs.compress(codec, Buffer.alloc(9000, 'some text, ')))
     for (let bit = 0; bit < packed.length * 8; bit += 3) {
       packed[bit >> 3]! ^= 1 << (bit & 7)
@@ -111,7 +115,7 @@ describe('a decoder in pieces', () => {
     }
   })
 
-  test('reads every kind of deflated block, and several members', () => {
+  test('reads every deflate block type and multi-member gzip streams', () => {
     const random = seededRandom(1)
     const noise = Buffer.from(random.bytes(300_000))
     const text = Buffer.from(readFileSync(import.meta.filename))
@@ -125,7 +129,7 @@ describe('a decoder in pieces', () => {
   })
 })
 
-describe('records in pieces', () => {
+describe('chunked record iteration', () => {
   const LONG = 3 * MB
   const records = Array.from({ length: 60 }, (_, i) => ({
     timestamp: 1000 + i,
@@ -159,18 +163,21 @@ describe('records in pieces', () => {
     return { fields, fault: last.value ?? cursor.fault }
   }
 
-  test.each(COMPRESSING)('are those of the whole batch, long ones too (codec %i)', (codec) => {
-    const batch = buildBatch(records, { codec }, codecs)
-    const view = new BatchView(batch)
-    const whole = recordBytes(view, codecs, 256 * MB) as Uint8Array
-    const cursor = new RecordCursor().at(whole, 0, whole.length, view.recordCount)
-    const expected: (number | null)[][] = []
-    while (cursor.next()) expected.push(fieldsOf(cursor))
-    expect(expected).toHaveLength(records.length)
-    expect(walked(batch)).toEqual({ fields: expected, fault: undefined })
-  })
+  test.each(COMPRESSING)(
+    'returns the same records as a full decode, including long ones (codec %i)',
+    (codec) => {
+      const batch = buildBatch(records, { codec }, codecs)
+      const view = new BatchView(batch)
+      const whole = recordBytes(view, codecs, 256 * MB) as Uint8Array
+      const cursor = new RecordCursor().at(whole, 0, whole.length, view.recordCount)
+      const expected: (number | null)[][] = []
+      while (cursor.next()) expected.push(fieldsOf(cursor))
+      expect(expected).toHaveLength(records.length)
+      expect(walked(batch)).toEqual({ fields: expected, fault: undefined })
+    },
+  )
 
-  test('faults are found wherever they are', () => {
+  test('detects corruption at any position', () => {
     const plain = buildBatch(records, {})
     const inner = plain.subarray(RECORD_BATCH_OVERHEAD)
     const faultOf = (bytes: Uint8Array, count = records.length) => {
@@ -195,7 +202,7 @@ describe('records in pieces', () => {
       while (cursor.next());
       return cursor.fault !== undefined
     }
-    // In the fields of the first record, and of the long one with the index 7.
+    // Corrupt the fields of the first record and of the long record at index 7.
     const cursor = new RecordCursor().at(inner, 0, inner.length, records.length)
     while (cursor.index < 7) cursor.next()
     for (const start of [0, cursor.start]) {
@@ -208,7 +215,7 @@ describe('records in pieces', () => {
   })
 })
 
-describe('a batch that is written anew in pieces', () => {
+describe('chunked batch rewriting', () => {
   const records = Array.from({ length: 1500 }, (_, i) => ({
     timestamp: 1000 - i,
     key: i % 3 === 0 ? null : Buffer.from(`key ${i}`),
@@ -238,7 +245,7 @@ describe('a batch that is written anew in pieces', () => {
     return { batch, count }
   }
 
-  test.each([0, 1, 2, 3, 4])('holds the records that stay (to codec %i)', (to) => {
+  test.each([0, 1, 2, 3, 4])('keeps exactly the retained records (target codec %i)', (to) => {
     for (const [codec, isDense] of [
       [to === 0 ? 3 : 0, true],
       [to, false],
@@ -259,7 +266,7 @@ describe('a batch that is written anew in pieces', () => {
         return !isWhole || !isPlaced || headers.length !== record!.headers.length
       })
       expect(wrong).toEqual([])
-      // As the reference decoders read it: one stream, nothing behind it.
+      // The reference decoders must see a single stream without trailing bytes.
       const packed = batch.subarray(RECORD_BATCH_OVERHEAD)
       const whole = recordBytes(new BatchView(batch), codecs, 256 * MB) as Uint8Array
       if (to === 1) expect(gunzipSync(packed).equals(whole)).toBe(true)

@@ -1,5 +1,6 @@
-// The cursor against a plain reading of the format's text, on records of every shape and on damaged
-// ones: it has two ways to step, and they must agree on what they accept and on every field.
+// Compares the record cursor with a naive parser written from the format specification, on valid
+// records of every shape and on corrupt ones. The cursor has two code paths, which must agree on
+// what they accept and on every field.
 import { expect, test } from 'vitest'
 import { below, type Random, seededRandom } from '../../../base/random.ts'
 import { RecordCursor } from '../../../protocol/records/record.ts'
@@ -34,7 +35,7 @@ function zigzag(value: number): bigint {
   return value < 0 ? -2n * BigInt(value) - 1n : 2n * BigInt(value)
 }
 
-/** `padded` bytes longer than it need be. */
+/** Encodes a varint with `padded` more bytes than necessary. */
 function varint(value: number, padded = 0): number[] {
   const bytes: number[] = []
   let rest = zigzag(value)
@@ -47,7 +48,9 @@ function varint(value: number, padded = 0): number[] {
   return bytes
 }
 
-/** A whole record: lengths around the borders of varints, null, padded, with headers. */
+/**
+ * Returns a valid record, with lengths near varint boundaries, nulls, padded varints and headers.
+ */
 function recordOf(random: Random, index: number): number[] {
   const sizes = [-1, -1, 0, 1, 5, 62, 63, 64, 65, 300, 8191, 8192, 9000]
   const times = [0, 0, 1, -1, 63, -64, 64, 8191, 8192, 1_048_575, 1_048_576, -3e9, 2 ** 52]
@@ -64,7 +67,9 @@ function recordOf(random: Random, index: number): number[] {
   return [...varint(body.length, pad()), ...body]
 }
 
-/** As the format is written down, one byte at a time; undefined where it is not kept. */
+/**
+ * Parses records byte by byte as the format specifies. Returns undefined if the bytes are invalid.
+ */
 function readAll(bytes: Uint8Array, count: number): Plain[] | undefined {
   let at = 0
   let end = bytes.length
@@ -126,7 +131,8 @@ function readAll(bytes: Uint8Array, count: number): Plain[] | undefined {
 }
 
 function walk(bytes: Uint8Array, count: number): Plain[] | undefined {
-  // Between other bytes, as in a batch: nothing outside may be looked at.
+  // Surround the records with other bytes, as in a batch. The cursor must not read outside its
+  // range.
   const placed = Buffer.concat([Buffer.alloc(7, 0xff), bytes, Buffer.alloc(7)])
   const cursor = new RecordCursor().at(placed, 7, 7 + bytes.length, count)
   const found: Plain[] = []
@@ -139,13 +145,13 @@ function walk(bytes: Uint8Array, count: number): Plain[] | undefined {
   return cursor.fault === undefined ? found : undefined
 }
 
-/** Damage of the kinds that a reader in a hurry would miss. */
+/** Applies the kinds of corruption that a fast path could miss. */
 function damaged(random: Random, records: readonly number[][]): Uint8Array {
   const bytes = Uint8Array.from(records.flat())
   const victim = below(random, records.length)
   const start = records.slice(0, victim).flat().length
   const end = start + records[victim]!.length
-  // Near the front of a record stand its varints; anywhere else is mostly a value.
+  // The varints are near the start of a record. The rest is mostly the value.
   const front = start + below(random, Math.min(12, end - start))
   switch (below(random, 5)) {
     case 0:
@@ -159,7 +165,7 @@ function damaged(random: Random, records: readonly number[][]): Uint8Array {
       bytes[start]! ^= 1
       return bytes
     case 3:
-      // Of a record without headers: how many it has.
+      // In a record without headers, the last byte is the header count.
       bytes[end - 1] = 2
       return bytes
     default:
@@ -167,7 +173,7 @@ function damaged(random: Random, records: readonly number[][]): Uint8Array {
   }
 }
 
-test('whole and damaged records are read as the format says', () => {
+test('reads valid records and rejects corrupt ones as the format specifies', () => {
   const random = seededRandom(20)
   let refused = 0
   for (let round = 0; round < 600; round++) {
@@ -182,11 +188,11 @@ test('whole and damaged records are read as the format says', () => {
   expect(refused).toBeLessThan(400)
 })
 
-// What follows the padded varint makes sense one byte earlier too.
+// The bytes after the padded varint would also parse if they were read one byte too early.
 test.each([
   ['two', '10 00 8000 02 01 02 58 00'],
   ['three', '12 00 808100 02 01 02 58 00'],
-])('a varint of %s bytes that could be shorter keeps its last byte', (_, hex) => {
+])('consumes the last byte of a padded %s-byte varint', (_, hex) => {
   const plain = [0x12, 0, 0, 4, 1, 6, 1, 2, 3, 0]
   const bytes = Uint8Array.from([
     ...Buffer.from(hex.replaceAll(' ', ''), 'hex'),

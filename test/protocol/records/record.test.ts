@@ -51,7 +51,7 @@ describe('records of Apache Kafka’s batches', () => {
     expect(compared.map(asGolden)).toEqual(expected)
   })
 
-  test('have the sizes that Apache Kafka counts', () => {
+  test('have the same sizes as in Apache Kafka', () => {
     const { bytes, batches } = goldenBatch('none edge records')
     const cursor = new RecordCursor().at(bytes, 61, bytes.length, batches[0]!.recordCount)
     const sizes: number[] = []
@@ -61,7 +61,7 @@ describe('records of Apache Kafka’s batches', () => {
 })
 
 describe('buildBatch', () => {
-  /** The fields that give `golden` back. */
+  /** Returns the batch fields that reproduce `golden`. */
   function fieldsOf(golden: Golden): BatchFields {
     const batch = golden.batches[0]!
     return {
@@ -80,9 +80,9 @@ describe('buildBatch', () => {
   }
 
   const plain = modern.filter((one) => one.batches[0]!.codec === 0 && one.name !== 'huge offset')
-  test.each(plain)('makes Apache Kafka’s bytes: $name', (golden) => {
+  test.each(plain)('produces the same bytes as Apache Kafka: $name', (golden) => {
     const batch = golden.batches[0]!
-    // The deltas of the records themselves, also where the batch's time replaces their own.
+    // Use the records' own timestamp deltas, even if the log append time overrides them.
     const cursor = new RecordCursor()
     cursor.at(golden.bytes, 61, golden.bytes.length, batch.recordCount)
     const times: number[] = []
@@ -106,7 +106,7 @@ describe('buildBatch', () => {
     ),
   })
 
-  test.each([0, 1, 2, 3, 4])('and decodeRecords are inverse with codec %i', (codec) => {
+  test.each([0, 1, 2, 3, 4])('round-trips through decodeRecords with codec %i', (codec) => {
     fc.assert(
       fc.property(fc.array(anyRecord, { minLength: 1, maxLength: 20 }), (records) => {
         const batch = buildBatch(records, { baseOffset: 7, codec }, codecs)
@@ -140,13 +140,13 @@ describe('RecordCursor', () => {
     return cursor.fault ?? walked
   }
 
-  test('finds a cut anywhere', () => {
+  test('detects truncation at any position', () => {
     for (let cut = 0; cut < inner.length; cut++) {
       expect(typeof walk(inner.subarray(0, cut), recordCount), `cut at ${cut}`).toBe('string')
     }
   })
 
-  test('finds one record too few, too many, and a negative number of them', () => {
+  test('detects a record count that is too low, too high or negative', () => {
     expect(walk(inner, recordCount)).toBe(recordCount)
     expect(walk(inner, recordCount - 1)).toBe('There are extra bytes after the last record.')
     expect(walk(inner, recordCount + 1)).toBe('The records are truncated.')
@@ -174,7 +174,7 @@ describe('RecordCursor', () => {
       '0e00000001010000',
       'The fields of a record do not match its declared size.',
     ],
-  ])('refuses %s', (_what, hex, reason) => {
+  ])('rejects %s', (_what, hex, reason) => {
     expect(walk(Buffer.from(hex.replaceAll(' ', ''), 'hex'), 1)).toContain(reason)
   })
 
@@ -185,7 +185,7 @@ describe('RecordCursor', () => {
     expect(cursor.timestampDelta).toBe(Infinity)
   })
 
-  test('survives any bytes, inside its bounds', () => {
+  test('stays within its bounds on arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.integer({ min: 0, max: 9 }), (noise, n) => {
         const cursor = new RecordCursor().at(noise, 0, noise.length, n)
@@ -210,7 +210,7 @@ describe('control batches', () => {
     ['control kraft version', CONTROL_TYPES.kraftVersion],
     ['control kraft voters', CONTROL_TYPES.kraftVoters],
   ]
-  test.each(kinds)('%s is read and built as Apache Kafka does', (name, type) => {
+  test.each(kinds)('reads and builds %s as Apache Kafka does', (name, type) => {
     const golden = goldenBatch(name)
     const expected = golden.batches[0]!
     const batch = new BatchView(golden.bytes)

@@ -18,12 +18,15 @@ vi.mock('../../../protocol/records/compression/zstd-native.ts', () => ({
 const CAP = 16 * 1024 * 1024
 const modern = goldenBatches().filter((one) => one.batches[0]!.magic === 2)
 
-test.each(modern)('the portable forms read Apache Kafka’s batch: $name', ({ bytes, batches }) => {
-  expect(new BatchView(bytes).verifyCrc()).toBe(true)
-  expect(decodeRecords(bytes, new Codecs(), CAP)).toHaveLength(batches[0]!.recordCount)
-})
+test.each(modern)(
+  'the portable implementations read Apache Kafka’s batch: $name',
+  ({ bytes, batches }) => {
+    expect(new BatchView(bytes).verifyCrc()).toBe(true)
+    expect(decodeRecords(bytes, new Codecs(), CAP)).toHaveLength(batches[0]!.recordCount)
+  },
+)
 
-test('the portable zstd encoder is read back', () => {
+test('the output of the portable zstd encoder round-trips', () => {
   const codecs = new Codecs()
   const bytes = Buffer.from('the portable form, again and again; '.repeat(9000))
   const packed = codecs.compress(4, bytes)
@@ -31,6 +34,6 @@ test('the portable zstd encoder is read back', () => {
   expect(Buffer.compare(codecs.decompress(4, packed, CAP) as Uint8Array, bytes)).toBe(0)
 })
 
-test('the native checksum was looked for, once', () => {
+test('tries to load the native CRC module exactly once', () => {
   expect(optionalModule).toHaveBeenCalledExactlyOnceWith('@node-rs/crc32')
 })

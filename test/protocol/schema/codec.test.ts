@@ -34,14 +34,14 @@ const ways = [
   { way: 'interpreted', writerOf: interpretWriter },
 ]
 
-describe.each(ways)('a draft, $way', ({ writerOf }) => {
+describe.each(ways)('encoding a draft ($way)', ({ writerOf }) => {
   function hexOf(version: number, draft: unknown, of: Message = Sample): string {
     const target = new Writer(4)
     writerOf(of, version)(target, draft)
     return target.toBuffer().toString('hex')
   }
 
-  test('gets the defaults of what it leaves out', () => {
+  test('writes defaults for omitted fields', () => {
     const draft = { id: 1, name: 'a', topics: [{}] } satisfies Draft<typeof Sample>
     expect(hexOf(1, draft)).toBe('00000001 0001 61 00000001 00000007'.replaceAll(' ', ''))
     expect(hexOf(2, draft)).toBe(
@@ -52,14 +52,14 @@ describe.each(ways)('a draft, $way', ({ writerOf }) => {
     )
   })
 
-  test('has its tagged fields only where they differ from the default', () => {
+  test('writes tagged fields only if they differ from the default', () => {
     const draft = { id: 1, name: null, topics: [], leader: { node: -1 } }
     const head = '0000000100ffffffffffffffff0101'
     expect(hexOf(3, draft)).toBe(`${head}00`)
     expect(hexOf(3, { ...draft, leader: { node: 5 } })).toBe(`${head}01000900000005ffffffff00`)
   })
 
-  test('may not hold a value that the version cannot carry, unless that is ignorable', () => {
+  test('rejects a value for a field that the version lacks, unless the field is ignorable', () => {
     const draft = { id: 1, name: 'a', topics: [] }
     expect(() => hexOf(1, { ...draft, epoch: 5 })).toThrow(
       'Sample.epoch: the field does not exist in version 1',
@@ -69,14 +69,14 @@ describe.each(ways)('a draft, $way', ({ writerOf }) => {
     expect(hexOf(1, { ...draft, epoch: -1, reason: 'dropped' })).toBe('0000000100016100000000')
   })
 
-  test('may not be null where the version knows no null', () => {
+  test('rejects null if the field is not nullable in that version', () => {
     expect(() => hexOf(1, { id: 1, name: null, topics: [] })).toThrow('Sample.name')
     expect(hexOf(2, { id: 1, name: null, topics: [] })).toMatch(/^00000001ffff/)
     expect(() => hexOf(2, { id: 1, name: 'a', topics: null })).toThrow('Sample.topics')
     expect(() => hexOf(2, null)).toThrow('Sample')
   })
 
-  test('may not leave out a field without a default', () => {
+  test('rejects a missing field that has no default', () => {
     expect(() => hexOf(1, { name: 'a', topics: [] })).toThrow(
       'Sample.id: cannot encode the value undefined',
     )
@@ -84,7 +84,7 @@ describe.each(ways)('a draft, $way', ({ writerOf }) => {
     expect(() => hexOf(1, { id: 1, name: 'a' })).toThrow('Sample.topics')
   })
 
-  test('tells the writer of error codes, however deep', () => {
+  test('reports error codes at any depth to the writer', () => {
     const Reply = message('Reply', {
       versions: '0',
       flexible: 'none',
@@ -101,7 +101,7 @@ describe.each(ways)('a draft, $way', ({ writerOf }) => {
     expect(codesIn(-1)).toBe(-1)
   })
 
-  test('takes the items of an array as they were encoded before', () => {
+  test('accepts pre-encoded array items', () => {
     const Topic = message('Topic', { versions: '1-3', flexible: '3+', fields: topicFields })
     for (const version of [1, 3]) {
       const topics = [{ count: 5 }, { count: 6 }]
@@ -113,7 +113,7 @@ describe.each(ways)('a draft, $way', ({ writerOf }) => {
     expect(() => hexOf(1, { id: 1, name: 'a', topics: { length: 1 } })).toThrow(Unencodable)
   })
 
-  test('takes records from parts', () => {
+  test('accepts records as a list of parts', () => {
     const Blob = message('Blob', {
       versions: '0',
       flexible: '0+',
@@ -135,18 +135,18 @@ describe('a codec', () => {
     vi.unstubAllGlobals()
   })
 
-  test('is made once per version', () => {
+  test('is created once per version', () => {
     expect(reader(Sample, 2)).toBe(reader(Sample, 2))
     expect(writer(Sample, 2)).toBe(writer(Sample, 2))
     expect(reader(Sample, 2)).not.toBe(reader(Sample, 3))
   })
 
-  test('exists for the versions of the message only', () => {
+  test('exists only for the versions of the message', () => {
     expect(() => reader(Sample, 0)).toThrow(BrokenInvariant)
     expect(() => writer(Sample, 4)).toThrow('Sample supports versions 1 to 3, not 4')
   })
 
-  test('is interpreted where the process may not make code from strings', () => {
+  test('is interpreted if code generation from strings is disallowed', () => {
     const Other = sample()
     const compiled = encode(Sample, 3, { id: 9, name: 'b', topics: [{ count: 3 }] })
     vi.stubGlobal('Function', function forbidden() {
@@ -156,14 +156,14 @@ describe('a codec', () => {
     expect(decode(Other, 3, compiled)).toEqual(decode(Sample, 3, compiled))
   })
 
-  test('decodes a part of a buffer, all of it', () => {
+  test('decodes a range of a buffer and rejects trailing bytes', () => {
     const body = encode(Sample, 1, { id: 9, name: 'b', topics: [] })
     const bytes = Buffer.concat([Buffer.alloc(3), body, Buffer.alloc(3)])
     expect(decode(Sample, 1, bytes, 3, 3 + body.length)).toMatchObject({ id: 9, epoch: -1 })
     expect(() => decode(Sample, 1, bytes, 3)).toThrow(MalformedFrame)
   })
 
-  test('names its functions for stacks and profiles', () => {
+  test('names its generated functions for stack traces and profiles', () => {
     expect(readerText(Sample, 2)).toContain('function readSample2(r)')
   })
 })

@@ -15,14 +15,14 @@ function changed(name: string, change: object): MessageTable {
   return { ...fetch, fields }
 }
 
-describe('the tables', () => {
-  test('speak of every live API key', () => {
+describe('the schema tables', () => {
+  test('cover every API key that is still in use', () => {
     const keys = ours.filter(({ kind }) => kind === 'request').map(({ apiKey }) => apiKey)
     const live = Array.from({ length: 95 }, (_, key) => key).filter((key) => key < 4 || key > 7)
     expect(keys).toEqual(live)
   })
 
-  test('state a field as Kafka does', () => {
+  test('describe a field as Apache Kafka does', () => {
     expect(fetch.fields[0]).toEqual({
       name: 'ClusterId',
       type: 'string',
@@ -37,13 +37,13 @@ describe('the tables', () => {
     expect(fetch.headerVersions).toEqual({ '4-11': 1, '12-18': 2 })
   })
 
-  test('survive JSON', () => {
+  test('round-trip through JSON', () => {
     expect(JSON.parse(JSON.stringify(ours))).toEqual(ours)
   })
 })
 
 describe('the comparison', () => {
-  test('finds nothing between the tables and themselves', () => {
+  test('finds no difference between the tables and themselves', () => {
     expect(compareTables(ours, ours)).toEqual([])
   })
 
@@ -69,7 +69,7 @@ describe('the comparison', () => {
     expect(found).toContainEqual({ message: 'FetchRequest', field, what })
   })
 
-  test('finds another order, versions, flexibility and header', () => {
+  test('finds differences in field order, versions, flexible versions and headers', () => {
     const reversed = { ...fetch, fields: fetch.fields.toReversed() }
     const late = changed('MaxWaitMs', { versions: '18+' })
     for (const their of [
@@ -84,7 +84,7 @@ describe('the comparison', () => {
     }
   })
 
-  test('names messages that only one side has', () => {
+  test('reports messages that only one side has', () => {
     const other = { ...fetch, name: 'Other' }
     expect(compareTables([fetch], [other]).map(({ message, what }) => [message, what])).toEqual([
       ['Other', 'the message is missing from Samsa'],
@@ -94,7 +94,7 @@ describe('the comparison', () => {
 })
 
 describe("Kafka's own schemas", () => {
-  test('are read with their comments, spelled defaults and shared structs', () => {
+  test('are parsed with comments, string defaults and common structs', () => {
     const table = fromKafkaJson(`
       // A comment.
       { "apiKey": 1, "type": "request", "name": "X", "validVersions": "0-1",

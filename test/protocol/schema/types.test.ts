@@ -1,4 +1,4 @@
-// What the types of messages promise; the assertions are the compiler's, at `tsc --noEmit`.
+// Tests the TypeScript types of messages. The assertions are checked by `tsc --noEmit`.
 import { describe, expectTypeOf, test } from 'vitest'
 import type {
   Draft,
@@ -33,8 +33,8 @@ const Sample = message('Sample', {
   },
 })
 
-describe('a value that was read', () => {
-  test('has every field, null where null is allowed', () => {
+describe('a decoded value', () => {
+  test('has every field, and nullable fields include null', () => {
     expectTypeOf<Value<typeof Sample>>().toEqualTypeOf<{
       readonly plain: number
       readonly name: string | null
@@ -49,7 +49,7 @@ describe('a value that was read', () => {
     }>()
   })
 
-  test('is a draft too', () => {
+  test('is also a valid draft', () => {
     expectTypeOf<Value<typeof Sample>>().toExtend<Draft<typeof Sample>>()
     expectTypeOf<RequestOf<typeof Produce>>().toExtend<RequestDraft<typeof Produce>>()
     expectTypeOf<ResponseOf<typeof Metadata>>().toExtend<ResponseDraft<typeof Metadata>>()
@@ -59,28 +59,28 @@ describe('a value that was read', () => {
 describe('a draft', () => {
   const least = { plain: 1, name: null, topicId: '', items: [], blob: Buffer.alloc(0) }
 
-  test('may leave out what has a default, is tagged, ignorable or not in all versions', () => {
+  test('may omit fields that have a default, are tagged or ignorable, or are version-specific', () => {
     expectTypeOf(least).toExtend<Draft<typeof Sample>>()
     expectTypeOf({ ...least, later: 1, extra: { node: 3 } }).toExtend<Draft<typeof Sample>>()
   })
 
-  test('may not leave out anything else', () => {
+  test('may not omit any other field', () => {
     expectTypeOf<Omit<typeof least, 'plain'>>().not.toExtend<Draft<typeof Sample>>()
     expectTypeOf<Omit<typeof least, 'name'>>().not.toExtend<Draft<typeof Sample>>()
     expectTypeOf({ ...least, items: [{ index: 1 }] }).not.toExtend<Draft<typeof Sample>>()
   })
 
-  test('takes records from parts', () => {
+  test('accepts records as a list of parts', () => {
     expectTypeOf<RecordParts>().toExtend<Draft<typeof Sample>['items'][0]['body']>()
     expectTypeOf<RecordParts>().not.toExtend<Draft<typeof Sample>['blob']>()
   })
 
-  test('has no null where none is allowed', () => {
+  test('does not accept null for a non-nullable field', () => {
     expectTypeOf({ ...least, topicId: null }).not.toExtend<Draft<typeof Sample>>()
   })
 })
 
-test('an API gives the types of both sides', () => {
+test('an API provides its request and response types', () => {
   const Ping = api(999, 'Ping', {
     versions: '0',
     flexible: 'none',
@@ -91,7 +91,7 @@ test('an API gives the types of both sides', () => {
   expectTypeOf<ResponseOf<typeof Ping>>().toEqualTypeOf<{ readonly b: string }>()
 })
 
-test('a decoded coordinator record is told apart by its name', () => {
+test('a decoded coordinator record is narrowed by its name', () => {
   expectTypeOf<Extract<GroupRecord, { name: 'OffsetCommit' }>['key']>().toEqualTypeOf<
     Value<typeof groupRecords.OffsetCommit.key>
   >()

@@ -21,7 +21,7 @@ function golden(message: string) {
   return goldenCases(message).findLast((one) => one.case === 'typical')!
 }
 
-describe("a coordinator's record", () => {
+describe('a coordinator record', () => {
   const key = golden('OffsetCommitKey')
   const value = golden('OffsetCommitValue')
   const keyBytes = Buffer.concat([Buffer.from('0001', 'hex'), key.bytes])
@@ -39,7 +39,7 @@ describe("a coordinator's record", () => {
     )
   })
 
-  test('is read by its type', () => {
+  test('is decoded according to its type', () => {
     expect(decodeRecord(groupRecords, keyBytes, valueBytes)).toEqual({
       name: 'OffsetCommit',
       key: key.value,
@@ -53,7 +53,7 @@ describe("a coordinator's record", () => {
     expect(record).toEqual({ name: 'OffsetCommit', key: key.value, value: null, version: -1 })
   })
 
-  test('of an unknown type is named so; of an unknown version it is an error', () => {
+  test('decodes an unknown type as unknown and rejects an unknown version', () => {
     const unknown = decodeRecord(groupRecords, Buffer.from('00630001', 'hex'), null)
     expect(unknown).toEqual({ name: 'unknown', type: 99 })
     const late = Buffer.from('0005', 'hex')
@@ -61,13 +61,16 @@ describe("a coordinator's record", () => {
     expect(() => decodeRecord(groupRecords, Buffer.alloc(1), null)).toThrow(MalformedFrame)
   })
 
-  test.each([groupRecords, txnRecords, shareRecords])('has one type in its log', (table) => {
-    const types = Object.values(table).map((record) => record.type)
-    expect(new Set(types).size).toBe(types.length)
-  })
+  test.each([groupRecords, txnRecords, shareRecords])(
+    'has a type that is unique within its topic',
+    (table) => {
+      const types = Object.values(table).map((record) => record.type)
+      expect(new Set(types).size).toBe(types.length)
+    },
+  )
 })
 
-describe('a message behind its version', () => {
+describe('a version-prefixed message', () => {
   const one = golden('ConsumerProtocolSubscription')
   const bytes = Buffer.concat([Buffer.from('0003', 'hex'), one.bytes])
 
@@ -79,7 +82,7 @@ describe('a message behind its version', () => {
     )
   })
 
-  test('of a later version is read as the highest where clients do so, else refused', () => {
+  test('decodeForward reads a newer version as the highest, and decodeVersioned rejects it', () => {
     const later = Buffer.concat([Buffer.from('0063', 'hex'), one.bytes, Buffer.from('cafe', 'hex')])
     expect(decodeForward(ConsumerProtocolSubscription, later)).toEqual(one.value)
     expect(() => decodeVersioned(ConsumerProtocolSubscription, later)).toThrow('version 99')
@@ -92,7 +95,7 @@ describe('a message behind its version', () => {
 })
 
 describe('a metadata record', () => {
-  test('has frame version, type and version in front', () => {
+  test('starts with the frame version, type and version', () => {
     const bytes = encodeMetadata(metadataRecords.FeatureLevelRecord, 0, {
       name: 'kraft.version',
       featureLevel: 1,
@@ -102,17 +105,20 @@ describe('a metadata record', () => {
     )
   })
 
-  test.each(Object.entries(metadataRecords))('of type %s comes back', (name, { type, message }) => {
-    const one = golden(name)
-    const front = Buffer.from([1, type, one.version])
-    const bytes = Buffer.concat([front, one.bytes])
-    expect(decodeMetadata(metadataRecords, bytes)).toEqual({
-      name,
-      version: one.version,
-      value: one.value,
-    })
-    expect(encodeMetadata({ type, message }, one.version, one.value)).toEqual(bytes)
-  })
+  test.each(Object.entries(metadataRecords))(
+    'of type %s round-trips',
+    (name, { type, message }) => {
+      const one = golden(name)
+      const front = Buffer.from([1, type, one.version])
+      const bytes = Buffer.concat([front, one.bytes])
+      expect(decodeMetadata(metadataRecords, bytes)).toEqual({
+        name,
+        version: one.version,
+        value: one.value,
+      })
+      expect(encodeMetadata({ type, message }, one.version, one.value)).toEqual(bytes)
+    },
+  )
 
   test.each([
     ['', 'unexpected end of frame'],
@@ -121,7 +127,7 @@ describe('a metadata record', () => {
     ['017f00', 'unknown type 127'],
     ['010c01', 'unknown version 1'],
     ['010c000261000100ff', 'left over'],
-  ])('that reads %s is refused: %s', (hex, why) => {
+  ])('with the bytes %s is rejected: %s', (hex, why) => {
     expect(() => decodeMetadata(metadataRecords, Buffer.from(hex, 'hex'))).toThrow(why)
   })
 })

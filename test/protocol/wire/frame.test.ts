@@ -4,15 +4,18 @@ import { MalformedFrame } from '../../../protocol/wire/reader.ts'
 import { Writer } from '../../../protocol/wire/writer.ts'
 
 describe('a frame', () => {
-  test('announces its length', () => {
+  test('starts with its length', () => {
     expect(frameLength(Buffer.from('ff00000102', 'hex'), 1, 1000)).toBe(258)
   })
 
-  test.each(['ffffffff', '80000000', '7fffffff', '000003e9'])('of %s bytes is refused', (hex) => {
-    expect(() => frameLength(Buffer.from(hex, 'hex'), 0, 1000)).toThrow(MalformedFrame)
-  })
+  test.each(['ffffffff', '80000000', '7fffffff', '000003e9'])(
+    'with the length prefix %s is rejected',
+    (hex) => {
+      expect(() => frameLength(Buffer.from(hex, 'hex'), 0, 1000)).toThrow(MalformedFrame)
+    },
+  )
 
-  test('gets its length when it is complete, whatever stands before it', () => {
+  test('gets its length prefix when it is complete, regardless of earlier frames', () => {
     const writer = new Writer(4)
     const parts = { kind: 'parts', byteLength: 3, parts: [Buffer.from('010203', 'hex')] } as const
     const first = beginFrame(writer)

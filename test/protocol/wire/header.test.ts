@@ -20,7 +20,7 @@ function parse(hex: string) {
 }
 
 describe('a request header', () => {
-  test('of a classic version ends with the client id', () => {
+  test('of a non-flexible version ends with the client ID', () => {
     expect(parse('0000 0008 00000007 0003 6b6361 ee')).toEqual({
       apiKey: 0,
       apiVersion: 8,
@@ -30,9 +30,9 @@ describe('a request header', () => {
     })
   })
 
-  test('read into the head of the one before has its own client id, whatever that was', () => {
+  test('gets the right client ID when the previous header object is reused', () => {
     const head = { apiKey: 0, apiVersion: 0, correlationId: 0, clientId: null as string | null }
-    // The last one: a byte that is no UTF-8, after the text whose code it is.
+    // The last ID is the invalid UTF-8 byte e9, which follows an ID with the code point U+00E9.
     const ids = ['0003 6b6361', '0003 6b6361', '0003 6b6362', '0002 6b63', '0002 c3a9', '0001 e9']
     const found = [...ids, 'ffff', '0000'].map((id) => {
       const bytes = Buffer.from(`0000000800000007${id}ee`.replaceAll(' ', ''), 'hex')
@@ -47,7 +47,7 @@ describe('a request header', () => {
     expect(() => readRequestHeaderInto(head, cut)).toThrow(MalformedFrame)
   })
 
-  test('of a flexible version ends with a tag section, its client id still classic', () => {
+  test('of a flexible version ends with tagged fields and keeps a non-compact client ID', () => {
     expect(parse('0000 0009 00000007 ffff 01 05 02 aabb ee')).toEqual({
       apiKey: 0,
       apiVersion: 9,
@@ -57,7 +57,7 @@ describe('a request header', () => {
     })
   })
 
-  test('of an unknown version is that of the highest, of an unknown key the classic one', () => {
+  test('uses the highest format for an unknown version, and non-flexible for an unknown key', () => {
     expect(parse('0012 0063 00000001 ffff 00 ee').bodyStart).toBe(11)
     expect(parse('03e7 0063 00000001 ffff ee').bodyStart).toBe(10)
     expect(parse('ffff ffff 00000001 ffff ee').bodyStart).toBe(10)
@@ -69,11 +69,11 @@ describe('a request header', () => {
     '0000 0009 0000',
     '0000 0009 00000001 0005 61',
     '0000 0009 00000001 ffff',
-  ])('cut short (%s) is malformed', (hex) => {
+  ])('that is truncated (%s) is malformed', (hex) => {
     expect(() => parse(hex)).toThrow(MalformedFrame)
   })
 
-  test('is written as its schema says', () => {
+  test('is written according to its schema', () => {
     for (const [apiVersion, header] of [
       [8, 1],
       [9, 2],
@@ -100,12 +100,12 @@ describe('a response header', () => {
     expect(reader.remaining()).toBe(0)
   })
 
-  test('of ApiVersions never has one', () => {
+  test('of ApiVersions never has a tag section', () => {
     expect(responseHeaderVersion(18, 5)).toBe(0)
     expect(requestHeaderVersion(18, 5)).toBe(2)
   })
 
-  test('goes with the request header in every other API', () => {
+  test('is one version below the request header in every other API', () => {
     for (const { key, versions } of apis.filter(({ key: each }) => each !== 18)) {
       for (let version = versions.min; version <= versions.max; version++) {
         const difference = requestHeaderVersion(key, version) - responseHeaderVersion(key, version)

@@ -4,7 +4,7 @@ import { MalformedFrame, Reader } from '../../../protocol/wire/reader.ts'
 const of = (hex: string) => new Reader(Buffer.from(hex.replaceAll(' ', ''), 'hex'))
 
 describe('a reader', () => {
-  test('reads each primitive as the wire has it', () => {
+  test('reads each primitive type in its wire format', () => {
     const reader = of('01 80 8000 ffff 80000000 ffffffff 3ff8000000000000')
     expect(reader.bool('x')).toBe(true)
     expect(reader.int8('x')).toBe(-128)
@@ -26,7 +26,7 @@ describe('a reader', () => {
     expect(of('8000000000000000').int64('x')).toBe(-Infinity)
   })
 
-  test('reads a uuid as 22 characters', () => {
+  test('reads a UUID as 22 characters', () => {
     expect(of('00000000000000000000000000000001').uuid('x')).toBe('AAAAAAAAAAAAAAAAAAAAAQ')
   })
 
@@ -36,17 +36,17 @@ describe('a reader', () => {
     ['8001', 128],
     ['ff7f', 16383],
     ['ffffffff07', 2147483647],
-    // Longer than need be, as Kafka allows.
+    // Longer than necessary, which Kafka allows.
     ['8000', 0],
   ])('reads the varint %s as %i', (hex, value) => {
     expect(of(hex).uvarint('x')).toBe(value)
   })
 
-  test.each(['ffffffff08', '808080808001', 'ffffffffff', '80'])('refuses the varint %s', (hex) => {
+  test.each(['ffffffff08', '808080808001', 'ffffffffff', '80'])('rejects the varint %s', (hex) => {
     expect(() => of(hex).uvarint('x')).toThrow(MalformedFrame)
   })
 
-  test('gives bytes as a view and strings as text', () => {
+  test('returns bytes as a view and decodes strings as UTF-8', () => {
     const bytes = Buffer.from('61c3a9ffff', 'hex')
     const reader = new Reader(bytes)
     expect(reader.string(3, 'x')).toBe('aé')
@@ -55,9 +55,9 @@ describe('a reader', () => {
     expect(view[0]).toBe(0)
   })
 
-  test('that remembers strings reads them as one that does not', () => {
+  test('reads the same strings with and without the string cache', () => {
     const remembering = Reader.remembering()
-    // The same length, first, middle and last byte: they take each other's place.
+    // Strings with the same length and the same first, middle and last byte collide in the cache.
     const texts = ['abcbe', 'aacce', 'abcbe', 'aé', 'aé', 'a\u0080', '\u00e9', 'x'.repeat(200), '']
     const latin = Buffer.from([0x61, 0xff, 0x61])
     const frames = [...texts.map((text) => Buffer.from(text)), latin, latin]
@@ -67,24 +67,24 @@ describe('a reader', () => {
     }
   })
 
-  test('stops at its end, though the buffer goes on', () => {
+  test('stops at its end position, even if the buffer is longer', () => {
     const reader = new Reader(Buffer.alloc(100), 10, 13)
     expect(reader.int16('x')).toBe(0)
     expect(() => reader.int16('topic')).toThrow('topic: unexpected end of frame (1 bytes left)')
     expect(() => reader.expectEnd('Fetch')).toThrow('1 bytes left over after Fetch')
   })
 
-  test('takes any Uint8Array', () => {
+  test('accepts any Uint8Array', () => {
     expect(new Reader(Uint8Array.of(0, 5)).int16('x')).toBe(5)
     const part = new Uint8Array(Uint8Array.of(9, 0, 6).buffer, 1)
     expect(new Reader(part).int16('x')).toBe(6)
   })
 
-  test('refuses strings over 32767 bytes', () => {
+  test('rejects strings over 32767 bytes', () => {
     expect(() => new Reader(Buffer.alloc(40_000)).string(32_768, 'x')).toThrow('invalid length')
   })
 
-  test('passes over tag sections', () => {
+  test('skips tag sections', () => {
     const reader = of('02 00 01 ff 05 02 aabb 7f')
     reader.skipTags('x')
     expect(reader.remaining()).toBe(1)

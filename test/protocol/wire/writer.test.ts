@@ -9,7 +9,7 @@ function hexOf(write: (writer: Writer) => void): string {
 }
 
 describe('a writer', () => {
-  test('writes each primitive as the wire has it', () => {
+  test('writes each primitive type in its wire format', () => {
     expect(hexOf((w) => w.bool(true, 'x'))).toBe('01')
     expect(hexOf((w) => w.int8(-2, 'x'))).toBe('fe')
     expect(hexOf((w) => w.int16(-2, 'x'))).toBe('fffe')
@@ -42,14 +42,14 @@ describe('a writer', () => {
     expect(hexOf((w) => w.uvarint(value))).toBe(hex)
   })
 
-  test('writes compact strings whose UTF-8 needs a longer length than their characters', () => {
+  test('prefixes a compact string with its UTF-8 length, not its character count', () => {
     const text = 'é'.repeat(100)
     expect(hexOf((w) => w.compactString(text, 'x'))).toBe(`c901${'c3a9'.repeat(100)}`)
     expect(hexOf((w) => w.compactString('né', 'x'))).toBe('046ec3a9')
     expect(hexOf((w) => w.classicString('né', 'x'))).toBe('00036ec3a9')
   })
 
-  test('refuses what is no value of the type, and says where', () => {
+  test('rejects a value that does not fit the type and names the field', () => {
     const writer = new Writer()
     expect(() => writer.int16(32768, 'Produce.acks')).toThrow(
       'Produce.acks: cannot encode the value 32768',
@@ -62,7 +62,7 @@ describe('a writer', () => {
     expect(() => writer.compactString('x'.repeat(32_768), 'x')).toThrow(Unencodable)
   })
 
-  test('gives away what it wrote and goes on behind it', () => {
+  test('take returns the written bytes, and writing continues after them', () => {
     const writer = new Writer(64)
     writer.int32(1, 'x')
     const [first] = writer.take()
@@ -74,7 +74,7 @@ describe('a writer', () => {
     expect(writer.take()).toEqual([])
   })
 
-  test('keeps what it gave away unharmed when it grows', () => {
+  test('does not overwrite taken bytes when it grows', () => {
     const writer = new Writer(16)
     writer.raw(Buffer.alloc(12, 1))
     const [first] = writer.take()
@@ -101,14 +101,14 @@ describe('a writer', () => {
     expect(writer.byteLength()).toBe(0)
   })
 
-  test('does not put a file region into a buffer', () => {
+  test('toBuffer rejects a file region', () => {
     const writer = new Writer()
     const region: Region = { kind: 'region', byteLength: 1 }
     writer.classicBytes({ kind: 'parts', byteLength: 1, parts: [region] }, 'x')
     expect(() => writer.toBuffer()).toThrow(Unencodable)
   })
 
-  test('forgets a message that failed halfway', () => {
+  test('reset discards a partially written message', () => {
     const writer = new Writer()
     writer.int32(1, 'x')
     writer.take()
@@ -119,7 +119,7 @@ describe('a writer', () => {
     expect(writer.toBuffer().toString('hex')).toBe('03')
   })
 
-  test('writes the size of tagged fields, short and long', () => {
+  test('writes one-byte and multi-byte sizes of tagged fields', () => {
     for (const [size, prefix] of [
       [127, '7f'],
       [128, '8001'],
@@ -135,7 +135,7 @@ describe('a writer', () => {
     }
   })
 
-  test('a message in one piece is taken as a range, one with parts is not', () => {
+  test('takeRange returns a contiguous message, but not one with external parts', () => {
     const writer = new Writer(32)
     expect(writer.takeRange()).toBe(-1)
     writer.int32(1, 'x')

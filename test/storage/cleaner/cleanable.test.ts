@@ -1,11 +1,15 @@
-// Which part of a log may be cleaned, and where a cleaning begins after restarts and truncations.
+// Tests which part of a log can be cleaned, and where cleaning starts after restarts and
+// truncations.
 import { describe, expect, test } from 'vitest'
 import { cleanablePart, dirtyRatio } from '../../../storage/cleaner/cleanable.ts'
 import { CleanedPart } from '../../../storage/log/cleaned-part.ts'
 import { NOW } from '../log/log-kit.ts'
 import { CleanerKit, lines } from './cleaner-kit.ts'
 
-/** Sealed segments from 0, 1 and 2 on, a minute after another; active from 3. */
+/**
+ * Creates sealed segments with base offsets 0, 1 and 2, one minute apart, and an active segment at
+ * 3.
+ */
 function threeMinutes(): CleanerKit {
   const kit = new CleanerKit()
   for (let i = 0; i < 4; i++) {
@@ -17,7 +21,7 @@ function threeMinutes(): CleanerKit {
 }
 
 describe('cleanablePart', () => {
-  test('the active segment is never clean', () => {
+  test('excludes the active segment', () => {
     const kit = new CleanerKit()
     kit.put([['a', '1']])
     expect(kit.cleanable()).toMatchObject({ firstDirtyOffset: 0, dirtyBytes: 0 })
@@ -26,7 +30,7 @@ describe('cleanablePart', () => {
     expect(kit.cleanable().dirtyBytes).toBe(kit.log.segments().first().size)
   })
 
-  test('it ends where a segment holds a record younger than min.compaction.lag.ms', () => {
+  test('ends at a segment with a record newer than min.compaction.lag.ms', () => {
     const kit = threeMinutes()
     const upTo = [0, 60_000, 60_001, 120_000, 120_001, 180_000, 180_001].map((lag) => {
       kit.lag = { ...kit.lag, minCompactionLagMs: lag }
@@ -35,7 +39,7 @@ describe('cleanablePart', () => {
     expect(upTo).toEqual([3, 3, 2, 2, 1, 1, 0])
   })
 
-  test('it ends at the segment with the last stable offset', () => {
+  test('ends at the segment that contains the last stable offset', () => {
     const { log, lag } = threeMinutes()
     const upTo = [0, 1, 2, 3, 4].map(
       (lastStableOffset) => cleanablePart(log, lag, { now: NOW, lastStableOffset }).upTo,
@@ -43,7 +47,7 @@ describe('cleanablePart', () => {
     expect(upTo).toEqual([0, 1, 2, 3, 3])
   })
 
-  test('it is overdue when the first batch of a dirty segment is older than the maximum lag', () => {
+  test('is overdue when the first batch of a dirty segment exceeds max.compaction.lag.ms', () => {
     const kit = threeMinutes()
     const overdue = [180_001, 180_000, 179_999].map((maxCompactionLagMs) => {
       kit.lag = { ...kit.lag, maxCompactionLagMs }
@@ -54,7 +58,7 @@ describe('cleanablePart', () => {
     expect(kit.cleanable().isOverdue).toBe(false)
   })
 
-  test('the ratio is what is dirty of what would be read', () => {
+  test('the dirty ratio is the dirty share of the cleanable bytes', () => {
     const kit = new CleanerKit()
     kit.put([['a', 'x'.repeat(1000)]])
     kit.seal()
@@ -69,7 +73,7 @@ describe('cleanablePart', () => {
   })
 })
 
-describe('where a cleaning begins', () => {
+describe('the first dirty offset', () => {
   const ends = { logStartOffset: 10, logEndOffset: 100, activeBaseOffset: 80 }
 
   test.each([
@@ -84,12 +88,12 @@ describe('where a cleaning begins', () => {
     expect(new CleanedPart(checkpoint, ends).upTo).toBe(expected)
   })
 
-  test('the start of the log moves it', () => {
+  test('advances with the log start offset', () => {
     const part = new CleanedPart(50, ends)
     expect(part.firstDirtyOffset({ ...ends, logStartOffset: 60 })).toBe(60)
   })
 
-  test('what a truncation took and an append brought again is dirty', () => {
+  test('offsets that are appended again after a truncation are dirty', () => {
     const kit = new CleanerKit()
     for (let i = 0; i < 4; i++) {
       kit.seal()
@@ -107,7 +111,7 @@ describe('where a cleaning begins', () => {
     expect(lines(kit.log)).toEqual(['3-3 3:b=2', '4-4 4:end=of the log'])
   })
 
-  test('an opened log goes on where the checkpoint says', () => {
+  test('a reopened log resumes from the cleaner checkpoint', () => {
     const kit = new CleanerKit()
     kit.put([['a', '1']])
     kit.sealAll()

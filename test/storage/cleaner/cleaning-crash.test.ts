@@ -1,6 +1,6 @@
-// A cleaning that dies at every one of its file operations in turn, with every kind of power loss;
-// then one in which an operation fails and the process lives. What is left is the log before, the
-// log after, or the one with some segments of the other; a later cleaning makes the same of it.
+// Crashes a cleaning at each of its file operations in turn, with every kind of power loss, and
+// then fails each operation without a crash. The result must be the old log, the new log, or a mix
+// of their segments, and a later cleaning must produce the same result from it.
 import { expect, test } from 'vitest'
 import { FaultyFileSystem, type Operation } from '../../../storage/fs/faulty-fs.ts'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
@@ -19,7 +19,10 @@ interface Prepared {
   readonly files: FaultyFileSystem
 }
 
-/** Six segments, of which a cleaning makes three: one whose last batches go, one that gets empty. */
+/**
+ * Creates six segments that cleaning reduces to three. One of them loses its last batches, and one
+ * becomes empty.
+ */
 function prepare(): Prepared {
   const kit = new CleanerKit({ segmentBytes: 600 })
   const files = new FaultyFileSystem(kit.memory)
@@ -46,7 +49,9 @@ function prepare(): Prepared {
   return { kit, files }
 }
 
-/** `offset:key=value` of all records that a reader of committed ones would see, in order. */
+/**
+ * Returns `offset:key=value` for all records that a read_committed consumer would see, in order.
+ */
 function records(log: Log): string[] {
   const aborted = log.abortedTxns(0, log.logEndOffset)
   return lines(log).flatMap((line) => {
@@ -83,7 +88,9 @@ function leftOvers(kit: CleanerKit): string[] {
   return kit.memory.readdir('/logs/t-0').filter((name) => /\.(cleaned|swap)$/.test(name))
 }
 
-/** Cleans until operation `at`; what `fault` says befalls it. True when it came to that. */
+/**
+ * Cleans the log and injects `fault` at operation `at`. Returns true if that operation was reached.
+ */
 function cleanUntil({ kit, files }: Prepared, at: number, fault: (of: Operation) => 'die' | 'EIO') {
   const first = files.operations.length
   let reached = false
@@ -105,13 +112,13 @@ function cleanUntil({ kit, files }: Prepared, at: number, fault: (of: Operation)
   return reached
 }
 
-test('the workload is what it says', () => {
+test('the test log has 11 records before cleaning and 7 after', () => {
   expect(before).toHaveLength(11)
   expect(after).toHaveLength(7)
 })
 
 for (const survival of SURVIVALS) {
-  test(`dying at any operation leaves the old records or the new when ${survival} bytes are left`, () => {
+  test(`a crash at any operation leaves the old or the new records if ${survival} bytes survive`, () => {
     const seen = new Set<string>()
     let at = 0
     for (let died = true; died; at++) {
@@ -140,7 +147,7 @@ for (const survival of SURVIVALS) {
   })
 }
 
-test('an operation that fails leaves a log that serves on, or one that says it failed', () => {
+test('a failed operation leaves the log either usable or marked as failed', () => {
   let failed = 0
   let at = 0
   for (let reached = true; reached; at++) {
@@ -168,11 +175,11 @@ test('an operation that fails leaves a log that serves on, or one that says it f
     }
   }
   expect(at).toBeGreaterThan(60)
-  // Only the sync of the log before the cleaning fails the log itself.
+  // Only a failure of the sync before the cleaning fails the log itself.
   expect(failed).toBeLessThanOrEqual(3)
 })
 
-test('a rename that fails is undone, whichever it is', () => {
+test('rolls back the swap if any rename fails', () => {
   for (let at = 0, reached = true; reached; at++) {
     const { kit, files } = prepare()
     let renames = 0
@@ -188,7 +195,7 @@ test('a rename that fails is undone, whichever it is', () => {
   }
 })
 
-test('a swap that can be neither ended nor undone fails the log, which opens whole', () => {
+test('fails the log if a swap can neither finish nor roll back, and recovers on reopen', () => {
   const { kit, files } = prepare()
   let renames = 0
   files.decide(({ kind }) =>
@@ -204,7 +211,7 @@ test('a swap that can be neither ended nor undone fails the log, which opens who
   expect(cleaned(kit)).toEqual(after)
 })
 
-test('a log whose swap stands half-way does not go on, though room was all that was missing', () => {
+test('does not resume a log with a half-finished swap, even after ENOSPC', () => {
   const { kit, files } = prepare()
   let renames = 0
   files.decide(({ kind }) =>

@@ -1,4 +1,4 @@
-// Reads, truncations and damage around a cleaning.
+// Tests reads, truncations and corruption during and after a cleaning.
 import { describe, expect, test } from 'vitest'
 import type { Cleaner } from '../../../storage/cleaner/cleaner.ts'
 import { LogCleaningError } from '../../../storage/cleaner/batch-reader.ts'
@@ -10,7 +10,10 @@ import { batchesIn, collect, NOW } from '../log/log-kit.ts'
 import { bases, CleanerKit, codecs, lines, recordsOf, wrongs } from './cleaner-kit.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 
-/** a, b, c in three segments, then all but c again; what is left: 2, 3, 4. */
+/**
+ * Writes keys a, b and c in three segments, and then a and b again. Cleaning leaves offsets 2, 3
+ * and 4.
+ */
 function gaps(): CleanerKit {
   const kit = new CleanerKit()
   for (const [i, key] of ['a', 'b', 'c', 'a', 'b'].entries()) {
@@ -22,7 +25,7 @@ function gaps(): CleanerKit {
 }
 
 describe('reads', () => {
-  test('at an offset that is gone a reader gets what comes behind it', () => {
+  test('a read at a removed offset returns the next remaining batch', () => {
     const kit = gaps()
     kit.clean()
     for (const [offset, first] of [
@@ -39,7 +42,7 @@ describe('reads', () => {
     expect(kit.log.read(7, 100, {})).toBe('OFFSET_OUT_OF_RANGE')
   })
 
-  test('the tail cache forgets what is no longer in the file', () => {
+  test('the tail cache drops records that cleaning removed', () => {
     const kit = gaps()
     kit.log.read(0, 1e6, {})
     kit.clean()
@@ -47,7 +50,7 @@ describe('reads', () => {
     expect(recordsOf(new BatchView(bytes))).toEqual(['2:c=2'])
   })
 
-  test('a slice of a segment that was replaced is read to its end', () => {
+  test('a slice of a replaced segment can still be read completely', () => {
     const kit = new CleanerKit()
     kit.put([['a', 'x'.repeat(500)]])
     kit.put([['a', '2']])
@@ -64,7 +67,7 @@ describe('reads', () => {
     expect(lines(kit.log)[0]).toBe('1-1 1:a=2')
   })
 
-  test('a search by time finds the first record that is left', () => {
+  test('a timestamp lookup finds the first remaining record', () => {
     const kit = gaps()
     kit.clean()
     const options = { codecs, maxDecompressedBytes: 1e6 }
@@ -75,7 +78,7 @@ describe('reads', () => {
     expect(maxTimestampOffset(kit.log, options)?.offset).toBe(4)
   })
 
-  test('an empty batch stands in no search by time', () => {
+  test('a timestamp lookup skips empty batches', () => {
     const kit = new CleanerKit()
     kit.put([['a', '1']], { producerId: 7, producerEpoch: 0, baseSequence: 0, timestamp: NOW + 9 })
     kit.put([['a', '2']], { timestamp: NOW + 20 })
@@ -86,8 +89,8 @@ describe('reads', () => {
   })
 })
 
-describe('a log that changes meanwhile', () => {
-  test('is appended to and cleaned as it was', () => {
+describe('a log that changes during cleaning', () => {
+  test('accepts appends, which do not affect the running cleaning', () => {
     const kit = gaps()
     const cleaning = kit.begin()!
     for (let i = 0; cleaning.step(50) !== 'done'; i++) {
@@ -109,7 +112,7 @@ describe('a log that changes meanwhile', () => {
     ['cut at its start', (kit: CleanerKit) => kit.log.deleteRecordsBefore(4)],
     ['closed', (kit: CleanerKit) => kit.log.close()],
     ['abandoned', (kit: CleanerKit) => kit.log.abandon()],
-  ])('overtakes its cleaning when it is %s, at any step', (_, change) => {
+  ])('aborts its cleaning if it is %s at any step', (_, change) => {
     let overtaken = 0
     for (let at = 0; ; at++) {
       const kit = gaps()
@@ -141,12 +144,14 @@ interface Stepped {
   readonly cleaning: Cleaner
 }
 
-describe('with whatever a cleaning waits for in flight', () => {
+describe('while a cleaning has I/O in flight', () => {
   const BEGIN = ['0-0 0:a=0', '1-1 txn producer 5 1:b=aborted', '2-2 txn producer 5 marker']
   const DIRTY = [...BEGIN, '3-3 3:a=3', '4-4 4:b=4', '5-5 5:a=5']
   const CLEAN = ['1-1 txn producer 5', '2-2 txn producer 5 marker', '4-4 4:b=4', '5-5 5:a=5']
 
-  /** A cleaning of four segments at its step `at`; memory keeps no file open and no index. */
+  /**
+   * Runs a cleaning of four segments up to step `at`. No open file or index is cached in memory.
+   */
   function stepped(at: number): Stepped & { readonly isOver: boolean } {
     const kit = new CleanerKit({ indexIntervalBytes: 1 })
     const files = new FaultyFileSystem(kit.memory)
@@ -170,7 +175,7 @@ describe('with whatever a cleaning waits for in flight', () => {
     return { kit, files, cleaning, isOver: step === 'done' }
   }
 
-  /** At every step in turn. */
+  /** Calls `look` for each step of the cleaning in turn. */
   function atEach(look: (at: Stepped) => void): void {
     let at = 0
     for (let isOver = false; !isOver; at++) {
@@ -185,7 +190,10 @@ describe('with whatever a cleaning waits for in flight', () => {
     expect(at).toBeGreaterThan(20)
   }
 
-  /** All records are there, or those that a cleaning leaves, with what was aborted. */
+  /**
+   * Checks that the log has either all records or exactly the cleaned ones, and still reports the
+   * aborted transaction.
+   */
   function checkEither(kit: CleanerKit): void {
     const found = lines(kit.log).filter((line) => Number.parseInt(line, 10) < 6)
     const aborted = kit.log.abortedTxns(0, 6).map(({ producerId }) => producerId)
@@ -195,7 +203,7 @@ describe('with whatever a cleaning waits for in flight', () => {
     ]).toContainEqual([found, aborted])
   }
 
-  test('readers and writers notice nothing', () => {
+  test('reads and appends are not affected', () => {
     atEach(({ kit, cleaning }) => {
       checkEither(kit)
       kit.put([['c', 'more']])
@@ -213,7 +221,7 @@ describe('with whatever a cleaning waits for in flight', () => {
     ['synced', (kit: CleanerKit) => kit.log.sync()],
     ['closed', (kit: CleanerKit) => kit.log.close()],
     ['abandoned', (kit: CleanerKit) => kit.log.abandon()],
-  ])('a log that is %s has all its records, and opens with them', (_, change) => {
+  ])('a log that is %s keeps its records, also after reopening', (_, change) => {
     atEach(({ kit, cleaning }) => {
       expect(change(kit)).toBeUndefined()
       kit.drive(cleaning)
@@ -228,7 +236,7 @@ describe('with whatever a cleaning waits for in flight', () => {
     })
   })
 
-  test('a start that moves up takes what is below it, and no more', () => {
+  test('advancing the log start offset removes only the records below it', () => {
     atEach(({ kit, cleaning }) => {
       expect(kit.log.deleteRecordsBefore(4)).toBeUndefined()
       kit.drive(cleaning)
@@ -237,7 +245,7 @@ describe('with whatever a cleaning waits for in flight', () => {
     })
   })
 
-  test('a log that had no room ends its swap before it goes on', () => {
+  test('a log that ran out of space finishes its swap before it resumes', () => {
     atEach(({ kit, files, cleaning }) => {
       files.decide(({ kind }) => (kind === 'write' ? { kind: 'fail', code: 'ENOSPC' } : undefined))
       expect(() => kit.put([['c', 'more']])).toThrow(LogFailure)
@@ -252,11 +260,11 @@ describe('with whatever a cleaning waits for in flight', () => {
   })
 })
 
-describe('damage', () => {
+describe('corruption', () => {
   test.each([
     ['in the clean part', 0],
     ['in the dirty part', 2],
-  ])('%s is reported with its place and copied nowhere', (_, base) => {
+  ])('%s is reported with its position and is not copied', (_, base) => {
     const kit = new CleanerKit()
     kit.put([['a', '1']])
     kit.put([['b', '1']])
@@ -274,7 +282,7 @@ describe('damage', () => {
     kit.clock.advance(kit.limits.fileDeleteDelayMs + 1000)
     const before = bases(kit.log)
     const failure = caught(() => kit.clean())
-    // What was written in vain goes at once.
+    // The partial output is deleted immediately.
     kit.clock.advance(0)
     expect(failure).toBeInstanceOf(LogCleaningError)
     expect(failure).toMatchObject({ file: segment.path, position })

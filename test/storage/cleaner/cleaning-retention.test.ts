@@ -1,5 +1,6 @@
-// cleanup.policy=compact,delete: retention and DeleteRecords come between any two steps of a
-// cleaning. Neither waits for the other, and the log is at every moment what its readers may see.
+// With cleanup.policy=compact,delete, retention and DeleteRecords can run between any two steps of
+// a cleaning. Neither waits for the other, and the log must be consistent for readers at every
+// step.
 import { expect, test } from 'vitest'
 import { CleanerKit, lines } from './cleaner-kit.ts'
 import { NOW } from '../log/log-kit.ts'
@@ -8,7 +9,7 @@ import { expireSegments } from '../../../storage/log/retention.ts'
 const KEYS = ['a', 'b', 'c']
 const SEGMENTS = 6
 
-/** Six segments with each key once, and a seventh to be appended to. */
+/** Creates six segments that each contain every key once, and a seventh, active segment. */
 function filled(): CleanerKit {
   const kit = new CleanerKit({ retentionMs: 10_000, fileDeleteDelayMs: 100 })
   for (let i = 0; i < SEGMENTS; i++) {
@@ -20,7 +21,7 @@ function filled(): CleanerKit {
   return kit
 }
 
-/** The offsets of the records that are there from the start of the log on. */
+/** Returns the offsets of all records from the log start offset on. */
 function offsets(kit: CleanerKit): number[] {
   const { logStartOffset } = kit.log
   return lines(kit.log)
@@ -29,7 +30,7 @@ function offsets(kit: CleanerKit): number[] {
 }
 
 for (const how of ['retention', 'DeleteRecords'] as const) {
-  test(`${how} after any number of steps leaves the newest of each key behind the start`, () => {
+  test(`${how} after any cleaning step keeps the newest record of each key above the log start`, () => {
     const outcomes = new Set<string>()
     let isOver = false
     for (let at = 0; !isOver; at++) {
@@ -40,7 +41,7 @@ for (const how of ['retention', 'DeleteRecords'] as const) {
         if (step === 'waiting') kit.clock.settle()
         isOver = step === 'done'
       }
-      // Three segments are too old, or the start comes to lie inside the fourth.
+      // Either three segments expire, or the log start offset moves into the fourth.
       kit.clock.advance(12_500)
       if (how === 'retention') {
         expect(expireSegments(kit.log, kit.log.writtenEndOffset, 1000)).not.toBeInstanceOf(Error)

@@ -1,20 +1,23 @@
-// What compaction leaves of transactions, and what the log still knows of its producers afterwards.
+// Tests what compaction keeps of transactions, and which producer state the log has afterwards.
 import { describe, expect, test } from 'vitest'
 import { NOW } from '../log/log-kit.ts'
 import { CleanerKit, DAY, type Fields, lines } from './cleaner-kit.ts'
 
-/** Of producer `producerId`, in a transaction. */
+/** Returns the fields of a transactional batch from `producerId`. */
 function txn(producerId: number, baseSequence = 0): Fields {
   return { producerId, producerEpoch: 0, baseSequence, transactional: true }
 }
 
-/** Something dirty, so that there is a next cleaning. */
+/** Appends a dirty record so that there is something to clean, and cleans again. */
 function cleanAgain(kit: CleanerKit): void {
   kit.sealAll('x')
   kit.clean()
 }
 
-/** The first batch, of producer 1, goes; its marker stays until a horizon later, which is now. */
+/**
+ * Cleans away the first batch, from producer 1, and advances the clock to the delete horizon of its
+ * marker.
+ */
 function cleanUntilHorizon(kit: CleanerKit): void {
   kit.sealAll('x')
   kit.clean()
@@ -26,7 +29,7 @@ function cleanUntilHorizon(kit: CleanerKit): void {
 }
 
 describe('aborted transactions', () => {
-  test('their records go at once, and count for no key', () => {
+  test('aborted records are removed immediately and do not supersede other records', () => {
     const kit = new CleanerKit()
     kit.put([['a', 'committed']])
     kit.put([['a', 'aborted']], txn(1))
@@ -45,7 +48,7 @@ describe('aborted transactions', () => {
     ])
   })
 
-  test('the marker goes too, a horizon later', () => {
+  test('the abort marker is removed after the delete horizon', () => {
     const kit = new CleanerKit()
     kit.put([['a', 'aborted']], txn(1))
     kit.finish(1, 'abort')
@@ -55,13 +58,13 @@ describe('aborted transactions', () => {
     expect(lines(kit.log)[0]).toBe('2-2 txn producer 1 2:b=1')
   })
 
-  test('a reader of committed records learns of it as long as a batch of it is left', () => {
+  test('an aborted transaction is reported as long as one of its batches remains', () => {
     const kit = new CleanerKit()
     kit.put([['a', 'aborted']], txn(1))
     kit.finish(1, 'abort')
     kit.sealAll('x')
     kit.clean()
-    // The batch stays, empty, for the producer's sequence numbers.
+    // The empty batch is kept to preserve the producer's sequence numbers.
     expect(lines(kit.log).slice(0, 2)).toEqual(['0-0 txn producer 1', '1-1 txn producer 1 marker'])
     const aborted = { producerId: 1, firstOffset: 0, lastOffset: 1, lastStableOffset: 2 }
     expect(kit.log.abortedTxns(0, 3)).toEqual([aborted])
@@ -73,7 +76,7 @@ describe('aborted transactions', () => {
     expect(lines(kit.log).slice(0, 2)).toEqual(['0-0 txn producer 1', '1-1 txn producer 1 marker'])
   })
 
-  test('one that ends in a later segment is known in the earlier one', () => {
+  test('removes aborted records whose marker is in a later segment', () => {
     const kit = new CleanerKit()
     kit.put([['a', 'committed']])
     kit.put([['a', 'aborted']], txn(1))
@@ -86,7 +89,7 @@ describe('aborted transactions', () => {
     expect(lines(kit.log)[1]).toBe('2-2 txn producer 1 marker')
   })
 
-  test('two producers at once keep what is theirs', () => {
+  test('handles interleaved transactions of two producers separately', () => {
     const kit = new CleanerKit()
     kit.put([['a', 'one']], txn(1))
     kit.put([['a', 'two']], txn(2))
@@ -107,7 +110,7 @@ describe('aborted transactions', () => {
 })
 
 describe('committed transactions', () => {
-  test('a commit marker stays as long as a batch of its transaction does', () => {
+  test('keeps a commit marker as long as a batch of its transaction remains', () => {
     const kit = new CleanerKit()
     kit.put([['a', '1']], txn(1))
     kit.finish(1, 'commit')
@@ -120,7 +123,7 @@ describe('committed transactions', () => {
     ])
   })
 
-  test('nothing at or behind the last stable offset is touched', () => {
+  test('does not clean at or after the last stable offset', () => {
     const kit = new CleanerKit()
     kit.put([['a', '1']])
     kit.put([['a', '2']])
@@ -139,7 +142,7 @@ describe('committed transactions', () => {
 })
 
 describe('producers', () => {
-  test('the last batch of each stays, empty if need be, and its sequence numbers with it', () => {
+  test('keeps the last batch of each producer, empty if necessary, with its sequence numbers', () => {
     const kit = new CleanerKit()
     const fields = { producerId: 7, producerEpoch: 2 }
     kit.put([['a', '1']], { ...fields, baseSequence: 0 })
@@ -168,7 +171,7 @@ describe('producers', () => {
     expect(after.batches).toEqual([before.batches.at(-1)])
   })
 
-  test('of a producer with markers only the last one stays for its epoch', () => {
+  test('keeps the last marker of a producer without data batches to preserve its epoch', () => {
     const kit = new CleanerKit()
     kit.put([['a', '1']], txn(1))
     kit.finish(1, 'abort', 1)
@@ -185,7 +188,7 @@ describe('producers', () => {
     expect(lines(kit.log)[0]).not.toContain('producer 1')
   })
 
-  test('an empty batch goes once its producer has written another', () => {
+  test('removes an empty batch once its producer has written a newer one', () => {
     const kit = new CleanerKit()
     const fields = { producerId: 7, producerEpoch: 0 }
     kit.put([['a', '1']], { ...fields, baseSequence: 0 })
@@ -198,7 +201,7 @@ describe('producers', () => {
     expect(lines(kit.log)[0]).toBe('1-1 1:a=2')
   })
 
-  test('times of empty batches are those of the batch before', () => {
+  test('an empty batch keeps its original max timestamp', () => {
     const kit = new CleanerKit()
     kit.put([['a', '1']], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
     kit.clock.advance(50)

@@ -1,4 +1,4 @@
-// What compaction leaves, rule by rule. The expected lines are written from Apache Kafka's rules.
+// Tests compaction rule by rule. The expected lines are derived from Apache Kafka's rules.
 import { describe, expect, test } from 'vitest'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
@@ -6,7 +6,7 @@ import { NOW } from '../log/log-kit.ts'
 import { bases, batchBytes, CleanerKit, codecs, DAY, lines, recordOf } from './cleaner-kit.ts'
 
 describe('keys', () => {
-  test('of the records of one key the newest stays, at its offset', () => {
+  test('keeps the newest record of each key at its offset', () => {
     const kit = new CleanerKit()
     kit.put([
       ['a', '1'],
@@ -19,7 +19,7 @@ describe('keys', () => {
     expect(lines(kit.log)).toEqual(['0-2 2:a=2', '3-3 3:b=2', '4-4 4:end=of the log'])
   })
 
-  test('what the active segment says of a key does not count yet', () => {
+  test('records in the active segment do not supersede older ones', () => {
     const kit = new CleanerKit()
     kit.put([['a', '1']])
     kit.sealAll('a')
@@ -27,7 +27,7 @@ describe('keys', () => {
     expect(lines(kit.log)).toEqual(['0-0 0:a=1', '1-1 1:a=of the log'])
   })
 
-  test('older records of the clean part go when the dirty part has newer ones', () => {
+  test('newer records in the dirty part supersede records in the clean part', () => {
     const kit = new CleanerKit()
     kit.put([
       ['a', '1'],
@@ -46,7 +46,7 @@ describe('keys', () => {
     ])
   })
 
-  test('a record without a key goes', () => {
+  test('removes records without a key', () => {
     const kit = new CleanerKit()
     kit.put([
       [null, 'lost'],
@@ -59,7 +59,7 @@ describe('keys', () => {
     expect(counts.keylessRecords).toBe(2)
   })
 
-  test('an empty key is a key', () => {
+  test('treats an empty key as a valid key', () => {
     const kit = new CleanerKit()
     kit.put([['', '1']])
     kit.put([['', '2']])
@@ -68,7 +68,7 @@ describe('keys', () => {
     expect(lines(kit.log)).toEqual(['1-1 1:=2', '2-2 2:end=of the log'])
   })
 
-  test('where the map is full the cleaning ends, and the next one goes on from there', () => {
+  test('stops when the offset map is full, and the next cleaning resumes there', () => {
     const kit = new CleanerKit()
     for (let i = 0; i < 12; i++) kit.put([[`k${i % 6}`, `${i}`]])
     kit.sealAll()
@@ -86,7 +86,7 @@ describe('keys', () => {
     )
   })
 
-  test('records behind the end of a map that was full all stay', () => {
+  test('keeps all records after the point at which the offset map filled up', () => {
     const kit = new CleanerKit()
     kit.put([
       ['a', '0'],
@@ -109,7 +109,7 @@ describe('keys', () => {
 })
 
 describe('tombstones', () => {
-  test('a tombstone takes the older records with it and stays, with a horizon', () => {
+  test('a tombstone removes older records and is kept with a delete horizon', () => {
     const kit = new CleanerKit()
     kit.put([['a', '1']])
     kit.put([['a', null]])
@@ -118,7 +118,7 @@ describe('tombstones', () => {
     expect(lines(kit.log)).toEqual([`1-1 horizon ${DAY} 1:a=null`, '2-2 2:end=of the log'])
   })
 
-  test('behind its horizon it goes with the next cleaning, and not before', () => {
+  test('removes a tombstone only after its delete horizon', () => {
     const kit = new CleanerKit()
     kit.put([
       ['a', null],
@@ -136,7 +136,7 @@ describe('tombstones', () => {
     expect(lines(kit.log)[0]).toBe(`0-1 horizon ${DAY} 1:b=1`)
   })
 
-  test('the horizon of a batch is set once, also where other records of it go later', () => {
+  test('sets the delete horizon of a batch once, even if it loses more records later', () => {
     const kit = new CleanerKit()
     kit.put([
       ['a', null],
@@ -151,7 +151,7 @@ describe('tombstones', () => {
     expect(lines(kit.log)[0]).toBe(`0-1 horizon ${DAY} 0:a=null`)
   })
 
-  test('without an end of delete.retention.ms they stay as they are', () => {
+  test('leaves tombstones unchanged if delete.retention.ms is unlimited', () => {
     const kit = new CleanerKit()
     kit.deleteRetentionMs = Infinity
     kit.put([['a', null]])
@@ -172,7 +172,7 @@ describe('batches', () => {
   ]
 
   for (const codec of [0, 1, 2, 3, 4]) {
-    test(`a batch of codec ${codec} that loses records keeps all else`, () => {
+    test(`a batch with codec ${codec} keeps its other fields when it loses records`, () => {
       const kit = new CleanerKit()
       const fields = {
         codec,
@@ -197,7 +197,7 @@ describe('batches', () => {
     })
   }
 
-  test('a batch that loses nothing stays byte for byte', () => {
+  test('copies a batch that loses no records byte for byte', () => {
     const kit = new CleanerKit()
     kit.put([['a', '1']], { codec: 3, producerId: 1, producerEpoch: 0, baseSequence: 0 })
     kit.put([['b', '1']], { logAppendTime: NOW + 77 })
@@ -207,7 +207,7 @@ describe('batches', () => {
     expect(batchBytes(kit.log)).toEqual(before)
   })
 
-  test('a batch with the time of its append keeps it', () => {
+  test('preserves the log append time of a batch', () => {
     const kit = new CleanerKit()
     const pairs = [
       ['a', '1'],
@@ -226,7 +226,7 @@ describe('batches', () => {
     expect([batch.verifyCrc(), batch.recordCount]).toEqual([true, 1])
   })
 
-  test('a horizon takes the place of the base timestamp and no timestamp changes', () => {
+  test('stores the delete horizon in the base timestamp without changing record timestamps', () => {
     const kit = new CleanerKit()
     const records = [recordOf('a', null, NOW + 4), recordOf('b', '1', NOW + 2)]
     kit.take(buildBatch(records, { partitionLeaderEpoch: 0 }))
@@ -236,7 +236,7 @@ describe('batches', () => {
     expect(batchBytes(kit.log)[0]).toEqual(expected)
   })
 
-  test('a batch whose times cannot be written anew stays as it is', () => {
+  test('leaves a batch unchanged if its timestamps cannot be re-encoded', () => {
     const kit = new CleanerKit()
     const batch = buildBatch([recordOf('a', '1'), recordOf('b', '1')], { partitionLeaderEpoch: 0 })
     batch.writeBigInt64BE(2n ** 60n, 27)
@@ -248,7 +248,7 @@ describe('batches', () => {
     expect(batchBytes(kit.log)[0]).toEqual(batch)
   })
 
-  test('the last batch of the log stays when all its records go', () => {
+  test('keeps the last batch of the log even if all its records are removed', () => {
     const kit = new CleanerKit()
     kit.put([['a', '1']])
     kit.put([[null, 'lost']])
@@ -258,7 +258,7 @@ describe('batches', () => {
     expect(lines(kit.log)).toEqual(['0-0 0:a=1', '2-2', '3-3 3:end=of the log'])
   })
 
-  test('a segment of which nothing remains stays as an empty one until it is joined', () => {
+  test('keeps an emptied segment until it is merged', () => {
     const kit = new CleanerKit({ segmentBytes: 130 })
     kit.put([['a', '1']])
     kit.put([['a', '2'.repeat(50)]])
@@ -273,7 +273,7 @@ describe('batches', () => {
 })
 
 describe('segments', () => {
-  test('small neighbours become one as far as they fit', () => {
+  test('merges small adjacent segments up to the segment size', () => {
     const kit = new CleanerKit({ segmentBytes: 250 })
     for (let i = 0; i < 9; i++) {
       kit.seal()
@@ -285,7 +285,7 @@ describe('segments', () => {
     expect(kit.log.segments().at(1)!.positionOf(4)).toBeGreaterThan(0)
   })
 
-  test('what is cleaned has its indexes, and a reopened log is the same', () => {
+  test('builds indexes for cleaned segments, and the log is the same after reopening', () => {
     const kit = new CleanerKit()
     for (let i = 0; i < 60; i++) kit.put([[`k${i % 40}`, `${i}`]], { timestamp: NOW + i * 10 })
     kit.sealAll()
@@ -303,7 +303,7 @@ describe('segments', () => {
   })
 })
 
-test('a cleaned segment is no longer than its records where segments are allocated ahead', () => {
+test('does not preallocate a cleaned segment', () => {
   const kit = new CleanerKit({ preallocate: true, segmentBytes: 2000 })
   kit.put([['a', '1']])
   kit.put([['a', '2']])

@@ -1,5 +1,6 @@
-// Random histories of keys, tombstones, producers and transactions, compacted again and again with
-// small maps and small segments, against a model written from the rules.
+// Generates random histories of keys, tombstones, producers and transactions, and compacts them
+// repeatedly with small offset maps and segments. The result is compared with a model of the
+// compaction rules.
 import { expect, test } from 'vitest'
 import { below, type Random, seededRandom } from '../../../base/random.ts'
 import { KeyHash } from '../../../storage/cleaner/key-hash.ts'

@@ -26,7 +26,7 @@ test('the hash is SipHash-2-4-128', () => {
   expect(VECTORS.map((_, length) => hex(hash, bytes, 0, length))).toEqual(VECTORS)
 })
 
-test('the hash depends on the secret and on nothing beside the key', () => {
+test('the hash depends only on the secret and the key', () => {
   const other = new KeyHash(SECRET.map((byte) => byte ^ 1))
   const hash = new KeyHash(SECRET)
   const key = Buffer.from('a key of more than eight bytes')
@@ -35,7 +35,7 @@ test('the hash depends on the secret and on nothing beside the key', () => {
   expect(hex(other, key)).not.toBe(hex(hash, key))
 })
 
-test('the map answers as a Map does, until it is full', () => {
+test('behaves like a Map until it is full', () => {
   const random = seededRandom(11)
   const map = new OffsetMap(new KeyHash(SECRET), { bytes: 24 * 2000, loadFactor: 0.9 }, 1e9)
   const expected = new Map<string, number>()
@@ -56,7 +56,7 @@ test('the map answers as a Map does, until it is full', () => {
   }
 })
 
-test('the map takes no more memory than keys can come', () => {
+test('allocates only as much memory as the possible number of keys needs', () => {
   const map = new OffsetMap(new KeyHash(SECRET), { bytes: 128 * 2 ** 20, loadFactor: 0.9 }, 100)
   expect(map.capacity).toBeGreaterThanOrEqual(100)
   expect(map.bytes).toBeLessThan(16 * 1024)

@@ -1,5 +1,6 @@
-// Power loss in a swap on a file system that keeps names in any order: of the changes of names since
-// a directory was last synced, any may be on the disk and any not. Every such state is opened.
+// Tests a power loss during a segment swap on a file system that persists renames in any order. Any
+// subset of the name changes since the last directory sync may be on disk. The test opens every
+// such state.
 import { expect, test } from 'vitest'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
@@ -12,7 +13,7 @@ interface Change {
   readonly to: string
 }
 
-/** Changes of names between two syncs of the directory, and the files as they were before. */
+/** The name changes between two directory syncs, and the files as they were before. */
 interface Stretch {
   before: ReadonlyMap<string, Buffer>
   readonly changes: Change[]
@@ -30,7 +31,7 @@ function contents(kit: CleanerKit): Map<string, Buffer> {
   return files
 }
 
-/** Passes everything on and notes the stretches. */
+/** Wraps the file system and records the name changes between directory syncs. */
 function watched(kit: CleanerKit, stretches: Stretch[]): FileSystem {
   const inner = kit.memory
   const synced = (path: string): void => {
@@ -39,8 +40,8 @@ function watched(kit: CleanerKit, stretches: Stretch[]): FileSystem {
   const noted: Pick<FileSystem, 'rename' | 'syncDirectory' | 'syncDirectoryLater'> = {
     rename: (from, to) => {
       const stretch = stretches.at(-1)
-      // What was made since the last sync has its name: the rename of a name that is lost says no
-      // more.
+      // Assume that files created since the last sync exist. Renaming a file whose creation was
+      // lost would add no new state.
       if (stretch?.changes.length === 0) stretch.before = contents(kit)
       inner.rename(from, to)
       stretch?.changes.push({ from, to })
@@ -63,7 +64,10 @@ function watched(kit: CleanerKit, stretches: Stretch[]): FileSystem {
   })
 }
 
-/** The directory with some of the changes: a name that is not there cannot be moved. */
+/**
+ * Returns the directory with a subset of the changes applied. A rename of a missing file is
+ * skipped.
+ */
 function withSome({ before, changes }: Stretch, chosen: number): Map<string, Buffer> {
   const files = new Map(before)
   for (const [i, { from, to }] of changes.entries()) {
@@ -75,7 +79,10 @@ function withSome({ before, changes }: Stretch, chosen: number): Map<string, Buf
   return files
 }
 
-/** Three segments that become one: of the last nothing is left, and a transaction was aborted. */
+/**
+ * Creates up to three segments that are merged into one. The last one loses all records, and one
+ * transaction is aborted.
+ */
 function prepare(segments: number): CleanerKit {
   const kit = new CleanerKit()
   const txn = { producerId: 5, producerEpoch: 0, transactional: true }
@@ -97,43 +104,46 @@ function values(found: readonly string[]): string[] {
   return found.flatMap((line) => line.split(' ').filter((word) => /^\d+:/.test(word)))
 }
 
-test.each([1, 2, 3])('whatever a power loss leaves of a swap of %i segments opens', (segments) => {
-  const kit = prepare(segments)
-  const before = values(lines(kit.log))
-  const stretches: Stretch[] = []
-  expect(kit.log.close()).toBeUndefined()
-  kit.fs = watched(kit, stretches)
-  kit.open({ recoveryPoint: kit.log.logEndOffset })
-  stretches.push({ before: contents(kit), changes: [] })
-  const cleaning = kit.begin()!
-  kit.drive(cleaning)
-  const after = values(lines(kit.log))
-  const end = kit.log.logEndOffset
-  let states = 0
-  for (const stretch of stretches) {
-    // Of what was written meanwhile the bytes are synced: only the names are in doubt.
-    const { changes } = stretch
-    expect(changes.length).toBeLessThan(16)
-    for (let chosen = 0; chosen < 1 << changes.length; chosen++) {
-      states++
-      const files = withSome(stretch, chosen)
-      const opened = new CleanerKit()
-      opened.log.abandon()
-      opened.memory.mkdir(DIRECTORY)
-      for (const name of opened.memory.readdir(DIRECTORY)) {
-        opened.memory.unlink(`${DIRECTORY}/${name}`)
+test.each([1, 2, 3])(
+  'opens every state that a power loss can leave in a swap of %i segments',
+  (segments) => {
+    const kit = prepare(segments)
+    const before = values(lines(kit.log))
+    const stretches: Stretch[] = []
+    expect(kit.log.close()).toBeUndefined()
+    kit.fs = watched(kit, stretches)
+    kit.open({ recoveryPoint: kit.log.logEndOffset })
+    stretches.push({ before: contents(kit), changes: [] })
+    const cleaning = kit.begin()!
+    kit.drive(cleaning)
+    const after = values(lines(kit.log))
+    const end = kit.log.logEndOffset
+    let states = 0
+    for (const stretch of stretches) {
+      // The contents of the new files are synced, so only the names are uncertain.
+      const { changes } = stretch
+      expect(changes.length).toBeLessThan(16)
+      for (let chosen = 0; chosen < 1 << changes.length; chosen++) {
+        states++
+        const files = withSome(stretch, chosen)
+        const opened = new CleanerKit()
+        opened.log.abandon()
+        opened.memory.mkdir(DIRECTORY)
+        for (const name of opened.memory.readdir(DIRECTORY)) {
+          opened.memory.unlink(`${DIRECTORY}/${name}`)
+        }
+        for (const [path, bytes] of files) writeFile(opened.memory, path, bytes)
+        const log = opened.open({ cleanShutdown: false, recoveryPoint: end })
+        const found = values(lines(log))
+        const state = [...files.keys()].map((path) => path.slice(DIRECTORY.length + 1)).join(' ')
+        const wrong = [
+          ...found.filter((value) => !before.includes(value)),
+          ...after.filter((value) => !found.includes(value)),
+          ...found.filter((value, i) => found.indexOf(value) !== i),
+        ]
+        expect({ state, wrong, end: log.logEndOffset }).toEqual({ state, wrong: [], end })
       }
-      for (const [path, bytes] of files) writeFile(opened.memory, path, bytes)
-      const log = opened.open({ cleanShutdown: false, recoveryPoint: end })
-      const found = values(lines(log))
-      const state = [...files.keys()].map((path) => path.slice(DIRECTORY.length + 1)).join(' ')
-      const wrong = [
-        ...found.filter((value) => !before.includes(value)),
-        ...after.filter((value) => !found.includes(value)),
-        ...found.filter((value, i) => found.indexOf(value) !== i),
-      ]
-      expect({ state, wrong, end: log.logEndOffset }).toEqual({ state, wrong: [], end })
     }
-  }
-  expect(states).toBeGreaterThan(30)
-})
+    expect(states).toBeGreaterThan(30)
+  },
+)

@@ -1,5 +1,5 @@
-// What the faulty file system offers to whoever tests with it: faults by rule and by chance that can
-// be played again, and a disk as small as wanted.
+// Tests the features of the faulty file system: rule-based faults, reproducible random faults, and
+// a disk size limit.
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
@@ -30,7 +30,7 @@ function failure(run: () => unknown): string {
   return 'none'
 }
 
-describe('with transfers cut short everywhere', () => {
+describe('with short reads and writes everywhere', () => {
   fileSystemConformance(() => {
     const inner = new MemoryFileSystem({
       defer: (run) => void setImmediate(run),
@@ -56,7 +56,7 @@ describe('with a quota that is never reached', () => {
   })
 })
 
-test('a short write goes on with the rest, and may fail in the middle', () => {
+test('a short write continues with the rest and can fail partway', () => {
   const { fs } = fresh()
   const handle = fs.open('/logs/a', 'create')
   fs.decide(({ kind }) => (kind === 'write' ? { kind: 'short', bytes: 10 } : undefined))
@@ -74,7 +74,7 @@ test('a short write goes on with the rest, and may fail in the middle', () => {
   expect(handle.size()).toBe(36)
 })
 
-test('a short write in the background completes once, later, with all its bytes', () => {
+test('a short background write completes once, asynchronously, with all its bytes', () => {
   const { fs, clock } = fresh()
   const handle = fs.open('/logs/a', 'create')
   fs.decide(({ kind }) => (kind === 'write' ? { kind: 'short', bytes: 10 } : undefined))
@@ -86,7 +86,7 @@ test('a short write in the background completes once, later, with all its bytes'
   expect(readFile(fs, '/logs/a')).toEqual(ALPHABET)
 })
 
-test('what fails in the background fails later and has done nothing', () => {
+test('a failed background operation reports asynchronously and has no effect', () => {
   const { fs, inner, clock } = fresh()
   writeFile(fs, '/logs/a', ALPHABET)
   fs.decide(() => ({ kind: 'fail', code: 'EIO' }))
@@ -101,7 +101,7 @@ test('what fails in the background fails later and has done nothing', () => {
   expect(inner.readdir('/logs')).toEqual([])
 })
 
-test('rules choose by kind, by path, by number and by how often', () => {
+test('rules match by operation kind, path, starting count and number of times', () => {
   const { fs } = fresh()
   fs.decide(
     faultPlan(
@@ -121,7 +121,7 @@ test('rules choose by kind, by path, by number and by how often', () => {
   expect([open(), open(), open(), open()]).toEqual(['none', 'EMFILE', 'EMFILE', 'none'])
 })
 
-test('a plan of chance with the same seed fails the same operations in the same way', () => {
+test('a random fault plan with the same seed injects the same faults', () => {
   function play(seed: number): string[] {
     const { fs } = fresh()
     fs.decide(faultPlan([{ probability: 0.2 }], seededRandom(seed)))
@@ -135,14 +135,14 @@ test('a plan of chance with the same seed fails the same operations in the same 
   expect(play(4)).not.toEqual(first)
 })
 
-test('a disk that is full takes what fits, then nothing, and serves what it has', () => {
+test('a full disk accepts a partial write, then no more, and can still be read', () => {
   const { fs } = fresh()
   fs.limit('/logs', 64 + 20)
   const handle = fs.open('/logs/a', 'create')
   expect(failure(() => handle.write(ALPHABET, 0, 26, 0))).toBe('ENOSPC')
   expect(readFile(fs, '/logs/a')?.toString()).toBe('abcdefghijklmnopqrst')
   expect(fs.space('/logs')).toEqual({ totalBytes: 84, usableBytes: 0 })
-  // What is there may be written over and cut, and a name exchanged.
+  // Overwriting, truncating and renaming existing files still works.
   handle.write(ALPHABET, 5, 10, 0)
   expect(failure(() => fs.open('/logs/b', 'create'))).toBe('ENOSPC')
   expect(failure(() => fs.mkdir('/logs/d'))).toBe('ENOSPC')
@@ -151,7 +151,7 @@ test('a disk that is full takes what fits, then nothing, and serves what it has'
   expect(failure(() => writeFile(fs, '/logs/b', ALPHABET.subarray(0, 20)))).toBe('none')
 })
 
-test('room comes back when the limit is raised or a file is cut', () => {
+test('space is available again after raising the limit or truncating a file', () => {
   const { fs } = fresh()
   fs.limit('/logs', 100)
   const handle = fs.open('/logs/a', 'create')

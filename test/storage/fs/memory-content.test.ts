@@ -4,7 +4,7 @@ import { MemoryContent } from '../../../storage/fs/memory-content.ts'
 
 const CHUNK = 256 * 1024
 
-test('a file that is made long is zeros, and takes memory only where it is written', () => {
+test('an extended file reads as zeros and uses memory only where it is written', () => {
   const content = new MemoryContent()
   // More than this process could hold.
   const length = 2 ** 45
@@ -22,7 +22,7 @@ test('a file that is made long is zeros, and takes memory only where it is writt
   expect(content.copy().toString()).toBe('star')
 })
 
-test('a file whose beginning alone was written is zeros behind it', () => {
+test('an extended file reads as zeros after its written prefix', () => {
   const content = new MemoryContent()
   content.write(Buffer.from('start'), 0, 5, 0)
   content.truncate(100_000)
@@ -31,7 +31,7 @@ test('a file whose beginning alone was written is zeros behind it', () => {
   expect(read.every((byte) => byte === 0)).toBe(true)
 })
 
-test('random writes, reads and truncations leave what a plain buffer would hold', () => {
+test('random writes, reads and truncations match a plain buffer', () => {
   const random = seededRandom(7)
   const content = new MemoryContent()
   let model = Buffer.alloc(0)

@@ -15,14 +15,17 @@ function place(fs: MemoryFileSystem) {
 
 describe('memory', () => fileSystemConformance(() => place(memory())))
 describe('memory without a durable view', () => fileSystemConformance(() => place(memory(false))))
-describe('faulty that lets all pass', () => {
+describe('faulty file system without faults', () => {
   fileSystemConformance(() => {
     const inner = memory()
     return { ...place(inner), fs: new FaultyFileSystem(inner) }
   })
 })
 
-/** A file with four bytes that were synced and four that were not, and one whose name was not. */
+/**
+ * Creates a file with four synced and four unsynced bytes, and a second file whose directory entry
+ * is not synced.
+ */
 function halfSynced(): { fs: MemoryFileSystem; handle: FileHandle } {
   const fs = memory()
   fs.mkdir('/logs')
@@ -43,18 +46,18 @@ function crashed(survival: 'synced' | 'written' | 'torn'): MemoryFileSystem {
   return fs
 }
 
-test('a power loss leaves synced bytes under synced names', () => {
+test('a power loss keeps only synced bytes and synced directory entries', () => {
   const fs = crashed('synced')
   expect(readFile(fs, '/logs/a')?.toString()).toBe('sync')
   expect(fs.readdir('/logs')).toEqual(['a'])
 })
 
-test('a power loss may leave unsynced bytes, or half of them and zeros', () => {
+test('a power loss can keep unsynced bytes, or half of them followed by zeros', () => {
   expect(readFile(crashed('written'), '/logs/a')?.toString()).toBe('synclost')
   expect(readFile(crashed('torn'), '/logs/a')?.toString()).toBe('synclo\0\0')
 })
 
-test('a kill ends handles and leaves what was written, which a later power loss still takes', () => {
+test('a kill closes handles and keeps unsynced data, which a later power loss still drops', () => {
   const { fs, handle } = halfSynced()
   fs.kill()
   expect(() => handle.size()).toThrow('EBADF')
@@ -65,7 +68,7 @@ test('a kill ends handles and leaves what was written, which a later power loss 
   expect(fs.readdir('/logs')).toEqual(['a'])
 })
 
-test('a sync after a kill makes durable what the process before had written', () => {
+test('a sync after a kill makes the writes of the previous process durable', () => {
   const fs = memory()
   fs.mkdir('/logs')
   fs.syncDirectory('/')
@@ -86,7 +89,7 @@ test('a replaced file survives a power loss', () => {
   expect(readFile(fs, '/logs/a')?.toString()).toBe('one')
 })
 
-test('a power loss at any operation of a replacement leaves the old file or the new', () => {
+test('a power loss at any step of replaceFile leaves the old or the new file', () => {
   for (let at = 0; at <= 7; at++) {
     const inner = memory()
     inner.mkdir('/logs')
@@ -103,7 +106,7 @@ test('a power loss at any operation of a replacement leaves the old file or the 
   }
 })
 
-test('a faulty file system fails, tears and shortens what it is told to', () => {
+test('the faulty file system injects failures, torn writes and short reads', () => {
   const inner = memory()
   inner.mkdir('/logs')
   const fs = new FaultyFileSystem(inner)

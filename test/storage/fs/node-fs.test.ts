@@ -30,7 +30,7 @@ afterAll(() => {
 
 describe('node', () => fileSystemConformance(fresh))
 
-/** A process that listens on the lock's name in `directory` and is then killed without a chance. */
+/** Starts a process that listens on the lock socket in `directory`, and kills it with SIGKILL. */
 async function leaveStaleLock(directory: string): Promise<void> {
   const script = `process.chdir(${JSON.stringify(directory)})
     require('net').createServer().listen('.samsa-lock', () => console.log('held'))`
@@ -41,7 +41,7 @@ async function leaveStaleLock(directory: string): Promise<void> {
   await new Promise((resolve) => child.once('exit', resolve))
 }
 
-test('the lock of a killed process is replaced, by one', async (context) => {
+test('takes over the stale lock of a killed process, and holds it exclusively', async (context) => {
   skipWithout(context, 'Unix sockets')
   const { fs, directory } = fresh()
   await leaveStaleLock(directory)
@@ -53,7 +53,7 @@ test('the lock of a killed process is replaced, by one', async (context) => {
   expect(readdirSync(directory)).toEqual([])
 })
 
-test('a long path is locked like a short one', async (context) => {
+test('locks a directory with a long path', async (context) => {
   skipWithout(context, '/proc')
   const { fs, directory } = fresh(`samsa-${'long'.repeat(40)}-`)
   const lock = await fs.lock(directory)
@@ -115,7 +115,7 @@ function shortcutsTo(directory: string): string[] {
   })
 }
 
-test('where a long path cannot be opened as a descriptor, the lock is the same by a short one', async (context) => {
+test('locks a long path through a short link if it cannot be opened by descriptor', async (context) => {
   skipWithout(context, '/proc')
   const { fs, directory } = fresh(`samsa-${'long'.repeat(40)}-`)
   const lock = await lockDirectory(directory, 'darwin')
@@ -132,7 +132,10 @@ test('where a long path cannot be opened as a descriptor, the lock is the same b
   next?.release()
 })
 
-/** A process that holds the kernel's lock of `directory`, and has said so. */
+/**
+ * Starts a process that holds the kernel file lock of `directory`, and waits until it confirms
+ * that.
+ */
 async function holdByKernel(directory: string): Promise<ChildProcess> {
   const script = `import { lockByKernel } from './storage/fs/kernel-lock.ts'
     lockByKernel(${JSON.stringify(directory)}).then((lock) => console.log(typeof lock))
@@ -142,7 +145,7 @@ async function holdByKernel(directory: string): Promise<ChildProcess> {
   return child
 }
 
-test('without sockets a lock of the kernel is held by one, and gone with a killed process', async (context) => {
+test('the kernel file lock is exclusive and is released when its holder is killed', async (context) => {
   skipWithout(context, 'file locks')
   const { directory } = fresh()
   expect(await isHeldByKernelLock(directory)).toBe(false)
@@ -160,7 +163,7 @@ test('without sockets a lock of the kernel is held by one, and gone with a kille
   expect(await isHeldByKernelLock(directory)).toBe(false)
 })
 
-test('who holds a record lock on a file stands in /proc/locks', () => {
+test('finds the holders of a POSIX record lock in /proc/locks', () => {
   const locks = [
     '1: FLOCK  ADVISORY  WRITE 11 fd:00:4711 0 EOF',
     '2: POSIX  ADVISORY  WRITE 12 fd:00:4711 0 EOF',
@@ -174,7 +177,7 @@ test('who holds a record lock on a file stands in /proc/locks', () => {
   expect(lockHolders(locks, 1n)).toEqual([])
 })
 
-test('the limit of descriptors is the soft one of this process', () => {
+test('reads the soft file descriptor limit of the process', () => {
   expect(descriptorLimitIn('Max open files            256                  4096   files\n')).toBe(
     256,
   )
@@ -189,7 +192,7 @@ test('the limit of descriptors is the soft one of this process', () => {
   expect(nodeFileSystem().descriptorLimit()).toBeGreaterThan(3)
 })
 
-test('a directory that was synced is closed again', (context) => {
+test('closes a directory after syncing it', (context) => {
   skipWithout(context, '/proc')
   const directory = mkdtempSync(`${tmpdir()}/samsa-sync-`)
   const open = (): string[] =>
@@ -197,7 +200,7 @@ test('a directory that was synced is closed again', (context) => {
       try {
         return readlinkSync(`/proc/self/fd/${fd}`) === directory
       } catch {
-        // The one that lists them.
+        // This descriptor was used for the listing itself.
         return false
       }
     })
@@ -206,7 +209,7 @@ test('a directory that was synced is closed again', (context) => {
   rmSync(directory, { recursive: true })
 })
 
-test('a report is made without its network section, which may wait for a resolver', () => {
+test('omits the network section of the process report, which can block on DNS', () => {
   const report = {
     excludeNetwork: false,
     getReport: () => ({ excluded: report.excludeNetwork }),

@@ -1,5 +1,5 @@
-// The walk over a file of batches: windows that batches cross, batches larger than the window, and
-// where it goes on behind damage.
+// Tests iterating over a file of batches: batches that cross or exceed the read window, and
+// resuming after corruption.
 import { expect, test } from 'vitest'
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
@@ -25,14 +25,14 @@ function offsets(walk: BatchWalk): number[] {
   return found
 }
 
-test('batches of all sizes are stepped over, whatever window they lie in', () => {
+test('iterates over batches of all sizes, across read windows', () => {
   const sizes = [10, MEGABYTE - 200, 300, 5, 3 * MEGABYTE, 1, 700_000, 700_000, 20]
   const walk = walkOver(Buffer.concat(sizes.map((size, i) => batch(i, size))))
   expect(offsets(walk)).toEqual(sizes.map((_, i) => i))
   expect(walk.fault).toBeUndefined()
 })
 
-test('behind damage it goes on with the next sound batch, also far away', () => {
+test('resumes at the next valid batch after corruption, even if it is far away', () => {
   const first = batch(0, 100)
   const lost = batch(1, 3 * MEGABYTE)
   lost[16] = 9
@@ -43,7 +43,7 @@ test('behind damage it goes on with the next sound batch, also far away', () => 
   expect(offsets(walk)).toEqual([2, 3])
 })
 
-test('bytes that look like the header of a batch are not taken for one', () => {
+test('does not mistake bytes that look like a batch header for a batch', () => {
   const decoys = Buffer.concat(Array.from({ length: 2000 }, () => batch(7, 20).subarray(0, 61)))
   const walk = walkOver(Buffer.concat([Buffer.from('?'.repeat(99)), decoys, batch(8, 10)]))
   expect(offsets(walk)).toEqual([])
@@ -51,7 +51,7 @@ test('bytes that look like the header of a batch are not taken for one', () => {
   expect(offsets(walk)).toEqual([8])
 })
 
-test('a search among decoys with large lengths ends', () => {
+test('the search terminates among fake headers with large lengths', () => {
   const decoy = batch(7, 400_000).subarray(0, 61)
   const decoys = Buffer.concat(Array.from({ length: 30_000 }, () => decoy))
   const walk = walkOver(Buffer.concat([Buffer.from('?'), decoys]))
@@ -59,7 +59,7 @@ test('a search among decoys with large lengths ends', () => {
   expect(walk.resume()).toBe(walk.size)
 })
 
-test('two damaged batches after another are one stretch of damage', () => {
+test('treats two consecutive corrupt batches as one corrupt range', () => {
   const parts = [0, 1, 2, 3].map((offset) => batch(offset, 50))
   parts[1]![80]! ^= 1
   parts[2]![80]! ^= 1
@@ -70,7 +70,7 @@ test('two damaged batches after another are one stretch of damage', () => {
   expect(offsets(walk)).toEqual([3])
 })
 
-test('a file that is empty, or zeros all over, has no batch', () => {
+test('finds no batch in an empty or all-zero file', () => {
   expect(offsets(walkOver(Buffer.alloc(0)))).toEqual([])
   const walk = walkOver(Buffer.alloc(2 * MEGABYTE + 17))
   expect(offsets(walk)).toEqual([])

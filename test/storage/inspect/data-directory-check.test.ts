@@ -1,5 +1,5 @@
-// A whole data directory: its checkpoints, names and identity, each damaged in turn; what its
-// checkpoints promise against the ends of the logs.
+// Verifies a whole data directory. Corrupts its checkpoints, names and identity files in turn, and
+// checks the checkpoints against the log end offsets.
 import { expect, test } from 'vitest'
 import { writeOffsetCheckpoint } from '../../../storage/directory/checkpoint.ts'
 import { writeCleanShutdown, writeMetaProperties } from '../../../storage/directory/identity.ts'
@@ -36,7 +36,7 @@ function put(planted: Planted, name: string, text: string): void {
   writeFile(planted.kit.memory, `${LOGS}/${name}`, Buffer.from(text))
 }
 
-test('of a sound directory nothing is said', () => {
+test('reports nothing for a valid directory', () => {
   expect(shown(sound())).toEqual([])
 })
 
@@ -45,14 +45,14 @@ test.each([
   ['replication-offset-checkpoint', 'warning', 'was committed up to'],
   ['log-start-offset-checkpoint', 'warning', 'starts at'],
   ['cleaner-offset-checkpoint', 'warning', 'was compacted up to'],
-])('%s beyond the end of the log', (name, severity, what) => {
+])('reports a %s entry beyond the end of the log', (name, severity, what) => {
   const planted = sound()
   put(planted, name, '0\n1\na 0 400\n')
   const line = `${severity} /logs/${name}:4 a-0 ${what} offset 400, but its log ends at 366`
   expect(shown(planted)).toContain(line)
 })
 
-test('records that were synced and are gone are an error of the recovery point', () => {
+test('reports missing records below the recovery point as an error', () => {
   const planted = sound()
   const position = planted.batches(`${THIRD}.log`).at(-1)!
   planted.change(`${THIRD}.log`, (bytes) => bytes.subarray(0, position))
@@ -69,14 +69,14 @@ test.each([
   ['0\n1\na 0 -1\n', 4, 'invalid entry "a 0 -1"'],
   ['0\n1\na 0\n', 4, 'invalid entry "a 0"'],
   ['0\n2\na 0 366\na 0 366\n', 12, 'a-0 is listed twice'],
-])('a garbled checkpoint %j is wrong at byte %i', (text, position, what) => {
+])('reports the corrupt checkpoint %j at byte %i', (text, position, what) => {
   const planted = sound()
   put(planted, 'recovery-point-offset-checkpoint', text)
   const line = `error /logs/recovery-point-offset-checkpoint:${position} ${what}`
   expect(shown(planted)).toEqual([line])
 })
 
-test('a directory that is no partition is what Apache Kafka does not start on', () => {
+test('reports a non-partition directory, which prevents Apache Kafka from starting', () => {
   const planted = sound()
   planted.kit.memory.mkdir(`${LOGS}/lost+found`)
   expect(shown(planted)).toEqual([
@@ -84,7 +84,7 @@ test('a directory that is no partition is what Apache Kafka does not start on', 
   ])
 })
 
-test('directories put aside or waiting for their removal are notes', () => {
+test('reports stray directories and those scheduled for deletion as notes', () => {
   const planted = sound()
   const id = '0123456789abcdef0123456789abcdef'
   for (const mark of ['delete', 'stray']) planted.kit.memory.mkdir(`${LOGS}/b-1.${id}-${mark}`)
@@ -94,7 +94,7 @@ test('directories put aside or waiting for their removal are notes', () => {
   ])
 })
 
-test('a checkpoint may name a partition that is gone', () => {
+test('reports a checkpoint entry for a missing partition as a note', () => {
   const planted = sound()
   put(planted, 'replication-offset-checkpoint', '0\n2\na 0 366\ngone 3 7\n')
   const note =
@@ -111,7 +111,7 @@ test.each([
     'error',
     'no valid batch starts here (invalid magic 120)',
   ],
-])('a damaged %s is named', (name, text, severity, what) => {
+])('reports a corrupt %s', (name, text, severity, what) => {
   const planted = sound()
   put(planted, name, text)
   const found = shown(planted)
@@ -119,7 +119,7 @@ test.each([
   expect(found[0]).toContain(`${severity} /logs/${name}:0 ${what}`)
 })
 
-test('a marker of a clean stop makes the newest segment complete', () => {
+test('a missing index of the newest segment is a warning only after a clean shutdown', () => {
   const planted = sound()
   planted.remove(`${THIRD}.index`)
   expect(shown(planted)).toEqual([`warning /logs/a-0/${THIRD}.index:0 the file is missing`])
@@ -127,7 +127,7 @@ test('a marker of a clean stop makes the newest segment complete', () => {
   expect(shown(planted)).toEqual([`note /logs/a-0/${THIRD}.index:0 the file is missing`])
 })
 
-test('one partition alone can be asked for', () => {
+test('can check a single partition', () => {
   const planted = sound()
   planted.change(`${FIRST}.log`, (bytes) => void (bytes[100]! ^= 1))
   const parts = (isWanted: (topic: string, partition: number) => boolean) =>

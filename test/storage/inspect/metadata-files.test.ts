@@ -1,5 +1,5 @@
-// The metadata log's own files: snapshots by their framing, quorum-state, and whether snapshot and
-// segments together reach back to the beginning.
+// Verifies the files of the metadata log: the framing of snapshots, quorum-state, and whether the
+// snapshot and segments together cover all offsets.
 import { expect, test } from 'vitest'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
@@ -38,11 +38,11 @@ function snapshot(kit: LogKit): Buffer {
   return readFile(kit.memory, join(DIRECTORY, SNAPSHOT))!
 }
 
-test('a sound metadata log is said nothing of', () => {
+test('reports nothing for a valid metadata log', () => {
   expect(wrong(sound())).toEqual([])
 })
 
-test('a flipped bit in a snapshot is found at its batch', () => {
+test('reports a flipped bit in a snapshot at the position of its batch', () => {
   const kit = sound()
   const bytes = snapshot(kit)
   const second = 12 + bytes.readInt32BE(8)
@@ -53,7 +53,7 @@ test('a flipped bit in a snapshot is found at its batch', () => {
   ])
 })
 
-test('a snapshot without its end, or without its beginning, is none', () => {
+test('reports a snapshot without a footer or without a header', () => {
   const kit = sound()
   const bytes = snapshot(kit)
   const second = 12 + bytes.readInt32BE(8)
@@ -64,7 +64,7 @@ test('a snapshot without its end, or without its beginning, is none', () => {
   expect(wrong(kit)).toEqual([`error ${SNAPSHOT}:0 does not begin with a snapshot header`])
 })
 
-test('a quorum-state that is no JSON is named', () => {
+test('reports a quorum-state file that is not valid JSON', () => {
   const kit = sound()
   put(kit, 'quorum-state', Buffer.from('{"leaderId":1,'))
   expect(wrong(kit)).toEqual([
@@ -72,7 +72,7 @@ test('a quorum-state that is no JSON is named', () => {
   ])
 })
 
-test('offsets that neither a snapshot nor a segment has are missed', () => {
+test('reports offsets that are in neither a snapshot nor a segment', () => {
   const kit = sound(9)
   expect(wrong(kit)).toEqual(['error :0 offsets 7 to 8 are not in any snapshot or segment'])
 })

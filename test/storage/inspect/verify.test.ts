@@ -1,5 +1,6 @@
-// Every kind of damage, planted into a sound log one at a time: the check names the file and the
-// byte. What is expected is computed here from the format, not by the code under test.
+// Injects every kind of corruption into a valid log, one at a time. The check must report the file
+// and byte position. The expected values are computed here from the format, not by the code under
+// test.
 import { describe, expect, test } from 'vitest'
 import { buildControlBatch } from '../../../protocol/records/control.ts'
 import { LAST_OFFSET_DELTA_AT, RECORD_COUNT_AT } from '../../../protocol/records/batch.ts'
@@ -21,11 +22,11 @@ interface Expected {
   readonly position: number
   readonly severity?: Severity
   readonly what: RegExp
-  /** What is wrong in other files because of it. */
+  /** Further findings that the corruption causes in other files. */
   readonly also?: readonly RegExp[]
 }
 
-/** What was planted, and where the first finding has to be. */
+/** Injects corruption and returns where the first finding is expected. */
 type Plant = (planted: Planted) => Expected
 
 function judged(plant: Plant, options = DEEP): { found: Finding[]; expected: Expected } {
@@ -43,7 +44,7 @@ function expectOne({ found, expected }: ReturnType<typeof judged>): void {
   expect(found[0]!.what).toMatch(what)
 }
 
-test('of a sound log nothing is said, deep or not, clean or not', () => {
+test('reports nothing for a valid log with any options', () => {
   const planted = new Planted()
   for (const options of [{}, { isClean: true }, { isLive: true }, DEEP]) {
     expect(planted.verify(options)).toEqual([])
@@ -236,11 +237,11 @@ const inLog: Record<string, Plant> = {
   },
 }
 
-describe('damage in a log is found at its byte', () => {
+describe('reports the byte position of corruption in a segment', () => {
   test.each(Object.entries(inLog))('%s', (_, plant) => expectOne(judged(plant)))
 })
 
-test('a batch that stands there twice is noticed by its sequence numbers', () => {
+test('detects a duplicated batch by its sequence numbers', () => {
   const planted = new Planted()
   const position = planted.bytes(`${THIRD}.log`).length
   planted.change(`${THIRD}.log`, (bytes) => {
@@ -255,7 +256,7 @@ test('a batch that stands there twice is noticed by its sequence numbers', () =>
   expect(planted.verify()).toContainEqual(expect.objectContaining(found))
 })
 
-test('where the log starts inside a segment, nothing is said of the producers before', () => {
+test('ignores producer state before a log start offset inside a segment', () => {
   const planted = new Planted()
   planted.kit.open({ directory: DIRECTORY, topicId: APACHE_TOPIC_ID })
   planted.kit.log.deleteRecordsBefore(130)
@@ -272,9 +273,9 @@ test('where the log starts inside a segment, nothing is said of the producers be
   expect(serious).toEqual([])
 })
 
-describe('a first segment that is empty', () => {
+describe('an empty first segment', () => {
   const ZERO = '00000000000000000000'
-  /** Compacted: the segment behind it has everything newer. */
+  /** Creates a log whose second segment supersedes every record of the first. */
   function compacted(): CleanerKit {
     const kit = new CleanerKit({ segmentBytes: 700 })
     kit.put([['k', 'x'.repeat(500)]])
@@ -291,7 +292,7 @@ describe('a first segment that is empty', () => {
   }
   const what = 'the segment is empty: offsets 0 to 0 are not in any batch'
 
-  test('is what compaction leaves, and a note', () => {
+  test('is only a note if compaction emptied it', () => {
     const kit = compacted()
     kit.clean()
     expect(kit.memory.stat(`/logs/t-0/${ZERO}.log`)?.size).toBe(0)
@@ -299,7 +300,7 @@ describe('a first segment that is empty', () => {
     expect(deleted).toEqual([[`${ZERO}.log`, 0, 'note', what]])
   })
 
-  test('and that has an index with entries has lost its records', () => {
+  test('is reported as data loss if its index has entries', () => {
     const kit = compacted()
     expect(kit.log.close()).toBeUndefined()
     replaceFile(kit.memory, `/logs/t-0/${ZERO}.log`, '')
@@ -309,7 +310,7 @@ describe('a first segment that is empty', () => {
   })
 })
 
-test('offsets that are missing inside a segment are a note, and holes with them', () => {
+test('reports an offset gap inside a segment as a note', () => {
   const planted = new Planted()
   planted.batch(`${FIRST}.log`, 2, ({ buffer, start }) => {
     putInt32(buffer, start + LAST_OFFSET_DELTA_AT, 2)
@@ -390,7 +391,7 @@ const inIndexes: Record<string, Plant> = {
         putInt64(bytes, position, offset)
         offset += bytes.readInt32BE(position + LAST_OFFSET_DELTA_AT) + 1
       })
-      // No producers: this is about the index.
+      // Remove the producer IDs, because this case is only about the index.
       kit.batch(`${FIRST}.log`, i, ({ buffer, start }) => {
         putInt16(buffer, start + 21, 0)
         putInt64(buffer, start + 43, -1)
@@ -492,11 +493,11 @@ const inIndexes: Record<string, Plant> = {
   },
 }
 
-describe('damage in an index is found at its entry', () => {
+describe('reports the entry of corruption in an index', () => {
   test.each(Object.entries(inIndexes))('%s', (_, plant) => expectOne(judged(plant)))
 })
 
-/** Changes bytes of a snapshot and gives it the right checksum. */
+/** Changes bytes of a producer snapshot and recomputes its checksum. */
 function forge(planted: Planted, name: string, change: (bytes: Buffer) => Buffer | void): void {
   planted.change(name, (bytes) => {
     const changed = (change(bytes) ?? bytes) as Buffer
@@ -615,11 +616,11 @@ const inOthers: Record<string, Plant> = {
   },
 }
 
-describe('damage beside the log is found at its byte', () => {
+describe('reports the byte position of corruption in other files', () => {
   test.each(Object.entries(inOthers))('%s', (_, plant) => expectOne(judged(plant)))
 })
 
-test('an aborted transaction that began below the start of the log has its entry, and is missed without', () => {
+test('requires an index entry for an aborted transaction that began below the log start', () => {
   const kit = new CleanerKit()
   const txn = { producerId: 1, producerEpoch: 0, transactional: true }
   kit.put([['a', 'deleted']], { ...txn, baseSequence: 0 })
@@ -641,7 +642,7 @@ test.each([
   ['left', true],
   ['gone', false],
 ])(
-  'of a transaction whose beginning is below the start, with records that are %s, a log may say a later one',
+  'accepts a later first offset for a transaction that began below the log start (%s)',
   (_, isAnyLeft) => {
     const kit = new CleanerKit()
     const txn = { producerId: 1, producerEpoch: 0, transactional: true }
@@ -652,7 +653,7 @@ test.each([
     expect(kit.log.deleteRecordsBefore(start)).toBeUndefined()
     expect(kit.log.close()).toBeUndefined()
     kit.clock.advance(kit.limits.fileDeleteDelayMs)
-    // Whoever opens it sees where the transaction begins now.
+    // Reopening the log recomputes the first offset of the transaction.
     kit.open({ recoveryPoint: kit.log.logEndOffset, logStartOffset: start })
     kit.put([['c', 'stable until here']], { ...txn, producerId: 2, baseSequence: 0 })
     kit.finish(2, 'abort')
@@ -663,7 +664,7 @@ test.each([
   },
 )
 
-test('what waits for its removal, padding and strangers are notes', () => {
+test('reports files scheduled for deletion, index padding and unknown files as notes', () => {
   const planted = new Planted()
   planted.write(`${FIRST}.log.deleted`, '')
   planted.write('README', '')
@@ -676,13 +677,13 @@ test('what waits for its removal, padding and strangers are notes', () => {
   ])
 })
 
-test('without --deep the records of a batch are not looked at', () => {
+test('does not inspect the records of a batch without --deep', () => {
   const planted = new Planted()
   planted.batch(`${FIRST}.log`, 2, ({ buffer, start }) => void (buffer[start + 61]! ^= 2))
   expect(planted.verify({ isClean: true })).toEqual([])
 })
 
-test('under a running broker the tail of the newest segment is no damage', () => {
+test('does not report the tail of the newest segment as corrupt while a broker is running', () => {
   const planted = new Planted()
   planted.change(`${THIRD}.log`, (bytes) => Buffer.concat([bytes, bytes.subarray(0, 40)]))
   planted.remove(`${THIRD}.index`)
@@ -692,7 +693,7 @@ test('under a running broker the tail of the newest segment is no damage', () =>
   expect(new Set(severities)).toEqual(new Set(['note']))
 })
 
-test('a wholly damaged index is a bounded number of findings with a count', () => {
+test('limits the findings for a fully corrupt index and counts the rest', () => {
   const planted = new Planted()
   planted.change(`${FIRST}.index`, (bytes) => {
     const garbage = Buffer.alloc(8 * 5000)
@@ -705,7 +706,7 @@ test('a wholly damaged index is a bounded number of findings with a count', () =
   expect(found.map(({ what }) => what)).toContain('and 4980 more findings in this file')
 })
 
-test('nothing is written, renamed, locked or created', () => {
+test('does not write, rename, lock or create anything', () => {
   const planted = new Planted()
   planted.write(`${FIRST}.log.swap`, '')
   planted.change(`${THIRD}.log`, (bytes) => bytes.subarray(0, -10))
@@ -716,13 +717,13 @@ test('nothing is written, renamed, locked or created', () => {
   expect(after).toEqual(before)
 })
 
-test('a flipped bit anywhere is found, and its file is named', () => {
+test('detects a flipped bit anywhere and reports its file', () => {
   const planted = new Planted()
   const missed: string[] = []
   for (const name of planted.kit.memory.readdir(DIRECTORY)) {
     const bytes = planted.bytes(name)
     const step = name.endsWith('.log') ? 769 : 2
-    // A topic id that is another one is a topic id.
+    // A changed topic ID is still a valid topic ID, so it cannot be detected.
     const end = name === 'partition.metadata' ? 21 : bytes.length
     for (let at = 0; at < end; at += step) {
       const flipped = Buffer.from(bytes)

@@ -6,7 +6,10 @@ import { APACHE_SEGMENT_BYTES, APACHE_TOPIC_ID, appendApacheLog } from './apache
 import { LogKit, replayed } from './log-kit.ts'
 
 const DIRECTORY = '/logs/a-0'
-/** Hex by name; of the active segment's preallocated indexes without the zeros at the end. */
+/**
+ * The file contents as hex, by file name. The preallocated indexes of the active segment omit their
+ * trailing zeros.
+ */
 const apache = JSON.parse(
   readFileSync(new URL('./apache-log.json', import.meta.url), 'utf8'),
 ) as Record<string, string>
@@ -18,7 +21,7 @@ function written(): LogKit {
   return kit
 }
 
-test('beside the same batches Apache Kafka and we write the same files', () => {
+test('writes the same auxiliary files as Apache Kafka for the same batches', () => {
   const kit = written()
   expect(kit.log.close()).toBeUndefined()
   const ours: Record<string, string> = {}
@@ -29,7 +32,7 @@ test('beside the same batches Apache Kafka and we write the same files', () => {
   expect(ours).toEqual(apache)
 })
 
-test('files that Apache Kafka left, preallocated indexes among them, are opened as they are', () => {
+test('opens Apache Kafka’s files without repairs, including preallocated indexes', () => {
   const kit = written()
   kit.log.sync()
   kit.log.abandon()

@@ -1,12 +1,12 @@
-// What a log does on the event loop and what in the background: of each operation that can wait for
-// the disk, which form was used. A stall is not seen in a test; that nothing asks for one is.
+// Tests which disk operations a log runs on the event loop and which in the background. A test
+// cannot observe a stall, but it can check that no blocking operation is called.
 import { expect, test } from 'vitest'
 import type { FileHandle, FileSystem } from '../../../storage/fs/fs.ts'
 import { bases, CleanerKit, lines } from '../cleaner/cleaner-kit.ts'
 
 const WAITS = ['read', 'write', 'sync'] as const
 
-/** Notes each operation on the event loop that may wait for the disk, as `kind suffix`. */
+/** Records each event-loop operation that can block on the disk, as `kind suffix`. */
 class Watched {
   readonly seen: string[] = []
   readonly #kit: CleanerKit
@@ -16,7 +16,7 @@ class Watched {
     kit.fs = this.#fileSystem(kit.memory)
   }
 
-  /** What was noted since the last time, each once. */
+  /** Returns the distinct operations that were recorded since the last call. */
   take(): string[] {
     this.#kit.clock.settle()
     return [...new Set(this.seen.splice(0))].sort()
@@ -75,21 +75,22 @@ function filled(): { kit: CleanerKit; watched: Watched } {
   return { kit, watched }
 }
 
-test('appends and rolls wait for no sync', () => {
+test('appends and rolls do not block on a sync', () => {
   const { watched } = filled()
   const seen = watched.take()
   expect(seen.filter((what) => /^(sync|unlink)/.test(what))).toEqual([])
   expect(seen).toContain('write .log')
 })
 
-test('a cleaning reads and writes records, syncs and swaps in the background', () => {
+test('cleaning reads, writes, syncs and swaps segments in the background', () => {
   const { kit, watched } = filled()
   expect(kit.log.sync()).toBeUndefined()
   watched.take()
   const before = bases(kit.log)
   kit.clean()
   expect(bases(kit.log).length).toBeLessThan(before.length)
-  // Small files: they take no time, and must be right before the next that is written.
+  // These files are small enough to write synchronously, and must be up to date before the next
+  // write.
   expect(watched.take().filter((what) => !what.startsWith('read'))).toEqual([
     'unlink .snapshot',
     'write .index.cleaned',
@@ -99,7 +100,7 @@ test('a cleaning reads and writes records, syncs and swaps in the background', (
   expect(lines(kit.log).at(-1)).toContain('of the log')
 })
 
-test('the files of segments go in the background, whoever lets go of them', () => {
+test('deletes segment files in the background after both cleaning and retention', () => {
   const { kit, watched } = filled()
   kit.clean()
   kit.log.moveStartTo(kit.log.logEndOffset - 1)

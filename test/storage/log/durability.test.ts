@@ -1,5 +1,5 @@
-// Each promise of docs/durability.md, held against a process that dies, a machine that loses power, a
-// disk that fills and a disk that errs, at every file operation in turn.
+// Checks each guarantee of docs/durability.md against a process crash, a power loss, a full disk
+// and I/O errors, at every file operation in turn.
 import { describe, expect, test } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
 import { SyncSlots } from '../../../storage/log/background-sync.ts'
@@ -14,13 +14,13 @@ import { LogKit, replayed } from './log-kit.ts'
 interface Run {
   readonly kit: LogKit
   readonly files: FaultyFileSystem
-  /** The largest end that was promised at any moment. */
+  /** The highest end offset that was ever acknowledged. */
   readonly promised: number
-  /** The most promised records that were not synced at any moment. */
+  /** The highest number of acknowledged but unsynced records at any time. */
   readonly exposed: number
 }
 
-/** Appends, rolls and lets syncs end, now and then in the middle of a turn. */
+/** Appends, rolls and completes syncs, sometimes in the middle of a tick. */
 function run(flushMessages: number, decide: Decide = () => undefined): Run {
   const kit = new LogKit({ segmentBytes: 600, indexIntervalBytes: 100, flushMessages })
   const files = new FaultyFileSystem(kit.memory, decide)
@@ -45,13 +45,13 @@ function run(flushMessages: number, decide: Decide = () => undefined): Run {
     kit.clock.settle()
     look()
   } catch (error) {
-    // The file system died while the log was opened.
+    // The simulated crash happened while the log was being opened.
     expect(error).toBeInstanceOf(LogFailure)
   }
   return { kit, files, promised, exposed }
 }
 
-/** The end of the log as the next process finds it. */
+/** Returns the log end offset after a restart. */
 function endAfter({ kit }: Run, survives: () => Survival): number {
   kit.memory.crash(survives)
   kit.fs = kit.memory
@@ -61,14 +61,14 @@ function endAfter({ kit }: Run, survives: () => Survival): number {
 const WHOLE = run(Infinity).promised
 
 describe.each([1, 2, 5])('flush.messages=%i', (flushMessages) => {
-  test('acknowledges in time, and never has that many acknowledged records unsynced', () => {
+  test('acknowledges all records, with fewer than flush.messages unsynced at any time', () => {
     const { promised, exposed, kit } = run(flushMessages)
     expect(promised).toBe(WHOLE)
     expect(exposed).toBeLessThan(flushMessages)
     expect(kit.log.promisedEndOffset - kit.log.recoveryPoint).toBeLessThan(flushMessages)
   })
 
-  test('a power loss at any operation takes fewer acknowledged records than that', () => {
+  test('a power loss at any operation loses fewer than flush.messages acknowledged records', () => {
     const { operations } = run(flushMessages).files
     let reached = 0
     for (let at = 0; at < operations.length; at++) {
@@ -84,7 +84,7 @@ describe.each([1, 2, 5])('flush.messages=%i', (flushMessages) => {
   })
 })
 
-test('without flush settings a process that dies at any operation loses nothing acknowledged', () => {
+test('without flush settings, a process crash at any operation loses no acknowledged record', () => {
   const { operations } = run(Infinity).files
   for (let at = 0; at < operations.length; at++) {
     const ended = run(Infinity, ({ index }) =>
@@ -94,7 +94,7 @@ test('without flush settings a process that dies at any operation loses nothing 
   }
 })
 
-test('without flush settings a power loss takes from the end, down to the last synced segment', () => {
+test('without flush settings, a power loss only loses records after the recovery point', () => {
   const ended = run(Infinity)
   const { recoveryPoint } = ended.kit.log
   expect(recoveryPoint).toBeGreaterThan(0)
@@ -105,7 +105,7 @@ test('without flush settings a power loss takes from the end, down to the last s
   expect(found).toEqual([...found].sort((a, b) => a - b))
 })
 
-test('flush.ms: what is older than that survives a power loss', () => {
+test('records older than flush.ms survive a power loss', () => {
   const kit = new LogKit({ flushMs: 1000 })
   kit.append(3)
   kit.log.flushWrites()
@@ -119,7 +119,7 @@ test('flush.ms: what is older than that survives a power loss', () => {
   expect(kit.open({ cleanShutdown: false }).logEndOffset).toBe(5)
 })
 
-test('a clean stop leaves everything synced', () => {
+test('a clean shutdown syncs everything', () => {
   const kit = new LogKit()
   kit.append(3)
   expect(kit.log.close()).toBeUndefined()
@@ -127,7 +127,7 @@ test('a clean stop leaves everything synced', () => {
   expect(kit.open({ cleanShutdown: true }).logEndOffset).toBe(3)
 })
 
-test('records of one turn share a sync, and those that come while it runs share the next', () => {
+test('records from one tick share a sync, and records that arrive during it share the next', () => {
   const kit = new LogKit({ flushMessages: 1 })
   const files = new FaultyFileSystem(kit.memory)
   kit.fs = files
@@ -145,7 +145,7 @@ test('records of one turn share a sync, and those that come while it runs share 
   expect([log.promisedEndOffset, syncs()]).toEqual([20, 2])
 })
 
-test('the change of flush.messages holds from the next append on', () => {
+test('a change of flush.messages applies from the next append', () => {
   const kit = new LogKit()
   kit.append(3)
   kit.log.flushWrites()
@@ -160,7 +160,7 @@ test('the change of flush.messages holds from the next append on', () => {
   expect(kit.log.promisedEndOffset).toBe(5)
 })
 
-test('with flush.messages a log that was not closed is synced before it promises its end', () => {
+test('with flush.messages, a recovered log is synced before its records are acknowledged', () => {
   const kit = new LogKit({ flushMessages: 1 })
   kit.append(3)
   kit.log.flushWrites()
@@ -174,7 +174,7 @@ test('with flush.messages a log that was not closed is synced before it promises
   expect(kit.open({ cleanShutdown: false }).logEndOffset).toBe(3)
 })
 
-test('at most as many logs sync at the same time as there are slots, and each gets its turn', () => {
+test('limits concurrent syncs to the number of slots and serves logs in order', () => {
   const slots = new SyncSlots(2)
   const waiting: (() => void)[] = []
   const begun: string[] = []
@@ -193,7 +193,7 @@ test('at most as many logs sync at the same time as there are slots, and each ge
   expect(() => slots.giveBack()).toThrow('once')
 })
 
-test('an acknowledgement waits for no more than a file or two of other logs', () => {
+test('a sync needed for an acknowledgement waits for at most a few files of other logs', () => {
   const kit = new LogKit({ segmentBytes: 1 })
   const syncSlots = new SyncSlots(1)
   const [rolled, also, awaited] = ['rolled-0', 'also-0', 'awaited-0'].map((name, i) => {
@@ -215,8 +215,8 @@ test('an acknowledgement waits for no more than a file or two of other logs', ()
   expect([rolled!.recoveryPoint, also!.recoveryPoint]).toEqual([20, 20])
 })
 
-describe('a disk that errs', () => {
-  test('a failed sync fences the log at once, whoever else wants to sync', () => {
+describe('I/O errors', () => {
+  test('a failed sync fences the log immediately, even if other logs are waiting to sync', () => {
     const kit = new LogKit({ segmentBytes: 1 })
     const files = new FaultyFileSystem(kit.memory)
     kit.fs = files
@@ -239,7 +239,7 @@ describe('a disk that errs', () => {
     expect(other.recoveryPoint).toBe(3)
   })
 
-  test('a failed sync fences the log, promises nothing and is not tried again', () => {
+  test('a failed sync fences the log, acknowledges nothing more and is not retried', () => {
     for (const code of ['EIO', 'ENOSPC'] as const) {
       const kit = new LogKit({ flushMessages: 1 })
       const files = new FaultyFileSystem(kit.memory)
@@ -261,7 +261,7 @@ describe('a disk that errs', () => {
     }
   })
 
-  test('a failed write of anything but room is not resumed', () => {
+  test('does not resume after a write error other than lack of space', () => {
     const kit = new LogKit()
     const files = new FaultyFileSystem(kit.memory)
     kit.fs = files
@@ -274,7 +274,7 @@ describe('a disk that errs', () => {
     expect(log.state).toBe('failed')
   })
 
-  test('a file that cannot be opened for its sync fails that sync and throws nothing', () => {
+  test('a failure to open a file for syncing fails that sync without throwing', () => {
     const kit = new LogKit({ segmentBytes: 1 })
     let refuses = false
     kit.fs = new FaultyFileSystem(kit.memory, ({ kind, path }) =>
@@ -299,8 +299,8 @@ describe('a disk that errs', () => {
   })
 })
 
-describe('a disk that fills', () => {
-  test('want of room is told from errors, and a failed sync from a failed write', () => {
+describe('a full disk', () => {
+  test('distinguishes resource shortages from I/O errors and failed syncs', () => {
     const failure = (cause: unknown) => new LogFailure('/logs/t-0', 'write', cause)
     expect(shortageOf(failure(new FsError('ENOSPC', 'write', 'a')))).toBe('space')
     expect(shortageOf(failure(new FsError('EDQUOT', 'write', 'a')))).toBe('space')
@@ -312,7 +312,7 @@ describe('a disk that fills', () => {
     expect(shortageOf(undefined)).toBeUndefined()
   })
 
-  test('wherever it fills, the log goes on from what is written when there is room', () => {
+  test('resumes from the written data once there is space, wherever the disk filled up', () => {
     for (let room = 100; room < 2600; room += 37) {
       const kit = new LogKit({ segmentBytes: 600, indexIntervalBytes: 100 })
       const files = new FaultyFileSystem(kit.memory)
@@ -346,7 +346,7 @@ describe('a disk that fills', () => {
     }
   })
 
-  test('a log that goes on is what a restart makes of its files, at every operation that fails', () => {
+  test('after a failure at any operation, a resumed log equals a restarted one', () => {
     const count = (): number => {
       const { files } = run(Infinity)
       return files.operations.length

@@ -46,7 +46,7 @@ test('a new epoch removes entries that contradict it', () => {
   ])
 })
 
-test('truncation at the end removes epochs that begin there or later', () => {
+test('truncating the end removes epochs that start at or after that offset', () => {
   const known = epochs([1, 0], [2, 10], [3, 20])
   known.dirty = false
   known.truncateFromEnd(21)
@@ -59,7 +59,7 @@ test('truncation at the end removes epochs that begin there or later', () => {
   expect(known.dirty).toBe(true)
 })
 
-test('truncation at the start keeps the epoch that covers it', () => {
+test('truncating the start keeps the epoch that contains the new start offset', () => {
   const cut = (startOffset: number) => {
     const known = epochs([1, 5], [2, 10], [3, 20])
     known.truncateFromStart(startOffset)
@@ -86,12 +86,12 @@ test('truncation at the start keeps the epoch that covers it', () => {
   expect(cut(50)).toEqual([[3, 50]])
 })
 
-test('the epoch of an offset is the last that began at it or before', () => {
+test('the epoch of an offset is the last one that starts at or before it', () => {
   const known = epochs([1, 5], [2, 10])
   expect([4, 5, 9, 10, 99].map((offset) => known.epochFor(offset))).toEqual([undefined, 1, 1, 2, 2])
 })
 
-test('a log that is empty behind its start needs no epoch of what lies before', () => {
+test('a log that is empty from its start offset keeps no earlier epochs', () => {
   const kit = new LogKit()
   kit.append(10)
   kit.log.roll()
@@ -105,7 +105,7 @@ test('a log that is empty behind its start needs no epoch of what lies before', 
   expect(kit.reports).toEqual([])
 })
 
-test('epochs that were made anew are written before a sync vouches for their batches', () => {
+test('writes rebuilt epochs before a sync moves the recovery point past their batches', () => {
   const kit = new LogKit()
   kit.append(1)
   kit.append(1, { partitionLeaderEpoch: 6 })
@@ -121,7 +121,7 @@ test('epochs that were made anew are written before a sync vouches for their bat
   expect(known.at(-1)).toEqual({ epoch: 6, startOffset: 1 })
 })
 
-test('epochs that a log wrote and did not sync before it was reopened are synced with the batches', () => {
+test('syncs epochs that were left unsynced before a reopen together with the batches', () => {
   const kit = new LogKit()
   kit.append(1)
   kit.log.sync()
@@ -138,13 +138,14 @@ test('epochs that a log wrote and did not sync before it was reopened are synced
   expect(kit.log.leaderEpochs.entries()).toEqual(known)
 })
 
-test('an epoch of other batches is not believed of the one that reaches over the start of the log', () => {
+test('ignores a stale epoch for the batch that spans the log start offset', () => {
   const kit = new LogKit()
   kit.append(3)
   kit.log.sync()
   kit.log.deleteRecordsBefore(1)
   kit.log.abandon()
-  // As of a log that began anew at 1, whose segment a power loss took.
+  // Simulate the checkpoint of a log that restarted at offset 1 and whose segment was lost in a
+  // power loss.
   writeFile(kit.memory, '/logs/t-0/leader-epoch-checkpoint', Buffer.from('0\n1\n5 1\n'))
   kit.open({ cleanShutdown: false, recoveryPoint: 1, logStartOffset: 1 })
   expect(listed(kit.log.leaderEpochs)).toEqual([[0, 1]])

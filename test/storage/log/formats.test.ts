@@ -1,4 +1,5 @@
-// Bytes and text of every file beside the log itself, written out by hand from Kafka's formats.
+// Tests the format of every file other than the segments. The expected bytes and text are written
+// out from Kafka's formats.
 import { expect, test } from 'vitest'
 import {
   readOffsetCheckpoint,
@@ -50,7 +51,7 @@ test('an offset index has eight bytes per entry, relative to its base', () => {
   ])
 })
 
-test('an offset index that does not rise, or points behind the log, is refused', () => {
+test('rejects an offset index that is not increasing or points beyond the segment', () => {
   const refused = [
     '00000004 00001068  00000004 00002000',
     '00000004 00001068  00000005 00001068',
@@ -63,7 +64,7 @@ test('an offset index that does not rise, or points behind the log, is refused',
   for (const bytes of refused) expect(OffsetIndex.decode(0, hex(bytes), 0x10000)).toBeUndefined()
 })
 
-test('a time index has twelve bytes per entry and only rising timestamps', () => {
+test('a time index has twelve bytes per entry and only increasing timestamps', () => {
   const index = new TimeIndex(7)
   index.maybeAppend(1_700_000_000_000, 9)
   index.maybeAppend(1_700_000_000_000, 10)
@@ -198,7 +199,7 @@ test('offset checkpoints are lines of topic, partition and offset', () => {
   }
 })
 
-test('partition.metadata is the topic id', () => {
+test('partition.metadata contains the topic ID', () => {
   const fs = directory()
   expect(readPartitionMetadata(fs, '/d')).toBeUndefined()
   writePartitionMetadata(fs, '/d', 'oJ3hAdErRzWy7mdWMV0yjw')
@@ -208,7 +209,7 @@ test('partition.metadata is the topic id', () => {
   expect(readPartitionMetadata(fs, '/d')).toBeNull()
 })
 
-test('meta.properties is read as Java writes it', () => {
+test('reads meta.properties as Java writes it', () => {
   const fs = directory()
   expect(readMetaProperties(fs, '/d')).toBeUndefined()
   const apache =

@@ -1,5 +1,6 @@
-// close(2) fails: the descriptor is gone all the same. Where the bytes were synced nothing is lost and somebody only
-// has to be told; where they were not, the next sync must not vouch for them.
+// Tests failures of close(2), which releases the descriptor even if it fails. If the data was
+// synced, nothing is lost and the error only needs to be reported. If it was not, the next sync
+// must not treat it as durable.
 import { expect, test } from 'vitest'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { FsError, type FsErrorCode } from '../../../storage/fs/fs-error.ts'
@@ -7,9 +8,9 @@ import { logShared } from '../../../storage/segment/log-context.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import { LogKit, collect, replayed } from './log-kit.ts'
 
-/** A log of `batches` segments, whose `.log` files cannot be closed without an error. */
+/** Creates a log of `batches` segments whose `.log` files fail on close. */
 function sulking(batches: number, openFiles = Infinity, code: FsErrorCode = 'EIO') {
-  // Without a tail in memory every read is of a file.
+  // Without a tail cache, every read goes to a file.
   const kit = new LogKit({ segmentBytes: 1 }, 0)
   kit.log.abandon()
   const fs = new FaultyFileSystem(kit.memory, ({ kind, path }) =>
@@ -21,7 +22,7 @@ function sulking(batches: number, openFiles = Infinity, code: FsErrorCode = 'EIO
   return { kit, fs }
 }
 
-test('a clean stop closes every file and is clean, and says which could not be closed', () => {
+test('a clean shutdown closes every file, succeeds, and reports the failed closes', () => {
   const { kit, fs } = sulking(3)
   expect(kit.log.sync()).toBeUndefined()
   kit.clock.settle()
@@ -36,7 +37,7 @@ test('a clean stop closes every file and is clean, and says which could not be c
   expect(kit.reports).toEqual([])
 })
 
-test('segments that are let go of go, though one of their files cannot be closed', () => {
+test('deletes segments even if one of their files fails to close', () => {
   const { kit, fs } = sulking(3)
   expect(kit.log.sync()).toBeUndefined()
   kit.clock.settle()
@@ -46,7 +47,7 @@ test('segments that are let go of go, though one of their files cannot be closed
   expect(kit.log.state).toBe('open')
 })
 
-test('a reader that is the last to use a file of a removed segment meets no error', () => {
+test('the last reader of a deleted segment does not see the close error', () => {
   const { kit, fs } = sulking(2)
   expect(kit.log.sync()).toBeUndefined()
   kit.clock.settle()
@@ -56,17 +57,18 @@ test('a reader that is the last to use a file of a removed segment meets no erro
   expect(fs.openPaths()).toEqual(['/logs/t-0/00000000000000000001.log'])
 })
 
-test('bytes whose file was closed with an error before its sync are not vouched for', () => {
+test('does not treat data as durable if its file failed to close before the sync', () => {
   const { kit } = sulking(2, 1, 'ENOSPC')
   const failure = kit.log.sync()
   expect(failure?.message).toContain('close')
-  // The kernel may have dropped them: they are read again before anybody goes on.
+  // The kernel may have dropped the data, so the log must be reopened and read again before it
+  // continues.
   expect(shortageOf(failure)).toBeUndefined()
   expect(kit.log.resume()).toBe(failure)
   expect(kit.log.recoveryPoint).toBe(0)
 })
 
-test('a failed close is no shortage', () => {
+test('a failed close does not count as a resource shortage', () => {
   expect(shortageOf(new FsError('ENOSPC', 'close', '/a'))).toBeUndefined()
   expect(shortageOf(new FsError('ENOSPC', 'write', '/a'))).toBe('space')
 })

@@ -1,7 +1,7 @@
-// A fixed piece of work on a compacted log that dies at every one of its file operations in turn,
-// with every kind of power loss; then the recovery dies too, and the recovery of that. Cleanings are
-// crossed by all that a log does: transactions that are open over a swap, a roll between two steps,
-// truncations behind a swap and into what it left, deleted records, retention, a clean restart.
+// Crashes a fixed workload on a compacted log at each of its file operations in turn, with every
+// kind of power loss. Then the recovery crashes too, and so does the next recovery. The cleanings
+// overlap with transactions that are open across a swap, a roll between two steps, truncations
+// after and into the cleaned range, record deletion, retention and a clean restart.
 import { expect, test } from 'vitest'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
 import { seedsOf } from '../../support/seeds.ts'
@@ -19,7 +19,9 @@ function fill(life: CrashLife, round: number): void {
   }
 }
 
-/** Two transactions that overlap, over a roll: one is aborted, the other committed. */
+/**
+ * Writes two overlapping transactions that span a roll. One is aborted and the other is committed.
+ */
 function transact(life: CrashLife, round: number): void {
   life.send([['k1', `aborted ${round}`]], 20, true)
   life.send([['k2', `committed ${round}`]], 21, true)
@@ -34,7 +36,7 @@ function firstCleaning(life: CrashLife): void {
   fill(life, 1)
   transact(life, 1)
   life.seal()
-  // Open over the swap, and over a roll in the middle of the cleaning.
+  // This transaction stays open across the swap, and across a roll in the middle of the cleaning.
   life.send([['k5', 'open']], 22, true)
   const goOn = () => {
     life.send([['k1', 'while it cleans']])
@@ -47,7 +49,7 @@ function firstCleaning(life: CrashLife): void {
 
 function work(life: CrashLife): void {
   firstCleaning(life)
-  // Behind what was cleaned, then into a segment that the cleaning has made.
+  // Truncate first after the cleaned range, and then into a segment that the cleaning created.
   life.send([['k4', 'cut off']], 23, true)
   life.truncate(life.log.logEndOffset - 1)
   life.truncate(life.insideCleaned())
@@ -70,7 +72,7 @@ function start(): CrashLife {
   return life
 }
 
-/** True when it died. */
+/** Runs the workload and crashes it at operation `at`. Returns true if it crashed. */
 function runUntil(life: CrashLife, at: number, does = work): boolean {
   life.dieAt(at)
   try {
@@ -84,8 +86,10 @@ function runUntil(life: CrashLife, at: number, does = work): boolean {
 
 const READS = new Set(['read', 'stat', 'size', 'readdir', 'close'])
 
-/** The operations at which dying leaves something else than dying at the one before did: those that
- * change files, and the ones right behind them. */
+/**
+ * Returns the operations at which a crash leaves a different state than a crash at the previous
+ * one. These are the operations that change files and those directly after them.
+ */
 function deaths(does = work): number[] {
   const life = start()
   runUntil(life, Infinity, does)
@@ -93,17 +97,17 @@ function deaths(does = work): number[] {
   return [...changes.keys()].filter((at) => at === 0 || changes[at] || changes[at - 1])
 }
 
-/** Some survive, some do not: each file and directory by itself, from a seed. */
+/** Chooses from a seed what survives a power loss, separately for each file and directory. */
 function mixed(seed: number): (path: string) => Survival {
   return (path) => {
     let hash = seed
     for (const char of path) hash = (Math.imul(hash, 31) + char.charCodeAt(0)) >>> 0
-    // The directory of the logs was there before.
+    // The parent directory of the logs already existed.
     return path === '' ? 'written' : SURVIVALS[(hash >>> 5) % SURVIVALS.length]!
   }
 }
 
-/** The log goes on, is cleaned, stopped and started again. */
+/** Continues to use the log: appends to it, cleans it, and restarts it. */
 function goOn(life: CrashLife): void {
   expect(life.faults()).toEqual([])
   life.accept()
@@ -137,7 +141,7 @@ function dieEverywhere(survivalOf: (at: number) => (path: string) => Survival): 
   }
 }
 
-test('the work cleans, drops and truncates as it says, and leaves nothing wrong', () => {
+test('without a crash, the workload swaps segments and leaves a valid log', () => {
   const life = start()
   expect(runUntil(life, Infinity)).toBe(false)
   const swaps = life.operations.filter(
@@ -147,19 +151,23 @@ test('the work cleans, drops and truncates as it says, and leaves nothing wrong'
   expect(life.faultsOnDisk()).toEqual([])
 })
 
-test.each(seedsOf(1, 2))('seed %i: dying anywhere loses nothing of a compacted log', (seed) => {
-  // The first two are one kind of power loss after the other, and only what was synced; the others mixtures.
-  const kindOf = (at: number) => {
-    if (seed === 2) return 'synced'
-    return seed === 1 ? SURVIVALS[at % (SURVIVALS.length + 1)] : undefined
-  }
-  dieEverywhere((at) => {
-    const kind = kindOf(at)
-    return kind === undefined ? mixed(seed * 1_000_003 + at) : () => kind
-  })
-})
+test.each(seedsOf(1, 2))(
+  'seed %i: a crash at any operation loses nothing from a compacted log',
+  (seed) => {
+    // Seed 1 cycles through the kinds of power loss, and seed 2 keeps only synced data. Other seeds
+    // use mixtures.
+    const kindOf = (at: number) => {
+      if (seed === 2) return 'synced'
+      return seed === 1 ? SURVIVALS[at % (SURVIVALS.length + 1)] : undefined
+    }
+    dieEverywhere((at) => {
+      const kind = kindOf(at)
+      return kind === undefined ? mixed(seed * 1_000_003 + at) : () => kind
+    })
+  },
+)
 
-test('a recovery that ends a swap may die anywhere, and the next one again', () => {
+test('survives repeated crashes during a recovery that completes a swap', () => {
   const whole = start()
   runUntil(whole, Infinity, firstCleaning)
   const inSwaps = whole.operations.filter(({ kind, path }) => {
@@ -173,7 +181,7 @@ test('a recovery that ends a swap may die anywhere, and the next one again', () 
       life.crash(() => 'written')
       died = recoverUntil(life, at)
       life.crash(() => 'torn')
-      // Elsewhere than the first, where it has less to do.
+      // Crash the second recovery at a different point, because it has less to do than the first.
       recoverUntil(life, (at * 5) % 23)
       life.crash(() => 'written')
       life.reopen()
@@ -184,7 +192,7 @@ test('a recovery that ends a swap may die anywhere, and the next one again', () 
   expect(recoveries).toBeGreaterThan(100)
 })
 
-/** True when it died. */
+/** Runs a recovery and crashes it at operation `at`. Returns true if it crashed. */
 function recoverUntil(life: CrashLife, at: number): boolean {
   life.dieAt(at)
   try {
@@ -195,7 +203,7 @@ function recoverUntil(life: CrashLife, at: number): boolean {
   return life.died
 }
 
-test('a cut inside a segment that compaction emptied survives a crash at any operation', () => {
+test('a truncation into a segment that compaction emptied survives a crash at any operation', () => {
   for (const survival of SURVIVALS) {
     for (let at = 0, died = true; died; at++) {
       const life = start()

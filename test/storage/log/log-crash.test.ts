@@ -1,7 +1,7 @@
-// A fixed piece of work that dies at every one of its file operations in turn, with every kind of
-// power loss; then recovery itself dies at every one of its operations. The work has all kinds of
-// batches, rolls, a truncation, deleted records, retention and a clean restart; compaction dies at
-// every operation in cleaner/cleaning-crash.test.ts.
+// Crashes a fixed workload at each of its file operations in turn, with every kind of power loss,
+// and then crashes the recovery at each of its operations. The workload has all kinds of batches,
+// rolls, a truncation, record deletion, retention and a clean restart.
+// cleaner/cleaning-crash.test.ts does the same for compaction.
 import { expect, test } from 'vitest'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { buildControlBatch } from '../../../protocol/records/control.ts'
@@ -19,9 +19,9 @@ const COMMIT = 1
 
 interface Progress {
   kit: LogKit
-  /** Bases of batches that were reported as synced and not removed since. */
+  /** The base offsets of batches that were reported as synced and have not been removed since. */
   synced: number[]
-  /** By base: all batches that may be there. */
+  /** All batches that may be in the log, by base offset. */
   possible: Map<number, Buffer>
   recoveryPoint: number
   logStartOffset: number
@@ -76,7 +76,9 @@ function end(progress: Progress, epoch: number, producerId: number, type: number
   take(progress, marker)
 }
 
-/** Two transactions that overlap, over a roll: one is aborted, the other committed. */
+/**
+ * Writes two overlapping transactions that span a roll. One is aborted and the other is committed.
+ */
 function transact(progress: Progress, epoch: number): void {
   send(progress, epoch, { producerId: 20, txn: true })
   send(progress, epoch, { producerId: 21, txn: true })
@@ -99,7 +101,7 @@ function work(progress: Progress): void {
   append(progress, 3, 2)
   const cut = 15
   progress.synced = progress.synced.filter((base) => base < cut)
-  // Others sync the log and write the checkpoints of their own accord.
+  // Simulate other components, which can sync the log and write checkpoints at any time.
   const between = () => {
     kit.log.syncLater(() => undefined)
     progress.recoveryPoint = kit.log.checkpointableRecoveryPoint()
@@ -122,7 +124,9 @@ function work(progress: Progress): void {
   transact(progress, 4)
 }
 
-/** By size; the start is written to its checkpoint before a segment goes. */
+/**
+ * Applies retention by size. The log start offset is checkpointed before any segment is deleted.
+ */
 function retain(progress: Progress): void {
   const { kit } = progress
   kit.log.configure({ ...kit.limits, deletes: true, retentionBytes: 1000 })
@@ -141,7 +145,10 @@ function start(): Progress {
   return { kit, synced: [], possible: new Map(), recoveryPoint: 0, logStartOffset: 0, sequences }
 }
 
-/** Runs the work until operation `at`, which leaves half of what it writes; true when it died. */
+/**
+ * Runs the workload and crashes it at operation `at`, which writes only half of its bytes. Returns
+ * true if it crashed.
+ */
 function runUntil(progress: Progress, at: number): boolean {
   const { kit } = progress
   kit.fs = new FaultyFileSystem(kit.memory, (operation) =>
@@ -180,8 +187,10 @@ function check(progress: Progress, log: Log): void {
   })
 }
 
-/** Producers and aborted transactions are those of a replay of all that is there. A log that begins
- * later than its producers did may have forgotten what they wrote before. */
+/**
+ * Checks that the producer state and aborted transactions match a full replay of the log. A log
+ * whose start offset has advanced may have forgotten earlier writes of its producers.
+ */
 function stateFaults({ possible, logStartOffset }: Progress, log: Log): string[] {
   const there = new Set<number>()
   for (const segment of log.segments()) {
@@ -204,7 +213,7 @@ function stateFaults({ possible, logStartOffset }: Progress, log: Log): string[]
   for (const id of new Set([...whole.producers.keys(), ...known.keys()])) {
     const told = known.get(id)
     if (told === whole.producers.get(id) || told === left.producers.get(id)) continue
-    // Or that a transaction is open of which nothing is left.
+    // It may also have forgotten an open transaction that has no records left.
     const ended = String(whole.producers.get(id)).replace(/(TxnFirstOffset":)\d+/, '$1-1')
     if (told === ended && !left.producers.has(id)) continue
     faults.push(`producer ${id}: ${String(told)}, not ${String(whole.producers.get(id))}`)
@@ -217,12 +226,12 @@ function stateFaults({ possible, logStartOffset }: Progress, log: Log): string[]
   return aborted.length === expected.length ? faults : [...faults, `aborted: ${aborted.join()}`]
 }
 
-/** Some survive, some do not: each file and directory by itself, from a seed. */
+/** Chooses from a seed what survives a power loss, separately for each file and directory. */
 function mixed(seed: number): (path: string) => Survival {
   return (path) => {
     let hash = seed
     for (const char of path) hash = (Math.imul(hash, 31) + char.charCodeAt(0)) >>> 0
-    // The directory of the logs was there before.
+    // The parent directory of the logs already existed.
     return path === '' ? 'written' : SURVIVALS[(hash >>> 5) % SURVIVALS.length]!
   }
 }
@@ -260,16 +269,19 @@ function dieEverywhere(survivalOf: (at: number) => (path: string) => Survival): 
 }
 
 for (const survival of SURVIVALS) {
-  test(`dying at any operation loses nothing synced when ${survival} bytes are left`, () => {
+  test(`a crash at any operation loses no synced data if ${survival} bytes survive`, () => {
     dieEverywhere(() => () => survival)
   })
 }
 
-test.each([1, 2])('dying at any operation loses nothing synced, mixture %i', (seed) => {
-  dieEverywhere((at) => mixed(seed * 1_000_003 + at))
-})
+test.each([1, 2])(
+  'a crash at any operation loses no synced data, with random survival %i',
+  (seed) => {
+    dieEverywhere((at) => mixed(seed * 1_000_003 + at))
+  },
+)
 
-test('dying at any operation of the recovery changes nothing of its result', () => {
+test('a crash at any operation of the recovery does not change its result', () => {
   for (let first = 20; ; first += 41) {
     let died = true
     let result: string | undefined
@@ -298,7 +310,7 @@ test('dying at any operation of the recovery changes nothing of its result', () 
   }
 })
 
-test('the first write of a log waits for no sync, and the first sync makes all its files durable', () => {
+test('the first write does not sync, and the first sync makes all files of the log durable', () => {
   const kit = new LogKit()
   const files = new FaultyFileSystem(kit.memory)
   kit.fs = files

@@ -1,5 +1,5 @@
-// Bytes that change on the disk: what was synced is never cut, what was not is cut where it is torn,
-// and damage found while the log runs ends its service and nothing else.
+// Tests on-disk corruption. Synced data is never truncated, and unsynced data is truncated where it
+// is torn. Corruption that is found at run time fails only the affected log.
 import { describe, expect, test } from 'vitest'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
@@ -16,7 +16,7 @@ const NAME = '00000000000000000000.log'
 const LAST_BYTES = 201
 const ZERO = `${DIRECTORY}/00000000000000000000`
 
-/** 30 batches of two records in segments of six batches, synced and closed. */
+/** Creates a synced and closed log with 30 batches of two records, six batches per segment. */
 function closedLog(segmentBytes = 1200): LogKit {
   const kit = new LogKit({ segmentBytes, indexIntervalBytes: 300 })
   for (let i = 0; i < 30; i++) kit.append(2, { timestamp: NOW + i * 10, text: 'x'.repeat(60) })
@@ -28,7 +28,7 @@ function logFiles(kit: LogKit): string[] {
   return kit.memory.readdir(DIRECTORY).filter((name) => name.endsWith('.log'))
 }
 
-/** Changes a file in place, and returns all files as they were then. */
+/** Changes a file in place and returns the contents of all files. */
 function change(kit: LogKit, name: string, edit: (bytes: Buffer) => Buffer): Map<string, Buffer> {
   const path = `${DIRECTORY}/${name}`
   replaceFile(kit.memory, path, edit(Buffer.from(readFile(kit.memory, path)!)))
@@ -43,7 +43,7 @@ function contents(kit: LogKit): Map<string, Buffer> {
   )
 }
 
-/** Where each batch of a segment begins, and where the last one ends. */
+/** Returns the start position of each batch in a segment, and the end of the last one. */
 function startsIn(kit: LogKit, name: string): number[] {
   const bytes = readFile(kit.memory, `${DIRECTORY}/${name}`)!
   const starts = [0]
@@ -58,7 +58,7 @@ function flip(at: number): (bytes: Buffer) => Buffer {
   }
 }
 
-/** The failure to open; what is on disk stays as it is. */
+/** Expects opening the log to fail without changing any file, and returns the failure. */
 function refusal(kit: LogKit, options: Partial<LogOptions>): LogFailure {
   const before = contents(kit)
   let thrown: unknown
@@ -72,13 +72,13 @@ function refusal(kit: LogKit, options: Partial<LogOptions>): LogFailure {
   return thrown as LogFailure
 }
 
-describe('after a clean stop, the end of the log', () => {
+describe('the end of the log after a clean shutdown', () => {
   const end = { recoveryPoint: 60 }
   test.each<[string, (bytes: Buffer) => Buffer]>([
     ['garbage', (bytes) => Buffer.concat([bytes, Buffer.from('garbage, a lot of it'.repeat(40))])],
     ['zeros', (bytes) => Buffer.concat([bytes, Buffer.alloc(4096)])],
     ['half a batch', (bytes) => Buffer.concat([bytes, bytes.subarray(0, 90)])],
-  ])('has %s behind it, which is cut off with a line', (_, edit) => {
+  ])('truncates and reports trailing %s', (_, edit) => {
     const kit = closedLog(1e6)
     const whole = readFile(kit.memory, `${ZERO}.log`)!
     change(kit, NAME, edit)
@@ -96,7 +96,7 @@ describe('after a clean stop, the end of the log', () => {
     ['is a batch with a flipped bit', (bytes) => flip(bytes.length - 1)(bytes), 29],
     ['is gone at a boundary', (bytes) => bytes.subarray(0, bytes.length - LAST_BYTES), 29],
     ['is gone altogether', () => Buffer.alloc(0), 0],
-  ])('%s: the partition stays closed and nothing is cut', (_, edit, batch) => {
+  ])('%s: fails to open and truncates nothing', (_, edit, batch) => {
     const kit = closedLog(1e6)
     const starts = startsIn(kit, NAME)
     expect(starts[30]! - starts[29]!).toBe(LAST_BYTES)
@@ -104,14 +104,14 @@ describe('after a clean stop, the end of the log', () => {
     const { damage, code } = refusal(kit, end)
     expect(code).toBe('KAFKA_STORAGE_ERROR')
     expect([damage?.file, damage?.position]).toEqual([`${ZERO}.log`, starts[batch]])
-    // Somebody decided.
+    // An explicit repair truncates the log.
     const log = kit.open({ ...end, repair: true })
     expect(log.logEndOffset).toBe(batch * 2)
   })
 })
 
 test.each([0, 1])(
-  'a log cut off at its start, behind %i records and a gap, goes on there',
+  'a log truncated to its start offset after %i records and a gap reopens at that offset',
   (before) => {
     const kit = new LogKit()
     if (before > 0) kit.append(before)
@@ -127,14 +127,14 @@ test.each([0, 1])(
   },
 )
 
-describe('after an unclean stop', () => {
-  test('damage below the recovery point is named by file and byte, and nothing is cut', () => {
+describe('after an unclean shutdown', () => {
+  test('reports corruption below the recovery point by file and byte, and truncates nothing', () => {
     const kit = closedLog()
     const names = logFiles(kit)
     const at = startsIn(kit, names[1]!)[2]!
     change(kit, names[1]!, flip(at + 70))
     const stop = { cleanShutdown: false, recoveryPoint: 60 }
-    // The recovery point lies in the last segment, so that the damage is not read.
+    // The recovery point is in the last segment, so recovery does not read the corrupt one.
     expect(kit.open(stop).logEndOffset).toBe(60)
     kit.log.abandon()
     const { damage } = refusal(kit, { ...stop, recoveryPoint: 18 })
@@ -145,7 +145,7 @@ describe('after an unclean stop', () => {
     expect(replayed(log)).toHaveLength(8)
   })
 
-  test('sound batches behind damage keep it from being cut, synced or not', () => {
+  test('does not truncate at corruption that is followed by valid batches, synced or not', () => {
     for (const at of [0, 3, 7, 8, 9, 16, 30, 70]) {
       const kit = closedLog(1e6)
       const starts = startsIn(kit, NAME)
@@ -155,7 +155,7 @@ describe('after an unclean stop', () => {
     }
   })
 
-  test('sectors that never reached the disk are cut, with what is behind, if they were not synced', () => {
+  test('truncates at sectors that never reached the disk only if they were not synced', () => {
     const kit = closedLog(1e6)
     const starts = startsIn(kit, NAME)
     change(kit, NAME, (bytes) => bytes.fill(0, 2048, 3072))
@@ -166,7 +166,7 @@ describe('after an unclean stop', () => {
     expect(kit.reports.map(({ what }) => what)).toContain('tail truncated')
   })
 
-  test('without a recovery point only an end with nothing behind it is cut', () => {
+  test('without a recovery point, truncates only a torn tail of the last segment', () => {
     const unknown = { cleanShutdown: false, recoveryPoint: undefined }
     const kit = closedLog()
     const names = logFiles(kit)
@@ -179,7 +179,7 @@ describe('after an unclean stop', () => {
     expect(refusal(kit, unknown).damage?.file).toBe(`${DIRECTORY}/${names[2]}`)
   })
 
-  test('zeros that stand for nothing are taken away, and the segments behind them stay', () => {
+  test('removes trailing zeros from a segment and keeps the later segments', () => {
     const kit = closedLog()
     const [first] = logFiles(kit)
     change(kit, first!, (bytes) => Buffer.concat([bytes, Buffer.alloc(2000)]))
@@ -188,7 +188,7 @@ describe('after an unclean stop', () => {
     expect(kit.reports.map(({ what }) => what)).toEqual(['zeros cut off'])
   })
 
-  test('an end before the recovery point is told', () => {
+  test('reports a log that ends before its recovery point', () => {
     const kit = closedLog(1e6)
     const tenth = startsIn(kit, NAME)[10]
     change(kit, NAME, (bytes) => bytes.subarray(0, tenth))
@@ -197,8 +197,8 @@ describe('after an unclean stop', () => {
   })
 })
 
-describe('damage that is met while the log runs', () => {
-  test('ends its service, with file and byte', () => {
+describe('corruption found at run time', () => {
+  test('fails the log and reports the file and byte position', () => {
     const kit = closedLog()
     const names = logFiles(kit)
     const at = startsIn(kit, names[1]!)[2]!
@@ -225,7 +225,7 @@ describe('damage that is met while the log runs', () => {
   })
 })
 
-test('a damaged segment that waits for its place keeps the log closed, and no file open', () => {
+test('a corrupt .swap segment prevents opening the log and leaks no file', () => {
   const kit = closedLog()
   const swap = `${DIRECTORY}/${NAME}.swap`
   const bytes = readFile(kit.memory, `${DIRECTORY}/${NAME}`)!
@@ -249,7 +249,7 @@ describe('an index of a sealed or of the active segment', () => {
   for (const suffix of ['.index', '.timeindex']) {
     for (const [name, damage] of damages) {
       for (const cleanShutdown of [true, false]) {
-        test(`that is ${name} (${suffix}) does no harm, clean stop: ${cleanShutdown}`, () => {
+        test(`that is ${name} (${suffix}) does not affect reads, clean shutdown: ${cleanShutdown}`, () => {
           const kit = closedLog()
           for (const log of logFiles(kit)) {
             const file = log.replace('.log', suffix)
@@ -266,7 +266,7 @@ describe('an index of a sealed or of the active segment', () => {
           expect(indexFaults(log)).toEqual([])
           expect(log.close()).toBeUndefined()
           kit.reports.length = 0
-          // What was made anew is in the files.
+          // The rebuilt indexes were written to their files.
           expect(indexFaults(kit.open({ recoveryPoint: 60 }), kit.memory)).toEqual([])
           expect(kit.reports).toEqual([])
         })
@@ -285,7 +285,7 @@ describe('the leader epoch checkpoint', () => {
     ['that ends early', '0\n2\n0 0\n2 20\n'],
     ['that is empty', ''],
     ['that is garbled', '0\n2\n0 0\n'],
-  ])('%s is repaired after stops of both kinds', (_, text) => {
+  ])('%s is repaired after both clean and unclean shutdowns', (_, text) => {
     for (const cleanShutdown of [true, false]) {
       const kit = new LogKit({ segmentBytes: 1200 })
       for (let i = 0; i < 30; i++) {

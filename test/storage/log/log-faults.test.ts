@@ -1,5 +1,5 @@
-// One operation fails and the process lives: the log says so and stops, or was not touched by it;
-// opened again it has everything that flushWrites had reported as written.
+// Fails one file operation without a crash. The log must either report the failure and stop, or be
+// unaffected. After reopening, it must contain everything that flushWrites reported as written.
 import { expect, test } from 'vitest'
 import { type Fault, FaultyFileSystem, type Operation } from '../../../storage/fs/faulty-fs.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
@@ -89,7 +89,7 @@ for (const code of ['ENOSPC', 'EIO'] as const) {
   })
 }
 
-test('a write that is torn at any place is cut off again', () => {
+test('truncates a write that is torn at any position', () => {
   for (const bytes of [0, 1, 20, 80]) {
     for (let nth = 0; nth < 12; nth++) {
       let writes = 0
@@ -105,7 +105,7 @@ test('a write that is torn at any place is cut off again', () => {
   }
 })
 
-test('short reads change nothing', () => {
+test('handles short reads', () => {
   const { kit } = runWith(() => undefined)
   kit.log.abandon()
   kit.fs = new FaultyFileSystem(kit.memory, ({ kind, length }) =>
@@ -117,7 +117,7 @@ test('short reads change nothing', () => {
   expect(collect(kit.log.read(3, 1e6, {})).length).toBeGreaterThan(100)
 })
 
-test('an append that cannot read the age of its segment fails the log, and is no other error', () => {
+test('an append that cannot read the age of its segment throws a LogFailure', () => {
   const kit = new LogKit()
   kit.append(2)
   kit.log.close()
@@ -133,7 +133,7 @@ test('an append that cannot read the age of its segment fails the log, and is no
   expect(replayed(kit.open({ cleanShutdown: false }))).toEqual([[0, 1]])
 })
 
-test('a new start that fails half-way leaves the old records, and no segment among them', () => {
+test('a failed truncateFullyAndStartAt leaves old records and no new segment among them', () => {
   const kit = new LogKit({ segmentBytes: 300 })
   for (let i = 0; i < 6; i++) kit.append(4, { text: 'x'.repeat(20) })
   kit.log.sync()

@@ -1,4 +1,4 @@
-// What the log does with its files: damage, lookups by time, removal, transactions.
+// Tests how the log manages its files: corruption, timestamp lookups, deletion and transactions.
 import { describe, expect, test } from 'vitest'
 import { buildControlBatch } from '../../../protocol/records/control.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
@@ -18,7 +18,10 @@ import { IS_WINDOWS_RUN } from '../../support/memory-files.ts'
 const search = { codecs: new Codecs(), maxDecompressedBytes: 1e6 }
 const ZERO = '/logs/t-0/00000000000000000000'
 
-/** 40 batches of two records, index entries every ~500 bytes, cleanly closed. */
+/**
+ * Creates a cleanly closed log with 40 batches of two records and an index entry about every 500
+ * bytes.
+ */
 function closedLog(): LogKit {
   const kit = new LogKit({ indexIntervalBytes: 500 })
   for (let i = 0; i < 40; i++) kit.append(2, { timestamp: NOW + i * 10, text: 'x'.repeat(100) })
@@ -50,7 +53,7 @@ describe('derived files', () => {
   ]
   for (const suffix of ['.index', '.timeindex', '.snapshot']) {
     for (const [name, damage] of damages) {
-      test(`a ${suffix} that is ${name} does no harm`, () => {
+      test(`a ${suffix} that is ${name} does not affect reads`, () => {
         const kit = closedLog()
         const path = suffix === '.snapshot' ? ZERO.replace(/00$/, '80') + suffix : ZERO + suffix
         const damaged = damage(readFile(kit.memory, path)!)
@@ -66,7 +69,7 @@ describe('derived files', () => {
     }
   }
 
-  test('a garbled leader epoch checkpoint is made anew from the batches', () => {
+  test('rebuilds a corrupt leader epoch checkpoint from the batches', () => {
     const kit = new LogKit()
     for (const partitionLeaderEpoch of [0, 0, 3, 7]) kit.append(2, { partitionLeaderEpoch })
     kit.log.close()
@@ -80,7 +83,7 @@ describe('derived files', () => {
   })
 })
 
-describe('a clean marker', () => {
+describe('the clean shutdown marker', () => {
   const tails: [string, (bytes: Buffer) => Buffer, number][] = [
     [
       'garbage',
@@ -93,10 +96,11 @@ describe('a clean marker', () => {
     ['nothing', () => Buffer.alloc(0), 0],
   ]
   for (const [name, change, end] of tails) {
-    test(`is not believed when the log ends with ${name}`, () => {
+    test(`is not trusted if the log ends with ${name}`, () => {
       const kit = closedLog()
       replaceFile(kit.memory, `${ZERO}.log`, change(readFile(kit.memory, `${ZERO}.log`)!))
-      // Nothing says that it was synced; what was is never cut (log-damage.test.ts).
+      // The recovery point does not cover the tail. Synced data is never truncated (see
+      // log-damage.test.ts).
       const log = kit.open({ recoveryPoint: 0 })
       expect(log.logEndOffset).toBe(end)
       expect(replayed(log)).toHaveLength(end / 2)
@@ -108,9 +112,9 @@ describe('a clean marker', () => {
   }
 })
 
-describe('time', () => {
+describe('timestamp lookups', () => {
   for (const codec of [0, 1, 2, 3]) {
-    test(`a record is found inside a batch of codec ${codec}`, () => {
+    test(`finds a record inside a batch with codec ${codec}`, () => {
       const kit = new LogKit()
       const codecs = new Codecs()
       kit.append(5, { timestamp: NOW })
@@ -128,7 +132,7 @@ describe('time', () => {
     })
   }
 
-  test('the largest timestamp is the first record that has it, across segments and restarts', () => {
+  test('finds the first record with the max timestamp, across segments and restarts', () => {
     const kit = new LogKit({ segmentBytes: 250 })
     for (const timestamp of [NOW + 5, NOW + 90, NOW + 40, NOW + 20]) kit.append(2, { timestamp })
     expect(kit.log.segmentCount).toBeGreaterThan(1)
@@ -141,7 +145,7 @@ describe('time', () => {
 })
 
 describe('segments', () => {
-  test('roll by age of the first record, not before', () => {
+  test('roll only when segment.ms has passed since the first record', () => {
     const kit = new LogKit({ segmentMs: 1000 })
     for (const timestamp of [NOW, NOW + 1000, NOW + 1001]) kit.append(1, { timestamp })
     kit.append(1, { timestamp: NOW })
@@ -156,7 +160,7 @@ describe('segments', () => {
     expect(replayed(kit.log)).toHaveLength(12)
   })
 
-  test('roll when an offset is too far from the base', () => {
+  test('roll when an offset is too far from the base offset', () => {
     const kit = new LogKit()
     kit.append(1)
     kit.log.flushWrites()
@@ -170,7 +174,7 @@ describe('segments', () => {
     expect(kit.log.logEndOffset).toBe(2 ** 31 + 3)
   })
 
-  test('below the log start go away: renamed at once, removed later, readable meanwhile', () => {
+  test('below the log start are renamed immediately, deleted later, and readable meanwhile', () => {
     const kit = new LogKit({ segmentBytes: 250, fileDeleteDelayMs: 1000 })
     for (let i = 0; i < 8; i++) kit.append(2)
     kit.log.flushWrites()
@@ -194,7 +198,7 @@ describe('segments', () => {
     ).toBe(false)
   })
 
-  test('a log that was emptied goes on where it was told to, also after a restart', () => {
+  test('a fully truncated log continues at the given offset, also after a restart', () => {
     const kit = new LogKit()
     kit.append(5)
     kit.log.flushWrites()
@@ -209,7 +213,7 @@ describe('segments', () => {
   })
 })
 
-test('aborted transactions are indexed, and the index survives stops of both kinds', () => {
+test('indexes aborted transactions, and the index survives clean and unclean shutdowns', () => {
   const kit = new LogKit()
   const txn = { producerId: 4, producerEpoch: 0, transactional: true }
   kit.append(2)
@@ -239,7 +243,7 @@ test('aborted transactions are indexed, and the index survives stops of both kin
   expect(kit.log.producers.firstUnstableOffset()).toBe(2)
 })
 
-test('the recovery point for the checkpoint waits for the index files of a sealed segment', () => {
+test('the checkpointed recovery point waits for the index files of a sealed segment', () => {
   const kit = new LogKit({ segmentBytes: 100 })
   kit.append(1)
   kit.log.sync()
@@ -248,13 +252,13 @@ test('the recovery point for the checkpoint waits for the index files of a seale
   expect(kit.log.recoveryPoint).toBe(1)
   expect(kit.log.checkpointableRecoveryPoint()).toBe(0)
   kit.log.flushWrites()
-  // They are written. A power loss would take them.
+  // The index files are written but not synced, so a power loss would lose them.
   expect(kit.log.checkpointableRecoveryPoint()).toBe(0)
   kit.clock.settle()
   expect(kit.log.checkpointableRecoveryPoint()).toBe(1)
 })
 
-test('a producer snapshot that a truncation removed is not brought back by a power loss', () => {
+test('a power loss does not restore a producer snapshot that a truncation deleted', () => {
   const kit = new LogKit()
   kit.append(1)
   kit.append(3, { producerId: 5, producerEpoch: 0, baseSequence: 0, transactional: true })
@@ -274,7 +278,7 @@ test('a producer snapshot that a truncation removed is not brought back by a pow
   expect(log.producers.firstUnstableOffset()).toBeUndefined()
 })
 
-test('no index file names what a truncation cut off, or what came in its place', () => {
+test('no index file has stale entries after a truncation and new appends', () => {
   const kit = new LogKit({ indexIntervalBytes: 100 })
   for (let i = 0; i < 20; i++) kit.append(1, { text: 'x'.repeat(100) })
   kit.log.close()
@@ -293,7 +297,7 @@ test('no index file names what a truncation cut off, or what came in its place',
   expect(readFile(kit.memory, `${ZERO}.index`)!.length).toBeGreaterThan(100)
 })
 
-test('a partition directory gets a name of its own to be removed under, in the background', () => {
+test('renames a partition directory for deletion and deletes it in the background', () => {
   const kit = closedLog()
   const id = '0123456789abcdef0123456789abcdef'
   const renamed = renameForRemoval(kit.memory, '/logs/t-0', id)
@@ -317,7 +321,7 @@ test('a partition directory gets a name of its own to be removed under, in the b
   expect(long.length - '/logs/'.length).toBe(255)
 })
 
-test('names of partition directories are told apart as Kafka tells them', () => {
+test('parses partition directory names as Apache Kafka does', () => {
   const id = '0123456789abcdef0123456789abcdef'
   expect(parsePartitionDirectory('a-b-3')).toEqual({ topic: 'a-b', partition: 3, state: 'live' })
   expect(parsePartitionDirectory(`t-0.${id}-delete`)).toEqual({
@@ -331,7 +335,7 @@ test('names of partition directories are told apart as Kafka tells them', () => 
   }
 })
 
-test('a log that was cut inside a gap of offsets vouches for no more than its batches', () => {
+test('after a truncation into an offset gap, the checkpoint stops at the last batch', () => {
   const kit = new LogKit()
   kit.append(5)
   const behind = records(1, { baseOffset: 10, partitionLeaderEpoch: 0 })
@@ -345,7 +349,7 @@ test('a log that was cut inside a gap of offsets vouches for no more than its ba
   expect([log.logEndOffset, kit.reports]).toEqual([5, []])
 })
 
-test('a segment whose batches have no timestamps is opened again without a word', () => {
+test('reopens a segment whose batches have no timestamps without repairs', () => {
   const kit = new LogKit({ indexIntervalBytes: 0 })
   for (let i = 0; i < 3; i++) kit.append(1, { timestamp: -1 })
   expect(kit.log.close()).toBeUndefined()
@@ -353,7 +357,7 @@ test('a segment whose batches have no timestamps is opened again without a word'
   expect(kit.reports).toEqual([])
 })
 
-test('epochs that were cut for a start which was never written down are made anew', () => {
+test('rebuilds epochs that were trimmed for a log start offset that was never checkpointed', () => {
   const kit = new LogKit({ segmentBytes: 1 })
   for (const partitionLeaderEpoch of [7, 8, 9]) kit.append(2, { partitionLeaderEpoch })
   expect(kit.log.sync()).toBeUndefined()

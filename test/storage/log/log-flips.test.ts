@@ -1,6 +1,7 @@
-// One bit of each byte of each file is flipped, after stops of both kinds, and the log is opened and
-// read through. Records are right, or it is said where they are not; an index never makes a read
-// wrong. Which bit, which codec and how long a log it is says the seed.
+// Flips one bit in each byte of each file, after clean and unclean shutdowns, and then opens and
+// reads the whole log. Either the records are correct or the corruption is reported. A corrupt
+// index must never cause a wrong read. The seed selects the bit, the codec and the length of the
+// log.
 import { describe, expect, test } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
 import { BatchView, checkBatch } from '../../../protocol/records/batch.ts'
@@ -23,7 +24,7 @@ const search = { codecs: new Codecs(), maxDecompressedBytes: 1e6 }
 interface Plan {
   readonly rounds: number
   readonly codec: number
-  /** The bit to flip, of the next byte. */
+  /** Returns the bit to flip in the next byte. */
   nextBit(): number
 }
 
@@ -36,7 +37,7 @@ function planOf(seed: number): Plan {
   }
 }
 
-/** Three segments or more, with idempotent batches and transactions that reach over a roll. */
+/** Creates three or more segments, with idempotent batches and transactions that span a roll. */
 function filledLog({ rounds, codec }: Plan): LogKit {
   const kit = new LogKit({ segmentBytes: 500, indexIntervalBytes: 100 })
   const append = (producerId: number, transactional: boolean, partitionLeaderEpoch: number) => {
@@ -113,7 +114,7 @@ function restore({ memory }: LogKit, files: ReadonlyMap<string, Buffer>): void {
   for (const [name, bytes] of files) writeFile(memory, `${DIRECTORY}/${name}`, bytes)
 }
 
-/** Everything that can be asked of the log, against the truth. */
+/** Checks every kind of query against the expected results. */
 function readThrough(log: Log, truth: Truth): void {
   expect(log.logEndOffset).toBe(truth.end)
   for (const bytes of truth.batches) {
@@ -130,8 +131,10 @@ function readThrough(log: Log, truth: Truth): void {
   })
 }
 
-/** Batches that are not as they were; every other one is served as it was, or the log says that it
- * is damaged. */
+/**
+ * Counts the batches that differ from the original. Every other batch must be served unchanged, or
+ * the log must report corruption.
+ */
 function wrongBatches(kit: LogKit, truth: Truth): number {
   let wrong = 0
   for (const bytes of truth.batches) {
@@ -147,16 +150,19 @@ function wrongBatches(kit: LogKit, truth: Truth): number {
   return wrong
 }
 
-/** Where `samsa log verify` finds something wrong. */
+/** Returns the files in which `samsa log verify` finds a problem. */
 function verifiedFiles({ memory }: LogKit): string[] {
-  // As of a data directory, whose checkpoint says where the log starts.
+  // Pass the log start offset, as the checkpoint of a data directory would.
   const found = verifyLog(memory, DIRECTORY, { logStartOffset: 0 }).filter(
     ({ severity }) => severity !== 'note',
   )
   return found.map(({ file }) => file)
 }
 
-/** The entry names another offset of its batch, as Apache Kafka of old did. */
+/**
+ * Returns true if the entry now names another offset of the same batch, as old Apache Kafka
+ * versions did.
+ */
 function isStillTrue(
   { batches, files }: Truth,
   name: string,
@@ -175,7 +181,9 @@ function isStillTrue(
   )
 }
 
-/** Fields that no checksum covers: base offset, leader epoch. */
+/**
+ * Returns true for the fields that the CRC does not cover: the base offset and the leader epoch.
+ */
 function isUncovered(file: Buffer, at: number): boolean {
   for (let start = 0; start < file.length;) {
     const size = file.readInt32BE(start + 8) + 12
@@ -189,7 +197,7 @@ function isUncovered(file: Buffer, at: number): boolean {
 function startOfBatch(file: Buffer, at: number): number[] {
   let start = 0
   while (start + 12 + file.readInt32BE(start + 8) <= at) start += 12 + file.readInt32BE(start + 8)
-  // An offset that is too large shows in the next one.
+  // A base offset that is too large is detected at the next batch.
   return [start, start + 12 + file.readInt32BE(start + 8)]
 }
 
@@ -199,7 +207,7 @@ const stops = [
 ] as const
 
 describe.each(seedsOf(1, 1))('seed %i: a flipped bit', (seed) => {
-  test.each(stops)('in an index or in a file of epochs changes no answer ($scans)', (stop) => {
+  test.each(stops)('in an index or epoch checkpoint does not change any read ($scans)', (stop) => {
     const plan = planOf(seed)
     const kit = filledLog(plan)
     kit.log.close()
@@ -220,7 +228,8 @@ describe.each(seedsOf(1, 1))('seed %i: a flipped bit', (seed) => {
             (name.endsWith('.timeindex') && isStillTrue(truth, name, { at, flipped }))
           if (!isTrue) expect(verifiedFiles(kit)).toContain(`${DIRECTORY}/${name}`)
           kit.open({ ...stop, recoveryPoint: truth.end })
-          // Epochs that no batch of those that are read contradicts are believed; verify tells.
+          // The log trusts epochs that no scanned batch contradicts. Only verify detects the
+          // change.
           const isBelieved = kit.log.leaderEpochs.format() === told
           const { epochs } = isBelieved ? stateOf(kit.log) : truth
           readThrough(kit.log, { ...truth, epochs })
@@ -232,7 +241,7 @@ describe.each(seedsOf(1, 1))('seed %i: a flipped bit', (seed) => {
     }
   })
 
-  test.each(stops)('in a snapshot is found and costs a replay ($scans)', (stop) => {
+  test.each(stops)('in a producer snapshot is detected and causes a replay ($scans)', (stop) => {
     const plan = planOf(seed)
     const kit = filledLog(plan)
     kit.log.close()
@@ -259,7 +268,7 @@ describe.each(seedsOf(1, 1))('seed %i: a flipped bit', (seed) => {
   })
 
   test.each(stops)(
-    'in a segment is found by file and byte, or harms its batch alone ($scans)',
+    'in a segment is reported by file and byte, or affects only its batch ($scans)',
     (stop) => {
       const plan = planOf(seed)
       const kit = filledLog(plan)
@@ -279,13 +288,14 @@ describe.each(seedsOf(1, 1))('seed %i: a flipped bit', (seed) => {
           const where = `${name}, byte ${at}, bit ${bit}`
           const isScanned = !stop.cleanShutdown
           const found = verifyLog(kit.memory, DIRECTORY, { logStartOffset: 0 })
-          // Of an epoch that fits between its neighbours only their file says something else.
+          // If the changed epoch fits between its neighbors, only the epoch checkpoint contradicts
+          // it.
           const isNamed = found.some(
             ({ file, position, severity }) =>
               (file.endsWith(name) && startOfBatch(bytes, at).includes(position)) ||
               (file.endsWith('leader-epoch-checkpoint') && severity === 'error'),
           )
-          // Nothing follows the last batch that its offset could contradict.
+          // No later batch can contradict the offset of the last batch.
           const isLast = name === last && startOfBatch(bytes, at)[1] === bytes.length
           if (!isLast || !isUncovered(bytes, at)) expect(isNamed, where).toBe(true)
           try {
@@ -298,7 +308,7 @@ describe.each(seedsOf(1, 1))('seed %i: a flipped bit', (seed) => {
             expect(startOfBatch(bytes, at), where).toContain(damage?.position)
             continue
           }
-          // The last batch of the log has nothing behind it: it was torn, for all that is known.
+          // Corruption in the last batch of the log cannot be distinguished from a torn write.
           const isTorn = kit.log.logEndOffset < truth.end
           if (isScanned && !isTorn) expect(isUncovered(bytes, at), where).toBe(true)
           if (!isTorn) expect(wrongBatches(kit, truth), where).toBeGreaterThan(0)
@@ -310,7 +320,7 @@ describe.each(seedsOf(1, 1))('seed %i: a flipped bit', (seed) => {
   )
 })
 
-test('what a flip breaks in a batch is seen by its checksum', () => {
+test('the CRC detects a flipped bit in a batch', () => {
   const batch = records(2, { baseOffset: 0 })
   for (let at = 16; at < batch.length; at++) {
     const flipped = Buffer.from(batch)

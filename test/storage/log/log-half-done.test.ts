@@ -1,4 +1,5 @@
-// What an interrupted change of the segments leaves behind does not come back, nor is it in the way.
+// Tests that leftovers of an interrupted segment change neither reappear nor block later
+// operations.
 import { expect, test } from 'vitest'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { removeFile } from '../../../storage/fs/whole-file.ts'
@@ -6,9 +7,9 @@ import { LogKit, replayed, records } from './log-kit.ts'
 
 const namesOf = (kit: LogKit) => kit.memory.readdir('/logs/t-0')
 
-test('a log whose first batch lies far behind its start begins at its start again', () => {
+test('keeps the log start offset on reopen if the first batch is far beyond it', () => {
   const kit = new LogKit()
-  // More than an index can tell from the base of the first segment.
+  // This offset is too far from the base of the first segment to fit in an index entry.
   const baseOffset = 2 ** 32
   const batch = records(1, { partitionLeaderEpoch: 0, baseOffset })
   kit.log.append(batch, 0, batch.length, 1)
@@ -20,7 +21,7 @@ test('a log whose first batch lies far behind its start begins at its start agai
   expect(replayed(kit.log)).toHaveLength(1)
 })
 
-test('a roll that a failure takes back is gone for good, with its index files', () => {
+test('a roll that is undone after a failure is removed durably, with its index files', () => {
   const kit = new LogKit()
   kit.append()
   expect(kit.log.roll()).toBeUndefined()
@@ -41,21 +42,22 @@ test('a roll that a failure takes back is gone for good, with its index files', 
   kit.open({ cleanShutdown: false, recoveryPoint: 1 })
   kit.append()
   expect(kit.log.flushWrites()).toBeUndefined()
-  // Nor does the segment come back, in the middle of what went to the one before it.
+  // A power loss must not restore the segment, whose offsets were since written to the previous
+  // one.
   kit.memory.crash((path) => (path.endsWith('.log') ? 'written' : 'synced'))
   kit.open({ cleanShutdown: false, recoveryPoint: 1 })
   expect(kit.log.logEndOffset).toBe(2)
   expect(replayed(kit.log).map(([base]) => base)).toEqual([0, 1])
 })
 
-test('a segment whose roll was taken back half-way does not come back over what followed', () => {
+test('a segment of a partially undone roll does not reappear over later records', () => {
   const kit = new LogKit()
   kit.append()
   expect(kit.log.roll()).toBeUndefined()
   expect(kit.log.sync()).toBeUndefined()
   kit.clock.settle()
   kit.log.abandon()
-  // The process ends between the removal of the empty segment and the sync of the directory.
+  // The process crashes between deleting the empty segment and syncing the directory.
   kit.fs = new FaultyFileSystem(kit.memory, ({ kind, path }) =>
     (kind === 'write' && path.endsWith('.log')) || kind === 'syncDirectory'
       ? { kind: 'fail', code: 'EIO' }
@@ -80,7 +82,7 @@ test('a segment whose roll was taken back half-way does not come back over what 
   expect(replayed(kit.log).map(([base]) => base)).toEqual([0, 1, 2, 3, 4])
 })
 
-test('segments that an interrupted truncation cut off do not come back behind what followed', () => {
+test('segments removed by an interrupted truncation do not reappear after later records', () => {
   const kit = new LogKit({ segmentBytes: 1 })
   for (let i = 0; i < 4; i++) kit.append()
   expect(kit.log.sync()).toBeUndefined()
@@ -104,8 +106,10 @@ test('segments that an interrupted truncation cut off do not come back behind wh
   expect(replayed(kit.log).map(([base]) => base)).toEqual([0, 1, 2])
 })
 
-/** A roll that found no room for its snapshot, so that the sealed segment still ends in zeros; then there was room
- * again. The second record has the offset `next`. */
+/**
+ * Creates a log whose roll ran out of space for the producer snapshot and then resumed, so the
+ * sealed segment still ends in preallocated zeros. The second record has the offset `next`.
+ */
 function fullAtRoll(next: number): LogKit {
   const kit = new LogKit({ preallocate: true, segmentBytes: 4096 })
   let isFull = false
@@ -129,9 +133,9 @@ function fullAtRoll(next: number): LogKit {
   return kit
 }
 
-test('a segment that a failure kept from being cut to its records is, for good, at a clean stop', () => {
+test('a clean shutdown durably trims a segment that a failed roll left untrimmed', () => {
   const kit = fullAtRoll(1)
-  // Nothing tells that what is sealed has more to be synced.
+  // Nothing marks the sealed segment as needing another sync.
   expect(kit.log.sync()).toBeUndefined()
   expect(kit.log.close()).toBeUndefined()
   kit.memory.crash()
@@ -140,7 +144,7 @@ test('a segment that a failure kept from being cut to its records is, for good, 
   expect(replayed(kit.log).map(([base]) => base)).toEqual([0, 1])
 })
 
-test('nor does a kill find zeros in it, which before a gap of offsets look like a tear', () => {
+test('a kill after a failed roll leaves no zeros that look like a torn write before a gap', () => {
   const kit = fullAtRoll(9)
   kit.memory.kill()
   kit.fs = kit.memory
@@ -148,7 +152,7 @@ test('nor does a kill find zeros in it, which before a gap of offsets look like 
   expect(replayed(kit.log).map(([base]) => base)).toEqual([0, 9])
 })
 
-test('a log that ends below its start opens without index files', () => {
+test('opens a log that ends below its start offset and has no index files', () => {
   const kit = new LogKit()
   kit.append()
   expect(kit.log.close()).toBeUndefined()
@@ -157,13 +161,13 @@ test('a log that ends below its start opens without index files', () => {
   expect([kit.log.logStartOffset, kit.log.logEndOffset]).toEqual([5, 5])
 })
 
-test('a segment that began while all before it was deleted has a durable name after the next sync', () => {
+test('the next sync makes a new segment durable if all earlier ones were deleted meanwhile', () => {
   const kit = new LogKit({ segmentBytes: 1 })
   kit.append()
   expect(kit.log.sync()).toBeUndefined()
   kit.log.moveStartTo(1)
   expect(kit.log.sync()).toBeUndefined()
-  // Rolls; the first write makes its file.
+  // This append rolls the log. The first write creates the new file.
   kit.append()
   expect(kit.log.dropBelowStart(Infinity)).toBe('done')
   expect(kit.log.sync()).toBeUndefined()

@@ -1,4 +1,5 @@
-// What a log does for itself without holding up its process: after a failure, after a roll.
+// Tests the background work that a log does after a failure or a roll, without blocking the event
+// loop.
 import { expect, test } from 'vitest'
 import type { Clock } from '../../../base/clock.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
@@ -8,8 +9,10 @@ import { LogKit, records } from './log-kit.ts'
 const BATCHES = 30
 const producer = { producerId: 7, producerEpoch: 0 }
 
-/** A log of 30 large batches of one producer whose next write fails; each look at the clock takes a
- * millisecond. */
+/**
+ * Creates a log with 30 large batches from one producer, whose next write fails. Each clock read
+ * advances time by one millisecond.
+ */
 function failed(): { kit: LogKit; files: FaultyFileSystem } {
   const kit = new LogKit()
   const files = new FaultyFileSystem(kit.memory)
@@ -34,7 +37,7 @@ function failed(): { kit: LogKit; files: FaultyFileSystem } {
   return { kit, files }
 }
 
-test('a failed log reads its producers in slices, and goes on by itself if it was asked to', () => {
+test('a failed log rebuilds producer state in slices, then resumes if that was requested', () => {
   const { kit, files } = failed()
   const { log } = kit
   expect(log.flushWrites()).toBeInstanceOf(LogFailure)
@@ -62,7 +65,7 @@ test('a failed log reads its producers in slices, and goes on by itself if it wa
   expect(log.flushWrites()).toBeUndefined()
 })
 
-test('without having been asked to it stays as it is until it is', () => {
+test('a failed log stays failed until resume is called', () => {
   const { kit, files } = failed()
   expect(kit.log.flushWrites()).toBeInstanceOf(LogFailure)
   files.decide(() => undefined)
@@ -72,7 +75,7 @@ test('without having been asked to it stays as it is until it is', () => {
   expect(kit.log.producers.get(7)?.batches.at(-1)?.lastSequence).toBe(29)
 })
 
-test('a log that is closed meanwhile reads no further, and leaves no file open', () => {
+test('closing the log stops the rebuild and leaves no file open', () => {
   const { kit, files } = failed()
   expect(kit.log.flushWrites()).toBeInstanceOf(LogFailure)
   files.decide(() => undefined)
@@ -84,7 +87,7 @@ test('a log that is closed meanwhile reads no further, and leaves no file open',
   expect(kit.open({ cleanShutdown: false }).logEndOffset).toBe(BATCHES)
 })
 
-test('why the producers could not be read is told to who would go on', () => {
+test('resume returns the error that prevented rebuilding the producer state', () => {
   const { kit, files } = failed()
   files.decide(({ kind }) => {
     if (kind === 'write') return { kind: 'fail', code: 'ENOSPC' }
@@ -102,7 +105,7 @@ test('why the producers could not be read is told to who would go on', () => {
   expect(kit.log.producers.get(7)?.batches.at(-1)?.lastSequence).toBe(29)
 })
 
-test('a roll syncs in the background, and what is not synced is no recovery point', () => {
+test('a roll syncs in the background, and the recovery point waits for the sync', () => {
   const kit = new LogKit({ segmentBytes: 300, indexIntervalBytes: 100 })
   const files = new FaultyFileSystem(kit.memory)
   kit.fs = files
@@ -117,7 +120,7 @@ test('a roll syncs in the background, and what is not synced is no recovery poin
       .slice(from)
       .filter(({ kind }) => /sync/.test(kind))
       .map(({ path }) => path.slice('/logs/t-0'.length).replace(/^.*\./, ''))
-  // Only begun: it is in the pool.
+  // The sync has only been submitted to the thread pool.
   expect(syncs()).toEqual(['log'])
   expect(kit.log.recoveryPoint).toBe(1)
   expect(kit.log.checkpointableRecoveryPoint()).toBe(0)

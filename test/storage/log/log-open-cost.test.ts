@@ -1,4 +1,4 @@
-// How many file operations the opening of one partition takes: a start opens thousands of them.
+// Counts the file operations needed to open one partition, because a broker start opens thousands.
 import { expect, test } from 'vitest'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { LogKit } from './log-kit.ts'
@@ -18,12 +18,13 @@ function costOf(
   return cost
 }
 
-test('after kill -9 a log of one record is opened with few operations, and nothing is written', () => {
+test('after kill -9, opens a one-record log with few operations and no writes', () => {
   const kit = new LogKit()
   kit.append(1)
   kit.log.flushWrites()
   kit.log.abandon()
-  // The epochs' file (open, size, read, close), the segment (size, open, its batches).
+  // The epoch checkpoint needs open, size, read and close. The segment needs size, open and a read
+  // of its batches.
   expect(costOf(kit, false, 0)).toEqual({
     readdir: 1,
     stat: 1,
@@ -34,7 +35,7 @@ test('after kill -9 a log of one record is opened with few operations, and nothi
   })
 })
 
-test('after a clean stop it costs the index files in addition', () => {
+test('after a clean shutdown, also reads the index files', () => {
   const kit = new LogKit()
   kit.append(1)
   kit.log.close()
@@ -42,7 +43,7 @@ test('after a clean stop it costs the index files in addition', () => {
   expect(cost).toEqual({ readdir: 1, stat: 1, open: 5, size: 4, read: 6, close: 4 })
 })
 
-test('a recovery of segments whose index files are right writes none of them', () => {
+test('recovery does not rewrite index files that are already correct', () => {
   const kit = new LogKit({ segmentBytes: 1000, indexIntervalBytes: 200 })
   for (let i = 0; i < 20; i++) kit.append(2, { text: 'x'.repeat(60) })
   kit.log.close()

@@ -1,4 +1,5 @@
-// The whole log engine under random operations, faults, kills and power failures, beside its model.
+// Compares the whole log engine with a model under random operations, faults, kills and power
+// losses.
 import { test } from 'vitest'
 import { seedsOf } from '../../support/seeds.ts'
 import { STEPS, play } from './log-run.ts'

@@ -1,10 +1,14 @@
-// A log that failed for want of room and goes on without being opened again: what it must have written down before
-// a clean stop, and when going on is refused because only an opening can tell what is in the files.
+// Tests a log that ran out of space and resumes without being reopened. Covers what it must write
+// before a clean shutdown, and when it must refuse to resume because only reopening can determine
+// the state of its files.
 import { expect, test } from 'vitest'
 import { FaultyFileSystem, type OperationKind } from '../../../storage/fs/faulty-fs.ts'
 import { LogKit, replayed } from './log-kit.ts'
 
-/** Four batches in as many segments, then `kind` on a path that ends in `path` fails once for want of space. */
+/**
+ * Creates four batches in four segments. The next `kind` operation on a path that ends in `path`
+ * fails once with ENOSPC.
+ */
 function fullAt(kind: OperationKind, path: string): LogKit {
   const kit = new LogKit({ segmentBytes: 300 })
   kit.log.abandon()
@@ -19,7 +23,7 @@ function fullAt(kind: OperationKind, path: string): LogKit {
   return kit
 }
 
-test('a sealed segment has its index files after a clean stop, though the disk was full in between', () => {
+test('a sealed segment has its index files after a clean shutdown, despite an earlier ENOSPC', () => {
   const kit = fullAt('open', '00000000000000000004.index')
   expect(kit.log.flushWrites()?.message).toContain('ENOSPC')
   expect(kit.log.resume()).toBeUndefined()
@@ -31,7 +35,7 @@ test('a sealed segment has its index files after a clean stop, though the disk w
   expect(replayed(kit.log)).toHaveLength(4)
 })
 
-test('a truncation that is half done is not gone on with: the log is opened again', () => {
+test('a partially completed truncation requires reopening the log', () => {
   const kit = fullAt('rename', '00000000000000000008.log')
   kit.log.sync()
   expect(kit.log.truncateTo(2)?.message).toContain('ENOSPC')
@@ -39,11 +43,11 @@ test('a truncation that is half done is not gone on with: the log is opened agai
   expect(kit.log.resume()?.operation).toBe('truncate')
   expect(kit.log.state).toBe('failed')
   kit.log.abandon()
-  // Segments that are not renamed yet are still part of the log, those behind them are gone.
+  // Segments that were not yet renamed are still part of the log. The later ones are gone.
   expect(replayed(kit.open({ cleanShutdown: false })).map(([base]) => base)).toEqual([0, 4, 8])
 })
 
-test('a deletion that is half done leaves no file without its log', () => {
+test('a partially completed deletion leaves no index file without its segment', () => {
   const kit = fullAt('rename', '00000000000000000000.timeindex')
   kit.log.sync()
   expect(kit.log.deleteRecordsBefore(8)?.message).toContain('ENOSPC')
@@ -54,7 +58,7 @@ test('a deletion that is half done leaves no file without its log', () => {
   expect(kit.memory.readdir('/logs/t-0')).not.toContain('00000000000000000000.timeindex')
 })
 
-test('a log whose first write failed leaves nothing at a clean stop that the next opening takes away', () => {
+test('a log whose first write failed needs no repair after a clean shutdown', () => {
   const kit = fullAt('open', '.log')
   expect(kit.log.flushWrites()?.message).toContain('ENOSPC')
   kit.log.abandon()

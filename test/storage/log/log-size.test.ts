@@ -1,6 +1,6 @@
-// What an operation at the tail costs does not depend on how much log lies before it: file
-// operations and segments looked at are counted, at ten segments and at four hundred. Indexes that
-// are not used do not stay in memory.
+// Tests that the cost of an operation at the tail does not depend on the size of the log, by
+// counting file operations and segment accesses with 10 and with 400 segments. Also tests that
+// unused indexes are evicted from memory.
 import { expect, test, vi } from 'vitest'
 import { buildControlBatch } from '../../../protocol/records/control.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
@@ -13,7 +13,7 @@ import { batchesIn, collect, LogKit, NOW } from './log-kit.ts'
 
 const ROOMY = { text: 'x'.repeat(300) }
 
-/** A log of so many segments of one batch, everything synced, nothing of it in the tail cache. */
+/** Creates a synced log of `segments` one-batch segments, with nothing in the tail cache. */
 function logOf(segments: number, indexBytes = Infinity) {
   const kit = new LogKit({ segmentBytes: 400, indexIntervalBytes: 1 }, 0)
   const fs = new FaultyFileSystem(kit.memory)
@@ -30,10 +30,10 @@ function logOf(segments: number, indexBytes = Infinity) {
   return { kit, fs, log, shared }
 }
 
-/** How often segments were asked whether they have to be synced, and what was done with files. */
+/** Counts how often segments are checked for a pending sync, and the file operations. */
 function costOf(segments: number, work: (place: ReturnType<typeof logOf>) => void) {
   const place = logOf(segments)
-  // Once unmeasured: what is looked up once and kept is not the cost of the next one.
+  // Warm up once, so that one-time lookups that are then cached do not count.
   work(place)
   const asked = vi.spyOn(Segment.prototype, 'hasUnsyncedBytes', 'get')
   place.fs.operations.length = 0
@@ -84,7 +84,7 @@ test.each(TAIL_WORK)('%s at the tail costs the same with 10 and with 400 segment
   expect(small.looked).toBeLessThan(20)
 })
 
-test('the size is the sum of the segments, through rolls, deletions and truncations', () => {
+test('the log size equals the sum of its segments across rolls, deletions and truncations', () => {
   const { kit, log } = logOf(12)
   const sum = () => [...log.segments()].reduce((bytes, { size }) => bytes + size, 0)
   expect(log.sizeInBytes()).toBe(sum())
@@ -103,7 +103,7 @@ test('the size is the sum of the segments, through rolls, deletions and truncati
   expect(log.sizeInBytes()).toBe(0)
 })
 
-test('a sync after a truncation finds what was appended there again', () => {
+test('a sync after a truncation covers the newly appended batches', () => {
   const { kit, log } = logOf(12)
   log.truncateTo(5)
   kit.append(1, ROOMY)
@@ -113,7 +113,7 @@ test('a sync after a truncation finds what was appended there again', () => {
   expect(kit.open({ cleanShutdown: false }).logEndOffset).toBe(7)
 })
 
-test('indexes of sealed segments stay within their budget, and reads are right', () => {
+test('indexes of sealed segments stay within their memory budget, and reads stay correct', () => {
   const { fs, log, shared } = logOf(40, 600)
   for (let round = 0; round < 2; round++) {
     for (let offset = 0; offset < 40; offset++) {
@@ -129,7 +129,7 @@ test('indexes of sealed segments stay within their budget, and reads are right',
   expect(reread.length).toBeGreaterThan(40)
 })
 
-/** Six aborted transactions of one batch each, and a roll about every second one. */
+/** Creates six aborted one-batch transactions, with a roll after about every second one. */
 function abortedLog(indexBytes = Infinity): { kit: LogKit; shared: LogShared } {
   const kit = new LogKit({ segmentBytes: 1000, indexIntervalBytes: 1 })
   const shared = logShared(kit.memory, { indexBytes })
@@ -153,7 +153,7 @@ function expectAborted({ log }: LogKit): void {
   expect(offsets).toEqual([1, 3, 5, 7, 9, 11])
 }
 
-test('aborted transactions are found when the indexes that name them were dropped', () => {
+test('finds aborted transactions after their indexes were evicted from memory', () => {
   const { kit, shared } = abortedLog(0)
   for (let round = 0; round < 2; round++) {
     expectAborted(kit)
@@ -166,7 +166,7 @@ test('aborted transactions are found when the indexes that name them were droppe
   }
 })
 
-test('an offset index that is made anew costs no aborted transaction of its segment', () => {
+test('rebuilding an offset index keeps the aborted transactions of its segment', () => {
   const { kit } = abortedLog()
   kit.log.close()
   removeFile(kit.memory, '/logs/t-0/00000000000000000000.index')
@@ -175,7 +175,7 @@ test('an offset index that is made anew costs no aborted transaction of its segm
   expect(kit.reports.map(({ what }) => what)).toEqual(['index rebuilt'])
 })
 
-test('what was appended since the indexes were read is not forgotten when memory is short', () => {
+test('does not evict index entries that were appended since the indexes were loaded', () => {
   const kit = new LogKit()
   kit.append(1, { timestamp: NOW })
   kit.log.close()
@@ -191,7 +191,7 @@ test('what was appended since the indexes were read is not forgotten when memory
   expect(kit.reports).toEqual([])
 })
 
-test('an index made anew while bytes wait for their write knows the largest time of them', () => {
+test('a rebuilt index includes the max timestamp of batches that are not yet written', () => {
   const kit = new LogKit()
   kit.append(1, { timestamp: NOW })
   kit.log.flushWrites()

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { LogKit, TOPIC_ID, batchesIn, collect, records, replayed } from './log-kit.ts'
 
-test('nothing is on disk before the first write, and then who it belongs to stands first', () => {
+test('creates no files before the first write, which also writes partition.metadata', () => {
   const kit = new LogKit()
   expect(kit.memory.stat('/logs/t-0')).toBeUndefined()
   kit.append(3)
@@ -22,7 +22,7 @@ test('nothing is on disk before the first write, and then who it belongs to stan
   expect(readFile(kit.memory, '/logs/t-0/leader-epoch-checkpoint')?.toString()).toBe('0\n1\n0 0\n')
 })
 
-test('the file holds exactly the appended bytes', () => {
+test('the segment file contains exactly the appended bytes', () => {
   const kit = new LogKit()
   const batches = [0, 2, 4].map((baseOffset) => records(2, { baseOffset }))
   const joined = Buffer.concat([Buffer.from('??'), ...batches])
@@ -32,7 +32,7 @@ test('the file holds exactly the appended bytes', () => {
   expect(readFile(kit.memory, '/logs/t-0/00000000000000000000.log')).toEqual(Buffer.concat(batches))
 })
 
-test('only what is written can be read', () => {
+test('only records that have been written to the file can be read', () => {
   const kit = new LogKit()
   kit.append(2)
   expect(collect(kit.log.read(0, 1000, {})).length).toBe(0)
@@ -43,7 +43,7 @@ test('only what is written can be read', () => {
 })
 
 for (const where of ['arena', 'file'] as const) {
-  test(`a read from the ${where} starts at the batch of its offset and obeys its limits`, () => {
+  test(`a read from the ${where} starts at the batch containing the offset and respects limits`, () => {
     const kit = new LogKit()
     for (let i = 0; i < 4; i++) kit.append(3)
     kit.log.flushWrites()
@@ -79,7 +79,7 @@ for (const where of ['arena', 'file'] as const) {
   })
 }
 
-test('a clean stop and start keeps everything and scans little', () => {
+test('a clean restart keeps all records and needs no repair', () => {
   const kit = new LogKit()
   for (let i = 0; i < 50; i++) kit.append(2, { text: 'x'.repeat(300) })
   kit.log.flushWrites()
@@ -105,7 +105,7 @@ test('a clean stop and start keeps everything and scans little', () => {
   ])
 })
 
-test('a power loss right after a clean stop costs only what is made anew', () => {
+test('a power loss right after a clean shutdown loses only files that can be rebuilt', () => {
   const kit = new LogKit()
   for (let i = 0; i < 50; i++) kit.append(2, { text: 'x'.repeat(300) })
   kit.log.close()
@@ -113,12 +113,13 @@ test('a power loss right after a clean stop costs only what is made anew', () =>
   const log = kit.open({})
   expect(replayed(log)).toHaveLength(50)
   expect(log.recoveryPoint).toBe(100)
-  // Their names were synced with those of the segments, their bytes were not.
+  // The directory entries of the derived files were synced with the segments, but their contents
+  // were not.
   const made = kit.reports.map((report) => report.what)
   expect(made).toEqual(['index rebuilt', 'snapshot dropped'])
 })
 
-test('one large batch has no index entry, and nothing about that is to be repaired', () => {
+test('a single large batch has no index entry and needs no repair', () => {
   const kit = new LogKit()
   kit.append(1, { text: 'x'.repeat(100_000) })
   expect(kit.log.close()).toBeUndefined()
@@ -132,7 +133,7 @@ test('one large batch has no index entry, and nothing about that is to be repair
   expect(kit.reports).toEqual([])
 })
 
-test('what is checkpointed of an open log does not pass the segment without index files', () => {
+test('the checkpoint of an open log does not pass the segment that has no index files', () => {
   const kit = new LogKit({ segmentBytes: 2000 })
   const indexed = () =>
     kit.memory.readdir('/logs/t-0').filter((name) => name.endsWith('.index')).length
@@ -144,7 +145,7 @@ test('what is checkpointed of an open log does not pass the segment without inde
   expect([kit.log.checkpointableRecoveryPoint(), indexed()]).toEqual([5, 3])
 })
 
-test('an unclean stop loses nothing that was synced and cuts a torn tail', () => {
+test('an unclean shutdown loses no synced data, and recovery truncates a torn tail', () => {
   const kit = new LogKit()
   for (let i = 0; i < 5; i++) kit.append(2)
   expect(kit.log.sync()).toBeUndefined()
@@ -164,7 +165,7 @@ test('an unclean stop loses nothing that was synced and cuts a torn tail', () =>
   expect(kit.reports.map((report) => report.what)).toEqual(['tail truncated'])
 })
 
-test('segments roll by size, and reads, replays and restarts go across', () => {
+test('segments roll by size, and reads, replays and restarts work across them', () => {
   const kit = new LogKit({ segmentBytes: 400 })
   for (let i = 0; i < 20; i++) kit.append(2)
   kit.log.flushWrites()
@@ -184,7 +185,7 @@ test('segments roll by size, and reads, replays and restarts go across', () => {
   expect(replayed(kit.open({ cleanShutdown: false, recoveryPoint: 20 }))).toEqual(all)
 })
 
-test('a failed write cuts back to what is written and fences the log', () => {
+test('a failed write rolls back to the written data and fences the log', () => {
   const kit = new LogKit()
   kit.append(2)
   kit.log.flushWrites()
@@ -209,7 +210,7 @@ test('a failed write cuts back to what is written and fences the log', () => {
   expect(replayed(kit.open({ cleanShutdown: false }))).toEqual([[0, 1]])
 })
 
-test('a log in a format before Kafka 0.11 is refused, not cut', () => {
+test('rejects a log in a format older than Kafka 0.11 instead of truncating it', () => {
   const kit = new LogKit()
   kit.append(1)
   kit.log.sync()

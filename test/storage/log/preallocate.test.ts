@@ -1,5 +1,6 @@
-// `preallocate`: a segment's file has its whole length from its first byte on, and its records'
-// length once it is full or closed. What a crash leaves of it, ours or Apache Kafka's, is opened.
+// Tests `preallocate`. A segment file has its full length from the first write, and is trimmed to
+// its records when it is rolled or closed. Files that a crash of Samsa or Apache Kafka leaves
+// behind must open.
 import { describe, expect, test } from 'vitest'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
@@ -18,7 +19,7 @@ function sizeOf(kit: LogKit, base: number): number | undefined {
 }
 
 describe('a preallocated segment', () => {
-  test('has its length from the first write on, and none of it is read or counted', () => {
+  test('has its full length from the first write, and the padding is not read or counted', () => {
     const kit = preallocated()
     kit.append(3)
     kit.log.flushWrites()
@@ -34,7 +35,7 @@ describe('a preallocated segment', () => {
     ])
   })
 
-  test('is cut to its records at a roll', () => {
+  test('is trimmed to its records on a roll', () => {
     const kit = preallocated()
     kit.append(3)
     kit.log.roll()
@@ -53,7 +54,7 @@ describe('a preallocated segment', () => {
     expect(kit.log.segmentCount).toBeGreaterThan(2)
   })
 
-  test('is cut to its records at a clean stop, and a power loss after it loses nothing', () => {
+  test('is trimmed on a clean shutdown, and a later power loss loses nothing', () => {
     const kit = preallocated()
     kit.append(3)
     expect(kit.log.close()).toBeUndefined()
@@ -64,7 +65,7 @@ describe('a preallocated segment', () => {
     expect(kit.reports.map(({ what }) => what)).not.toContain('zeros cut off')
   })
 
-  test('can be truncated, and goes on', () => {
+  test('can be truncated and appended to again', () => {
     const kit = preallocated()
     kit.append(3)
     kit.append(2)
@@ -80,7 +81,7 @@ describe('a preallocated segment', () => {
     expect(sizeOf(kit, 0)).toBe(kit.log.sizeInBytes())
   })
 
-  test('stays preallocated when the setting goes while it is open, the next one is not', () => {
+  test('stays preallocated if the setting is turned off, but the next segment is not', () => {
     const kit = preallocated()
     kit.append(1)
     kit.log.flushWrites()
@@ -95,7 +96,7 @@ describe('a preallocated segment', () => {
 })
 
 for (const survival of SURVIVALS) {
-  test(`after a crash that left ${survival} bytes the zeros go and synced records stay`, () => {
+  test(`after a crash that left ${survival} bytes, zeros are removed and synced records stay`, () => {
     const kit = preallocated()
     kit.append(3)
     kit.log.sync()
@@ -103,7 +104,7 @@ for (const survival of SURVIVALS) {
     kit.log.flushWrites()
     kit.memory.crash(() => survival)
     const log = kit.open({ cleanShutdown: false })
-    // Its length does not change with a write, so that 'torn' loses nothing either.
+    // A write does not change the file length, so 'torn' loses nothing either.
     expect(log.logEndOffset).toBe(survival === 'synced' ? 3 : 5)
     expect(sizeOf(kit, 0)).toBe(log.sizeInBytes())
     kit.append(1)
@@ -112,14 +113,14 @@ for (const survival of SURVIVALS) {
   })
 }
 
-test('zeros behind a full segment, as Apache Kafka leaves them, cost no later segment', () => {
+test('zeros that Apache Kafka leaves after a full segment do not drop later segments', () => {
   const kit = new LogKit()
   kit.append(3)
   kit.log.roll()
   kit.append(2)
   kit.log.sync()
   kit.memory.crash(() => 'written')
-  // What a crash between a roll and the cut of the old segment leaves.
+  // Simulate a crash between a roll and the trimming of the old segment.
   const handle = kit.memory.open('/logs/t-0/00000000000000000000.log', 'read-write')
   handle.truncate(1 << 20)
   handle.close()

@@ -1,4 +1,5 @@
-// What retention lets go of a log, and that no crash in between brings it back or leaves a hole.
+// Tests what retention deletes, and that a crash during it neither restores deleted records nor
+// leaves a gap.
 import { describe, expect, test } from 'vitest'
 import { buildControlBatch } from '../../../protocol/records/control.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
@@ -36,7 +37,7 @@ function sizes(kit: LogKit): number {
 }
 
 describe('a roll', () => {
-  test('ends a segment that holds something, and the next record begins another', () => {
+  test('seals a non-empty segment, and the next record starts a new one', () => {
     const kit = new LogKit()
     kit.append(3)
     expect(kit.log.roll()).toBeUndefined()
@@ -59,7 +60,7 @@ describe('a roll', () => {
     ])
   })
 
-  test('of an empty segment does nothing, twice too', () => {
+  test('of an empty segment does nothing', () => {
     const kit = new LogKit()
     expect(kit.log.roll()).toBeUndefined()
     expect(kit.memory.stat('/logs/t-0')).toBeUndefined()
@@ -70,7 +71,7 @@ describe('a roll', () => {
   })
 
   for (const clean of [true, false]) {
-    test(`is still there after ${clean ? 'a clean stop' : 'kill -9'}`, () => {
+    test(`survives ${clean ? 'a clean shutdown' : 'kill -9'}`, () => {
       const kit = new LogKit()
       kit.append(3)
       kit.log.roll()
@@ -103,7 +104,7 @@ describe('a roll', () => {
 })
 
 describe('retention by time', () => {
-  test('a segment goes when its newest record is older than retention.ms, not when as old', () => {
+  test('deletes a segment only when its newest record is strictly older than retention.ms', () => {
     const kit = segmented(4, { retentionMs: 5000 })
     kit.clock.advance(5001)
     expect(retain(kit)).toMatchObject({ segments: 0 })
@@ -112,7 +113,7 @@ describe('retention by time', () => {
     expect(kit.log.logStartOffset).toBe(2)
   })
 
-  test('nothing behind a segment that stays goes, however old', () => {
+  test('deletes no segment after one that is retained, however old it is', () => {
     const kit = new LogKit({ retentionMs: 100 })
     for (const timestamp of [NOW - 1000, NOW, NOW - 1000, NOW - 1000]) {
       kit.append(2, { timestamp })
@@ -122,7 +123,7 @@ describe('retention by time', () => {
     expect(kit.log.logStartOffset).toBe(2)
   })
 
-  test('when everything is too old the active segment is ended first, and goes too', () => {
+  test('rolls and deletes the active segment if all records have expired', () => {
     const kit = segmented(3, { retentionMs: 1000 })
     kit.append(1)
     kit.log.flushWrites()
@@ -137,7 +138,7 @@ describe('retention by time', () => {
     expect(replayed(kit.log)).toEqual([[7, 8]])
   })
 
-  test('an active segment that goes costs no sync of indexes that nobody will read', () => {
+  test('does not sync the indexes of an active segment that is being deleted', () => {
     const kit = new LogKit({ retentionMs: 1000 })
     kit.append(1)
     kit.log.sync()
@@ -155,7 +156,7 @@ describe('retention by time', () => {
     expect(kit.reports).toEqual([])
   })
 
-  test('no time is no limit, and 0 lets everything go that is a millisecond old', () => {
+  test('an unlimited retention keeps everything, and 0 deletes records after a millisecond', () => {
     const kit = segmented(3)
     kit.clock.advance(1e12)
     expect(retain(kit).segments).toBe(0)
@@ -163,7 +164,7 @@ describe('retention by time', () => {
     expect(retain(kit).segments).toBe(3)
   })
 
-  test('without a timestamp the time of the file counts', () => {
+  test('uses the file modification time if the records have no timestamp', () => {
     const kit = new LogKit({ retentionMs: 1000 })
     kit.append(1, { timestamp: -1 })
     kit.log.roll()
@@ -173,7 +174,7 @@ describe('retention by time', () => {
     expect(retain(kit).segments).toBe(1)
   })
 
-  test('a record of the future keeps its segment and is told of', () => {
+  test('a record with a future timestamp retains its segment, and this is reported', () => {
     const kit = new LogKit({ retentionMs: 10 })
     kit.append(1, { timestamp: NOW + 1e9 })
     kit.log.roll()
@@ -186,7 +187,7 @@ describe('retention by time', () => {
 })
 
 describe('retention by size', () => {
-  test('the oldest segments go while what stays is not smaller than retention.bytes', () => {
+  test('deletes the oldest segments as long as at least retention.bytes remain', () => {
     const kit = segmented(5)
     const size = sizes(kit)
     const allow = (retentionBytes: number): number => {
@@ -201,7 +202,7 @@ describe('retention by size', () => {
     expect(allow(2 * size - 1)).toBe(0)
   })
 
-  test('no bytes at all are allowed: everything goes', () => {
+  test('retention.bytes=0 deletes everything', () => {
     const kit = segmented(3, { retentionBytes: 0 })
     expect(retain(kit)).toMatchObject({ segments: 3, bytes: 3 * sizes(kit) })
     expect(kit.log.logStartOffset).toBe(6)
@@ -209,7 +210,7 @@ describe('retention by size', () => {
 })
 
 describe('retention', () => {
-  test('takes nothing at or above the high watermark', () => {
+  test('deletes nothing at or above the high watermark', () => {
     const kit = segmented(3, { retentionMs: 0 })
     kit.clock.advance(1e6)
     expect(retain(kit, { highWatermark: 3 }).segments).toBe(1)
@@ -218,7 +219,7 @@ describe('retention', () => {
     expect(kit.log.logStartOffset).toBe(4)
   })
 
-  test('of a log without cleanup.policy=delete lets go only what is below its start', () => {
+  test('without cleanup.policy=delete, deletes only segments below the log start offset', () => {
     const kit = segmented(4, { retentionMs: 0, retentionBytes: 0, deletes: false })
     kit.clock.advance(1e6)
     kit.log.moveStartTo(3)
@@ -228,7 +229,7 @@ describe('retention', () => {
     expect(bases(kit)).toEqual([2, 4, 6])
   })
 
-  test('in steps lets go what it lets go at once', () => {
+  test('deletes the same segments in steps as in one pass', () => {
     const kit = segmented(7, { retentionMs: 3000 })
     const size = sizes(kit)
     kit.log.configure({ ...kit.limits, retentionMs: 3000, retentionBytes: 4 * size })
@@ -239,7 +240,7 @@ describe('retention', () => {
       steps.push(segments)
       if (!more) break
     }
-    // Three by size, then two by time: those of 3000 and 4000.
+    // Three segments are deleted by size, and then two by time, with the timestamps 3000 and 4000.
     expect(steps).toEqual([2, 2, 1])
     expect(kit.log.logStartOffset).toBe(10)
     expect(kit.log.dropBelowStart(3)).toBe('more')
@@ -247,7 +248,7 @@ describe('retention', () => {
     expect(bases(kit)).toEqual([10, 12])
   })
 
-  test('renames files at once and removes them after file.delete.delay.ms', () => {
+  test('renames files immediately and deletes them after file.delete.delay.ms', () => {
     const kit = segmented(3, { retentionMs: 0, fileDeleteDelayMs: 5000 })
     kit.clock.advance(1500)
     retain(kit)
@@ -265,7 +266,7 @@ describe('retention', () => {
     expect(names()).toEqual([])
   })
 
-  test('takes epochs, producer snapshots and aborted transactions along', () => {
+  test('also removes leader epochs, producer snapshots and aborted transactions', () => {
     const kit = new LogKit({ retentionMs: 0 })
     const txn = { producerId: 4, producerEpoch: 0, transactional: true }
     kit.append(2, { ...txn, baseSequence: 0, partitionLeaderEpoch: 1 })
@@ -289,14 +290,14 @@ describe('retention', () => {
     ])
     const snapshots = kit.memory.readdir('/logs/t-0').filter((name) => name.endsWith('.snapshot'))
     expect(snapshots).toEqual(['00000000000000000003.snapshot', '00000000000000000005.snapshot'])
-    // Its records are gone, the producer is not: its next batch must follow its last.
+    // The producer state outlives its records, so the next batch must continue the sequence.
     expect(kit.log.producers.get(4)?.batches.at(-1)).toMatchObject({ lastSequence: 1 })
     kit.memory.crash(() => 'written')
     kit.open({ cleanShutdown: false, recoveryPoint: 5, logStartOffset: 3 })
     expect(kit.log.producers.get(4)).toMatchObject({ epoch: 0, currentTxnFirstOffset: undefined })
   })
 
-  test('of a log that failed says why, and of one that is closed does nothing', () => {
+  test('does nothing on a closed log', () => {
     const kit = segmented(2, { retentionMs: 0 })
     kit.log.close()
     expect(expireSegments(kit.log, 4, ALL)).toMatchObject({ segments: 0 })
@@ -304,8 +305,8 @@ describe('retention', () => {
   })
 })
 
-describe('a start that a crash takes back', () => {
-  /** One segment, synced and let go of whole, and still there. */
+describe('a crash that reverts the log start offset', () => {
+  /** Creates one synced segment that has fully expired but is not yet deleted. */
   function letGo(): LogKit {
     const kit = new LogKit({ preallocate: true, segmentBytes: 4096, retentionMs: 1000 })
     const txn = { producerId: 4, producerEpoch: 0, transactional: true }
@@ -332,19 +333,19 @@ describe('a start that a crash takes back', () => {
     expect(log.abortedTxns(0, 3)).toHaveLength(1)
   }
 
-  test('finds the last segment read again, as it was ended without its index files', () => {
+  test('rescans the last segment, which was sealed without index files', () => {
     const kit = letGo()
     expectWhole(kit, kit.log.checkpointableRecoveryPoint())
   })
 
-  test('finds the index files of the last segment, where the log was closed before', () => {
+  test('uses the index files of the last segment if the log was closed first', () => {
     const kit = letGo()
     expect(kit.log.close()).toBeUndefined()
     expect(kit.log.checkpointableRecoveryPoint()).toBe(3)
     expectWhole(kit, 3)
   })
 
-  test('has its leader epochs again, of which the file said no more', () => {
+  test('restores the leader epochs that were trimmed from the checkpoint', () => {
     const kit = new LogKit()
     kit.append(2, { partitionLeaderEpoch: 1 })
     kit.log.roll()
@@ -363,18 +364,18 @@ describe('a start that a crash takes back', () => {
     ])
   })
 
-  test('cannot come once the segment is gone', () => {
+  test('is no longer possible once the segment is deleted', () => {
     const kit = letGo()
     expect(kit.log.dropBelowStart(ALL)).toBe('done')
     expect(kit.log.checkpointableRecoveryPoint()).toBe(3)
   })
 })
 
-/** The names and the bytes that a power loss leaves, and what kill -9 leaves. */
+/** What survives a power loss or kill -9. */
 const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
 
 for (const survival of SURVIVALS) {
-  test(`dying at any operation of retention leaves no hole, with ${survival} bytes left`, () => {
+  test(`a crash at any operation of retention leaves no gap if ${survival} bytes survive`, () => {
     let at = 0
     for (let died = true; died; at++) {
       const kit = segmented(4, { retentionMs: 2500, fileDeleteDelayMs: 10 })
@@ -388,7 +389,8 @@ for (const survival of SURVIVALS) {
       died = false
       try {
         kit.open({})
-        // The order of the partition layer: the start is durable before the files go.
+        // Use the same order as the partition layer: the log start offset is durable before files
+        // are deleted.
         retain(kit)
         started = kit.log.logStartOffset
         expect(started).toBe(6)

@@ -1,4 +1,5 @@
-// Which producer snapshots a log believes: one of records that are gone tells of producers that never were.
+// Tests which producer snapshots a log trusts. A snapshot of records that are gone would describe
+// producers that do not exist.
 import { expect, test } from 'vitest'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { readFile, removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
@@ -13,7 +14,7 @@ const inTxn = (producerId: number) => ({
 })
 const idsOf = ({ log }: LogKit) => [...log.producers.entries()].map(({ producerId }) => producerId)
 
-test('a snapshot whose writing failed at its end goes when its records are cut off', () => {
+test('a truncation deletes a snapshot whose write failed at the last step', () => {
   const kit = new LogKit()
   kit.log.abandon()
   let isFull = true
@@ -29,17 +30,18 @@ test('a snapshot whose writing failed at its end goes when its records are cut o
   isFull = false
   expect(kit.log.resume()).toBeUndefined()
   expect(kit.log.truncateTo(0)).toBeUndefined()
-  // Where another segment begins there later, a power loss could show it again.
+  // If another segment later started at this offset, a power loss could expose the stale snapshot.
   expect(readFile(kit.fs, SNAPSHOT_AT_1)).toBeUndefined()
 })
 
-test('a snapshot of a segment that is compacted away is not believed', () => {
+test('ignores the snapshot of a segment that compaction removed', () => {
   const kit = new LogKit()
   kit.append(1, inTxn(4))
   expect(kit.log.roll()).toBeUndefined()
   const snapshot = readFile(kit.fs, SNAPSHOT_AT_1)!
   expect(kit.log.truncateFullyAndStartAt(0)).toBeUndefined()
-  // Compaction took the transaction at 0 and its end, of which the snapshot knows nothing.
+  // Compaction removed the transaction at offset 0 and its marker, which the snapshot does not
+  // reflect.
   const left = records(1, { partitionLeaderEpoch: 0, baseOffset: 3 })
   kit.log.append(left, 0, left.length, 1)
   expect(kit.log.roll()).toBeUndefined()
@@ -52,7 +54,7 @@ test('a snapshot of a segment that is compacted away is not believed', () => {
   expect(idsOf(kit)).toEqual([])
 })
 
-test('a transaction that was open at a snapshot has ended where compaction has left nothing of it', () => {
+test('treats a transaction that is open in a snapshot as ended if compaction removed it', () => {
   const kit = new LogKit()
   kit.append(1, inTxn(4))
   expect(kit.log.roll()).toBeUndefined()

@@ -1,9 +1,9 @@
-// What a truncation costs, and what a log does while it is truncated in steps.
+// Tests the cost of a truncation, and the behavior of a log during a stepwise truncation.
 import { expect, test } from 'vitest'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { LogKit, replayed, truncateInSteps } from './log-kit.ts'
 
-/** Batches that are all of the same time: the time index has one entry, for the first. */
+/** Creates batches that all have the same timestamp, so the time index has only one entry. */
 function filled(batches: number, fields = {}): { kit: LogKit; files: FaultyFileSystem } {
   const kit = new LogKit({ indexIntervalBytes: 1000 })
   const files = new FaultyFileSystem(kit.memory)
@@ -16,7 +16,7 @@ function filled(batches: number, fields = {}): { kit: LogKit; files: FaultyFileS
   return { kit, files }
 }
 
-test('a cut near the end of a segment without producers reads as little of a large one', () => {
+test('a truncation near the end without producers costs the same for any segment size', () => {
   const readsOf = (batches: number): number => {
     const { kit, files } = filled(batches)
     expect(kit.log.truncateTo(batches - 2)).toBeUndefined()
@@ -25,7 +25,7 @@ test('a cut near the end of a segment without producers reads as little of a lar
   expect(readsOf(2000)).toBe(readsOf(20))
 })
 
-test('the producers of a large segment are read in steps, and a sync meanwhile is a sync', () => {
+test('rebuilds producer state in steps, and a sync during the truncation is honored', () => {
   const { kit } = filled(5000, { producerId: 7, producerEpoch: 0, baseSequence: 0 })
   const { log, clock } = kit
   const told: unknown[] = []
@@ -43,7 +43,7 @@ test('the producers of a large segment are read in steps, and a sync meanwhile i
   expect(log.producers.get(7)?.batches.at(-1)?.lastOffset).toBe(4997)
 })
 
-test('another change of the log completes a truncation first', () => {
+test('another change to the log first completes a running truncation', () => {
   for (const steps of [0, 1, 2, 3]) {
     const { kit } = filled(10)
     const { log, clock } = kit
@@ -51,7 +51,7 @@ test('another change of the log completes a truncation first', () => {
     for (let i = 0; i < steps; i++) log.truncationStep(() => undefined)
     expect(log.roll()).toBeUndefined()
     expect([log.state, log.logEndOffset, log.segmentCount]).toEqual(['open', 8, 2])
-    // What still ran in the background changes nothing any more.
+    // Background work that was still pending has no further effect.
     clock.settle()
     expect(log.truncationStep(() => undefined)).toBe('over')
     kit.append()
@@ -63,13 +63,13 @@ test('another change of the log completes a truncation first', () => {
   }
 })
 
-test('a failure of anything during a truncation is one that only an opening ends', () => {
+test('any failure during a truncation requires reopening the log', () => {
   const { kit, files } = filled(10)
   const { log, clock } = kit
   expect(log.beginTruncation(8)).toBeUndefined()
   log.truncationStep(() => undefined)
   clock.settle()
-  // Begins an fsync of its own, which succeeds.
+  // This step starts its own fsync, which succeeds.
   log.truncationStep(() => undefined)
   files.decide(({ kind }) => (kind === 'sync' ? { kind: 'fail', code: 'ENOSPC' } : undefined))
   log.syncLater(() => undefined)

@@ -1,4 +1,4 @@
-// Aborted transactions through crashes, restarts and truncations.
+// Tests aborted transactions across crashes, restarts and truncations.
 import { describe, expect, test } from 'vitest'
 import { CONTROL_TYPES, buildControlBatch } from '../../../protocol/records/control.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
@@ -11,7 +11,7 @@ import { indexFaults } from './log-check.ts'
 
 const TXN = { producerId: 1, producerEpoch: 0, baseSequence: 0, transactional: true }
 
-test('aborted transactions that a recovery finds are there after the next clean restart too', () => {
+test('aborted transactions found by recovery survive the next clean restart', () => {
   const kit = new CleanerKit()
   kit.put([['a', 'aborted']], TXN)
   kit.finish(1, 'abort')
@@ -23,7 +23,7 @@ test('aborted transactions that a recovery finds are there after the next clean 
   expect(kit.open({ recoveryPoint: 3 }).abortedTxns(0, 3)).toEqual(aborted)
 })
 
-test('a truncation keeps the aborted transactions before it, also where no index stays in memory', () => {
+test('a truncation keeps earlier aborted transactions, even if no index stays in memory', () => {
   const kit = new CleanerKit()
   kit.put([['a', 'aborted']], TXN)
   kit.finish(1, 'abort')
@@ -40,7 +40,10 @@ test('a truncation keeps the aborted transactions before it, also where no index
   expect(kit.open({ recoveryPoint: 3, shared }).abortedTxns(0, 3)).toEqual(aborted)
 })
 
-/** A sealed segment with an aborted transaction, written by a process that was killed before its syncs. */
+/**
+ * Creates a sealed segment with an aborted transaction, written by a process that was killed before
+ * it synced.
+ */
 function killed(): CleanerKit {
   const kit = new CleanerKit()
   kit.log.sync()
@@ -48,7 +51,8 @@ function killed(): CleanerKit {
   kit.finish(1, 'abort')
   kit.sealAll()
   const names = kit.memory.readdir('/logs/t-0').filter((name) => name.includes('index'))
-  // Written by the roll, and not synced: the sync of a file in the page cache is the next process's affair.
+  // The roll wrote these files without syncing them. Syncing them from the page cache is left to
+  // the next process.
   for (const name of names) {
     const path = `/logs/t-0/${name}`
     const bytes = readFile(kit.memory, path)!
@@ -59,7 +63,7 @@ function killed(): CleanerKit {
   return kit
 }
 
-test('what a killed process left unsynced is synced before the recovery point passes it', () => {
+test('syncs data that a killed process left unsynced before the recovery point passes it', () => {
   const kit = killed()
   kit.open({ cleanShutdown: false })
   expect(kit.log.sync()).toBeUndefined()
@@ -72,13 +76,14 @@ test('what a killed process left unsynced is synced before the recovery point pa
   expect(readPartitionMetadata(kit.memory, '/logs/t-0')).toBeTypeOf('string')
 })
 
-test('the recovery point that is written down waits for the names of index files', () => {
+test('the checkpointed recovery point waits for the directory entries of index files', () => {
   const kit = new CleanerKit()
   kit.put([['a', 'aborted']], TXN)
   kit.finish(1, 'abort')
   expect(kit.log.sync()).toBeUndefined()
   expect(kit.log.roll()).toBeUndefined()
-  // The index files of the sealed segment are written and synced, their names are not.
+  // The index files of the sealed segment are written and synced, but their directory entries are
+  // not.
   const recoveryPoint = kit.log.checkpointableRecoveryPoint()
   expect(recoveryPoint).toBe(0)
   kit.memory.crash()
@@ -90,7 +95,7 @@ test('the recovery point that is written down waits for the names of index files
   expect(kit.log.checkpointableRecoveryPoint()).toBe(2)
 })
 
-test('what was allocated ahead in a sealed segment does not come back below the recovery point', () => {
+test('preallocated zeros of a sealed segment do not reappear below the recovery point', () => {
   const kit = new CleanerKit({ preallocate: true, segmentBytes: 100_000 })
   kit.put([['a', '1']])
   expect(kit.log.sync()).toBeUndefined()
@@ -102,11 +107,11 @@ test('what was allocated ahead in a sealed segment does not come back below the 
   expect(kit.log.logEndOffset).toBe(1)
 })
 
-test('a segment that was cut to nothing before a kill does not come back after a sync', () => {
+test('a segment truncated to zero before a kill does not reappear after a sync', () => {
   const kit = new CleanerKit()
   kit.put([['a', '1']])
   expect(kit.log.sync()).toBeUndefined()
-  // As a truncation that failed at its sync, in a process that was killed then.
+  // Simulate a truncation whose sync failed, in a process that was then killed.
   kit.log.abandon()
   kit.memory.open('/logs/t-0/00000000000000000000.log', 'read-write').truncate(0)
   kit.memory.kill()
@@ -117,7 +122,7 @@ test('a segment that was cut to nothing before a kill does not come back after a
   expect(kit.open({ cleanShutdown: false }).logEndOffset).toBe(0)
 })
 
-test('an abort in the place of one that was cut off is told before and after it is written', () => {
+test('an abort that replaces a truncated one is reported before and after it is written', () => {
   const kit = new CleanerKit()
   kit.put([['a', 'aborted']], TXN)
   kit.finish(1, 'abort')
@@ -142,7 +147,7 @@ test('an abort in the place of one that was cut off is told before and after it 
 const DIRECTORY = '/logs/t-0'
 const END = 8
 
-/** Three segments: transactions that reach from the first into the second, and one in the last. */
+/** Creates three segments, with transactions that span the first two and one in the last. */
 function closedLog(): { kit: CleanerKit; aborted: unknown } {
   const kit = new CleanerKit()
   kit.put([['a', 'aborted']], TXN)
@@ -170,7 +175,7 @@ function remove(kit: CleanerKit, suffixes: readonly string[]): void {
   kit.memory.syncDirectory(DIRECTORY)
 }
 
-describe('segments whose index files are gone keep their aborted transactions', () => {
+describe('segments without index files keep their aborted transactions', () => {
   const losses = [
     ['.index', '.timeindex', '.txnindex'],
     ['.index', '.txnindex'],
@@ -179,7 +184,7 @@ describe('segments whose index files are gone keep their aborted transactions', 
     ['.index', '.timeindex', '.txnindex', '.snapshot'],
   ]
   const cases = losses.flatMap((lost) => [true, false].map((isClean) => [lost, isClean] as const))
-  test.each(cases)('without %j, clean stop: %s', (lost, cleanShutdown) => {
+  test.each(cases)('without %j, clean shutdown: %s', (lost, cleanShutdown) => {
     const { kit, aborted } = closedLog()
     remove(kit, lost)
     kit.open({ cleanShutdown, recoveryPoint: END })
@@ -197,7 +202,7 @@ describe('segments whose index files are gone keep their aborted transactions', 
   })
 
   test.each(['synced', 'written', 'torn'] as const)(
-    'where the start that makes them anew dies at any operation (%s bytes are left)',
+    'if the rebuild crashes at any operation (%s bytes survive)',
     (survival) => {
       let died = true
       let at = 0
@@ -224,7 +229,7 @@ describe('segments whose index files are gone keep their aborted transactions', 
   )
 })
 
-test('a transaction index that goes while the log runs ends its service, not its answers', () => {
+test('fails the log instead of returning wrong results if a transaction index disappears', () => {
   const { kit } = closedLog()
   kit.open({ recoveryPoint: END })
   remove(kit, ['.txnindex'])

@@ -7,7 +7,7 @@ import { Producers, firstSequenceOf } from '../../../storage/producers/producers
 const LARGEST = 0x7fff_ffff
 const NOW = 1_700_000_000_000
 
-/** A batch of producer 9. */
+/** Returns a batch from producer 9. */
 function batch(count: number, fields: BatchFields = {}): BatchView {
   const records = Array.from({ length: count }, (_, i) => ({
     timestamp: NOW + i,
@@ -67,11 +67,11 @@ describe('sequences', () => {
     expect(errorOf(after(7), batch(1, { baseSequence: 5 }))).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
   })
 
-  test('an unknown producer may begin anywhere', () => {
+  test('an unknown producer may start at any sequence number', () => {
     expect(errorOf(new Producers(), batch(1, { baseSequence: 55 }))).toBe('accepted')
   })
 
-  test('the next batch continues the last', () => {
+  test('the next batch must continue the last sequence number', () => {
     const producers = after(0, 1, 2)
     expect(errorOf(producers, batch(1, { baseSequence: 3 }))).toBe('accepted')
     expect(errorOf(producers, batch(1, { baseSequence: 4 }))).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
@@ -79,7 +79,7 @@ describe('sequences', () => {
     expect(errorOf(producers, batch(1, { baseSequence: 4 }), 'coordinator')).toBe('accepted')
   })
 
-  test('one of the last five batches is a duplicate and says what it got', () => {
+  test('detects a duplicate of the last five batches and returns its original offset', () => {
     const producers = after(0, 1, 2, 3, 4, 5)
     expect(errorOf(producers, batch(1, { baseSequence: 0 }))).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
     const verdict = producers.validate(batch(1, { baseSequence: 1 }), 'client')
@@ -87,7 +87,7 @@ describe('sequences', () => {
     expect(errorOf(producers, batch(2, { baseSequence: 1 }))).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
   })
 
-  test('sequences wrap from the largest to zero, inside a batch and between two', () => {
+  test('sequence numbers wrap to zero, both within a batch and between batches', () => {
     const producers = new Producers()
     producers.apply(batch(4, { baseSequence: LARGEST - 1, baseOffset: 10 }))
     const [kept] = producers.get(9)!.batches
@@ -97,7 +97,7 @@ describe('sequences', () => {
     expect(errorOf(after(LARGEST), batch(1, { baseSequence: 0 }))).toBe('accepted')
   })
 
-  test('batches without a producer id pass', () => {
+  test('accepts batches without a producer ID', () => {
     const plain = batch(1, { producerId: -1, producerEpoch: -1, baseSequence: -1 })
     const producers = after(0)
     expect(errorOf(producers, plain)).toBe('accepted')
@@ -105,7 +105,7 @@ describe('sequences', () => {
     expect(producers.size).toBe(1)
   })
 
-  test('a verified producer begins at its lowest sequence, with version 2 at zero', () => {
+  test('a verified producer starts at its lowest sequence, or at 0 with transaction version 2', () => {
     const verdict = (sequence: number, lowestSequence: number, supportsEpochBump: boolean) =>
       new Producers().validate(batch(1, { baseSequence: sequence }), 'client', {
         lowestSequence,
@@ -119,7 +119,7 @@ describe('sequences', () => {
 })
 
 describe('epochs', () => {
-  test('an older epoch is fenced, a newer one starts at zero', () => {
+  test('fences an older epoch and requires a newer one to start at sequence 0', () => {
     const producers = new Producers()
     producers.apply(batch(1, { producerEpoch: 3, baseSequence: 7 }))
     const next = (producerEpoch: number, baseSequence: number) =>
@@ -133,7 +133,7 @@ describe('epochs', () => {
     expect(next(4, 1)).toBe('accepted')
   })
 
-  test('after a marker raised the epoch the sequence starts at zero again', () => {
+  test('the sequence restarts at 0 after a marker bumps the epoch', () => {
     const producers = after(0, 1)
     producers.apply(marker('commit', { producerEpoch: 1, baseOffset: 2 }))
     const next = (baseSequence: number) =>
@@ -147,7 +147,7 @@ describe('transactions', () => {
   const open = (producerId: number, baseOffset: number, count = 1) =>
     batch(count, { producerId, baseOffset, transactional: true })
 
-  test('a transaction holds the unstable offset until its marker is replicated', () => {
+  test('a transaction holds the first unstable offset until its marker is replicated', () => {
     const producers = new Producers()
     producers.apply(open(1, 10))
     producers.apply(open(2, 11))
@@ -174,7 +174,7 @@ describe('transactions', () => {
     expect(producers.get(9)?.batches).toEqual([])
   })
 
-  test('a plain batch inside a transaction is refused', () => {
+  test('rejects a non-transactional batch during a transaction', () => {
     const producers = new Producers()
     producers.apply(open(9, 0))
     expect(errorOf(producers, batch(1, { baseSequence: 1 }))).toBe('INVALID_TXN_STATE')
@@ -199,7 +199,7 @@ describe('transactions', () => {
   })
 })
 
-test('silent producers expire, those with an open transaction do not', () => {
+test('expires idle producers unless they have an open transaction', () => {
   const producers = new Producers()
   producers.apply(batch(1))
   producers.apply(batch(1, { producerId: 10, transactional: true, baseOffset: 1 }))

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { FileRemovals } from '../../../storage/segment/file-removals.ts'
 
-test('each goes after its own delay, in the order in which they are due', () => {
+test('removes each file after its own delay, in order of due time', () => {
   const clock = new VirtualClock()
   const removals = new FileRemovals(clock)
   const gone: string[] = []
@@ -23,7 +23,7 @@ test('each goes after its own delay, in the order in which they are due', () => 
   expect(gone).toEqual(['now at 50', 'quick at 100', 'late at 100', 'slow at 500'])
 })
 
-test('a thousand that are due at once go a few at a time', () => {
+test('removes a thousand files that are due together a few at a time', () => {
   const clock = new VirtualClock()
   const removals = new FileRemovals(clock)
   const times = new Map<number, number>()
@@ -39,7 +39,7 @@ test('a thousand that are due at once go a few at a time', () => {
   expect(Math.max(...times.values())).toBeLessThanOrEqual(20)
 })
 
-test('what is added while others go is not forgotten', () => {
+test('handles removals that are added while others are running', () => {
   const clock = new VirtualClock()
   const removals = new FileRemovals(clock)
   let left = 50
@@ -52,7 +52,7 @@ test('what is added while others go is not forgotten', () => {
   expect(left).toBe(-1)
 })
 
-test('one that takes its time holds up those behind it, and nothing else', () => {
+test('runs one removal at a time, so a slow one delays only later removals', () => {
   const clock = new VirtualClock()
   const removals = new FileRemovals(clock)
   const gone: number[] = []

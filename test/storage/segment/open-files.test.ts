@@ -1,5 +1,5 @@
-// Many logs, few descriptors: what is open at any time, what is never closed, and what happens when
-// the process has none left.
+// Tests many logs with few file descriptors: how many files are open, which are never closed, and
+// what happens when the process runs out of descriptors.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
@@ -14,7 +14,7 @@ import { batchesIn, collect, LIMITS, NOW, records } from '../log/log-kit.ts'
 
 const BUDGET = 4
 
-/** Logs that share a budget of descriptors, and no memory: every read is of a file. */
+/** Logs that share a descriptor budget and have no tail cache, so every read goes to a file. */
 class Shelf {
   readonly clock = new VirtualClock(NOW)
   readonly memory = new MemoryFileSystem({
@@ -51,7 +51,7 @@ class Shelf {
     return log
   }
 
-  /** One batch of one record; returns its offset. */
+  /** Appends a batch with one record and returns its offset. */
   append(i: number): number {
     const log = this.logs[i]!
     const baseOffset = log.logEndOffset
@@ -61,7 +61,7 @@ class Shelf {
     return baseOffset
   }
 
-  /** The offset of the batch that a read at `offset` begins with. */
+  /** Reads log `i` from `offset`. */
   read(i: number, offset: number): LogSlice {
     const slice = this.logs[i]!.read(offset, 1, { minOneMessage: true })
     if (slice === 'OFFSET_OUT_OF_RANGE') throw new Error(slice)
@@ -73,12 +73,14 @@ class Shelf {
   }
 }
 
-/** Without a tail in memory, what was written must be asked of the file. */
+/**
+ * Returns the base offset of the first batch in a slice. Without a tail cache, this reads the file.
+ */
 function firstOffset(slice: LogSlice): number | undefined {
   return batchesIn(collect(slice))[0]?.[0]
 }
 
-test('logs beyond the budget are written and read, and no more files than that stay open', () => {
+test('writes and reads more logs than the budget allows without exceeding it', () => {
   const shelf = new Shelf(40)
   for (let round = 0; round < 5; round++) {
     for (let i = 0; i < 40; i++) {
@@ -96,7 +98,7 @@ test('logs beyond the budget are written and read, and no more files than that s
   expect(shelf.fs.openPaths()).toEqual([])
 })
 
-test('a file that a reader holds is not closed, however many others are opened', () => {
+test('does not close a file that a reader holds, however many others are opened', () => {
   const shelf = new Shelf(10)
   for (let i = 0; i < 10; i++) shelf.append(i)
   for (const log of shelf.logs) log.sync()
@@ -107,7 +109,7 @@ test('a file that a reader holds is not closed, however many others are opened',
   expect(shelf.openLogFiles().length).toBeLessThanOrEqual(BUDGET)
 })
 
-test('a file of a background sync stays open until it is synced', () => {
+test('keeps a file open until its background sync completes', () => {
   const shelf = new Shelf(8, 1)
   shelf.append(0)
   let failure: unknown = 'not yet'
@@ -118,7 +120,7 @@ test('a file of a background sync stays open until it is synced', () => {
   expect(shelf.logs[0]!.recoveryPoint).toBe(1)
 })
 
-test('a background sync whose file cannot be opened again fails its log, and nobody else', () => {
+test('a background sync that cannot reopen its file fails only its own log', () => {
   const shelf = new Shelf(3, 1)
   shelf.append(0)
   shelf.append(1)
@@ -132,7 +134,7 @@ test('a background sync whose file cannot be opened again fails its log, and nob
   expect(shelf.logs.map(({ state }) => state)).toEqual(['failed', 'open', 'open'])
 })
 
-test('synced files go before those that a power loss would take bytes of', () => {
+test('closes synced files before unsynced ones', () => {
   const shelf = new Shelf(6)
   for (let i = 0; i < 4; i++) shelf.append(i)
   shelf.logs[2]!.sync()
@@ -145,7 +147,7 @@ test('synced files go before those that a power loss would take bytes of', () =>
   ])
 })
 
-test('bytes whose file was closed unsynced are synced through another descriptor', () => {
+test('syncs a file that was closed unsynced through a new descriptor', () => {
   const shelf = new Shelf(12)
   for (let i = 0; i < 12; i++) shelf.append(i)
   expect(shelf.openLogFiles().length).toBeLessThan(12)
@@ -155,7 +157,7 @@ test('bytes whose file was closed unsynced are synced through another descriptor
   for (let i = 0; i < 12; i++) expect(shelf.open(i).logEndOffset).toBe(1)
 })
 
-test('what a close threw is told by the next sync of that log, and of no other', () => {
+test('reports a close error on the next sync of that log only', () => {
   const shelf = new Shelf(6, 1)
   shelf.fs.decide(({ kind, path }) =>
     kind === 'close' && path.startsWith('/logs/t-0') && path.endsWith('.log')
@@ -170,7 +172,7 @@ test('what a close threw is told by the next sync of that log, and of no other',
   expect(shelf.logs[0]!.state).toBe('failed')
 })
 
-test('when descriptors have run out, files that can be opened again are given back', () => {
+test('closes idle files when the process runs out of descriptors', () => {
   const shelf = new Shelf(20, 20)
   for (let i = 0; i < 10; i++) shelf.append(i)
   const most = shelf.fs.openPaths().length
@@ -185,7 +187,7 @@ test('when descriptors have run out, files that can be opened again are given ba
   expect(shelf.logs.map(({ state }) => state)).toEqual(Array(20).fill('open'))
 })
 
-test('when nothing can be given back, the operation fails and nothing is tried for ever', () => {
+test('fails after a few retries if no file can be closed', () => {
   const shelf = new Shelf(2)
   shelf.append(0)
   const held = shelf.read(0, 0)
@@ -205,7 +207,7 @@ test('when nothing can be given back, the operation fails and nothing is tried f
 })
 
 test.each(seedsOf(1, 5))(
-  'random appends, reads, syncs and stops on few descriptors (%i)',
+  'handles random appends, reads, syncs and restarts with few descriptors (%i)',
   (seed) => {
     const random = seededRandom(seed)
     const below = (count: number): number => random.uint32() % count
@@ -232,13 +234,13 @@ test.each(seedsOf(1, 5))(
         const { slice, offset } = held.splice(below(held.length), 1)[0]!
         expect(firstOffset(slice)).toBe(offset)
       }
-      // Readers hold at most five files, and a sync in flight one of each log.
+      // Readers hold at most five files, and a sync in flight holds one file per log.
       expect(shelf.shared.files.size).toBeLessThanOrEqual(budget + 5 + 12)
     }
     for (const { slice, offset } of held) expect(firstOffset(slice)).toBe(offset)
     for (let i = 0; i < 12; i++) {
       shelf.append(i)
-      // Nothing is in use any more when the next file is opened.
+      // Let all syncs finish, so that no file is in use when the next one is opened.
       shelf.clock.settle()
     }
     shelf.read(0, 0).release()
@@ -249,7 +251,7 @@ test.each(seedsOf(1, 5))(
   },
 )
 
-test('segments that a log lets go of are closed when the name of one of them cannot be changed', () => {
+test('closes deleted segments even if renaming one of them fails', () => {
   const shelf = new Shelf(1, 100)
   for (let i = 0; i < 20; i++) shelf.append(0)
   const log = shelf.logs[0]!

@@ -32,14 +32,14 @@ function row(text: string): { things: Thing[]; list: SecondChance<Thing>; gone: 
   return { things, list, gone }
 }
 
-test('the oldest goes first, and only as many as are wanted', () => {
+test('evicts the oldest entries first, and only as many as requested', () => {
   const { list, gone } = row('nnnn')
   expect(list.evict(2)).toBe(2)
   expect(gone).toEqual(['0', '1'])
   expect(list.size).toBe(2)
 })
 
-test('what was used since the last round stays once', () => {
+test('gives a recently used entry a second chance', () => {
   const { things, list, gone } = row('nnnn')
   things[0]!.used = things[1]!.used = true
   expect(list.evict(1)).toBe(1)
@@ -47,14 +47,14 @@ test('what was used since the last round stays once', () => {
   expect(gone).toEqual(['2', '3', '0'])
 })
 
-test('when all were used the oldest use goes', () => {
+test('evicts the oldest entry if all were used', () => {
   const { things, list, gone } = row('nnn')
   for (const thing of things) thing.used = true
   expect(list.evict(1)).toBe(1)
   expect(gone).toEqual(['0'])
 })
 
-test('what is dear goes only when nothing else does, what is in use never', () => {
+test('evicts expensive entries last, and never entries that are in use', () => {
   const { list, gone } = row('auna')
   expect(list.evict(1)).toBe(1)
   expect(gone).toEqual(['2'])

@@ -12,7 +12,7 @@ class Owner implements BlockOwner {
   }
 }
 
-test('blocks of a log grow while it fills them', () => {
+test('block sizes grow as a log fills them', () => {
   const cache = new TailCache(64 * 1024 * 1024)
   const owner = new Owner()
   const sizes: number[] = []
@@ -25,7 +25,7 @@ test('blocks of a log grow while it fills them', () => {
   expect(cache.take(owner, 3_000_000, PLACE, block).buffer.length).toBe(3_000_000)
 })
 
-test('over the budget the least recently used written block goes', () => {
+test('evicts the least recently used written block when over budget', () => {
   const cache = new TailCache(48 * 1024)
   const owner = new Owner()
   const [first, second, third] = [0, 1, 2].map(() => cache.take(owner, 100, PLACE, undefined))
@@ -38,7 +38,7 @@ test('over the budget the least recently used written block goes', () => {
   expect(owner.evicted).toEqual([third, first])
 })
 
-test('thousands of blocks that are not written yet are not looked at again and again', () => {
+test('does not repeatedly scan thousands of unwritten blocks', () => {
   const cache = new TailCache(48 * 1024)
   const owner = new Owner()
   let looks = 0
@@ -67,7 +67,7 @@ test('thousands of blocks that are not written yet are not looked at again and a
   expect(cache.residentBytes).toBeLessThanOrEqual(48 * 1024)
 })
 
-test('a buffer is reused only when nobody reads it any more', () => {
+test('reuses a buffer only after its last reader has released it', () => {
   const cache = new TailCache(1024 * 1024)
   const owner = new Owner()
   const block = cache.take(owner, 100, PLACE, undefined)
@@ -80,7 +80,7 @@ test('a buffer is reused only when nobody reads it any more', () => {
   expect(() => cache.release(block)).toThrow('once per reference')
 })
 
-test('a slice keeps its bytes while the log runs through the whole budget', () => {
+test('a slice keeps its bytes while the log cycles through the whole cache', () => {
   const kit = new LogKit({}, 64 * 1024)
   kit.append(1, { text: 'first'.repeat(20) })
   kit.log.flushWrites()
@@ -96,7 +96,7 @@ test('a slice keeps its bytes while the log runs through the whole budget', () =
   expect(batchesIn(collect(kit.log.read(0, 1, { minOneMessage: true })))).toEqual([[0, 0]])
 })
 
-test('a log that is closed gives its blocks back', () => {
+test('closing a log releases its blocks', () => {
   const kit = new LogKit()
   for (let i = 0; i < 50; i++) kit.append(1, { text: 'x'.repeat(5000) })
   kit.log.flushWrites()
@@ -105,7 +105,7 @@ test('a log that is closed gives its blocks back', () => {
   expect(kit.tail.residentBytes).toBe(0)
 })
 
-test('a kept batch is written and read where it was received, and released after its last reader', () => {
+test('serves a kept batch from its receive buffer and releases it after the last reader', () => {
   const kit = new LogKit({}, 64 * 1024)
   const released: number[] = []
   const keep = (): Buffer => {
@@ -140,7 +140,7 @@ test('a kept batch is written and read where it was received, and released after
   expect(kit.tail.residentBytes).toBe(0)
 })
 
-test('memory of a batch that could not be written is released', () => {
+test('releases the memory of a batch whose write failed', () => {
   const kit = new LogKit()
   kit.fs = new FaultyFileSystem(kit.memory, ({ kind, path }) =>
     kind === 'write' && path.endsWith('.log') ? { kind: 'fail', code: 'EIO' } : undefined,

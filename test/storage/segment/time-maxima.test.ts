@@ -1,5 +1,5 @@
-// Searches by time over many segments: how many of them are looked at, and that the answers are those
-// of a search that looks at all.
+// Tests timestamp lookups over many segments: how many segments they access, and that the results
+// match a linear search.
 import { expect, test, vi } from 'vitest'
 import { below, seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
@@ -11,7 +11,7 @@ import { LogKit, replayed } from '../log/log-kit.ts'
 
 const DECOMPRESSION = { codecs: new Codecs(), maxDecompressedBytes: 1 << 20 }
 
-/** Segments of nothing but a largest timestamp, which counts who asks for it. */
+/** Fake segments that have only a max timestamp and count how often it is read. */
 class Times {
   asked = 0
   readonly values: number[]
@@ -39,7 +39,7 @@ function firstByLooking(values: readonly number[], from: number, target: number)
   return values.findIndex((value, i) => i >= from && value >= target)
 }
 
-test('the first segment that reaches a time is the one that a look at each finds', () => {
+test('finds the same first segment for a timestamp as a linear search', () => {
   const random = seededRandom(5)
   for (let round = 0; round < 300; round++) {
     const times = new Times(Array.from({ length: below(random, 12) }, () => below(random, 20) - 1))
@@ -58,13 +58,13 @@ test('the first segment that reaches a time is the one that a look at each finds
         times.values.splice(below(random, times.length + 1), 1)
         maxima.forget()
       }
-      // The last one grows while nobody is told.
+      // The last segment can grow without notification.
       if (change === 2 && times.length > 0) times.values[times.length - 1]! += below(random, 5)
     }
   }
 })
 
-test('each sealed segment is asked once, however often a time is looked for', () => {
+test('reads the max timestamp of each sealed segment only once', () => {
   const random = seededRandom(6)
   const times = new Times(Array.from({ length: 4096 }, (_, i) => i + below(random, 100)))
   const maxima = new TimeMaxima(times)
@@ -74,17 +74,20 @@ test('each sealed segment is asked once, however often a time is looked for', ()
   for (let target = 0; target < 4200; target += 7) {
     expect(maxima.firstReaching(0, target)).toBe(firstByLooking(times.values, 0, target))
   }
-  // Only the last one, which may have grown, and only by those whom no sealed one satisfies.
+  // Only the last segment is read again, because it may have grown, and only if no sealed segment
+  // matches.
   expect(times.asked).toBeLessThan(20)
 })
 
-test('a time far back costs no look at what is behind it', () => {
+test('a lookup of an early timestamp does not access later segments', () => {
   const times = new Times(Array.from({ length: 4096 }, (_, i) => i))
   expect(new TimeMaxima(times).firstReaching(0, 3)).toBe(3)
   expect(times.asked).toBe(4)
 })
 
-/** A log of many segments whose timestamps do not rise; the timestamps by offset. */
+/**
+ * Creates a log with many segments and unordered timestamps. Also returns the timestamps by offset.
+ */
 function manySegments(count: number): { kit: LogKit; timestamps: number[] } {
   const random = seededRandom(7)
   const kit = new LogKit()
@@ -102,7 +105,7 @@ function firstAtOrAfter(timestamps: readonly number[], start: number, target: nu
   return timestamps.findIndex((timestamp, offset) => offset >= start && timestamp >= target)
 }
 
-test('an offset by time is found among many segments without a look at each', () => {
+test('finds an offset by timestamp among many segments without accessing each', () => {
   const { kit, timestamps } = manySegments(300)
   const asked = vi.spyOn(Segment.prototype, 'maxTimestamp')
   expect(offsetForTimestamp(kit.log, 1e9, DECOMPRESSION)).toBeUndefined()
@@ -113,15 +116,17 @@ test('an offset by time is found among many segments without a look at each', ()
     asked.mockClear()
     const expected = firstAtOrAfter(timestamps, 0, target)
     expect(offsetForTimestamp(kit.log, target, DECOMPRESSION)?.offset ?? -1).toBe(expected)
-    // The one that holds the start, the one that is found, and the last.
+    // Only three segments are needed: the one with the log start offset, the match, and the last
+    // one.
     expect(asked.mock.calls.length).toBeLessThan(10)
   }
   asked.mockRestore()
 })
 
-test('what was deleted is not found, also where the start is inside of a segment', () => {
+test('does not find deleted records, even if the log start offset is inside a segment', () => {
   const kit = new LogKit()
-  // A record of the far future first: its segment reaches every time, by what is deleted.
+  // The first record has a far-future timestamp, so its segment matches every lookup even after the
+  // record is deleted.
   const timestamps = [9000, 1000]
   kit.append(1, { timestamp: 9000 })
   kit.append(1, { timestamp: 1000 })
@@ -140,11 +145,11 @@ test('what was deleted is not found, also where the start is inside of a segment
   }
 })
 
-test('a record behind a segment whose largest timestamp was compacted away is found', () => {
+test('finds a record after a segment whose max timestamp was compacted away', () => {
   const kit = new CleanerKit()
   kit.put([['z', 'first']], { timestamp: 1000 })
   kit.seal()
-  // It stays without its record, as the last of its producer.
+  // This batch is kept without its record, because it is the last one of its producer.
   const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
   kit.put([['a', 'old']], { timestamp: 5000, ...producer })
   kit.seal()

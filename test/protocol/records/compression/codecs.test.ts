@@ -33,7 +33,7 @@ function sha256(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex')
 }
 
-/** Text of `length` bytes, compressible as text is. */
+/** Returns `length` bytes that compress like ordinary text. */
 function text(length: number): Buffer {
   const random = seededRandom(length)
   let out = ''
@@ -48,14 +48,14 @@ function decompressed(codec: number, bytes: Uint8Array): Buffer {
 }
 
 describe('decompress', () => {
-  test.each(frames)('reads what the reference tool wrote: $name', (frame) => {
+  test.each(frames)('reads the output of the reference tool: $name', (frame) => {
     const result = decompressed(frame.codec, Buffer.from(frame.bytes, 'base64'))
     expect(result.length).toBe(frame.length)
     expect(sha256(result)).toBe(frame.sha256)
   })
 
   test.each(frames.filter((frame) => frame.codec === 4))(
-    'reads it without the native zstd: $name',
+    'reads it with the portable zstd decoder: $name',
     (frame) => {
       const scratch = new Scratch()
       scratch.begin(CAP)
@@ -64,7 +64,7 @@ describe('decompress', () => {
     },
   )
 
-  test('gives the bytes themselves for codec 0 and refuses codecs that do not exist', () => {
+  test('returns the input for codec 0 and rejects unknown codecs', () => {
     const bytes = Buffer.from('as it is')
     expect(codecs.decompress(0, bytes, CAP)).toBe(bytes)
     for (const codec of [5, 6, 7]) {
@@ -86,13 +86,13 @@ describe('decompress', () => {
     expect(codecs.decompress(3, frame, CAP)).toBe('CORRUPT_MESSAGE')
   })
 
-  test.each(COMPRESSING)('reads one stream behind another (codec %i)', (codec) => {
+  test.each(COMPRESSING)('reads concatenated streams (codec %i)', (codec) => {
     const parts = [text(3000), Buffer.alloc(0), text(70_000)]
     const joined = Buffer.concat(parts.map((part) => codecs.compress(codec, part)))
     expect(decompressed(codec, joined).equals(Buffer.concat(parts))).toBe(true)
   })
 
-  test.each([3, 4])('steps over skippable frames (codec %i)', (codec) => {
+  test.each([3, 4])('skips skippable frames (codec %i)', (codec) => {
     const skipped = Buffer.from('5d2a4d1803000000616263', 'hex')
     const frame = codecs.compress(codec, text(90))
     expect(decompressed(codec, Buffer.concat([skipped, frame, skipped])).equals(text(90))).toBe(
@@ -103,14 +103,17 @@ describe('decompress', () => {
 })
 
 describe.each(COMPRESSING)('compress and decompress, codec %i', (codec) => {
-  test.each([0, 1, 13, 700, 32_768, 65_537, 131_073, 400_000])('%i bytes of text', (length) => {
-    const bytes = text(length)
-    const packed = codecs.compress(codec, bytes)
-    expect(decompressed(codec, packed).equals(bytes)).toBe(true)
-    if (length > 700) expect(packed.length).toBeLessThan(length / 1.5)
-  })
+  test.each([0, 1, 13, 700, 32_768, 65_537, 131_073, 400_000])(
+    'round-trips %i bytes of text',
+    (length) => {
+      const bytes = text(length)
+      const packed = codecs.compress(codec, bytes)
+      expect(decompressed(codec, packed).equals(bytes)).toBe(true)
+      if (length > 700) expect(packed.length).toBeLessThan(length / 1.5)
+    },
+  )
 
-  test('any bytes', () => {
+  test('round-trips arbitrary bytes', () => {
     const pieces = fc.array(
       fc.oneof(
         fc.uint8Array({ maxLength: 200 }),
@@ -129,14 +132,14 @@ describe.each(COMPRESSING)('compress and decompress, codec %i', (codec) => {
     )
   })
 
-  test('a result of exactly the cap passes, one byte more does not', () => {
+  test('accepts output of exactly the size limit and rejects one byte more', () => {
     const packed = codecs.compress(codec, text(5000))
     expect(codecs.decompress(codec, packed, 5000)).toHaveLength(5000)
     expect(codecs.decompress(codec, packed, 4999)).toBe('MESSAGE_TOO_LARGE')
     expect(codecs.decompress(codec, packed, 0)).toBe('MESSAGE_TOO_LARGE')
   })
 
-  test('a stream cut anywhere is a fault, or at least shorter', () => {
+  test('a truncated stream fails or yields shorter output', () => {
     const packed = codecs.compress(codec, text(2000))
     for (let cut = 0; cut < packed.length; cut++) {
       const result = codecs.decompress(codec, packed.subarray(0, cut), CAP)
@@ -145,7 +148,7 @@ describe.each(COMPRESSING)('compress and decompress, codec %i', (codec) => {
     expect(codecs.decompress(codec, packed.subarray(0, 0), CAP)).toBe('CORRUPT_MESSAGE')
   })
 
-  test('flipped bits are survived', () => {
+  test('handles flipped bits without throwing or exceeding the limit', () => {
     const packed = Buffer.from(codecs.compress(codec, text(3000)))
     for (let bit = 0; bit < packed.length * 8; bit += 3) {
       packed[bit >> 3]! ^= 1 << (bit & 7)
@@ -155,7 +158,7 @@ describe.each(COMPRESSING)('compress and decompress, codec %i', (codec) => {
     }
   })
 
-  test('any bytes behind a good header are survived', () => {
+  test('handles arbitrary bytes after a valid header', () => {
     const header = Buffer.from(codecs.compress(codec, text(300))).subarray(0, 20)
     fc.assert(
       fc.property(
@@ -172,7 +175,7 @@ describe.each(COMPRESSING)('compress and decompress, codec %i', (codec) => {
   })
 })
 
-describe('bombs', () => {
+describe('decompression bombs', () => {
   const zeros = Buffer.alloc(80 * MB)
 
   /** 40 blocks of 4 MB, each a run of zeros. */
@@ -189,7 +192,7 @@ describe('bombs', () => {
     return Buffer.concat([header, sum, ...blocks, Buffer.alloc(4)])
   }
 
-  /** `count` blocks that each repeat a byte 128 K times. */
+  /** Returns `count` blocks that each repeat one byte 131,072 times. */
   function zstdRunBomb(count: number): Buffer {
     const block = Buffer.from([(((128 * 1024) << 3) & 0xff) | 2, 0x00, 0x10, 0x41])
     const last = Buffer.from([3, 0, 0x10, 0x41])
@@ -206,25 +209,25 @@ describe('bombs', () => {
     ['zstd of runs', 4, () => zstdRunBomb(1000)],
     ['zstd of runs in many frames', 4, () => Buffer.concat(Array(20).fill(zstdRunBomb(50)))],
   ]
-  test.each(bombs)('%s is refused at the cap', (_name, codec, make) => {
+  test.each(bombs)('rejects %s at the size limit', (_name, codec, make) => {
     const bytes = make()
     expect(bytes.length).toBeLessThan(8 * MB)
     expect(new Codecs().decompress(codec, bytes, CAP)).toBe('MESSAGE_TOO_LARGE')
   })
 
-  test('the zstd bomb of runs is a good stream below the cap', () => {
+  test('the zstd run-length bomb decompresses correctly below the limit', () => {
     const result = decompressed(4, zstdRunBomb(500))
     expect(result.length).toBe(500 * 128 * 1024)
     expect(result.equals(Buffer.alloc(result.length, 0x41))).toBe(true)
   })
 
-  test('a zstd window above 128 MB is refused', () => {
+  test('rejects a zstd window above 128 MB', () => {
     const frame = zstdRunBomb(1)
     frame[5] = 0x89
     expect(codecs.decompress(4, frame, CAP)).toBe('CORRUPT_MESSAGE')
   })
 
-  test('a large scratch is not kept', () => {
+  test('releases a large scratch buffer', () => {
     const scratch = new Scratch()
     scratch.begin(CAP)
     expect(scratch.reserve(CAP, 0)).toBe(true)
@@ -235,8 +238,9 @@ describe('bombs', () => {
   })
 })
 
-test('xxh32 gives the published values', () => {
-  // xxHash specification, sanity checks: XXH32 with seed 0 of nothing, and of well-known texts.
+test('xxh32 matches the published test vectors', () => {
+  // Sanity checks from the xxHash specification: XXH32 with seed 0 of the empty input and of
+  // well-known texts.
   expect(xxh32(Buffer.alloc(0), 0, 0)).toBe(0x02cc5d05)
   expect(xxh32(Buffer.from('a'), 0, 1)).toBe(0x550d7456)
   expect(xxh32(Buffer.from('abc'), 0, 3)).toBe(0x32d153ff)
@@ -244,7 +248,7 @@ test('xxh32 gives the published values', () => {
   expect(xxh32(sentence, 0, sentence.length)).toBe(0xe2293b2f)
 })
 
-test('the codec numbers are those of the record batch', () => {
+test('round-trips with every codec ID of the record batch format', () => {
   expect(
     NAMES.map((_, codec) => decompressed(codec, codecs.compress(codec, text(50))).length),
   ).toEqual([50, 50, 50, 50, 50])
