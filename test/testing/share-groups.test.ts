@@ -94,7 +94,7 @@ test('a member that survives a reset receives the records sent after it', async 
 test.each([
   ['at once', false],
   ['with its next fetch', true],
-])('accepts an acknowledgement (%s) for a record that a reset removed', async (_, saysLater) => {
+])('a member can acknowledge a record %s after a reset has removed it', async (_, saysLater) => {
   let finish
   const done = new Promise((resolve) => (finish = resolve))
   const worker = await join('busy', {

@@ -1,4 +1,4 @@
-// What `samsa cluster` checks before it changes a directory, and how it protects the directory.
+// Tests the checks of `samsa cluster` before it changes a directory, and how it protects the files.
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

@@ -11,8 +11,8 @@ import { bases, CleanerKit, codecs, lines, recordsOf, wrongs } from './cleaner-k
 import { BatchView } from '../../../protocol/records/batch.ts'
 
 /**
- * Writes keys a, b and c in three segments, and then a and b again. Cleaning leaves offsets 2, 3
- * and 4.
+ * Writes keys a, b and c, and then a and b again, one record per segment. Cleaning leaves offsets
+ * 2, 3 and 4.
  */
 function gaps(): CleanerKit {
   const kit = new CleanerKit()

@@ -80,8 +80,8 @@ function withSome({ before, changes }: Stretch, chosen: number): Map<string, Buf
 }
 
 /**
- * Creates up to three segments that are merged into one. The last one loses all records, and one
- * transaction is aborted.
+ * Creates `segments` sealed segments that cleaning merges into one. They contain superseded
+ * records and an aborted transaction.
  */
 function prepare(segments: number): CleanerKit {
   const kit = new CleanerKit()

@@ -642,7 +642,7 @@ test.each([
   ['left', true],
   ['gone', false],
 ])(
-  'accepts a later first offset for a transaction that began below the log start (%s)',
+  'accepts a later first offset for a transaction below the log start (records %s)',
   (_, isAnyLeft) => {
     const kit = new CleanerKit()
     const txn = { producerId: 1, producerEpoch: 0, transactional: true }

@@ -371,7 +371,7 @@ describe('a crash that reverts the log start offset', () => {
   })
 })
 
-/** What survives a power loss or kill -9. */
+/** The outcomes of a power loss or kill -9 for unsynced data. */
 const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
 
 for (const survival of SURVIVALS) {
