@@ -122,7 +122,12 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/telemetry',
   ],
   'src/addons/ui': [],
-  'src/addons/console/page': ['protocol/acls.ts', 'src/addons/ui', 'src/addons/console'],
+  'src/addons/console/page': [
+    'base/exact-json.ts',
+    'protocol/acls.ts',
+    'src/addons/ui',
+    'src/addons/console',
+  ],
   'src/simulation': [
     'LOW',
     'src/broker/broker.ts',

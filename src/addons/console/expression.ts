@@ -2,7 +2,7 @@
 // the current record and evaluates to true or false. A missing field is undefined instead of an
 // error. Acorn parses the text, and each syntax node is compiled to a closure.
 import { type Node, parse } from 'acorn'
-import { isLongInteger, textOfExact } from './exact-json.ts'
+import { isLongInteger, textOfExact } from '../../../base/exact-json.ts'
 import { CALLABLE, callMethod } from './expression-methods.ts'
 import { ConsoleError } from './errors.ts'
 import { comparable } from './zoned-time.ts'

@@ -4,7 +4,7 @@ import type { BatchView, RecordCursor } from '../../../protocol/records/index.ts
 import { addTimestamp, decodeHeaders } from '../../../protocol/records/index.ts'
 import type { Decoded } from './contract.ts'
 import type { DecodedAt, Part } from './decoding.ts'
-import { parseExact } from './exact-json.ts'
+import { parseExact } from '../../../base/exact-json.ts'
 import { compileExpression, type Expression, type RecordFields } from './expression.ts'
 import { bufferOf } from './plain-codecs.ts'
 import { timesIn } from './zoned-time.ts'

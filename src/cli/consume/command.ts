@@ -4,6 +4,7 @@
 import { withCommandConfig } from '../shared/command-config.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { type Client, consume as read } from '../../client/index.ts'
+import { formatRecordJson } from '../../client/record-json.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
@@ -194,28 +195,8 @@ function textLine(options: Options): (record: ShownRecord) => Uint8Array {
   }
 }
 
-/**
- * Formats a record as JSON. Decoded JSON is inserted as text, so that large numbers keep all their
- * digits.
- */
 function jsonLine(record: ShownRecord): Uint8Array {
-  const { partition, offset, timestamp, headers, decoded } = record
-  const part = (of: 'key' | 'value') => decoded?.[of]?.json ?? JSON.stringify(textOf(record[of]))
-  const before = JSON.stringify({ partition, offset, timestamp }).slice(0, -1)
-  const behind = JSON.stringify({
-    headers: headers.map((header) => [header.key, textOf(header.value)]),
-    keySchema: decoded?.key?.schema,
-    valueSchema: decoded?.value?.schema,
-  }).slice(1)
-  return Buffer.from(`${before},"key":${part('key')},"value":${part('value')},${behind}\n`)
-}
-
-/** Returns the bytes as text if they are valid UTF-8, and as { base64 } otherwise. */
-function textOf(bytes: Uint8Array | null): string | { base64: string } | null {
-  if (bytes === null) return null
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const text = buffer.toString('utf8')
-  return Buffer.from(text).equals(buffer) ? text : { base64: buffer.toString('base64') }
+  return Buffer.from(`${formatRecordJson(record)}\n`)
 }
 
 function numberOf(option: string, text: string | undefined): number | undefined {

@@ -2,7 +2,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import { integerText, looksBinary } from '../binary-content.ts'
 import type { Content, Decoded } from '../contract.ts'
-import { parseExact } from '../exact-json.ts'
+import { parseExact } from '../../../../base/exact-json.ts'
 import { byteLengthOf, count, size } from './format.ts'
 import { JsonTree } from './json-tree.tsx'
 

@@ -1,7 +1,7 @@
 // The field for choosing how a key or value is serialized. It also shows the schema that the text
 // must match.
 import type { Decoder, Encoder } from '../contract.ts'
-import { parseExact, textOfExact } from '../exact-json.ts'
+import { parseExact, textOfExact } from '../../../../base/exact-json.ts'
 import { ask } from './ask.ts'
 import { isOfFile, PLAIN_FORMATS } from './decoder-dialog.tsx'
 import { Failure } from './dialog.tsx'

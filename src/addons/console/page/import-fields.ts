@@ -1,7 +1,7 @@
 // Parses the record fields that JSON and CSV imports have in common. Ambiguous values are rejected
 // instead of guessed.
 import type { Content, RecordDraft } from '../contract.ts'
-import { parseExact, textOfExact } from '../exact-json.ts'
+import { parseExact, textOfExact } from '../../../../base/exact-json.ts'
 
 /** Thrown if a file or one of its records has an invalid format. */
 export class ImportFormatError extends Error {}

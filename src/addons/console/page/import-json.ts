@@ -1,6 +1,6 @@
 // Parses records from JSON: either a sequence of values, each on one or more lines, or the elements
 // of a single array.
-import { compactJson, memberText } from '../exact-json.ts'
+import { compactJson, memberText } from '../../../../base/exact-json.ts'
 import {
   contentIn,
   type RecordParser,

@@ -1,7 +1,7 @@
 // A collapsible JSON tree. Long lists are rendered incrementally, so that even a 10 MB value opens
 // quickly.
 import { useState } from 'preact/hooks'
-import { textOfExact } from '../exact-json.ts'
+import { textOfExact } from '../../../../base/exact-json.ts'
 import { count } from './format.ts'
 
 interface TreeProps {

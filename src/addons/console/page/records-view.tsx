@@ -3,7 +3,7 @@
 import type { RefObject } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Decoders, RecordRow, ContentPreview, TopicInfo, FullRecord } from '../contract.ts'
-import { textOfExact } from '../exact-json.ts'
+import { textOfExact } from '../../../../base/exact-json.ts'
 import { updateQuery } from './routing.ts'
 import { DecoderButton } from './decoder-dialog.tsx'
 import { Failure } from './dialog.tsx'

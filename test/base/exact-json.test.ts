@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { parseExact, textOfExact } from '../../../src/addons/console/exact-json.ts'
+import { parseExact, textOfExact } from '../../base/exact-json.ts'
 
 test.each([
   ['9007199254740993', 9007199254740993n],

@@ -1,0 +1,211 @@
+// The JSON form of a record, which `samsa consume --json` prints and `samsa produce --json` reads.
+// Text is a JSON string, other bytes are { "base64": "..." }, and headers are [name, value] pairs,
+// so that a record keeps every byte. Fields may be added to this format, but never changed.
+import { memberText } from '../../base/exact-json.ts'
+import type { RecordHeader } from '../../protocol/records/decode.ts'
+
+/** A key or value that was decoded with a schema. */
+export interface DecodedField {
+  readonly json: string
+  readonly schema?: {
+    readonly id?: number
+    readonly type?: string
+    readonly name?: string | undefined
+  }
+}
+
+/** A record to format. Fields that are undefined are omitted. */
+export interface PrintableRecord {
+  readonly topic?: string | undefined
+  readonly partition?: number | undefined
+  readonly offset?: number | undefined
+  readonly timestamp?: number | string | undefined
+  readonly key: Uint8Array | null
+  readonly value: Uint8Array | null
+  readonly headers: readonly RecordHeader[]
+  readonly decoded?: Readonly<Record<'key' | 'value', DecodedField | undefined>>
+}
+
+/**
+ * Formats a record as one line of JSON, without the line break. Decoded JSON is inserted as text,
+ * so that large numbers keep all their digits.
+ */
+export function formatRecordJson(record: PrintableRecord): string {
+  const { topic, partition, offset, timestamp, headers, decoded } = record
+  const field = (name: 'key' | 'value') =>
+    decoded?.[name]?.json ?? JSON.stringify(jsonOf(record[name]))
+  const position = JSON.stringify({ topic, partition, offset, timestamp }).slice(1, -1)
+  const rest = JSON.stringify({
+    headers: headers.map((header) => [header.key, jsonOf(header.value)]),
+    keySchema: decoded?.key?.schema,
+    valueSchema: decoded?.value?.schema,
+  }).slice(1)
+  return `{${position}${position && ','}"key":${field('key')},"value":${field('value')},${rest}`
+}
+
+/** Returns the bytes as text if they are valid UTF-8, and as { base64 } otherwise. */
+function jsonOf(bytes: Uint8Array | null): string | { base64: string } | null {
+  if (bytes === null) return null
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  const text = buffer.toString('utf8')
+  return Buffer.from(text).equals(buffer) ? text : { base64: buffer.toString('base64') }
+}
+
+export interface ParsedField {
+  /** The bytes to send without a schema. An object, array, number or boolean is its JSON text. */
+  readonly bytes: Uint8Array | null
+  /** The JSON text to encode if a schema applies. Undefined for null and for base64 bytes. */
+  readonly json: string | undefined
+  /** The record has `keySchema` or `valueSchema`, so `bytes` are not the original bytes. */
+  readonly isDecoded: boolean
+}
+
+export interface ParsedRecord {
+  readonly partition: number | undefined
+  /** Epoch milliseconds, -1 for no timestamp, or text such as a date, which the caller parses. */
+  readonly timestamp: number | string | undefined
+  readonly key: ParsedField
+  readonly value: ParsedField
+  readonly headers: readonly RecordHeader[]
+}
+
+export class RecordJsonError extends Error {
+  readonly code = 'INVALID_RECORD_JSON'
+  /** Undefined if the error concerns the whole record. */
+  readonly field: string | undefined
+
+  constructor(message: string, field?: string) {
+    super(message)
+    this.field = field
+  }
+}
+
+export function isRecordJsonError(error: unknown): error is RecordJsonError {
+  return (error as Partial<RecordJsonError> | null)?.code === 'INVALID_RECORD_JSON'
+}
+
+const WRITABLE_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp']
+/** `topic` and `offset` only say where the record came from. */
+const FIELDS = new Set([...WRITABLE_FIELDS, 'topic', 'offset', 'keySchema', 'valueSchema'])
+const MAX_PARTITION = 2 ** 31 - 1
+const MAX_QUOTED_CHARACTERS = 40
+
+/** Parses one record. Only `value` is required. Throws RecordJsonError. */
+export function parseRecordJson(text: string): ParsedRecord {
+  const record = parseObject(text)
+  if (!('value' in record)) {
+    throw new RecordJsonError(
+      'The record has no "value" field. Write {"value": ...}, with null for a tombstone.',
+      'value',
+    )
+  }
+  const unknown = Object.keys(record).find((name) => !FIELDS.has(name))
+  if (unknown !== undefined) {
+    throw new RecordJsonError(
+      `Unknown field ${quoted(unknown)}: expected one of ${WRITABLE_FIELDS.join(', ')}.`,
+      unknown,
+    )
+  }
+  return {
+    partition: parsePartition(record['partition']),
+    timestamp: parseTimestamp(record['timestamp']),
+    key: parseField(text, record, 'key'),
+    value: parseField(text, record, 'value'),
+    headers: parseHeaders(record['headers']),
+  }
+}
+
+function parseObject(text: string): Record<string, unknown> {
+  let parsed: unknown
+  try {
+    parsed = JSON.parse(text)
+  } catch (error) {
+    throw new RecordJsonError(`The record is not valid JSON: ${(error as Error).message}.`)
+  }
+  if (isObject(parsed)) return parsed
+  throw new RecordJsonError(`Expected an object such as {"value": ...}, got ${quoted(parsed)}.`)
+}
+
+function parsePartition(value: unknown): number | undefined {
+  if (value === undefined || value === null) return undefined
+  if (isInteger(value) && value >= 0 && value <= MAX_PARTITION) return value
+  throw invalid('partition', value, 'a non-negative integer')
+}
+
+function parseTimestamp(value: unknown): number | string | undefined {
+  if (value === undefined || value === null) return undefined
+  if (typeof value === 'string' || (isInteger(value) && value >= -1)) return value
+  throw invalid('timestamp', value, 'epoch milliseconds or a date')
+}
+
+function parseField(
+  text: string,
+  record: Record<string, unknown>,
+  name: 'key' | 'value',
+): ParsedField {
+  const value = record[name] ?? null
+  const isDecoded = name in record && isObject(record[`${name}Schema`])
+  if (!isDecoded && (value === null || isBase64(value))) {
+    return { bytes: parseBytes(value, name), json: undefined, isDecoded }
+  }
+  if (typeof value === 'string') {
+    return { bytes: parseBytes(value, name), json: JSON.stringify(value), isDecoded }
+  }
+  // JSON.parse has rounded large numbers, so the text is taken from the source.
+  const json = memberText(text, name)
+  return { bytes: Buffer.from(json), json, isDecoded }
+}
+
+function parseHeaders(headers: unknown): RecordHeader[] {
+  if (headers === undefined || headers === null) return []
+  const forms = '[["name", "value"]] or {"name": "value"}'
+  const pairs: unknown = isObject(headers) ? Object.entries(headers) : headers
+  if (!Array.isArray(pairs)) throw invalid('headers', headers, forms)
+  return pairs.map((pair: unknown) => {
+    if (!Array.isArray(pair) || pair.length !== 2 || typeof pair[0] !== 'string') {
+      throw invalid('headers', pair, forms)
+    }
+    return { key: pair[0], value: parseBytes(pair[1], 'headers') }
+  })
+}
+
+function parseBytes(value: unknown, field: string): Uint8Array | null {
+  if (value === null) return null
+  if (typeof value === 'string') {
+    if (/\p{Surrogate}/u.test(value)) throw invalid(field, value, 'text without lone surrogates')
+    return Buffer.from(value)
+  }
+  if (!isBase64(value)) throw invalid(field, value, 'a string, null or {"base64": "..."}')
+  // Buffer.from skips invalid characters, so the result is compared with the input.
+  const bytes = Buffer.from(value.base64, 'base64')
+  const canonical = value.base64
+    .replace(/={1,2}$/, '')
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')
+  if (bytes.toString('base64url') !== canonical) throw invalid(field, value.base64, 'valid base64')
+  return bytes
+}
+
+function isBase64(value: unknown): value is { base64: string } {
+  return isObject(value) && typeof value['base64'] === 'string' && Object.keys(value).length === 1
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+function isInteger(value: unknown): value is number {
+  return Number.isSafeInteger(value)
+}
+
+function invalid(field: string, value: unknown, expected: string): RecordJsonError {
+  return new RecordJsonError(
+    `Invalid value ${quoted(value)} in "${field}": expected ${expected}.`,
+    field,
+  )
+}
+
+function quoted(value: unknown): string {
+  const text = JSON.stringify(value)
+  return text.length > MAX_QUOTED_CHARACTERS ? `${text.slice(0, MAX_QUOTED_CHARACTERS)}...` : text
+}

@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest'
+import { formatRecordJson, parseRecordJson } from '../../src/client/record-json.ts'
+
+const CONTENTS = [
+  null,
+  Buffer.alloc(0),
+  Buffer.from([0xff, 0, 0xfe]),
+  Buffer.from([0xed, 0xa0, 0x80]),
+  ...['\uFEFFa', 'null', '{ "a": 1.10 }', '{"base64":"AA=="}', 'a\r\n\0\u2028😀'].map((text) =>
+    Buffer.from(text),
+  ),
+]
+
+test.each(CONTENTS)('keeps every byte of %j', (bytes) => {
+  const headers = [
+    { key: 'a', value: bytes },
+    { key: '', value: null },
+    { key: 'a', value: Buffer.from('again') },
+  ]
+  const record = { topic: 't', partition: 2, offset: 7, timestamp: -1, headers }
+  const line = formatRecordJson({ ...record, key: bytes, value: bytes })
+  expect(line).not.toContain('\n')
+  const parsed = parseRecordJson(line)
+  expect([parsed.key.bytes, parsed.value.bytes, parsed.headers]).toEqual([bytes, bytes, headers])
+  expect([parsed.partition, parsed.timestamp]).toEqual([2, -1])
+})
+
+test('omits the fields that are undefined', () => {
+  expect(formatRecordJson({ key: null, value: Buffer.from([0xff]), headers: [] })).toBe(
+    '{"key":null,"value":{"base64":"/w=="},"headers":[]}',
+  )
+})
+
+test('keeps the digits of a JSON value', () => {
+  const { key, value } = parseRecordJson(
+    '{"key": 7, "value": { "id": 9007199254740993, "p": 1.10 }}',
+  )
+  expect([key.json, value.json]).toEqual(['7', '{"id":9007199254740993,"p":1.10}'])
+  expect(value.bytes).toEqual(Buffer.from('{"id":9007199254740993,"p":1.10}'))
+})
+
+test.each(['null', '{"base64":"AA=="}'])('treats %s as data if it was decoded', (json) => {
+  const { value } = parseRecordJson(`{"value":${json},"valueSchema":{"id":1}}`)
+  expect(value).toMatchObject({ json, isDecoded: true })
+  expect(parseRecordJson(`{"value":${json}}`).value.json).toBeUndefined()
+})
+
+test.each([
+  ['{"value":', 'not valid JSON'],
+  ['[1]', 'Expected an object'],
+  ['{"id":1}', 'no "value" field'],
+  ['{"value":1,"header":[]}', 'Unknown field "header"'],
+  ['{"value":{"base64":"a b!"}}', 'expected valid base64'],
+  ['{"value":"\\ud800"}', 'lone surrogates'],
+  ['{"value":1,"partition":-1}', 'Invalid value -1 in "partition"'],
+  ['{"value":1,"timestamp":1.5}', 'Invalid value 1.5 in "timestamp"'],
+  ['{"value":1,"headers":["a"]}', 'Invalid value "a" in "headers"'],
+  ['{"value":1,"headers":{"a":1}}', 'Invalid value 1 in "headers"'],
+])('rejects %s', (line, message) => {
+  expect(() => parseRecordJson(line)).toThrow(message)
+})
